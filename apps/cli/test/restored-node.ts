@@ -1,4 +1,4 @@
-import { createAgent } from '@commitlog/agent';
+import { type Agent, createAgent } from '@commitlog/agent';
 import { onTestFinished } from 'vitest';
 import { type ConnectedNode, connectedTo } from './one-node.js';
 
@@ -8,8 +8,10 @@ export interface StartedNode extends ConnectedNode {
   stop(): Promise<void>;
 }
 
-/** Starts the node `n1` on a directory, with a client. */
-export async function startedAt(dir: string, settings: Record<string, string | boolean> = {}): Promise<StartedNode> {
+type Settings = Record<string, string | boolean>;
+
+/** Starts a node on a directory, until the test ends. */
+export async function agentAt(dir: string, settings: Settings = {}): Promise<Agent> {
   const addresses = { listen: '127.0.0.1:0', 'admin-addr': '127.0.0.1:0', 'gossip.profile': 'local' };
   const agent = createAgent(
     { 'node-id': 'n1', 'data-dir': dir, insecure: true, ...addresses, ...settings },
@@ -17,6 +19,12 @@ export async function startedAt(dir: string, settings: Record<string, string | b
   );
   onTestFinished(() => agent.stop());
   await agent.start();
+  return agent;
+}
+
+/** Starts the node `n1` on a directory, with a client. */
+export async function startedAt(dir: string, settings: Settings = {}): Promise<StartedNode> {
+  const agent = await agentAt(dir, settings);
   const node = await connectedTo(agent);
   return { ...node, stop: () => node.client.close().then(() => agent.stop()) };
 }

@@ -1,7 +1,28 @@
-import { ApiServer, logV1, type Outgoing, ServerCredentials } from '@commitlog/api';
+import {
+  ApiServer,
+  type Handlers,
+  logV1,
+  type Outgoing,
+  ServerCredentials,
+  type ServiceDefinition,
+} from '@commitlog/api';
 import { encodeBatch, stampBatch } from '@commitlog/record';
 
 type Read = (request: logV1.ReadRequest, signal: AbortSignal, responses: Outgoing<logV1.ReadResponse>) => Promise<void>;
+
+export function newServer(port = 0): ApiServer {
+  const credentials = ServerCredentials.createInsecure();
+  return new ApiServer(
+    { address: `127.0.0.1:${port}` },
+    { credentials, security: 'insecure', onDefect: console.error },
+  );
+}
+
+/** Serves some methods of a service. The others fail. */
+export function serveOnly<S extends ServiceDefinition>(server: ApiServer, of: S, handlers: Partial<Handlers<S>>): void {
+  const failing = Object.keys(of.methods).map((name) => [name, () => Promise.reject(new Error('not here'))]);
+  server.serve(of, { ...Object.fromEntries(failing), ...handlers });
+}
 
 /** A server whose reads a test controls. It counts its readers. */
 export class FakeServer {
@@ -13,18 +34,8 @@ export class FakeServer {
 
   private constructor(read: Read, port: number) {
     this.#read = read;
-    this.#server = new ApiServer(
-      { address: `127.0.0.1:${port}` },
-      { credentials: ServerCredentials.createInsecure(), security: 'insecure', onDefect: console.error },
-    );
-    const none = () => Promise.reject(new Error('not here'));
-    this.#server.serve(logV1.LogDefinition, {
-      produce: none,
-      produceStream: none,
-      consume: none,
-      consumeStream: none,
-      append: none,
-      openProducer: none,
+    this.#server = newServer(port);
+    serveOnly(this.#server, logV1.LogDefinition, {
       getServers: () => ({ term: 1n, servers: [{ id: 'n1', rpcAddr: this.address, isLeader: true }] }),
       read: async (request, { signal }, responses) => {
         this.openReads += 1;

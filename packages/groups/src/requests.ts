@@ -110,7 +110,7 @@ function requirePattern(pattern: string): void {
   );
 }
 
-function invalid(field: string, message: string): ApiError {
+export function invalid(field: string, message: string): ApiError {
   return new ApiError('INVALID_REQUEST', message, { metadata: { field } });
 }
 

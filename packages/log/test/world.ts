@@ -1,15 +1,9 @@
-import assert from 'node:assert/strict';
-import {
-  type CompleteLog,
-  type Log,
-  LogError,
-  type LogErrorCode,
-  type LogPosition,
-  type LogSettings,
-  openLog,
-} from '@commitlog/log';
-import { batches, encodeBatch, indexOf, records, stampBatch } from '@commitlog/record';
+import { type CompleteLog, type Log, LogError, type LogPosition, type LogSettings, openLog } from '@commitlog/log';
+import { batches, indexOf, stampBatch } from '@commitlog/record';
 import { SimulatedClock, SimulatedDisk } from '@commitlog/simulation';
+import { valuesFrom, valuesIn } from '../src/conformance/script.js';
+
+export { appendBig, appendEach, batchOf, big, refused, valuesIn, words } from '../src/conformance/script.js';
 
 export const dir = '/log';
 
@@ -86,16 +80,6 @@ function segmentName(baseIndex: number, id: number): string {
   return `${String(baseIndex + 1).padStart(20, '0')}-${id}.log`;
 }
 
-/** Returns a batch with one record for each value. */
-export function batchOf(...values: readonly (string | Buffer)[]): Buffer {
-  return encodeBatch(values.map((value) => ({ value: Buffer.from(value) })));
-}
-
-/** Returns a batch with one record of about 1 KiB that begins with `text`. */
-export function big(text: string): Buffer {
-  return batchOf(`${text} `.padEnd(1024, '.'));
-}
-
 /** Returns a copy of a batch, stamped as a leader would stamp it after a position. */
 export function stampedAfter(
   { index, term, nextOffset, appendTime }: LogPosition,
@@ -115,33 +99,12 @@ export function behind(index: number): LogPosition {
   return { index, term: 2, nextOffset: index, appendTime: 0 };
 }
 
-/** Appends `b<first>` to `b<last>`, about 1 KiB each, one after the other. */
-export async function appendBig(log: Log, first: number, last: number): Promise<void> {
-  for (let number = first; number <= last; number += 1) await log.append(big(`b${number}`));
-}
-
-export async function appendEach(log: Log, ...values: readonly string[]): Promise<void> {
-  for (const value of values) await log.append(batchOf(value));
-}
-
-/** Returns `b<first>` to `b<last>`. */
-export function words(first: number, last: number): string[] {
-  return Array.from({ length: Math.max(0, last - first + 1) }, (_, at) => `b${first + at}`);
-}
-
-/** Returns the first word of every record's value in these batches. */
-export function valuesIn(bytes: Buffer): string[] {
-  return [...batches(bytes)].flatMap((batch) => [...records(batch)].map(({ value }) => firstWord(value)));
-}
-
 /** Returns the first word of every record's value, by default from the start. */
 export async function valuesOf(
   log: Log,
   from: Parameters<CompleteLog['read']>[0]['from'] = 'start',
 ): Promise<string[]> {
-  const values: string[] = [];
-  for await (const { value } of log.records({ from })) values.push(firstWord(value));
-  return values;
+  return await valuesFrom(log, { from });
 }
 
 /**
@@ -174,22 +137,7 @@ export async function batchesOf(log: Log): Promise<Map<number, Buffer>> {
   return found;
 }
 
-/** Expects a promise to reject with a `LogError` of this code. */
-export async function refused(promise: Promise<unknown>, code: LogErrorCode): Promise<LogError> {
-  const error = await promise.then(
-    () => assert.fail(`expected a LogError ${code}, and it succeeded`),
-    (failed: unknown) => failed,
-  );
-  assert(error instanceof LogError, `expected a LogError ${code}, got ${error}`);
-  assert.equal(error.code, code, error.message);
-  return error;
-}
-
 /** Waits until all pending promise callbacks have run. A simulated disk answers at once. */
 export async function quiet(): Promise<void> {
   for (let turn = 0; turn < 500; turn += 1) await Promise.resolve();
-}
-
-function firstWord(value: Buffer): string {
-  return value.toString().split(' ', 1)[0]!;
 }

@@ -1,3 +1,4 @@
+import { inspect } from 'node:util';
 import type { MemberId, ProposalOutcome } from '@commitlog/raft';
 
 /** Error codes, for programs. The message explains the problem and the remedy. */
@@ -200,4 +201,9 @@ export function damaged(
 ): ReplicatedLogError {
   const message = `batches ${firstIndex} to ${lastIndex} cannot be read on this member, and are fetched from others: try again, or read elsewhere`;
   return new ReplicatedLogError('damaged', message, { cause });
+}
+
+export function requireInteger(name: string, value: number): void {
+  if (Number.isSafeInteger(value) && value >= 0) return;
+  throw new ReplicatedLogError('invalid', `${name}: expected a whole number from 0 to 2^53-1, got ${inspect(value)}`);
 }

@@ -7,6 +7,7 @@ import {
   type CompactionComponents,
   type LogMoves,
   type OpenedProducer,
+  type ReadFrom,
   ReplicatedLog,
   type ReplicatedLogSettings,
   type ScrubPace,
@@ -226,9 +227,9 @@ export function batchOf(values: readonly string[], producer?: OpenedProducer, ba
   );
 }
 
-/** Returns the values of a whole log, each with its offset, as one member serves them. */
-export async function valuesIn(log: ServedLog): Promise<string[]> {
+/** Returns the values of a log, each with its offset, as one member serves them. */
+export async function valuesIn(log: ServedLog, from: ReadFrom = 'start'): Promise<string[]> {
   const found: string[] = [];
-  for await (const { offset, value } of log.records({ from: 'start' })) found.push(`${offset} ${value}`);
+  for await (const { offset, value } of log.records({ from })) found.push(`${offset} ${value}`);
   return found;
 }

@@ -10,3 +10,13 @@ test('sleep resolves when the timer of the given clock fires', async () => {
   fire();
   expect(await Promise.race([slept, Promise.resolve('waiting')])).toBeUndefined();
 });
+
+test('sleep ends at an abort, also at an earlier one, and cancels its timer', async () => {
+  const cancel = vi.fn();
+  const clock = { after: () => ({ cancel }) };
+  const stop = new AbortController();
+  const slept = sleep(250, clock, stop.signal);
+  stop.abort();
+  await Promise.all([slept, sleep(250, clock, stop.signal)]);
+  expect(cancel).toHaveBeenCalledTimes(2);
+});

@@ -1,13 +1,13 @@
 import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Agent, createAgent, createTestCluster } from '@commitlog/agent';
+import { type Agent, createTestCluster } from '@commitlog/agent';
 import { ApiChannel, ChannelCredentials, logV1 } from '@commitlog/api';
 import { type Commitlog, connect, text } from '@commitlog/client';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { lastLine, scratch, typed } from '../command-line.js';
 import { oneNode } from '../one-node.js';
+import { agentAt } from '../restored-node.js';
 
-const silent = { debug() {}, info() {}, warn() {}, error() {} };
 const environmentOf = (...addresses: string[]) => ({
   COMMITLOG_INSECURE: 'true',
   COMMITLOG_SERVERS: addresses.join(','),
@@ -42,14 +42,7 @@ async function listsIn(backup: string): Promise<{ logs: ListedLog[]; deletedLogs
 
 /** Starts a node on a restored directory. */
 async function started(node: string, dir: string, settings: Record<string, string> = {}): Promise<Agent> {
-  const addresses = { listen: '127.0.0.1:0', 'admin-addr': '127.0.0.1:0', 'gossip.profile': 'local' };
-  const agent = createAgent(
-    { 'node-id': node, 'data-dir': dir, insecure: true, 'voter.stable-for': '100 ms', ...addresses, ...settings },
-    { logger: silent },
-  );
-  onTestFinished(() => agent.stop());
-  await agent.start();
-  return agent;
+  return await agentAt(dir, { 'node-id': node, 'voter.stable-for': '100 ms', ...settings });
 }
 
 describe('a backup', () => {

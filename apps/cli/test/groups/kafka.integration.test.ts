@@ -1,19 +1,10 @@
 import { join } from 'node:path';
-import { type Agent, createAgent } from '@commitlog/agent';
-import { expect, it, onTestFinished } from 'vitest';
+import type { Agent } from '@commitlog/agent';
+import { expect, it } from 'vitest';
 import { lastLine, scratch, typed } from '../command-line.js';
+import { agentAt } from '../restored-node.js';
 
 const group = 'connect-my "sink"/1';
-const silent = { debug() {}, info() {}, warn() {}, error() {} };
-
-async function started(dir: string, more = {}): Promise<Agent> {
-  const addresses = { listen: '127.0.0.1:0', 'admin-addr': '127.0.0.1:0', 'gossip.profile': 'local' };
-  const settings = { 'node-id': 'n1', 'data-dir': dir, insecure: true, ...addresses, ...more };
-  const agent = createAgent(settings, { logger: silent });
-  onTestFinished(() => agent.stop());
-  await agent.start();
-  return agent;
-}
 
 it("a group of Kafka's clients is shown, restored, moved and deleted", async () => {
   const { dir } = await scratch();
@@ -25,7 +16,7 @@ it("a group of Kafka's clients is shown, restored, moved and deleted", async () 
       return lastLine(result.out);
     };
   };
-  const agent = await started(join(dir, 'first'), { bootstrap: true, 'http.addr': '127.0.0.1:0' });
+  const agent = await agentAt(join(dir, 'first'), { bootstrap: true, 'http.addr': '127.0.0.1:0' });
   const run = on(agent);
   await run('log', 'create', 'orders');
   await run('produce', '--log', 'orders');
@@ -48,7 +39,7 @@ it("a group of Kafka's clients is shown, restored, moved and deleted", async () 
   await agent.stop();
   for (const [at, source] of ['backup', 'first'].entries()) {
     expect(await typed(['restore', source, `n${at}`, '--node-id', 'n1'], { cwd: dir })).toMatchObject({ status: 0 });
-    const restored = await started(join(dir, `n${at}`));
+    const restored = await agentAt(join(dir, `n${at}`));
     const again = on(restored);
     expect(await again('group', 'describe', group)).toMatchObject(described);
     expect(await again('group', 'reset', group, '--to', 'end')).toMatchObject({

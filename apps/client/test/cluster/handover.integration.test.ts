@@ -1,17 +1,10 @@
-import {
-  ApiServer,
-  ChannelCredentials,
-  logV1,
-  manyLogsV1,
-  notLeader,
-  ServerCredentials,
-  toStatus,
-} from '@commitlog/api';
+import { type ApiServer, ChannelCredentials, logV1, manyLogsV1, notLeader, toStatus } from '@commitlog/api';
 import type { Clock } from '@commitlog/runtime';
 import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
 import { until } from '@commitlog/simulation/test/until.js';
 import { expect, onTestFinished, test } from 'vitest';
 import { Session } from '../../src/connection/session.js';
+import { newServer, serveOnly } from '../fake-server.js';
 
 /** Two servers, one of which leads all logs. The other one names it when it refuses an append. */
 async function startServers() {
@@ -21,27 +14,21 @@ async function startServers() {
   const addresses: string[] = [];
   const servers = () =>
     [...nodes.keys()].map((id, at) => ({ id, rpcAddr: addresses[at]!, isLeader: id === state.leader }));
-  const none = () => Promise.reject(new Error('not here'));
   const producer = logV1.OpenProducerResponse.fromPartial({ producerId: 1n, epoch: 1, inFlightMax: 5 });
   for (const id of ['n1', 'n2']) {
-    const server = new ApiServer(
-      { address: '127.0.0.1:0' },
-      { credentials: ServerCredentials.createInsecure(), security: 'insecure', onDefect: console.error },
-    );
+    const server = newServer();
     const append = (): logV1.AppendResponse['result'] =>
       id === state.leader
         ? { $case: 'appended', value: logV1.Appended.fromPartial({ term: state.term }) }
         : { $case: 'error', value: toStatus(notLeader({ id: state.leader, address: addressOf(state.leader) })) };
-    server.serve(logV1.LogDefinition, {
-      ...{ produce: none, produceStream: none, consume: none, consumeStream: none, read: none },
+    serveOnly(server, logV1.LogDefinition, {
       getServers: () => ({ term: state.term, servers: servers() }),
       openProducer: () => producer,
       append: async (requests, _context, responses) => {
         for await (const _ of requests) await responses.write({ result: append() });
       },
     });
-    server.serve(manyLogsV1.ManyLogsDefinition, {
-      readMany: none,
+    serveOnly(server, manyLogsV1.ManyLogsDefinition, {
       locateLogs: ({ logs }) => ({
         ...{ servers: servers(), batchBytesMax: 1 << 20 },
         logs: logs.map(() => ({ serverIds: ['n1', 'n2'], leaderId: state.leader, term: state.term, error: undefined })),

@@ -1,26 +1,13 @@
-import { ApiServer, groupsV1, ServerCredentials } from '@commitlog/api';
+import { type ApiServer, groupsV1 } from '@commitlog/api';
 import { expect, onTestFinished, test } from 'vitest';
 import { type Commitlog, type ConsumeFrom, connect } from '../../src/index.js';
+import { newServer, serveOnly } from '../fake-server.js';
 
 type Service = Parameters<typeof ApiServer.prototype.serve<typeof groupsV1.GroupsDefinition>>[1];
 
 async function clientOf(methods: Partial<Service>): Promise<Commitlog> {
-  const server = new ApiServer(
-    { address: '127.0.0.1:0' },
-    { credentials: ServerCredentials.createInsecure(), security: 'insecure', onDefect: console.error },
-  );
-  const none = () => Promise.reject(new Error('not here'));
-  server.serve(groupsV1.GroupsDefinition, {
-    ...{
-      sync: none,
-      syncStream: none,
-      appendDeadLetters: none,
-      readDeadLetters: none,
-      replayDeadLetters: none,
-      describeGroup: none,
-    },
-    ...{ listGroups: () => ({ groups: [], next: '' }), resetGroup: none, deleteGroup: none, ...methods },
-  });
+  const server = newServer();
+  serveOnly(server, groupsV1.GroupsDefinition, { listGroups: () => ({ groups: [], next: '' }), ...methods });
   await server.start();
   onTestFinished(() => server.stop(0));
   const client = await connect({ servers: `127.0.0.1:${server.port}`, insecure: true, lazy: true });

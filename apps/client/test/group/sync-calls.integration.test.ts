@@ -1,34 +1,18 @@
-import { ApiError, ApiServer, groupsV1, logV1, ServerCredentials, toStatus } from '@commitlog/api';
+import { ApiError, type ApiServer, groupsV1, logV1, toStatus } from '@commitlog/api';
 import { until } from '@commitlog/simulation/test/until.js';
 import { expect, onTestFinished, test } from 'vitest';
 import { type Commitlog, connect } from '../../src/index.js';
+import { newServer, serveOnly } from '../fake-server.js';
 
 type Service = Parameters<typeof ApiServer.prototype.serve<typeof groupsV1.GroupsDefinition>>[1];
 
 /** A client of a server that coordinates the groups. */
 async function clientOf(methods: Pick<Service, 'sync' | 'syncStream'>): Promise<Commitlog> {
-  const server = new ApiServer(
-    { address: '127.0.0.1:0' },
-    { credentials: ServerCredentials.createInsecure(), security: 'insecure', onDefect: console.error },
-  );
-  const none = () => Promise.reject(new Error('not here'));
-  server.serve(logV1.LogDefinition, {
-    ...{ produce: none, produceStream: none, consume: none, consumeStream: none },
-    ...{ append: none, openProducer: none, read: none },
+  const server = newServer();
+  serveOnly(server, logV1.LogDefinition, {
     getServers: () => ({ term: 1n, servers: [{ id: 'n1', rpcAddr: `127.0.0.1:${server.port}`, isLeader: true }] }),
   });
-  server.serve(groupsV1.GroupsDefinition, {
-    ...{
-      appendDeadLetters: none,
-      readDeadLetters: none,
-      replayDeadLetters: none,
-      listGroups: none,
-      describeGroup: none,
-      resetGroup: none,
-      deleteGroup: none,
-    },
-    ...methods,
-  });
+  serveOnly(server, groupsV1.GroupsDefinition, methods);
   await server.start();
   onTestFinished(() => server.stop(0));
   const client = await connect({ servers: `127.0.0.1:${server.port}`, insecure: true, deadlineMs: 60_000 });

@@ -1,16 +1,8 @@
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
-import {
-  ApiChannel,
-  ApiError,
-  ApiServer,
-  ChannelCredentials,
-  groupsV1,
-  logsV1,
-  logV1,
-  ServerCredentials,
-} from '@commitlog/api';
+import { ApiChannel, ApiError, ChannelCredentials, groupsV1, logsV1, logV1 } from '@commitlog/api';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { type Commitlog, connect, text } from '../../src/index.js';
+import { newServer } from '../fake-server.js';
 
 type Call = (request: unknown) => Promise<unknown>;
 
@@ -33,10 +25,7 @@ afterAll(async () => {
 
 /** A client whose unary calls go through a relay. `intercept` gets the first call of one method. */
 async function relayed(method: string, intercept: (send: () => Promise<unknown>) => Promise<unknown>) {
-  const relay = new ApiServer(
-    { address: '127.0.0.1:0' },
-    { credentials: ServerCredentials.createInsecure(), security: 'insecure', onDefect: console.error },
-  );
+  const relay = newServer();
   let count = 0;
   for (const definition of [logsV1.LogsDefinition, groupsV1.GroupsDefinition, logV1.LogDefinition]) {
     const target = channel.client(definition) as unknown as Record<string, Call>;

@@ -1,8 +1,8 @@
-import { ApiError, ApiServer, logsV1, logV1, ServerCredentials } from '@commitlog/api';
+import { ApiError, logsV1, logV1 } from '@commitlog/api';
 import { freePorts } from '@commitlog/runtime/node';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { connect, type LogSettings } from '../../src/index.js';
-import { FakeServer } from '../fake-server.js';
+import { FakeServer, newServer, serveOnly } from '../fake-server.js';
 
 /** No server listens there. */
 const servers = `127.0.0.1:${(await freePorts(1))[0]}`;
@@ -35,27 +35,13 @@ test.each<[string, unknown, string]>([
 
 /** The address of a server that answers each request to create or delete a log with `answer`. */
 async function serve(answer: () => { log: logsV1.LogDescription }, onDescribe = () => {}) {
-  const none = () => Promise.reject(new Error('not here'));
   const describeLog = () => {
     onDescribe();
     return { log: logsV1.LogDescription.fromPartial({}), replicas: [] };
   };
-  const server = new ApiServer(
-    { address: '127.0.0.1:0' },
-    { credentials: ServerCredentials.createInsecure(), security: 'insecure', onDefect: console.error },
-  );
-  server.serve(logsV1.LogsDefinition, {
-    ...{ listLogs: none, describeLog, changeLog: none, undeleteLog: none },
-    ...{ createLog: answer, deleteLog: answer },
-    ...{ createToken: none, trimLog: none, compactLog: none, purgeLog: none, openPartitions: none },
-    ...{ createPartitionedLog: none, describePartitionedLog: none, listPartitionedLogs: none, adoptPartitions: none },
-    ...{ changePartitionedLog: none, deletePartitionedLog: none, undeletePartitionedLog: none },
-    purgePartitionedLog: none,
-  });
-  server.serve(logV1.LogDefinition, {
-    ...{ produce: none, produceStream: none, consume: none, consumeStream: none, append: none, read: none },
-    ...{ openProducer: none, getServers: () => ({ term: 1n, servers: [] }) },
-  });
+  const server = newServer();
+  serveOnly(server, logsV1.LogsDefinition, { describeLog, createLog: answer, deleteLog: answer });
+  serveOnly(server, logV1.LogDefinition, { getServers: () => ({ term: 1n, servers: [] }) });
   await server.start();
   onTestFinished(() => server.stop(0));
   return `127.0.0.1:${server.port}`;

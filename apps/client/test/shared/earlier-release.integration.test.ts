@@ -1,17 +1,12 @@
-import { ApiServer, logV1, ServerCredentials } from '@commitlog/api';
+import { logV1 } from '@commitlog/api';
 import { expect, onTestFinished, test } from 'vitest';
 import { connect, text } from '../../src/index.js';
-import { response, storedBatch } from '../fake-server.js';
+import { newServer, response, serveOnly, storedBatch } from '../fake-server.js';
 
 test('appends to several logs of a server that has no shared calls, and reads them', async () => {
-  const server = new ApiServer(
-    { address: '127.0.0.1:0' },
-    { credentials: ServerCredentials.createInsecure(), security: 'insecure', onDefect: console.error },
-  );
-  const none = () => Promise.reject(new Error('not here'));
+  const server = newServer();
   const ends = new Map<string, number>();
-  server.serve(logV1.LogDefinition, {
-    ...{ produce: none, produceStream: none, consume: none, consumeStream: none },
+  serveOnly(server, logV1.LogDefinition, {
     getServers: () => ({ term: 1n, servers: [{ id: 'n1', rpcAddr: `127.0.0.1:${server.port}`, isLeader: true }] }),
     openProducer: () => logV1.OpenProducerResponse.fromPartial({ producerId: 1n, epoch: 1, inFlightMax: 5 }),
     append: async (requests, _context, responses) => {

@@ -1,5 +1,6 @@
-import { ApiError, type groupsV1 } from '@commitlog/api';
+import type { groupsV1 } from '@commitlog/api';
 import type { Clock } from '@commitlog/runtime';
+import { invalid } from '../requests.js';
 import type { MemberConnection } from '../state/lease.js';
 
 /** The members of a stream. After the first message, each side sends only what has changed. */
@@ -61,10 +62,6 @@ export class StreamedMembers {
       syncEveryMs: Math.min(...members.map(({ syncEveryMs }) => syncEveryMs)),
     };
   }
-}
-
-function invalid(field: string, message: string): ApiError {
-  return new ApiError('INVALID_REQUEST', message, { metadata: { field } });
 }
 
 /** Whether the answer to a member is the same, apart from cursors. */

@@ -8,7 +8,7 @@ import type { LogPosition } from '../position.js';
 export const smallSegmentBytes = 4096;
 
 /** A batch with one record for each value. */
-export function batchOf(...values: readonly string[]): Buffer {
+export function batchOf(...values: readonly (string | Buffer)[]): Buffer {
   return encodeBatch(values.map((value) => ({ value: Buffer.from(value) })));
 }
 

@@ -4,7 +4,7 @@ import type { Entry, Index, RaftGroup } from '@commitlog/raft';
 import { baseOffsetOf, indexOf } from '@commitlog/record';
 import { untilAborted } from '@commitlog/runtime';
 import type { ReadableLog } from '../carried/carried-batches.js';
-import { closed, damaged, ReplicatedLogError } from '../errors.js';
+import { closed, damaged, ReplicatedLogError, requireInteger } from '../errors.js';
 import type { LogState } from '../state/log-state.js';
 import { type DataSlice, dataSlices, endOffsetOf, type Unwanted } from './data-slices.js';
 import { FreshBatches } from './fresh-batches.js';
@@ -397,9 +397,4 @@ export class Reader {
     const message = `offset ${requested} is not in the log, which has ${bounds.first} to before ${bounds.end}`;
     return new ReplicatedLogError('out-of-range', message, { requested, ...bounds });
   }
-}
-
-function requireInteger(name: string, value: number): void {
-  if (Number.isSafeInteger(value) && value >= 0) return;
-  throw new ReplicatedLogError('invalid', `${name}: expected a whole number from 0 to 2^53-1, got ${inspect(value)}`);
 }

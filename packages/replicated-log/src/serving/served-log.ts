@@ -7,7 +7,7 @@ import type { AppendResult } from '../append/in-flight.js';
 import type { LogAppender } from '../append/log-appender.js';
 import { RequestRefusal } from '../append/reign.js';
 import type { CompactionProgress, CompactionStatus, Compactor } from '../compaction/compactor.js';
-import { ReplicatedLogError } from '../errors.js';
+import { ReplicatedLogError, requireInteger } from '../errors.js';
 import { changeOf } from '../producers/log-request.js';
 import type { ProducerOwner } from '../producers/producer-table.js';
 import type { RequestVerdict } from '../producers/request-table.js';
@@ -278,7 +278,7 @@ export class ServedLog {
     const { expectedOffset, expectedMetadata, subject = '', signal } = options;
     if (!Buffer.isBuffer(batch))
       throw new ReplicatedLogError('invalid', 'expected a batch in a Buffer: make one with encodeBatch');
-    if (expectedOffset !== undefined) requireWhole('expectedOffset', expectedOffset);
+    if (expectedOffset !== undefined) requireInteger('expectedOffset', expectedOffset);
     const sequenceBits = options.registersProducer ? (options.sequenceBits ?? sequenceBitsDefault) : undefined;
     if (sequenceBits !== undefined) requireShort('subject', subject);
     const { beginsAnywhere, chain } = options;
@@ -323,7 +323,7 @@ export class ServedLog {
   async openProducer(options: OpenProducerOptions = {}): Promise<OpenedProducer> {
     requireOptions(options);
     const { subject = '', name = '', groupEpoch, signal } = options;
-    if (groupEpoch !== undefined) requireWhole('groupEpoch', groupEpoch);
+    if (groupEpoch !== undefined) requireInteger('groupEpoch', groupEpoch);
     for (const [field, value] of Object.entries({ subject, name })) requireShort(field, value);
     const owner: ProducerOwner = { subject, name, groupEpoch };
     const { registration, lastOffset } = await this.#with.appender.open(owner, signal);
@@ -357,11 +357,6 @@ export class ServedLog {
 function requireOptions(options: unknown): void {
   if (typeof options === 'object' && options !== null) return;
   throw new ReplicatedLogError('invalid', `options: expected an object, got ${inspect(options)}`);
-}
-
-function requireWhole(name: string, value: number): void {
-  if (Number.isSafeInteger(value) && value >= 0) return;
-  throw new ReplicatedLogError('invalid', `${name}: expected a whole number from 0 up, got ${inspect(value)}`);
 }
 
 function requireShort(field: string, value: unknown): void {

@@ -1,16 +1,10 @@
 import { crc32 } from 'node:zlib';
 import { batchBytesMaxDefault, compressBatch, headerBytes } from '@commitlog/record';
 import { expect, test } from 'vitest';
-import { type CarriedLog, encodeRequest, type ReadFrom } from '../../src/index.js';
+import { type CarriedLog, encodeRequest } from '../../src/index.js';
 import { batchOf, Logs, valuesIn } from '../logs.js';
 
 const ids = Array.from({ length: 20 }, (_, at) => `log ${at}`);
-
-async function valuesFrom(log: CarriedLog, from: ReadFrom): Promise<string[]> {
-  const found: string[] = [];
-  for await (const { offset, value } of log.records({ from })) found.push(`${offset} ${value}`);
-  return found;
-}
 
 /** A valid compressed batch that is longer than the plain one: its LZ4 block has only literals. */
 function expanded(plain: Buffer): Buffer {
@@ -112,9 +106,9 @@ test('reads, follows and trims one log of the group', async () => {
   }
   await logs.settle();
   const follower = logs.logs.find((log) => !log!.member.isLeader)!.carried('tea');
-  expect(await valuesFrom(follower, { offset: 2 })).toEqual(['2 c', '3 d']);
-  expect(await valuesFrom(follower, { last: 1 })).toEqual(['3 d']);
-  expect(await valuesFrom(follower, { time: times[1]! })).toEqual(['1 b', '2 c', '3 d']);
+  expect(await valuesIn(follower, { offset: 2 })).toEqual(['2 c', '3 d']);
+  expect(await valuesIn(follower, { last: 1 })).toEqual(['3 d']);
+  expect(await valuesIn(follower, { time: times[1]! })).toEqual(['1 b', '2 c', '3 d']);
   const told: string[] = [];
   const follow = async (): Promise<void> => {
     const records = follower.records({ from: 'end', follow: true });

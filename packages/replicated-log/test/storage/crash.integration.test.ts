@@ -11,6 +11,7 @@ import { LogStorage } from '../../src/index.js';
 import { encodeState, stateFrom } from '../../src/state/derived-state.js';
 import { controlBatchAt, dataEntry } from '../entries.js';
 import { type DiskState, emptyDisk, expected, shown, statesOf } from '../model.js';
+import { persist } from './member-storage.js';
 
 /** The smallest valid segment size: a few of the entries below fill a segment. */
 const settings = { dir: '/member', segmentBytes: 4096 };
@@ -74,10 +75,6 @@ class Story {
 
 function openOn(disk: SimulatedDisk): Promise<LogStorage> {
   return LogStorage.open(settings, { files: disk.files, clock: new SimulatedClock() });
-}
-
-function persist(given: Partial<Extract<StorageOperation, { kind: 'persist' }>>): StorageOperation {
-  return { kind: 'persist', entries: [], repairs: [], ...given };
 }
 
 function big(index: number, term: number, baseOffset = index - 2): Entry {

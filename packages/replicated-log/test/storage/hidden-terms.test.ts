@@ -1,59 +1,27 @@
-import { type Entry, type MemberSet, type SnapshotMeta, type StorageOperation, UnreadableError } from '@commitlog/raft';
-import { batches, indexOf } from '@commitlog/record';
-import { SimulatedClock, SimulatedDisk } from '@commitlog/simulation';
+import { type SnapshotMeta, type StorageOperation, UnreadableError } from '@commitlog/raft';
+import { SimulatedDisk } from '@commitlog/simulation';
 import { expect, test } from 'vitest';
-import { LogStorage } from '../../src/index.js';
+import type { LogStorage } from '../../src/index.js';
 import { encodeState, stateFrom } from '../../src/state/derived-state.js';
-import { dataEntry } from '../entries.js';
-
-const founders: MemberSet = { voters: ['a@1', 'b@1', 'c@1'], learners: [] };
-
-function open(disk: SimulatedDisk): Promise<LogStorage> {
-  return LogStorage.open({ dir: '/member', segmentBytes: 4096 }, { files: disk.files, clock: new SimulatedClock() });
-}
-
-function persist(given: Partial<Extract<StorageOperation, { kind: 'persist' }>>): StorageOperation {
-  return { kind: 'persist', entries: [], repairs: [], ...given };
-}
-
-/** About 1 KiB: three fill a segment. */
-function big(index: number, term: number): Entry {
-  return dataEntry(index, term, `${index} `.padEnd(1000, '.'));
-}
+import { big, indexesOf, meta, open, persist, rot } from './member-storage.js';
 
 /** Entries 1 to 9. Term 2 begins with entry 5, in the middle of the second segment. */
 const entries = Array.from({ length: 9 }, (_, at) => big(at + 1, at + 1 < 5 ? 1 : 2));
 
 /** Damages the headers of entries 4 and 5, so that the log does not show which one began term 2. */
 function hideTerms(disk: SimulatedDisk): void {
-  for (const { data } of entries.slice(3, 5)) {
-    for (const path of disk.paths().filter((each) => each.endsWith('.log'))) {
-      const at = Buffer.from(disk.bytesOf(path)).indexOf(data);
-      if (at >= 0) disk.flipBit(path, (at + 20) * 8);
-    }
-  }
+  for (const entry of entries.slice(3, 5)) rot(disk, entry, 20);
 }
 
 function snapshotAt(index: number, term: number): { readonly snapshot: SnapshotMeta; readonly data: Buffer } {
-  const configuration = { ...founders, outgoing: [] };
-  return {
-    snapshot: { id: `s${index}`, index, term, configuration, configurationIndex: 0 },
-    data: encodeState(stateFrom({ index, term, nextOffset: index, appendTime: 0 })),
-  };
+  const data = encodeState(stateFrom({ index, term, nextOffset: index, appendTime: 0 }));
+  return { snapshot: meta(index, term), data };
 }
 
 function installed(index: number, term: number, truncateFrom?: number): StorageOperation[] {
   const { snapshot, data } = snapshotAt(index, term);
   const cut = truncateFrom === undefined ? {} : { truncateFrom };
   return [{ kind: 'stage-chunk', snapshot, offset: 0, data }, persist({ install: snapshot, ...cut })];
-}
-
-async function indexesOf(storage: LogStorage): Promise<number[]> {
-  const found: number[] = [];
-  for await (const { bytes } of storage.log.slices({ from: 'start' })) {
-    for (const batch of batches(bytes)) found.push(indexOf(batch));
-  }
-  return found;
 }
 
 /** A running member whose disk has just lost the terms of entries 4 and 5. */

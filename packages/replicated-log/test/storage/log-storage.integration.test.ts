@@ -1,66 +1,21 @@
-import {
-  type Entry,
-  encodeConfiguration,
-  type MemberSet,
-  NoSpaceError,
-  type SnapshotMeta,
-  type StorageOperation,
-  UnreadableError,
-} from '@commitlog/raft';
-import { batches, indexOf } from '@commitlog/record';
-import { SimulatedClock, SimulatedDisk } from '@commitlog/simulation';
+import { type Entry, encodeConfiguration, NoSpaceError, type StorageOperation, UnreadableError } from '@commitlog/raft';
+import { SimulatedDisk } from '@commitlog/simulation';
 import { expect, test } from 'vitest';
-import { LogStorage, type LogStorageSettings, memberIdBytesMax } from '../../src/index.js';
+import { type LogStorage, type LogStorageSettings, memberIdBytesMax } from '../../src/index.js';
 import { encodeState, stateFrom } from '../../src/state/derived-state.js';
 import { controlBatchAt, dataEntry } from '../entries.js';
-
-const founders: MemberSet = { voters: ['a@1', 'b@1', 'c@1'], learners: [] };
-
-function open(disk: SimulatedDisk, settings: Partial<LogStorageSettings> = {}): Promise<LogStorage> {
-  const { files } = disk;
-  return LogStorage.open({ dir: '/member', segmentBytes: 4096, ...settings }, { files, clock: new SimulatedClock() });
-}
+import { big, founders, indexesOf, meta, open, persist, rot } from './member-storage.js';
 
 /** What a process that was killed leaves, opened by the next. */
 function reopen(disk: SimulatedDisk, settings: Partial<LogStorageSettings> = {}): Promise<LogStorage> {
   return open(disk.clone(), settings);
 }
 
-function persist(given: Partial<Extract<StorageOperation, { kind: 'persist' }>>): StorageOperation {
-  return { kind: 'persist', entries: [], repairs: [], ...given };
-}
-
-/** Of about 1 KiB: three fill a segment. */
-function big(index: number, term = 1): Entry {
-  return dataEntry(index, term, `${index} `.padEnd(1000, '.'));
-}
-
 function bigs(first: number, last: number, term = 1): Entry[] {
   return Array.from({ length: last - first + 1 }, (_, at) => big(first + at, term));
 }
 
-function meta(index: number, term: number): SnapshotMeta {
-  const configuration = { ...founders, outgoing: [] };
-  return { id: `s${index}`, index, term, configuration, configurationIndex: 0 };
-}
-
-/** Inverts a bit of a batch in its segment. */
-function rot(disk: SimulatedDisk, { data }: Entry, at: number): void {
-  for (const path of disk.paths().filter((each) => each.endsWith('.log'))) {
-    const found = Buffer.from(disk.bytesOf(path)).indexOf(data);
-    if (found >= 0) disk.flipBit(path, (found + at) * 8);
-  }
-}
-
 const [header, body] = [20, 80];
-
-async function indexesOf(storage: LogStorage): Promise<number[]> {
-  const found: number[] = [];
-  for await (const { bytes } of storage.log.slices({ from: 'start' })) {
-    for (const batch of batches(bytes)) found.push(indexOf(batch));
-  }
-  return found;
-}
 
 test('given founders, then each writes the same first entry, once', async () => {
   const disks = [new SimulatedDisk(), new SimulatedDisk()];
