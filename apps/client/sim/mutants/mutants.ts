@@ -199,8 +199,8 @@ export const mutants: readonly Mutant[] = [
     trap: 'a new coordinator stores the latest cursors without those that have not moved since',
     patches: [
       {
-        file: 'packages/groups/src/state/group.ts',
-        find: 'this.#together.add(log);',
+        file: 'packages/groups/src/state/cursors.ts',
+        find: 'if (present !== stored) this.#together.add(log);',
         replace: '',
       },
     ],
@@ -288,8 +288,8 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'packages/groups/src/state/group.ts',
-        find: 'released(this.#cursors.get(log)!)',
-        replace: 'orphaned(this.#cursors.get(log)!)',
+        find: 'released(this.cursors.get(log)!)',
+        replace: 'orphaned(this.cursors.get(log)!)',
       },
     ],
   },

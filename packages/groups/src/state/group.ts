@@ -1,11 +1,10 @@
 import type { groupsV1 } from '@commitlog/api';
 import { assign, type Candidate } from './assignment.js';
 import { orphaned, type RecoveryReport, recovering, released } from './crashes.js';
+import { Cursors, type GroupChanges, type StoredCursors } from './cursors.js';
 import {
   firstCursor,
-  type LatestCursors,
   type LetterMark,
-  latestOf,
   lettersAhead,
   resetCursor,
   resultsAhead,
@@ -21,13 +20,6 @@ import { type Contact, expiryOf, leaseMs, type MemberConnection } from './lease.
 const silentMs = 1500;
 /** How long members that wait for a log send more requests than others, in ms. */
 const impatientMs = 5000;
-/** Maximum number of cursors that are stored together. They take up to 82 bytes each. */
-const togetherMax = 1000;
-/**
- * Cursors are stored together if at least one in this many has moved. Otherwise it costs less to
- * store those that have moved alone.
- */
-const perMovedMax = 8;
 
 /** The logs that a member reads and may consume. They change with the catalog and the policy. */
 export interface Selection {
@@ -72,20 +64,8 @@ export interface HeldReport {
 }
 
 /** What the store has for a group, apart from its record. */
-export interface StoredParts {
+export interface StoredParts extends StoredCursors {
   readonly roster: Roster;
-  readonly cursors: ReadonlyMap<string, StoredCursor>;
-  readonly latest: LatestCursors;
-  /** The last revision that wrote one of `cursors`; 0 if there are none. */
-  readonly revision: number;
-}
-
-/** What must be written to the store. */
-export interface GroupChanges {
-  /** The cursors of single logs, each once. `undefined`: the log was forgotten. */
-  readonly cursors: readonly (readonly [log: string, cursor: StoredCursor | undefined])[];
-  /** The latest cursors, all together. Absent: they stay as they are. */
-  readonly latest?: readonly (readonly [log: string, cursor: StoredCursor])[];
 }
 
 /** A log that waits for the offset at which its next owner begins. */
@@ -115,7 +95,7 @@ interface Member {
 
 /**
  * The members and cursors of one group. It has no clock and no store: it is told the time, and
- * notes the cursors that must be stored before its answers are sent.
+ * {@link Cursors} notes what must be stored before its answers are sent.
  *
  * A log moves in two steps. The plan names its next owner, and the present one learns that it must
  * give up the log. The next owner gets it when it was released, or when the present owner has
@@ -131,7 +111,7 @@ export class Group {
   /** The revision of the store that created the group. */
   readonly createRevision: number;
   readonly #memberTimeoutMs: number;
-  readonly #cursors: Map<string, StoredCursor>;
+  readonly #cursors: Cursors;
   readonly #members: Map<string, Member> = new Map();
   /** The member that should have each log. */
   #plan: ReadonlyMap<string, string> = new Map();
@@ -143,23 +123,13 @@ export class Group {
   readonly #checked: Set<string> = new Set();
   /** Where the next owners of free logs begin. */
   readonly #starts: Map<string, number> = new Map();
-  /** Logs whose cursors must be written, because more than the position has changed. */
-  readonly #changed: Set<string> = new Set();
-  /** Logs whose owners have moved their cursors since the last {@link takeChanges}. */
-  readonly #moved: Set<string> = new Set();
-  /** Logs whose present position is stored only among the latest cursors. */
-  readonly #together: Set<string> = new Set();
-  /** For each log, its last reset since the group was loaded. */
-  readonly #resets: Map<string, { readonly revision: number; readonly cursor: number }> = new Map();
-  /** Upper bound for the revisions of earlier resets, and of those in forgotten logs. */
-  #otherResetsRevision: number;
   #endingMs = Number.POSITIVE_INFINITY;
   #isDeleted = false;
 
   /** @param nowMs the owners in the store have their logs for one lease from now on */
   constructor(
     { name, record, createRevision }: Pick<Group, 'name' | 'record' | 'createRevision'>,
-    { cursors, latest, revision, roster }: StoredParts,
+    { roster, ...stored }: StoredParts,
     nowMs: number,
     memberTimeoutMs: number,
   ) {
@@ -169,20 +139,14 @@ export class Group {
     this.record = record;
     this.kafka = new KafkaMembers(roster, nowMs);
     this.createRevision = createRevision;
-    this.#otherResetsRevision = revision;
-    this.#cursors = new Map(cursors);
-    for (const [log, stored] of cursors) {
-      const { owner } = stored;
+    this.#cursors = new Cursors(stored);
+    for (const [log, { owner }] of stored.cursors) {
       if (owner !== '') this.#member(owner, nowMs).logs.add(log);
-      const present = latestOf(stored, latest.get(log));
-      if (present === stored) continue;
-      this.#cursors.set(log, present);
-      this.#together.add(log);
     }
   }
 
   get cursors(): ReadonlyMap<string, StoredCursor> {
-    return this.#cursors;
+    return this.#cursors.all;
   }
 
   get isDeleted(): boolean {
@@ -237,11 +201,11 @@ export class Group {
     for (const member of this.#members.values()) this.#checkLease(member, nowMs);
     if (this.#isPlanStale) this.#makePlan(nowMs);
     for (const [log, to] of this.#free) {
-      const stored = this.#cursors.get(log) ?? firstCursor(this.record);
+      const stored = this.cursors.get(log) ?? firstCursor(this.record);
       const start = this.#checked.has(log) ? stored.cursor : this.#starts.get(log);
       if (start === undefined) continue;
       const cursor = mustCheckGap(this.reportOf(to), stored) ? Math.min(start, stored.cursor) : start;
-      this.#change(log, {
+      this.#cursors.change(log, {
         ...orphaned(stored),
         owner: to,
         outputLog: this.#members.get(to)!.report?.outputLog,
@@ -252,7 +216,7 @@ export class Group {
         epoch: stored.epoch + 1,
         cursor,
         // Without a stored cursor, nothing was skipped: the group begins there.
-        skipped: this.#cursors.has(log) ? Math.max(cursor - stored.cursor, 0) : 0,
+        skipped: this.cursors.has(log) ? Math.max(cursor - stored.cursor, 0) : 0,
         skippedBefore: stored.skippedBefore + stored.skipped,
       });
       this.#members.get(to)!.logs.add(log);
@@ -271,7 +235,7 @@ export class Group {
     for (const log of logs) {
       // A member must learn that it has a log before it can release it for the next owner. It must
       // also learn of a reset, to stop waiting for a handler that hangs.
-      if (this.#plan.get(log) === id || !isHeld(log)) found.push([log, this.#cursors.get(log)!]);
+      if (this.#plan.get(log) === id || !isHeld(log)) found.push([log, this.cursors.get(log)!]);
     }
     return found;
   }
@@ -286,7 +250,7 @@ export class Group {
 
   /** Whether a member has a log in this epoch. */
   owns(id: string, log: string, epoch: number): boolean {
-    return this.#members.get(id)?.logs.has(log) === true && this.#cursors.get(log)?.epoch === epoch;
+    return this.#members.get(id)?.logs.has(log) === true && this.cursors.get(log)?.epoch === epoch;
   }
 
   /** Whether a member has all logs that it held in its last request, apart from released ones. */
@@ -298,7 +262,7 @@ export class Group {
   /** The free logs whose next owner needs to know where to begin. */
   wantedStarts(): readonly WantedStart[] {
     return [...this.#free].map(([log, to]) => {
-      const stored = this.#cursors.get(log);
+      const stored = this.cursors.get(log);
       const { from } = this.#members.get(to)!.report!;
       return { log, from, ...(stored && { cursor: stored.cursor }) };
     });
@@ -307,18 +271,17 @@ export class Group {
   /** Answers {@link wantedStarts}: the next owner of a log begins at this offset. */
   startAt({ log, cursor }: WantedStart, offset: number): void {
     // A Kafka client may have committed since the question.
-    if (this.#cursors.get(log)?.cursor === cursor) this.#starts.set(log, offset);
+    if (this.cursors.get(log)?.cursor === cursor) this.#starts.set(log, offset);
   }
 
   /** Whether the cursor in a log may have been reset after a revision. */
   isResetSince(log: string, revision: bigint): boolean {
-    return Math.max(this.#resets.get(log)?.revision ?? 0, this.#otherResetsRevision) > revision;
+    return this.#cursors.resetRevisionOf(log) > revision;
   }
 
   /** The target of a log's last reset, if that was certainly after a revision. */
   resetTargetSince(log: string, revision: bigint): number | undefined {
-    const reset = this.#resets.get(log);
-    return reset !== undefined && reset.revision > revision ? reset.cursor : undefined;
+    return this.#cursors.resetTargetSince(log, revision);
   }
 
   /**
@@ -328,61 +291,55 @@ export class Group {
    * @param pending where the pending letters of the log begin. Only a replay repeats their records
    */
   reset(log: string, cursor: number, revision: number, pending?: Omit<LetterMark, 'untilOffset'>): void {
-    this.#resets.set(log, { revision: Math.max(this.#resets.get(log)?.revision ?? 0, revision), cursor });
-    const stored = this.#cursors.get(log) ?? firstCursor(this.record);
+    const stored = this.cursors.get(log) ?? firstCursor(this.record);
     const untilOffset = Math.max(stored.cursor, stored.letters?.untilOffset ?? 0);
-    this.#change(log, resetCursor(stored, cursor, pending && { ...pending, untilOffset }));
+    this.#cursors.reset(log, resetCursor(stored, cursor, pending && { ...pending, untilOffset }), revision);
     this.#checked.add(log);
     this.#keep();
   }
 
   /** Stores the offset of a Kafka client. Call {@link releaseAll} first. */
   commit({ log, offset: cursor, metadata: text }: Commit): void {
-    const stored = this.#cursors.get(log);
+    const stored = this.cursors.get(log);
     const metadata = text === '' ? undefined : text;
     this.#checked.delete(log);
     this.#starts.delete(log);
     if (stored === undefined) {
-      if (cursor >= 0) this.#change(log, { ...firstCursor(this.record), cursor, metadata });
+      if (cursor >= 0) this.#cursors.change(log, { ...firstCursor(this.record), cursor, metadata });
     } else if (cursor < 0) {
       // The latest cursors and output logs still know this epoch.
       this.record = { ...this.record, firstEpoch: Math.max(stored.epoch + 1, this.record.firstEpoch ?? 0) };
       this.forget(log);
     } else if (cursor < stored.cursor) {
       // Within an epoch, the highest cursor counts.
-      this.#change(log, { ...resetCursor(stored, cursor), metadata });
+      this.#cursors.change(log, { ...resetCursor(stored, cursor), metadata });
     } else if (metadata !== stored.metadata) {
-      this.#change(log, { ...stored, cursor, metadata });
+      this.#cursors.change(log, { ...stored, cursor, metadata });
     } else if (cursor > stored.cursor) {
-      this.#cursors.set(log, { ...stored, cursor });
-      this.#moved.add(log);
+      this.#cursors.move(log, { ...stored, cursor });
     }
   }
 
   /** Begins or extends the replay of a log's dead letters. `undefined` ends it. */
   setReplayEnd(log: string, letters: string, end: number | undefined): void {
-    const stored = this.#cursors.get(log);
+    const stored = this.cursors.get(log);
     const { [letters]: before, ...others } = stored?.replayEnds ?? {};
     if (stored === undefined || before === end) return;
     const ends = end === undefined ? others : { ...others, [letters]: Math.max(end, before ?? 0) };
-    this.#change(log, { ...stored, replayEnds: Object.keys(ends).length > 0 ? ends : undefined });
+    this.#cursors.change(log, { ...stored, replayEnds: Object.keys(ends).length > 0 ? ends : undefined });
   }
 
   /** Notes a dead letter that the owner of a log is about to write. */
   markLetter(log: string, mark: LetterMark): void {
-    const stored = this.#cursors.get(log)!;
+    const stored = this.cursors.get(log)!;
     const untilOffset = Math.max(mark.untilOffset, stored.letters?.untilOffset ?? 0);
-    this.#change(log, { ...stored, letters: { ...mark, untilOffset } });
+    this.#cursors.change(log, { ...stored, letters: { ...mark, untilOffset } });
   }
 
   /** Deletes the cursor in a log. */
   forget(log: string): void {
     if (!this.#cursors.delete(log)) return;
-    this.#otherResetsRevision = Math.max(this.#otherResetsRevision, this.#resets.get(log)?.revision ?? 0);
-    this.#resets.delete(log);
-    this.#moved.delete(log);
     for (const { logs } of this.#members.values()) logs.delete(log);
-    this.#changed.add(log);
     this.#isPlanStale = true;
   }
 
@@ -391,7 +348,7 @@ export class Group {
    * from the store again. Call this only without members.
    */
   releaseAll(): void {
-    for (const [log, stored] of this.#cursors) if (stored.owner !== '') this.#change(log, orphaned(stored));
+    for (const [log, stored] of this.cursors) if (stored.owner !== '') this.#cursors.change(log, orphaned(stored));
   }
 
   /** Deletes the group. Call this only without members. */
@@ -405,22 +362,7 @@ export class Group {
    * @param isUpgraded whether all nodes can read cursors that are stored together
    */
   takeChanges(isUpgraded: boolean): GroupChanges {
-    const [changed, moved, together] = [this.#changed, this.#moved, this.#together];
-    if (changed.size === 0 && moved.size === 0) return { cursors: [] };
-    const latest = new Set([...together, ...moved]);
-    const isWorthwhile = latest.size <= Math.min(togetherMax, moved.size * perMovedMax);
-    // Not together with changed cursors: if only one of two transactions took effect, the latest
-    // cursors could lack a log whose own cursor is still old.
-    if (isUpgraded && changed.size === 0 && isWorthwhile) {
-      for (const log of moved) together.add(log);
-      moved.clear();
-      return { cursors: [], latest: [...latest].map((log) => [log, this.#cursors.get(log)!]) };
-    }
-    const cursors = [...new Set([...changed, ...moved])].map((log) => [log, this.#cursors.get(log)] as const);
-    for (const [log] of cursors) together.delete(log);
-    changed.clear();
-    moved.clear();
-    return { cursors };
+    return this.#cursors.takeChanges(isUpgraded);
   }
 
   /** A group that is used by more than Kafka clients never expires. */
@@ -450,11 +392,11 @@ export class Group {
     { log, epoch, cursor = 0, skipped, isReleased, recovery, unfinishedOffset = 0 }: HeldReport,
     member: Member,
   ): void {
-    const stored = this.#cursors.get(log);
+    const stored = this.cursors.get(log);
     // The group has left the memory while the member was silent. Its finished work still counts.
     const isOrphan = stored?.owner === '' && stored.epoch === epoch && member.report!.selection.logs.has(log);
     if (isOrphan && cursor > stored.cursor) {
-      this.#change(log, { ...stored, cursor, skipped });
+      this.#cursors.change(log, { ...stored, cursor, skipped });
       this.#checked.add(log);
     }
     // After its lease has ended, a member keeps a log until another one gets it.
@@ -465,32 +407,26 @@ export class Group {
     }
     this.#checked.add(log);
     if (cursor > stored.cursor || skipped > stored.skipped) {
-      this.#cursors.set(log, {
+      this.#cursors.move(log, {
         ...stored,
         cursor: Math.max(cursor, stored.cursor),
         skipped: Math.max(skipped, stored.skipped),
       });
-      this.#moved.add(log);
     }
     if (recovery !== undefined) {
-      const next = recovering(this.#cursors.get(log)!, recovery);
-      if (next !== this.#cursors.get(log)) this.#change(log, next);
+      const next = recovering(this.cursors.get(log)!, recovery);
+      if (next !== this.cursors.get(log)) this.#cursors.change(log, next);
     }
     if (unfinishedOffset > (stored.unfinishedOffset ?? 0)) {
-      this.#change(log, { ...this.#cursors.get(log)!, unfinishedOffset });
+      this.#cursors.change(log, { ...this.cursors.get(log)!, unfinishedOffset });
     }
     if (isReleased) this.#release(log, member);
   }
 
   #release(log: string, member: Member): void {
     member.logs.delete(log);
-    this.#change(log, released(this.#cursors.get(log)!));
+    this.#cursors.change(log, released(this.cursors.get(log)!));
     this.#isPlanStale = true;
-  }
-
-  #change(log: string, cursor: StoredCursor): void {
-    this.#cursors.set(log, cursor);
-    this.#changed.add(log);
   }
 
   #makePlan(nowMs: number): void {
