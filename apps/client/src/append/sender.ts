@@ -2,11 +2,12 @@ import { ApiError } from '@commitlog/api/client';
 import type { RecordInput } from '@commitlog/record';
 import type { Timer } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
-import { aborted, closed, isWorthWaiting, refused, rejected, tooLarge, tooLate, unencodable } from '../failures.js';
+import { closed, isWorthWaiting, refused, rejected, tooLarge, tooLate, unencodable } from '../failures.js';
 import type { Appended, AppendedBatch } from '../public/record.js';
 import { Backoff } from '../waiting/backoff.js';
+import { Admission } from './admission.js';
 import { Callers } from './callers.js';
-import { Deadlines, type TimedAppends } from './deadlines.js';
+import { Deadlines } from './deadlines.js';
 import { InFlight } from './in-flight.js';
 import { LimitRefresh } from './limit-refresh.js';
 import { Openers } from './openers.js';
@@ -16,13 +17,6 @@ import type { BatchPosition, ProducerIdentity, SenderComponents, SenderSettings 
 import { fixedTimeouts, type Timeouts } from './timeouts.js';
 import { type NewAppend, Unsent } from './unsent.js';
 
-/**
- * Number of open appends above which a producer waits. An open append takes about 1 kB besides its
- * record, so that many small records need more memory than `pendingBytesMax`.
- */
-const entriesMax = 65_536;
-/** Maximum number of appends that wait for space in memory. */
-const outsideMax = 1_000_000;
 /**
  * A new leader triggers an immediate retry, at most this many times in a row: two servers may each
  * name the other.
@@ -56,8 +50,8 @@ type Phase = 'closed' | 'opening' | 'ready' | 'draining' | 'waiting' | 'over';
  * sends newer batches. The log refuses late batches of the older epoch. So no older record can
  * appear after a newer one, and none twice.
  *
- * An append waits in {@link Unsent}, and then in {@link InFlight} until its outcome is known.
- * {@link Refusals} decides which appends a refusal fails.
+ * An append passes {@link Admission}, waits in {@link Unsent}, and then in {@link InFlight} until
+ * its outcome is known. {@link Refusals} and {@link Deadlines} decide which appends fail.
  */
 export class Sender {
   readonly #settings: SenderSettings;
@@ -66,6 +60,7 @@ export class Sender {
   readonly #unsent: Unsent;
   /** Batches with a sequence. */
   readonly #inFlight: InFlight;
+  readonly #admission: Admission;
   readonly #refusals: Refusals;
   readonly #deadlines: Deadlines;
   readonly #timeouts: Timeouts;
@@ -86,7 +81,6 @@ export class Sender {
   #retryTimer: Timer | undefined;
   /** Whether the stream has sent any response. An earlier error concerns the stream itself. */
   #hasAnswered = false;
-  #end: CommitlogError | undefined;
   #watchers: (() => void)[] = [];
   readonly #openers: Openers;
   readonly #limitRefresh: LimitRefresh;
@@ -101,13 +95,13 @@ export class Sender {
     this.#limitRefresh = new LimitRefresh(components, this.#resume);
     this.#unsent = new Unsent(settings.pendingBytesMax, (append, error) => this.#refuseInvalid(append, error));
     this.#inFlight = new InFlight(this.#unsent, components);
-    const { observer } = components;
+    this.#admission = new Admission(settings.mode, this.#callers, this.#unsent);
+    const { clock, wire, observer } = components;
     this.#refusals = new Refusals(settings, { callers: this.#callers, unsent: this.#unsent, observer });
-    this.#deadlines = new Deadlines({
-      clock: components.clock,
+    this.#deadlines = new Deadlines(settings, {
+      ...{ clock, wire, inFlight: this.#inFlight, unsent: this.#unsent, callers: this.#callers },
       timeouts: this.#timeouts,
-      appends: () => this.#timedAppends(),
-      reject: (entry, error) => this.#callers.reject(entry, error),
+      trouble: () => this.#trouble,
       checked: (error) => {
         if (error !== undefined && settings.mode === 'stream') this.#fail(error);
         this.#afterExpiring();
@@ -127,7 +121,7 @@ export class Sender {
 
   /** Whether a producer should append more. */
   get hasRoom(): boolean {
-    return this.#unsent.hasSpace && this.#callers.waiting < entriesMax;
+    return this.#admission.hasRoom;
   }
 
   /** The open producer; `undefined` before it is open. */
@@ -137,7 +131,7 @@ export class Sender {
 
   /** The error that new appends get, once the sender accepts no more. */
   get end(): CommitlogError | undefined {
-    return this.#end;
+    return this.#admission.end;
   }
 
   /** Why the first append has failed. Appends that were refused after `close` do not count. */
@@ -161,7 +155,7 @@ export class Sender {
    * Opens the producer without an append. Resolves once it is open, and rejects as an append would.
    */
   open(): Promise<void> {
-    if (this.#end !== undefined) return Promise.reject(this.#end);
+    if (this.end !== undefined) return Promise.reject(this.end);
     if (this.#identity !== undefined) return Promise.resolve();
     const { deadlineMs } = this.#settings;
     const opened = this.#openers.wait(deadlineMs, () =>
@@ -178,14 +172,14 @@ export class Sender {
 
   /** Accepts no more appends. Earlier appends continue. */
   close(what: string): void {
-    this.#end ??= closed(what, { outcome: 'not-applied' });
+    this.#admission.close(closed(what, { outcome: 'not-applied' }));
     this.#tellWatchers();
   }
 
   /** Ends the sender at once. Appends that were sent are `unknown`, all others `not-applied`. */
   abandon(error: CommitlogError): void {
-    this.#end ??= error;
-    this.#openers.settle(this.#end);
+    this.#admission.close(error);
+    this.#openers.settle(this.end);
     const { code, message, cause } = error;
     this.#refusals.rejectUnsent(new CommitlogError(code, message, { outcome: 'not-applied', cause }));
     const sent = this.#inFlight.takeAll();
@@ -308,10 +302,10 @@ export class Sender {
     expectedOffset?: number,
     signal?: AbortSignal,
   ): Promise<Appended> {
-    const refusal = this.#refusalOf(signal);
+    const refusal = this.#admission.refusalOf(signal);
     if (refusal !== undefined) {
       // A later append would leave a gap in the stream.
-      if (this.#settings.mode === 'stream' && this.#end === undefined) this.failed(refusal);
+      if (this.#settings.mode === 'stream' && this.end === undefined) this.failed(refusal);
       else this.#callers.remember(refusal);
       return rejected(refusal);
     }
@@ -321,18 +315,6 @@ export class Sender {
     this.#schedulePump();
     this.#deadlines.watch();
     return entry.promise;
-  }
-
-  #refusalOf(signal: AbortSignal | undefined): CommitlogError | undefined {
-    if (this.#end !== undefined) return this.#end;
-    if (signal?.aborted) return aborted(signal, { outcome: 'not-applied' });
-    if (this.#unsent.outsideCount < outsideMax) return undefined;
-    const retryable = this.#settings.mode === 'independent';
-    const advice = retryable
-      ? 'await some of them, or use a producer and its `ready`'
-      : 'the producer stops, and sends none of them. Await its `ready` before each append';
-    const message = `${outsideMax} appends are waiting for space: ${advice}`;
-    return new CommitlogError('OVERLOADED', message, { outcome: 'not-applied', retryable });
   }
 
   #refuseInvalid({ entry, records }: NewAppend, cause: unknown): void {
@@ -460,7 +442,7 @@ export class Sender {
   #requeue(batches: readonly PendingBatch[]): void {
     this.#unsent.putBack(batches);
     // After a failure in `stream` mode, nothing is sent for the first time.
-    if (this.#isFailed) this.#refusals.rejectUnsent(this.#end!);
+    if (this.#admission.isFailed) this.#refusals.rejectUnsent(this.end!);
   }
 
   #retryLater(): void {
@@ -486,36 +468,11 @@ export class Sender {
    * outcome of sent ones.
    */
   #fail(error: CommitlogError): void {
-    if (this.#end !== undefined && this.#end.code !== 'CLOSED') return;
-    const message = `another append of this producer failed: ${error.message}`;
-    const behind = new CommitlogError('PRODUCER_FAILED', message, { outcome: 'not-applied', cause: error });
-    this.#end = behind;
+    if (this.#admission.isFailed) return;
+    this.#admission.fail(error);
     this.#openers.settle(error);
-    this.#refusals.rejectUnsent(behind);
+    this.#refusals.rejectUnsent(this.end!);
     if (this.#inFlight.isEmpty) this.#phase = 'over';
-  }
-
-  /** All open appends. Sent ones have more time, to learn their outcome. */
-  #timedAppends(): TimedAppends[] {
-    const { deadlineMs, settleMs, pendingBytesMax } = this.#settings;
-    const sentMs = deadlineMs + settleMs;
-    return [
-      ...this.#inFlight.batches.map(({ entries }) => ({
-        entries,
-        timeoutMs: sentMs,
-        errorOf: () => tooLate(sentMs, 'unknown', this.#trouble),
-      })),
-      ...this.#unsent.batches.map(({ entries }) => ({
-        entries,
-        timeoutMs: deadlineMs,
-        errorOf: () => tooLate(deadlineMs, 'not-applied', this.#trouble ?? this.#with.wire.trouble),
-      })),
-      {
-        entries: this.#unsent.outside(),
-        timeoutMs: deadlineMs,
-        errorOf: () => overloaded(pendingBytesMax, deadlineMs, this.#trouble),
-      },
-    ];
   }
 
   /**
@@ -533,7 +490,7 @@ export class Sender {
       this.#isAbandoning = false;
       this.#retryTimer?.cancel();
       this.#reset();
-      this.#phase = this.#isFailed ? 'over' : 'closed';
+      this.#phase = this.#admission.isFailed ? 'over' : 'closed';
       this.#schedulePump();
     }
     this.#afterSettling();
@@ -548,23 +505,14 @@ export class Sender {
       // Delays that earlier appends caused must not use up the deadline of the next one.
       if (this.#openers.isEmpty) this.#backoff.reset();
     }
-    if (this.#isFailed && this.#inFlight.isEmpty) this.#phase = 'over';
+    if (this.#admission.isFailed && this.#inFlight.isEmpty) this.#phase = 'over';
     this.#tellWatchers();
-  }
-
-  get #isFailed(): boolean {
-    return this.#end !== undefined && this.#end.code !== 'CLOSED';
   }
 
   #tellWatchers(): void {
     if (this.#watchers.length === 0) return;
     for (const watcher of this.#watchers.splice(0)) watcher();
   }
-}
-
-function overloaded(bytesMax: number, deadlineMs: number, trouble: unknown): CommitlogError {
-  const message = `no space within ${deadlineMs} ms: ${bytesMax} bytes of appends are waiting. Await some of them, or use a producer and its \`ready\``;
-  return new CommitlogError('OVERLOADED', message, { outcome: 'not-applied', retryable: true, cause: trouble });
 }
 
 function moved(): ApiError {

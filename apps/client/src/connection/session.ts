@@ -1,5 +1,4 @@
 import type { groupsV1, logsV1, Partitioning, ServiceClient } from '@commitlog/api/client';
-import type { Timer } from '@commitlog/runtime';
 import { KeyOrder } from '../append/key-order.js';
 import { Sender } from '../append/sender.js';
 import type { SenderObserver, SenderSettings } from '../append/sender-components.js';
@@ -10,6 +9,7 @@ import { closed } from '../failures.js';
 import type { Compression } from '../public/settings.js';
 import type { ReadComponents, ReadObserver } from '../read/stream.js';
 import type { LogCalls } from '../shared/shared-calls.js';
+import { settledOrLate } from '../waiting/settled-or-late.js';
 import { Connections, type ConnectionsComponents, type ConnectionsInit } from './connections.js';
 import type { ConsumerObserver } from './consumer-observer.js';
 
@@ -255,13 +255,8 @@ export class Session {
     this.components.onClosed?.();
   }
 
-  async #waitFor(work: Iterable<Promise<unknown>>, timeoutMs: number): Promise<void> {
-    let timer: Timer | undefined;
-    const late = new Promise<void>((resolve) => {
-      timer = this.components.clock.after(timeoutMs, resolve);
-    });
-    await Promise.race([late, Promise.allSettled(work)]);
-    timer?.cancel();
+  #waitFor(work: Iterable<Promise<unknown>>, timeoutMs: number): Promise<void> {
+    return settledOrLate(Promise.allSettled(work), timeoutMs, this.components.clock);
   }
 
   /**

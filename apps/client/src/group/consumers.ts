@@ -3,6 +3,7 @@ import { closed } from '../failures.js';
 import { withNullWarning } from '../logs/null-values.js';
 import type { Codec } from '../public/codec.js';
 import type { Consumer, ConsumerSettings } from '../public/consumer.js';
+import { settledOrLate } from '../waiting/settled-or-late.js';
 import { CursorReading, type CursorReadingInit } from './cursor-reading.js';
 import { type GroupComponents, GroupConsumer } from './group-consumer.js';
 import { ReadTurns } from './read-turns.js';
@@ -72,13 +73,7 @@ class Consumers {
     const { clock } = this.#shared.world;
     const consumers = [...this.#consumers];
     const ended = Promise.all(consumers.map((consumer) => consumer.close()));
-    await new Promise<void>((resolve) => {
-      const timer = clock.after(this.#session.init.deadlineMs, resolve);
-      void ended.then(() => {
-        timer.cancel();
-        resolve();
-      });
-    });
+    await settledOrLate(ended, this.#session.init.deadlineMs, clock);
     for (const consumer of this.#consumers) consumer.abandon();
     this.#shared.syncs.close();
   }

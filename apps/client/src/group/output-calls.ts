@@ -1,7 +1,8 @@
-import { type Clock, sleep, type TaskLimit } from '@commitlog/runtime';
+import { sleep, type TaskLimit } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { isFinal } from '../failures.js';
 import { Backoff } from '../waiting/backoff.js';
+import { settledOrLate } from '../waiting/settled-or-late.js';
 import type { LogWorker } from './log-worker.js';
 import type { GroupWorld } from './world.js';
 
@@ -37,7 +38,7 @@ export async function callOutput<R>(
       const begun = await calls[kind].run(async () => {
         if (!(await worker.owned())) return undefined;
         const result = call();
-        await settledOrLate(result, world.clock);
+        await settledOrLate(result, countedMs, world.clock);
         return { result };
       });
       return await begun?.result;
@@ -54,15 +55,4 @@ export async function callOutput<R>(
       await sleep(backoff.nextMs(), world.clock);
     }
   }
-}
-
-function settledOrLate(result: Promise<unknown>, clock: Clock): Promise<void> {
-  return new Promise((resolve) => {
-    const timer = clock.after(countedMs, resolve);
-    const settled = (): void => {
-      timer.cancel();
-      resolve();
-    };
-    result.then(settled, settled);
-  });
 }
