@@ -269,10 +269,10 @@ export class DeadLetters {
     { principal, signal, deadlineMs }: Pick<Caller, 'principal' | 'signal' | 'deadlineMs'>,
     use: (session: Session) => Promise<Result>,
   ): Promise<Result> {
-    const mayUse: Caller['mayUse'] = (_, actions) => actions?.includes('join') === true;
+    const mayUse: Caller['mayUse'] = (_name, _actions, isRequired = false) => isRequired;
     // The call may have come through another node, which says nothing about its way to the log.
     const caller = { principal, signal, deadlineMs, mayUse, timesForwarded: 0 };
-    const session = this.#with.broker.session(caller, { isAuthorized: true });
+    const session = this.#with.broker.session(caller);
     return await use(session).finally(() => session.close());
   }
 }
