@@ -13,8 +13,6 @@
  */
 export type { Cluster, ClusterServer } from './cluster/directory.js';
 export { type AppendOutcome, CommitlogError, type CommitlogErrorCode, type CommitlogErrorValues } from './errors.js';
-export type { FailedRecord } from './group/attempts.js';
-export type { ConsumedRecord } from './group/iteration.js';
 export { connect } from './node/connect.js';
 export { bytes, type Codec, json, text } from './public/codec.js';
 export type {
@@ -26,10 +24,12 @@ export type {
 } from './public/commitlog.js';
 export type {
   ConsumedLog,
+  ConsumedRecord,
   ConsumeFrom,
   Consumer,
   ConsumerCallbacks,
   ConsumerSettings,
+  FailedRecord,
   TransformTarget,
 } from './public/consumer.js';
 export type { Duration } from './public/duration.js';

@@ -1,6 +1,6 @@
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { SessionWorld } from '../src/group/session-world.js';
+import { ConnectedWorld } from '../src/group/connected-world.js';
 import { type Commitlog, type CommitlogError, connect, json, type Output, type ReadOptions } from '../src/index.js';
 
 let cluster: TestCluster;
@@ -62,7 +62,7 @@ test('transform passes tombstones on, and finds its last result after compaction
   await client.log('copy').append(7, { key: 'c' });
   await client.logs.compact('copy');
   await log.appendBatch([{ key: 'b', tombstone: true }]);
-  const get = vi.spyOn(SessionWorld.prototype, 'get');
+  const get = vi.spyOn(ConnectedWorld.prototype, 'get');
   onTestFinished(() => get.mockRestore());
   await copyUntil('4 b');
   await expect(get.mock.results[0]!.value).resolves.toMatchObject({

@@ -2,9 +2,9 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ChannelCredentials } from '@commitlog/api/client';
 import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
-import { Session } from '../../../apps/client/src/connection/session.js';
+import { LogScope } from '../../../apps/client/src/connection/log-scope.js';
+import { ConnectedWorld } from '../../../apps/client/src/group/connected-world.js';
 import { type LogWork, Member } from '../../../apps/client/src/group/member.js';
-import { SessionWorld } from '../../../apps/client/src/group/session-world.js';
 import { GroupSyncs } from '../../../apps/client/src/group/syncs.js';
 
 export interface SavesInit {
@@ -25,34 +25,34 @@ interface Work extends LogWork {
  * of an application is a client with connections of its own.
  */
 export class Saves {
-  readonly #sessions: readonly Session[];
+  readonly #scopes: readonly LogScope[];
   /** The logs of each member. */
   readonly #works: Set<Work>[] = [];
   #syncs: readonly GroupSyncs[] = [];
   #saved = 0;
   #isFast = false;
 
-  private constructor(sessions: readonly Session[]) {
-    this.#sessions = sessions;
+  private constructor(scopes: readonly LogScope[]) {
+    this.#scopes = scopes;
   }
 
   /** Connects the processes. They have no members yet. */
   static async connect({ servers, processes }: SavesInit, credentials: ChannelCredentials): Promise<Saves> {
     const init = { log: 'default', servers, deadlineMs: 60_000, pendingBytesMax: 2 ** 21 };
-    const sessions: Session[] = [];
+    const scopes: LogScope[] = [];
     for (let at = 0; at < processes; at += 1) {
       const defer = (work: () => void): void => process.nextTick(work);
       const machine = { clock: nodeClock, backgroundClock: nodeClock, random: nodeRandom, host: `process-${at}` };
-      const session = new Session(init, { ...machine, credentials, defer });
-      sessions.push(session);
-      await session.connect();
+      const scope = new LogScope(init, { ...machine, credentials, defer });
+      scopes.push(scope);
+      await scope.connect();
     }
-    return new Saves(sessions);
+    return new Saves(scopes);
   }
 
   /** Resolves when each member has a log. */
   async join({ logs, members }: SavesInit): Promise<void> {
-    const worlds = this.#sessions.map((session) => new SessionWorld(session));
+    const worlds = this.#scopes.map((scope) => new ConnectedWorld(scope));
     const processes = worlds.map((world) => ({ world, syncs: new GroupSyncs(world) }));
     this.#syncs = processes.map(({ syncs }) => syncs);
     for (let at = 0; at < members; at += 1) {
@@ -74,12 +74,12 @@ export class Saves {
   /** Stops without leaving the groups. */
   async close(): Promise<void> {
     for (const syncs of this.#syncs) syncs.close();
-    await Promise.all(this.#sessions.map((session) => session.close()));
+    await Promise.all(this.#scopes.map((scope) => scope.close()));
   }
 
   #add(
     { group, logs }: { readonly group: string; readonly logs: readonly string[] },
-    { world, syncs }: { readonly world: SessionWorld; readonly syncs: GroupSyncs },
+    { world, syncs }: { readonly world: ConnectedWorld; readonly syncs: GroupSyncs },
   ): void {
     const works = new Set<Work>();
     this.#works.push(works);

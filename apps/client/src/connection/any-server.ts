@@ -4,7 +4,7 @@ import { featureMissing, isOfEarlierRelease } from '../earlier-releases.js';
 import { CommitlogError } from '../errors.js';
 import { closed, isPassing, toCommitlogError } from '../failures.js';
 import { Backoff } from '../waiting/backoff.js';
-import type { Session } from './session.js';
+import type { LogScope } from './log-scope.js';
 
 /** Fields of a request that make it conditional. Servers of earlier releases ignore them. */
 export interface Condition {
@@ -40,14 +40,14 @@ export interface AnyServerOptions<C = Condition> {
  * @throws CommitlogError `UNSUPPORTED` if the servers do not know the method
  */
 export async function askAnyServer<T, C extends object = Condition>(
-  session: Session,
+  scope: LogScope,
   call: (how: CallTimeout, condition: C) => Promise<T>,
   { isRepeatable = true, isShortRead = false, feature, readCondition }: AnyServerOptions<C>,
 ): Promise<T> {
-  const { clock, random } = session.components;
-  const endMs = clock.monotonicMs() + session.init.deadlineMs;
+  const { clock, random } = scope.components;
+  const endMs = clock.monotonicMs() + scope.init.deadlineMs;
   const backoff = new Backoff(random);
-  let attemptEndMs = isShortRead ? clock.monotonicMs() + session.init.deadlineMs / 3 : endMs;
+  let attemptEndMs = isShortRead ? clock.monotonicMs() + scope.init.deadlineMs / 3 : endMs;
   const timeLeft = (): CallTimeout => ({ timeoutMs: Math.max(attemptEndMs - clock.monotonicMs(), 1) });
   let condition = readCondition === undefined ? ({} as C) : undefined;
   const attempt = async (): Promise<T> => {
@@ -55,17 +55,17 @@ export async function askAnyServer<T, C extends object = Condition>(
     return await call(timeLeft(), condition);
   };
   for (;;) {
-    if (session.isClosed) throw closed('the client');
+    if (scope.isClosed) throw closed('the client');
     try {
-      return await (condition === undefined ? session.keepOpenFor(attempt()) : attempt());
+      return await (condition === undefined ? scope.keepOpenFor(attempt()) : attempt());
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      if (session.isClosed && error.code === 'CANCELLED') throw closed('the client');
+      if (scope.isClosed && error.code === 'CANCELLED') throw closed('the client');
       const delayMs = backoff.nextMs();
       const isOver = clock.monotonicMs() + delayMs >= endMs;
       if (isOver || !mayRepeat(error, isRepeatable || condition === undefined)) throw explained(error, feature);
       if (error.code === 'ABORTED' && readCondition !== undefined) condition = undefined;
-      session.connections.requireFittingTls();
+      scope.connections.requireFittingTls();
       attemptEndMs = endMs;
       await sleep(delayMs, clock);
     }

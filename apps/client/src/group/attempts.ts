@@ -10,20 +10,11 @@ import {
 } from '@commitlog/record';
 import { CommitlogError } from '../errors.js';
 import { describeThrown, isFinal, unencodable } from '../failures.js';
+import type { FailedRecord } from '../public/consumer.js';
 import type { HandlerContext } from '../public/handler.js';
 import { Backoff } from '../waiting/backoff.js';
 import type { LogWorker } from './log-worker.js';
 import type { GroupWorld } from './world.js';
-
-/** A record that could not be processed. */
-export interface FailedRecord {
-  readonly log: string;
-  readonly offset: number;
-  /** What the handler has thrown. */
-  readonly error: unknown;
-  /** Number of attempts so far. */
-  readonly attempts: number;
-}
 
 export interface AttemptsInit {
   readonly group: string;

@@ -1,20 +1,20 @@
-import type { Session } from '../connection/session.js';
+import type { LogScope } from '../connection/log-scope.js';
 import { closed } from '../failures.js';
 import { withNullWarning } from '../logs/null-values.js';
 import type { Codec } from '../public/codec.js';
 import type { Consumer, ConsumerSettings } from '../public/consumer.js';
 import { settledOrLate } from '../waiting/settled-or-late.js';
+import { ConnectedWorld } from './connected-world.js';
 import { CursorReading, type CursorReadingInit } from './cursor-reading.js';
 import { type GroupComponents, GroupConsumer } from './group-consumer.js';
 import { ReadTurns } from './read-turns.js';
-import { SessionWorld } from './session-world.js';
 import { checkedSettings } from './settings.js';
 import { GroupSyncs } from './syncs.js';
 
-const clients = new WeakMap<Session, Consumers>();
+const clients = new WeakMap<LogScope, Consumers>();
 
-/** The consumers of the client to which a session belongs. */
-export function consumersOf({ first }: Session): Consumers {
+/** The consumers of the client to which a scope belongs. */
+export function consumersOf({ first }: LogScope): Consumers {
   const known = clients.get(first);
   if (known !== undefined) return known;
   const consumers = new Consumers(first);
@@ -25,27 +25,27 @@ export function consumersOf({ first }: Session): Consumers {
 
 /** The consumers of a client. They share one call per second to the cluster. */
 class Consumers {
-  readonly #session: Session;
+  readonly #scope: LogScope;
   readonly #shared: GroupComponents;
   readonly #consumers = new Set<{ close(): Promise<void>; abandon(): void }>();
 
-  constructor(session: Session) {
-    const world = new SessionWorld(session);
-    this.#session = session;
-    const turns = new ReadTurns(world.clock, () => session.readsMax);
+  constructor(scope: LogScope) {
+    const world = new ConnectedWorld(scope);
+    this.#scope = scope;
+    const turns = new ReadTurns(world.clock, () => scope.readsMax);
     this.#shared = {
       world,
       syncs: new GroupSyncs(world),
       turns,
-      observerOf: session.components.consumerObserver,
-      outputCodecOf: ({ codec, to }) => withNullWarning(codec, to, session),
+      observerOf: scope.components.consumerObserver,
+      outputCodecOf: ({ codec, to }) => withNullWarning(codec, to, scope),
     };
   }
 
   /** @throws CommitlogError `INVALID_ARGUMENT`, `CLOSED` */
   open<T>(settings: ConsumerSettings<T>, codec: Codec<T>): Consumer<T> {
     const checked = checkedSettings(settings, codec);
-    if (this.#session.isClosed) throw closed('the client');
+    if (this.#scope.isClosed) throw closed('the client');
     const consumer: GroupConsumer<T> = new GroupConsumer(checked, this.#shared, () => this.#consumers.delete(consumer));
     this.#consumers.add(consumer);
     return consumer;
@@ -73,7 +73,7 @@ class Consumers {
     const { clock } = this.#shared.world;
     const consumers = [...this.#consumers];
     const ended = Promise.all(consumers.map((consumer) => consumer.close()));
-    await settledOrLate(ended, this.#session.init.deadlineMs, clock);
+    await settledOrLate(ended, this.#scope.init.deadlineMs, clock);
     for (const consumer of this.#consumers) consumer.abandon();
     this.#shared.syncs.close();
   }

@@ -8,7 +8,7 @@ import {
 } from '@commitlog/api/client';
 import { sleep } from '@commitlog/runtime';
 import { type AnyServerOptions, askAnyServer, type CallTimeout, type Condition } from '../connection/any-server.js';
-import type { Session } from '../connection/session.js';
+import type { LogScope } from '../connection/log-scope.js';
 import { CommitlogError } from '../errors.js';
 import { invalid } from '../failures.js';
 import { describePartitioned } from '../logs/partitions-client.js';
@@ -39,15 +39,15 @@ const requireResetOptions = optionsCheck<ResetOptions>('dryRun', 'logs');
 
 /** Manages consumer groups through any server of the cluster. */
 export class GroupsClient implements Groups {
-  readonly #session: Session;
+  readonly #scope: LogScope;
 
-  constructor(session: Session) {
-    this.#session = session;
+  constructor(scope: LogScope) {
+    this.#scope = scope;
   }
 
   async *list(options: { readonly prefix?: string } = {}): AsyncGenerator<GroupSummary, void, undefined> {
     requireOptions(options);
-    this.#session.components.unknownOptions?.check('groups.list', options);
+    this.#scope.components.unknownOptions?.check('groups.list', options);
     const { prefix = '' } = options;
     for (let after = '', isFirst = true; isFirst || after !== ''; isFirst = false) {
       const request = { prefix, after, limit: pageMax };
@@ -82,7 +82,7 @@ export class GroupsClient implements Groups {
   async reset(name: string, options: ResetOptions): Promise<readonly MovedCursor[]> {
     requireSettings(options, "{ to: 'start' }");
     requireResetOptions(options);
-    this.#session.components.unknownOptions?.check('groups.reset', options);
+    this.#scope.components.unknownOptions?.check('groups.reset', options);
     const { to, logs = [], dryRun = false } = options;
     const names = typeof logs === 'string' ? [logs] : [...logs];
     const request = { group: named(name), logs: names, to: wireFrom(to, 'to'), isDryRun: dryRun };
@@ -99,7 +99,7 @@ export class GroupsClient implements Groups {
 
   async *replay(group: string, options: ReplayOptions = {}): AsyncGenerator<ReplayStep, void, undefined> {
     requireReplayOptions(options);
-    this.#session.components.unknownOptions?.check('groups.replay', options);
+    this.#scope.components.unknownOptions?.check('groups.replay', options);
     const wanted = new Set([options.logs ?? []].flat());
     const { logs } = await this.describe(group, { lag: false });
     // Without a warning, a misspelled name looks like a log without dead letters.
@@ -143,7 +143,7 @@ export class GroupsClient implements Groups {
   /** @returns an empty list unless a partitioned log has this name */
   async #partitionsOf(name: string): Promise<readonly string[]> {
     if (typeof name !== 'string' || !isLogName(name)) return [];
-    const found = await this.#call((_, how) => describePartitioned(this.#session, name, how));
+    const found = await this.#call((_, how) => describePartitioned(this.#scope, name, how));
     return found?.logs.map(({ log }) => log) ?? [];
   }
 
@@ -160,7 +160,7 @@ export class GroupsClient implements Groups {
     request: groupsV1.ReplayDeadLettersRequest,
     { onWaiting }: ReplayOptions,
   ): Promise<groupsV1.ReplayDeadLettersResponse> {
-    const { connections, components } = this.#session;
+    const { connections, components } = this.#scope;
     let refusals = 0;
     for (;;) {
       try {
@@ -179,13 +179,13 @@ export class GroupsClient implements Groups {
 
   async #unchanged(how: CallTimeout): Promise<Condition> {
     // An empty page is enough: names rarely begin with `~`.
-    const { revision } = await this.#session.groups.listGroups({ prefix: '~', after: '', limit: 1 }, how);
+    const { revision } = await this.#scope.groups.listGroups({ prefix: '~', after: '', limit: 1 }, how);
     return { unchangedSince: revision };
   }
 
   #call<T>(call: Call<T>, options: Partial<AnyServerOptions> = {}): Promise<T> {
-    const session = this.#session;
-    return askAnyServer(session, (how, condition) => call(session.groups, how, condition), {
+    const scope = this.#scope;
+    return askAnyServer(scope, (how, condition) => call(scope.groups, how, condition), {
       feature: 'store cursors',
       ...options,
     });

@@ -3,8 +3,8 @@ import type { RecordView } from '@commitlog/record';
 import { type Clock, sleep } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import type { Codec } from '../public/codec.js';
-import type { BatchPlace } from '../public/record.js';
-import { LogRecord } from '../public/record.js';
+import { ConsumedRecord, type RecordOwner } from '../public/consumer.js';
+import type { LogRecord } from '../public/record.js';
 import { wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
 import { Changes } from '../waiting/changes.js';
@@ -12,46 +12,6 @@ import type { Attempts } from './attempts.js';
 import type { HandlerCall } from './handler-calls.js';
 import { type LogWorker, sliceMs } from './log-worker.js';
 import type { Processor } from './processor.js';
-
-/** The log of a record, while a consumer has it. */
-export interface RecordOwner {
-  readonly log: string;
-  readonly signal: AbortSignal;
-  /** This record and all before it are processed. */
-  acknowledged(record: LogRecord<unknown>, nextOffset: number): void;
-}
-
-/** A record of a `for await` loop over a consumer. */
-export class ConsumedRecord<T> extends LogRecord<T> {
-  /** Name of the log. */
-  readonly log: string;
-  readonly #owner: RecordOwner;
-  readonly #nextOffset: number;
-
-  constructor(view: RecordView, place: BatchPlace, codec: Codec<T>, owner: RecordOwner) {
-    super(view, place, codec);
-    this.log = owner.log;
-    this.#owner = owner;
-    this.#nextOffset = view.offset + 1;
-  }
-
-  /**
-   * Aborted when another process may have taken over the log. To give up the record, leave the
-   * loop: the `ack()` of a later record would include this one.
-   */
-  get signal(): AbortSignal {
-    return this.#owner.signal;
-  }
-
-  /**
-   * Moves the cursor of the log after this record: it and all records before it are processed. The
-   * cursor is saved in the background. If the consumer has given up the log, the record comes
-   * again, and `on.error` or a process warning says so, once for the log.
-   */
-  ack(): void {
-    this.#owner.acknowledged(this, this.#nextOffset);
-  }
-}
 
 interface IterationComponents {
   readonly clock: Clock;

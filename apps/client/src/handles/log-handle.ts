@@ -4,7 +4,7 @@ import { isLogName, logNameProblem } from '@commitlog/api/client';
 import { recordsOf } from '../append/batch-records.js';
 import { LogProducer } from '../append/log-producer.js';
 import type { Cluster } from '../cluster/directory.js';
-import type { Session } from '../connection/session.js';
+import type { LogScope } from '../connection/log-scope.js';
 import { CommitlogError } from '../errors.js';
 import { closed, invalidCall, rejected } from '../failures.js';
 import { consumersOf } from '../group/consumers.js';
@@ -13,7 +13,7 @@ import { requireGroupName, wireFrom } from '../group/settings.js';
 import { named } from '../logs/log-messages.js';
 import { LogsClient } from '../logs/logs-client.js';
 import { withNullWarning } from '../logs/null-values.js';
-import { PartitionsClient } from '../logs/partitions-client.js';
+import { createPartitioned, openPartitioned } from '../logs/partitions-client.js';
 import { type Codec, requireCodec } from '../public/codec.js';
 import type { Commitlog, DeleteOptions, GetOptions, PartitionedLog } from '../public/commitlog.js';
 import type { Consumer, ConsumerSettings } from '../public/consumer.js';
@@ -37,8 +37,8 @@ import {
 } from '../public/record.js';
 import type { Table, TableOptions } from '../public/table.js';
 import { LogReading } from '../read/log-reading.js';
+import { ConnectedLogs } from '../table/connected-logs.js';
 import { LogTable } from '../table/log-table.js';
-import { SessionLogs } from '../table/session-logs.js';
 import { Partitions } from './partitioned-log.js';
 import { StrayDeletions } from './stray-deletions.js';
 
@@ -58,23 +58,23 @@ const tableBytesMaxDefault = 256 * 1024 * 1024;
 
 /** A log with values of one type. Several handles may share their connections. */
 export class LogHandle<T> implements Commitlog<T> {
-  readonly #session: Session;
+  readonly #scope: LogScope;
   readonly #codec: Codec<T>;
   /** The codec for appends to this log. */
   readonly #encoder: Codec<T>;
 
-  constructor(session: Session, codec: Codec<T>) {
-    this.#session = session;
+  constructor(scope: LogScope, codec: Codec<T>) {
+    this.#scope = scope;
     this.#codec = codec;
-    this.#encoder = withNullWarning(codec, session.init.log, session);
+    this.#encoder = withNullWarning(codec, scope.init.log, scope);
   }
 
   get name(): string {
-    return this.#session.init.log;
+    return this.#scope.init.log;
   }
 
   get cluster(): Cluster {
-    const { term, servers } = this.#session.directory;
+    const { term, servers } = this.#scope.directory;
     return { term, servers };
   }
 
@@ -82,7 +82,7 @@ export class LogHandle<T> implements Commitlog<T> {
     try {
       requireAppendOptions(options);
       const { expectedOffset, signal } = options;
-      const { components, appends } = this.#session;
+      const { components, appends } = this.#scope;
       const record = recordOf(
         this.#encoder,
         value,
@@ -108,7 +108,7 @@ export class LogHandle<T> implements Commitlog<T> {
       if (hasRecordOptions(options)) {
         throw invalidCall('key, headers and producerTimeMs belong to each record: write [{ value, key }]');
       }
-      const { components, appends } = this.#session;
+      const { components, appends } = this.#scope;
       const encoded = recordsOf(records, this.#encoder, components.clock.wallMs());
       return appends.appendBatch(encoded, options.expectedOffset, options.signal);
     } catch (error) {
@@ -119,7 +119,7 @@ export class LogHandle<T> implements Commitlog<T> {
   delete(key: Uint8Array | string, options: DeleteOptions = {}): Promise<Appended> {
     try {
       requireAppendOptions(options);
-      const { components, appends } = this.#session;
+      const { components, appends } = this.#scope;
       const { headers, producerTimeMs, expectedOffset, signal } = options;
       const record = tombstoneOf({ key, headers, producerTimeMs }, components.clock.wallMs());
       return appends.append(record, expectedOffset, signal);
@@ -130,29 +130,29 @@ export class LogHandle<T> implements Commitlog<T> {
 
   producer(settings: ProducerSettings = {}): Producer<T> {
     requireProducerSettings(settings);
-    this.#session.components.unknownOptions?.check('producer', settings);
+    this.#scope.components.unknownOptions?.check('producer', settings);
     const { name, settleMs = 0 } = settings;
     if (name !== undefined) requireName(name);
     requireOffset('settleMs', settleMs);
-    const { sender, release } = this.#session.openSender(name, {
+    const { sender, release } = this.#scope.openSender(name, {
       mode: 'stream',
       isNamed: name !== undefined,
       settleMs,
     });
-    const { clock } = this.#session.components;
+    const { clock } = this.#scope.components;
     return new LogProducer(name, { sender, codec: this.#encoder, clock, onOver: release });
   }
 
   read(options: ReadOptions = {}): Reading<T> {
     requireReadOptions(options);
-    this.#session.components.unknownOptions?.check('read', options);
+    this.#scope.components.unknownOptions?.check('read', options);
     return options.cursor === undefined ? this.#read(options) : this.#readWithCursor(options.cursor, options);
   }
 
   consumer<U = T>(settings: ConsumerSettings<U>): Consumer<U> {
-    this.#session.components.unknownOptions?.check('consumer', settings);
+    this.#scope.components.unknownOptions?.check('consumer', settings);
     // Without a codec of its own, the consumer has values of this log's type.
-    return consumersOf(this.#session).open(settings, this.#codec as unknown as Codec<U>);
+    return consumersOf(this.#scope).open(settings, this.#codec as unknown as Codec<U>);
   }
 
   #readWithCursor(cursor: string, { from = 'start', ...options }: ReadOptions): Reading<T> {
@@ -161,8 +161,8 @@ export class LogHandle<T> implements Commitlog<T> {
     if (typeof from === 'object' && 'last' in from) throw invalidCall('from: { last } cannot be used with a cursor');
     // Check the options now, as a read without a cursor does.
     void this.#read({ ...options, from }).close();
-    const { init } = this.#session;
-    return consumersOf(this.#session).read({
+    const { init } = this.#scope;
+    return consumersOf(this.#scope).read({
       ...{ cursor, log: init.log, from: wireFrom(from), deadlineMs: init.deadlineMs, signal: options.signal },
       limit: options.limit,
       read: (offset, logId, limit, onPassed) => this.#read({ ...options, from: { offset }, logId, limit }, onPassed),
@@ -180,9 +180,9 @@ export class LogHandle<T> implements Commitlog<T> {
     if (consistency !== undefined && consistency !== 'committed' && consistency !== 'linearizable') {
       throw invalidCall(`consistency: expected 'committed' or 'linearizable', got ${JSON.stringify(consistency)}`);
     }
-    const session = this.#session;
-    if (session.isClosed) throw closed('the log');
-    const { readComponents, init } = session;
+    const scope = this.#scope;
+    if (scope.isClosed) throw closed('the log');
+    const { readComponents, init } = scope;
     // An acknowledged record is committed, and a linearizable read includes all committed records.
     const isLinearizable = consistency === 'linearizable' || atLeast !== undefined;
     const confirmsEnd = consistency === undefined && atLeast === undefined;
@@ -202,15 +202,15 @@ export class LogHandle<T> implements Commitlog<T> {
         codec: this.#codec,
         signal,
       },
-      { onOver: () => session.removeReading(reading), onPassed, ...readComponents },
+      { onOver: () => scope.removeReading(reading), onPassed, ...readComponents },
     );
-    session.addReading(reading);
+    scope.addReading(reading);
     return reading;
   }
 
   async get(at: number | Position, given: GetOptions = {}): Promise<LogRecord<T>> {
     requireGetOptions(given);
-    this.#session.components.unknownOptions?.check('get', given);
+    this.#scope.components.unknownOptions?.check('get', given);
     const { signal, logId, forkSource = false } = given;
     const offset = typeof at === 'number' ? at : at?.offset;
     requireOffset('offset', offset);
@@ -242,12 +242,12 @@ export class LogHandle<T> implements Commitlog<T> {
 
   withCodec<U>(codec: Codec<U>): Commitlog<U> {
     requireCodec(codec, 'encode', 'decode');
-    return new LogHandle(this.#session, codec);
+    return new LogHandle(this.#scope, codec);
   }
 
   log(name: string): Commitlog<T> {
     if (typeof name !== 'string' || !isLogName(name)) throw invalidCall(logNameProblem(String(name)));
-    return new LogHandle(this.#session.of(name), this.#codec);
+    return new LogHandle(this.#scope.of(name), this.#codec);
   }
 
   async partitioned(
@@ -255,26 +255,25 @@ export class LogHandle<T> implements Commitlog<T> {
     partitions?: number,
     settings: PartitionedLogSettings = {},
   ): Promise<PartitionedLog<T>> {
-    this.#session.components.unknownOptions?.check('partitioned', settings);
+    this.#scope.components.unknownOptions?.check('partitioned', settings);
     if (partitions === undefined && Object.values(settings ?? {}).some((value) => value !== undefined)) {
       throw invalidCall('partitions: expected a number, because settings are for creating the log');
     }
-    const client = new PartitionsClient(this.#session);
     const { hash, logs, partitioned } = await (partitions === undefined
-      ? client.open(name)
-      : client.create(name, partitions, settings));
-    for (const { log } of logs) this.#session.of(log).useAsPartition({ count: logs.length, hash });
-    const directories = logs.map(({ log }) => this.#session.of(log).directory);
+      ? openPartitioned(this.#scope, name)
+      : createPartitioned(this.#scope, name, partitions, settings));
+    for (const { log } of logs) this.#scope.of(log).useAsPartition({ count: logs.length, hash });
+    const directories = logs.map(({ log }) => this.#scope.of(log).directory);
     const names = logs.map(({ log }) => log);
-    const strays = partitioned?.compaction && new StrayDeletions({ name, logs: names }, this.#session.first);
-    const handles = names.map((log) => new LogHandle(this.#session.of(log), this.#codec));
+    const strays = partitioned?.compaction && new StrayDeletions({ name, logs: names }, this.#scope.first);
+    const handles = names.map((log) => new LogHandle(this.#scope.of(log), this.#codec));
     return new Partitions<T>(
       { name, hash, ids: logs.map(({ id }) => id) },
       {
         logs: handles,
         directories,
         strays,
-        client: this.#session.first,
+        client: this.#scope.first,
         prepare: (partition, value, options) => handles[partition]!.#prepare(value, options),
       },
     );
@@ -283,21 +282,21 @@ export class LogHandle<T> implements Commitlog<T> {
   #prepare(value: T, options: AppendOptions): () => Promise<Appended> {
     requireAppendOptions(options);
     const { expectedOffset, signal } = options;
-    const { components, appends } = this.#session;
+    const { components, appends } = this.#scope;
     const record = copyOfRecord(recordOf(this.#encoder, value, options, components.clock.wallMs()));
     return () => appends.append(record, expectedOffset, signal);
   }
 
   async table<U = T>(name: string, options: TableOptions<U> = {}): Promise<Table<U>> {
     requireTableOptions(options);
-    const { init, components, first } = this.#session;
+    const { init, components, first } = this.#scope;
     components.unknownOptions?.check('table', options);
     // Without a codec of its own, the table has values of this log's type.
     const { codec = this.#codec as unknown as Codec<U>, maxBytes = tableBytesMaxDefault, signal } = options;
     requireCodec(codec, 'encode', 'decode');
     requireOffset('maxBytes', maxBytes);
     requireSignal(signal);
-    const logs = new SessionLogs(named(name), first);
+    const logs = new ConnectedLogs(named(name), first);
     const { clock, random } = components;
     const table = new LogTable(
       { name, codec: withNullWarning(codec, name, first), maxBytes, deadlineMs: init.deadlineMs },
@@ -308,15 +307,15 @@ export class LogHandle<T> implements Commitlog<T> {
   }
 
   get logs(): Logs {
-    return new LogsClient(this.#session);
+    return new LogsClient(this.#scope);
   }
 
   get groups(): Groups {
-    return new GroupsClient(this.#session);
+    return new GroupsClient(this.#scope);
   }
 
   close(): Promise<void> {
-    return this.#session.close();
+    return this.#scope.close();
   }
 
   [Symbol.asyncDispose](): Promise<void> {

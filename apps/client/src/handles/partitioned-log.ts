@@ -2,7 +2,7 @@ import { inspect } from 'node:util';
 import { type PartitionHash, type Partitioning, partitionOf } from '@commitlog/api/client';
 import type { KeyedWrite } from '../append/key-order.js';
 import type { Directory } from '../cluster/directory.js';
-import type { Session } from '../connection/session.js';
+import type { LogScope } from '../connection/log-scope.js';
 import { CommitlogError } from '../errors.js';
 import { invalidCall, rejected } from '../failures.js';
 import type {
@@ -34,7 +34,7 @@ export interface PartitionsComponents<T> {
   readonly directories: readonly Pick<Directory, 'partitioning'>[];
   /** Only for a compacted log. */
   readonly strays: StrayDeletions | undefined;
-  readonly client: Pick<Session, 'keyOrder' | 'finishBeforeClose' | 'components'>;
+  readonly client: Pick<LogScope, 'keyOrder' | 'finishBeforeClose' | 'components'>;
   /** Encodes a record for a later append, because the program may change the value meanwhile. */
   readonly prepare: (partition: number, value: T, options: KeyedAppendOptions) => () => Promise<Appended>;
 }

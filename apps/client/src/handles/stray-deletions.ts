@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { hasErrorCode, TaskLimit, untilAborted } from '@commitlog/runtime';
 import { askAnyServer } from '../connection/any-server.js';
-import type { Session } from '../connection/session.js';
+import type { LogScope } from '../connection/log-scope.js';
 import { CommitlogError } from '../errors.js';
 import { aborted } from '../failures.js';
 import type { AppendStray, DeletedStrays } from '../public/commitlog.js';
@@ -52,13 +52,13 @@ const searchesMax = 32;
 /** Deletes keys from the partitions of a compacted log that their hashes do not select. */
 export class StrayDeletions {
   readonly #init: StrayDeletionsInit;
-  readonly #client: Session;
+  readonly #client: LogScope;
   readonly #searches = new TaskLimit(searchesMax);
   /** The last round, until it begins. A search must see all records from before its deletions. */
   #waiting: Round | undefined;
   #idle: Promise<unknown> = Promise.resolve();
 
-  constructor(init: StrayDeletionsInit, client: Session) {
+  constructor(init: StrayDeletionsInit, client: LogScope) {
     this.#init = init;
     this.#client = client;
   }

@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 import { sleep, untilAborted } from '@commitlog/runtime';
 import { askAnyServer } from '../connection/any-server.js';
-import type { Session } from '../connection/session.js';
+import type { LogScope } from '../connection/log-scope.js';
 import { CommitlogError } from '../errors.js';
 import { aborted, invalid } from '../failures.js';
 import type { CompactedLog, CompactOptions, LogDescription, LogDetails } from '../public/logs.js';
@@ -11,7 +11,7 @@ import { compactionStatusOf } from './log-messages.js';
 import { partitionMissing } from './partitions-client.js';
 
 interface CompactionComponents {
-  readonly session: Session;
+  readonly scope: LogScope;
   readonly describe: () => Promise<LogDetails>;
 }
 
@@ -23,7 +23,7 @@ const askEveryMs = { first: 20, max: 500 };
 /** Compacts a log or all its partitions, and waits for the runs. @throws CommitlogError */
 export async function compactLogs(
   { signal, onProgress }: CompactOptions,
-  { session, describe }: CompactionComponents,
+  { scope, describe }: CompactionComponents,
 ): Promise<CompactedLog[]> {
   requireSignal(signal);
   if (onProgress !== undefined && typeof onProgress !== 'function') {
@@ -35,7 +35,7 @@ export async function compactLogs(
     const results: CompactedLog[] = [];
     const waiting = logs.entries();
     const work = async (): Promise<void> => {
-      for (const [at, log] of waiting) results[at] = await compactLog(log, onProgress, ended.signal, session);
+      for (const [at, log] of waiting) results[at] = await compactLog(log, onProgress, ended.signal, scope);
     };
     await untilAborted(Promise.all(Array.from({ length: runsMax }, work)), signal);
     return results;
@@ -63,14 +63,14 @@ async function compactLog(
   { name: log, id: logId }: LogDescription,
   onProgress: CompactOptions['onProgress'],
   signal: AbortSignal,
-  session: Session,
+  scope: LogScope,
 ): Promise<CompactedLog> {
-  const { clock, random } = session.components;
+  const { clock, random } = scope.components;
   const backoff = new Backoff(random, askEveryMs);
   for (let since: bigint | undefined; ; ) {
     signal.throwIfAborted();
     const request = { log, logId, since };
-    const response = await askAnyServer(session, (how) => session.logs.compactLog(request, how), {
+    const response = await askAnyServer(scope, (how) => scope.logs.compactLog(request, how), {
       feature: 'compact logs',
     });
     signal.throwIfAborted();

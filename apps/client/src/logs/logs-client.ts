@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 import type { logsV1 } from '@commitlog/api/client';
 import { type AnyServerOptions, askAnyServer, type CallTimeout, type Condition } from '../connection/any-server.js';
-import type { Session } from '../connection/session.js';
+import type { LogScope } from '../connection/log-scope.js';
 import { settingsIgnored } from '../earlier-releases.js';
 import { CommitlogError } from '../errors.js';
 import { invalid } from '../failures.js';
@@ -34,7 +34,7 @@ import {
   returnedSettings,
   wireSettings,
 } from './log-messages.js';
-import { describePartitioned, isMissingOrDenied, PartitionsClient } from './partitions-client.js';
+import { adoptPartitions, createPartitioned, describePartitioned, isMissingOrDenied } from './partitions-client.js';
 
 type Call<T, C = Condition> = (client: LogsService, how: CallTimeout, condition: C) => Promise<T>;
 
@@ -53,15 +53,15 @@ const withForkSources = { deleted: false, forkSources: true };
 
 /** Manages logs through any server of the cluster. */
 export class LogsClient implements Logs {
-  readonly #session: Session;
+  readonly #scope: LogScope;
 
-  constructor(session: Session) {
-    this.#session = session;
+  constructor(scope: LogScope) {
+    this.#scope = scope;
   }
 
   async create(name: string, settings: NewLogSettings = {}): Promise<LogDescription> {
     requireNewLogSettings(settings);
-    this.#session.components.unknownOptions?.check('logs.create', settings);
+    this.#scope.components.unknownOptions?.check('logs.create', settings);
     const { contentType, ttl, partitions, hash } = settings;
     if (partitions !== undefined) return await this.#createPartitioned(name, partitions, settings);
     if (hash !== undefined) throw invalid('hash: expected it only together with `partitions`');
@@ -76,19 +76,20 @@ export class LogsClient implements Logs {
   }
 
   async #createPartitioned(name: string, partitions: number, settings: NewLogSettings): Promise<LogDescription> {
-    const client = new PartitionsClient(this.#session);
-    const { partitioned } = await client.create(name, partitions, settings, { refusesOrdinaryLogs: true });
+    const { partitioned } = await createPartitioned(this.#scope, name, partitions, settings, {
+      refusesOrdinaryLogs: true,
+    });
     return describedPartitioned(partitioned);
   }
 
   async adopt(name: string, options: AdoptOptions): Promise<LogDescription> {
-    this.#session.components.unknownOptions?.check('logs.adopt', options);
-    return describedPartitioned(await new PartitionsClient(this.#session).adopt(name, options));
+    this.#scope.components.unknownOptions?.check('logs.adopt', options);
+    return describedPartitioned(await adoptPartitions(this.#scope, name, options));
   }
 
   async *list(options: ListOptions = {}): AsyncGenerator<LogDescription, void, undefined> {
     requireOptions(options);
-    this.#session.components.unknownOptions?.check('logs.list', options);
+    this.#scope.components.unknownOptions?.check('logs.list', options);
     const { prefix = '', deleted = false, forkSources, partitioned = false } = options;
     for (let after = '', isFirst = true; isFirst || after !== ''; isFirst = false) {
       const request = { prefix, deleted, after, limit: 0, forkSources };
@@ -105,7 +106,7 @@ export class LogsClient implements Logs {
   }
 
   async change(name: string, settings: Parameters<Logs['change']>[1]): Promise<LogDescription> {
-    this.#session.components.unknownOptions?.check('logs.change', settings);
+    this.#scope.components.unknownOptions?.check('logs.change', settings);
     const requestOf = (wanted: LogSettings): logsV1.ChangeLogRequest => {
       requireSettings(wanted, "{ retention: { maxAge: '30d' } }");
       return { log: named(name), ...wireSettings(wanted) };
@@ -148,8 +149,8 @@ export class LogsClient implements Logs {
 
   async compact(name: string, options: CompactOptions = {}): Promise<readonly CompactedLog[]> {
     requireOptions(options);
-    this.#session.components.unknownOptions?.check('logs.compact', options);
-    return await compactLogs(options, { session: this.#session, describe: () => this.describe(name) });
+    this.#scope.components.unknownOptions?.check('logs.compact', options);
+    return await compactLogs(options, { scope: this.#scope, describe: () => this.describe(name) });
   }
 
   async delete(name: string): Promise<DeletedLog> {
@@ -162,7 +163,7 @@ export class LogsClient implements Logs {
 
   async undelete(name: string, options: NameOptions & { readonly as?: string } = {}): Promise<LogDescription> {
     requireOptions(options);
-    this.#session.components.unknownOptions?.check('logs.undelete', options);
+    this.#scope.components.unknownOptions?.check('logs.undelete', options);
     const { as } = options;
     const request = { log: named(name), newName: as === undefined ? '' : named(as), force: forceOf(options) };
     const undelete: Call<LogDescription, LogKind> = (client, how, kind) => kind.undelete(client, request, how);
@@ -195,7 +196,7 @@ export class LogsClient implements Logs {
   async createToken(settings: TokenSettings): Promise<Token> {
     requireSettings(settings, "{ logs: 'chat/*', allow: 'consume' }");
     requireTokenSettings(settings);
-    this.#session.components.unknownOptions?.check('logs.createToken', settings);
+    this.#scope.components.unknownOptions?.check('logs.createToken', settings);
     const { logs, allow, groups = [], adminGroups = [], ttl = '1h' } = settings;
     const request = {
       logs: [logs].flat(),
@@ -212,7 +213,7 @@ export class LogsClient implements Logs {
   async #lastDeleted(name: string, how: CallTimeout): Promise<LogKind> {
     const lastMsOf = async (kind: LogKind, filter = {}): Promise<number> => {
       const request = { prefix: name, deleted: true, after: '', limit: 0, ...filter };
-      const { logs } = await kind.list(this.#session.logs, request, how);
+      const { logs } = await kind.list(this.#scope.logs, request, how);
       return Math.max(0, ...logs.filter((log) => log.name === name).map(({ deleteTimeMs = 0 }) => deleteTimeMs));
     };
     const partitionedMs = await lastMsOf(partitionedLogs);
@@ -251,12 +252,12 @@ export class LogsClient implements Logs {
   /** One attempt. Asks for a plain log first, so that the usual case takes one call. */
   async #find(name: string, how: CallTimeout): Promise<Found> {
     try {
-      const { log, replicas, revision, compactionStatus } = await this.#session.logs.describeLog({ log: name }, how);
+      const { log, replicas, revision, compactionStatus } = await this.#scope.logs.describeLog({ log: name }, how);
       const servers = replicas.filter(({ isLeaving }) => !isLeaving).map(({ nodeId }) => nodeId);
       const status = compactionStatus && { compactionStatus: compactionStatusOf(compactionStatus) };
       return { kind: plainLogs, log: { ...described(log), servers, ...status }, revision };
     } catch (error) {
-      const found = isMissingOrDenied(error) && (await describePartitioned(this.#session, name, how));
+      const found = isMissingOrDenied(error) && (await describePartitioned(this.#scope, name, how));
       if (!found) throw error;
       const { partitioned, logs, missing, revision } = found;
       const log = { ...describedPartitioned(partitioned), servers: [], logs: logs.map(described), missing };
@@ -277,8 +278,8 @@ export class LogsClient implements Logs {
   }
 
   #call<T, C extends object = Condition>(call: Call<T, C>, options: Partial<AnyServerOptions<C>> = {}): Promise<T> {
-    const session = this.#session;
-    return askAnyServer(session, (how, condition) => call(session.logs, how, condition), {
+    const scope = this.#scope;
+    return askAnyServer(scope, (how, condition) => call(scope.logs, how, condition), {
       feature: 'manage logs',
       ...options,
     });

@@ -1,11 +1,11 @@
-import type { Session } from '../connection/session.js';
+import type { LogScope } from '../connection/log-scope.js';
 import { CommitlogError } from '../errors.js';
 import type { Codec } from '../public/codec.js';
 import { findLog } from './log-lookup.js';
-import { PartitionsClient } from './partitions-client.js';
+import { findPartitioned } from './partitions-client.js';
 
 /** The logs that each client has looked up because of a `null`. */
-const checkedLogs = new WeakMap<Session, Set<string>>();
+const checkedLogs = new WeakMap<LogScope, Set<string>>();
 const checkedMax = 1000;
 
 /**
@@ -14,7 +14,7 @@ const checkedMax = 1000;
  *
  * @param log the name of a log or a partitioned log
  */
-export function withNullWarning<T>(codec: Codec<T>, log: string, { first }: Session): Codec<T> {
+export function withNullWarning<T>(codec: Codec<T>, log: string, { first }: LogScope): Codec<T> {
   return {
     encode(value) {
       const bytes = codec.encode(value);
@@ -26,7 +26,7 @@ export function withNullWarning<T>(codec: Codec<T>, log: string, { first }: Sess
   };
 }
 
-function check(log: string, client: Session): void {
+function check(log: string, client: LogScope): void {
   const checked = checkedLogs.get(client) ?? new Set();
   if (checked.has(log) || checked.size === checkedMax) return;
   checkedLogs.set(client, checked.add(log));
@@ -36,8 +36,8 @@ function check(log: string, client: Session): void {
   });
 }
 
-async function warnIfCompacted(log: string, client: Session): Promise<void> {
-  const found = (await findLog(client, log)) ?? (await new PartitionsClient(client).find(log))?.logs[0];
+async function warnIfCompacted(log: string, client: LogScope): Promise<void> {
+  const found = (await findLog(client, log)) ?? (await findPartitioned(client, log))?.logs[0];
   if (found?.compaction === undefined) return;
   const message = `the compacted log "${found.partition?.name ?? log}" stores null as a value, so its key stays. Only a tombstone deletes a key: use delete(key), or { key, tombstone: true }`;
   client.components.warn?.(new CommitlogError('INVALID_ARGUMENT', message));

@@ -1,3 +1,4 @@
+/** Creates, finds and adopts partitioned logs through any server of the cluster. */
 import { inspect } from 'node:util';
 import {
   ApiError,
@@ -8,7 +9,7 @@ import {
   partitionsMax,
 } from '@commitlog/api/client';
 import { askAnyServer, type CallTimeout } from '../connection/any-server.js';
-import type { Session } from '../connection/session.js';
+import type { LogScope } from '../connection/log-scope.js';
 import { isOfEarlierRelease } from '../earlier-releases.js';
 import { CommitlogError } from '../errors.js';
 import { invalid } from '../failures.js';
@@ -27,75 +28,70 @@ export interface OpenPartitions {
 
 const requirePartitionedSettings = optionsCheck<PartitionedLogSettings>('hash', 'contentType');
 
-/** Creates, finds and adopts partitioned logs through any server of the cluster. */
-export class PartitionsClient {
-  readonly #session: Session;
+/**
+ * Succeeds if the log exists with these settings. Next to a plain log with this name, and during
+ * an upgrade, the partitions are ordinary logs. With `refusesOrdinaryLogs`, the call fails then.
+ */
+export async function createPartitioned(
+  scope: LogScope,
+  name: string,
+  partitions: number,
+  settings: NewLogSettings,
+  { refusesOrdinaryLogs }: { readonly refusesOrdinaryLogs?: boolean } = {},
+): Promise<OpenPartitions> {
+  requirePartitioning(partitions, settings);
+  const { hash, contentType, ttl } = settings;
+  if (ttl !== undefined) throw invalid('ttl: expected none, because partitions would expire one by one. Use retention');
+  const request = { name: named(name), partitions, ...wireSettings(settings), force: forceOf(settings) };
+  const isBasic = hash !== 'murmur2' && contentType === undefined && request.compaction === undefined;
+  const { logs } = scope;
+  const call = (how: CallTimeout) =>
+    logs.createPartitionedLog({ ...request, hash, contentType, refusesOrdinaryLogs }, how).catch((error: unknown) => {
+      if (isBasic && !refusesOrdinaryLogs && isOfEarlierRelease(error)) return logs.openPartitions(request, how);
+      throw error;
+    });
+  const feature = isBasic ? 'create partitioned logs' : 'store these settings of a partitioned log';
+  const created = opened(await askAnyServer(scope, call, { feature }));
+  requireCompaction(name, settings, created.logs[0]);
+  return created;
+}
 
-  constructor(session: Session) {
-    this.#session = session;
-  }
+/** @throws CommitlogError `LOG_NOT_FOUND`, also if one partition is missing */
+export async function openPartitioned(scope: LogScope, name: string): Promise<OpenPartitions> {
+  const request = { name: named(name) };
+  const call = (how: CallTimeout) => scope.logs.describePartitionedLog(request, how);
+  const feature = 'open a partitioned log without its number of partitions';
+  return whole(name, await askAnyServer(scope, call, { feature, isShortRead: true }));
+}
 
-  /**
-   * Succeeds if the log exists with these settings. Next to a plain log with this name, and during
-   * an upgrade, the partitions are ordinary logs. With `refusesOrdinaryLogs`, the call fails then.
-   */
-  async create(
-    name: string,
-    partitions: number,
-    settings: NewLogSettings,
-    { refusesOrdinaryLogs }: { readonly refusesOrdinaryLogs?: boolean } = {},
-  ): Promise<OpenPartitions> {
-    requirePartitioning(partitions, settings);
-    const { hash, contentType, ttl } = settings;
-    if (ttl !== undefined)
-      throw invalid('ttl: expected none, because partitions would expire one by one. Use retention');
-    const request = { name: named(name), partitions, ...wireSettings(settings), force: forceOf(settings) };
-    const isBasic = hash !== 'murmur2' && contentType === undefined && request.compaction === undefined;
-    const { logs } = this.#session;
-    const call = (how: CallTimeout) =>
-      logs.createPartitionedLog({ ...request, hash, contentType, refusesOrdinaryLogs }, how).catch((error: unknown) => {
-        if (isBasic && !refusesOrdinaryLogs && isOfEarlierRelease(error)) return logs.openPartitions(request, how);
-        throw error;
-      });
-    const feature = isBasic ? 'create partitioned logs' : 'store these settings of a partitioned log';
-    const created = opened(await askAnyServer(this.#session, call, { feature }));
-    requireCompaction(name, settings, created.logs[0]);
-    return created;
-  }
+/** As {@link openPartitioned}, but returns `undefined` if no partitioned log has this name. */
+export async function findPartitioned(scope: LogScope, name: string): Promise<OpenPartitions | undefined> {
+  const call = (how: CallTimeout) => describePartitioned(scope, name, how);
+  const found = await askAnyServer(scope, call, { feature: 'find logs', isShortRead: true });
+  return found && whole(name, found);
+}
 
-  /** @throws CommitlogError `LOG_NOT_FOUND`, also if one partition is missing */
-  async open(name: string): Promise<OpenPartitions> {
-    const request = { name: named(name) };
-    const call = (how: CallTimeout) => this.#session.logs.describePartitionedLog(request, how);
-    const feature = 'open a partitioned log without its number of partitions';
-    return whole(name, await askAnyServer(this.#session, call, { feature, isShortRead: true }));
-  }
-
-  /** As {@link open}, but returns `undefined` if no partitioned log has this name. */
-  async find(name: string): Promise<OpenPartitions | undefined> {
-    const call = (how: CallTimeout) => describePartitioned(this.#session, name, how);
-    const found = await askAnyServer(this.#session, call, { feature: 'find logs', isShortRead: true });
-    return found && whole(name, found);
-  }
-
-  async adopt(name: string, options: AdoptOptions): Promise<logsV1.PartitionedLogDescription | undefined> {
-    requireSettings(options, '{ partitions: 8 }');
-    const { partitions, hash } = options;
-    requirePartitioning(partitions, options);
-    const request = { name: named(name), partitions, hash };
-    const call = (how: CallTimeout) => this.#session.logs.adoptPartitions(request, how);
-    return (await askAnyServer(this.#session, call, { feature: 'adopt partitions' })).partitioned;
-  }
+export async function adoptPartitions(
+  scope: LogScope,
+  name: string,
+  options: AdoptOptions,
+): Promise<logsV1.PartitionedLogDescription | undefined> {
+  requireSettings(options, '{ partitions: 8 }');
+  const { partitions, hash } = options;
+  requirePartitioning(partitions, options);
+  const request = { name: named(name), partitions, hash };
+  const call = (how: CallTimeout) => scope.logs.adoptPartitions(request, how);
+  return (await askAnyServer(scope, call, { feature: 'adopt partitions' })).partitioned;
 }
 
 /** One attempt. Returns `undefined` if no partitioned log has this name. */
 export async function describePartitioned(
-  session: Session,
+  scope: LogScope,
   name: string,
   how: CallTimeout,
 ): Promise<logsV1.DescribePartitionedLogResponse | undefined> {
   try {
-    return await session.logs.describePartitionedLog({ name }, how);
+    return await scope.logs.describePartitionedLog({ name }, how);
   } catch (error) {
     if (isOfEarlierRelease(error) || (isMissingOrDenied(error) && !('partitions' in error.metadata))) return undefined;
     throw error;

@@ -8,7 +8,7 @@ import {
   type TlsMaterial,
 } from '@commitlog/api/client';
 import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
-import { Session } from '../connection/session.js';
+import { LogScope } from '../connection/log-scope.js';
 import { CommitlogError } from '../errors.js';
 import { invalid } from '../failures.js';
 import { LogHandle } from '../handles/log-handle.js';
@@ -61,7 +61,7 @@ export async function connect<T = Uint8Array>(settings: ConnectSettings<T>): Pro
   const codec = settings.codec ?? (bytes() as unknown as Codec<T>);
   requireCodec(codec, 'encode', 'decode');
   const { credentials, close } = await credentialsOf(settings);
-  const session = new Session(
+  const scope = new LogScope(
     { log, servers, deadlineMs, isPatient: settings.deadlineMs === undefined, pendingBytesMax, compression },
     {
       credentials,
@@ -82,12 +82,12 @@ export async function connect<T = Uint8Array>(settings: ConnectSettings<T>): Pro
   );
   try {
     // A client that names no log may have grants only for others than `default`.
-    if (!lazy) await (settings.log === undefined ? session.connections.reach(session.directory) : session.connect());
+    if (!lazy) await (settings.log === undefined ? scope.connections.reach(scope.directory) : scope.connect());
   } catch (error) {
-    await session.close();
+    await scope.close();
     throw error;
   }
-  return new LogHandle<T>(session, codec);
+  return new LogHandle<T>(scope, codec);
 }
 
 const mebibyte = 1024 * 1024;

@@ -1,9 +1,8 @@
+import type { RecordView } from '@commitlog/record';
 import type { CommitlogError } from '../errors.js';
-import type { FailedRecord } from '../group/attempts.js';
-import type { ConsumedRecord } from '../group/iteration.js';
 import type { Codec } from './codec.js';
 import type { HandlerContext, TransformOutput } from './handler.js';
-import type { LogRecord, RecordBatch } from './record.js';
+import { type BatchPlace, LogRecord, type RecordBatch } from './record.js';
 
 /** Settings of {@link Commitlog.consumer}. */
 export interface ConsumerSettings<T> {
@@ -230,4 +229,54 @@ export interface Consumer<T> extends AsyncIterable<ConsumedRecord<T>> {
    */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
+}
+
+/** A record that could not be processed. */
+export interface FailedRecord {
+  readonly log: string;
+  readonly offset: number;
+  /** What the handler has thrown. */
+  readonly error: unknown;
+  /** Number of attempts so far. */
+  readonly attempts: number;
+}
+
+/** The log of a record, while a consumer has it. */
+export interface RecordOwner {
+  readonly log: string;
+  readonly signal: AbortSignal;
+  /** This record and all before it are processed. */
+  acknowledged(record: LogRecord<unknown>, nextOffset: number): void;
+}
+
+/** A record of a `for await` loop over a consumer. */
+export class ConsumedRecord<T> extends LogRecord<T> {
+  /** Name of the log. */
+  readonly log: string;
+  readonly #owner: RecordOwner;
+  readonly #nextOffset: number;
+
+  constructor(view: RecordView, place: BatchPlace, codec: Codec<T>, owner: RecordOwner) {
+    super(view, place, codec);
+    this.log = owner.log;
+    this.#owner = owner;
+    this.#nextOffset = view.offset + 1;
+  }
+
+  /**
+   * Aborted when another process may have taken over the log. To give up the record, leave the
+   * loop: the `ack()` of a later record would include this one.
+   */
+  get signal(): AbortSignal {
+    return this.#owner.signal;
+  }
+
+  /**
+   * Moves the cursor of the log after this record: it and all records before it are processed. The
+   * cursor is saved in the background. If the consumer has given up the log, the record comes
+   * again, and `on.error` or a process warning says so, once for the log.
+   */
+  ack(): void {
+    this.#owner.acknowledged(this, this.#nextOffset);
+  }
 }

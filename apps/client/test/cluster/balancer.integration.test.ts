@@ -2,7 +2,7 @@ import { ChannelCredentials, connectivityState, experimental, Metadata } from '@
 import { freePorts, nodeClock, nodeRandom } from '@commitlog/runtime/node';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { type CallRole, ClusterPicker, roleKey, serverKey } from '../../src/cluster/balancer.js';
-import { Session } from '../../src/connection/session.js';
+import { LogScope } from '../../src/connection/log-scope.js';
 import { FakeServer } from '../fake-server.js';
 
 const { READY, CONNECTING, TRANSIENT_FAILURE } = connectivityState;
@@ -69,7 +69,7 @@ test.each(['first', 'other', 'default'])('connects to a new leader of the %s log
   // The backoff never ends, because its timer does not run.
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   onTestFinished(() => void vi.useRealTimers());
-  const first = new Session(
+  const first = new LogScope(
     { log: 'first', servers: [address], deadlineMs: 10_000, pendingBytesMax: 1 << 21 },
     {
       ...{ credentials: ChannelCredentials.createInsecure(), clock: nodeClock, backgroundClock: nodeClock },

@@ -3,7 +3,7 @@ import type { Clock } from '@commitlog/runtime';
 import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
 import { until } from '@commitlog/simulation/test/until.js';
 import { expect, onTestFinished, test } from 'vitest';
-import { Session } from '../../src/connection/session.js';
+import { LogScope } from '../../src/connection/log-scope.js';
 import { newServer, serveOnly } from '../fake-server.js';
 
 /** Two servers, one of which leads all logs. The other one names it when it refuses an append. */
@@ -57,7 +57,7 @@ async function given(logs: readonly string[]) {
     wallMs: () => nodeClock.wallMs(),
     after: (ms, callback) => nodeClock.after(ms, () => void (timers.areStopped || callback())),
   };
-  const first = new Session(
+  const first = new LogScope(
     { log: logs[0]!, servers: servers.addresses, deadlineMs: 120_000, pendingBytesMax: 1 << 21 },
     {
       ...{ credentials: ChannelCredentials.createInsecure(), clock, backgroundClock: clock },
@@ -65,18 +65,18 @@ async function given(logs: readonly string[]) {
     },
   );
   onTestFinished(() => first.close());
-  const sessions = [first, ...logs.slice(1).map((log) => first.of(log))];
-  for (const session of sessions) await session.connect();
+  const scopes = [first, ...logs.slice(1).map((log) => first.of(log))];
+  for (const scope of scopes) await scope.connect();
   await until('both servers are connected', () => first.connections.cluster.connected.size === 2);
-  return { ...servers, sessions, timers };
+  return { ...servers, scopes, timers };
 }
 
 test('the appends of every log reach the successor of their leader without any timer', async () => {
   // Some have a call of their own, and the others share one.
   const logs = ['first', 'default', ...Array.from({ length: 18 }, (_, at) => `orders/${at}`)];
-  const { sessions, timers, handOver } = await given(logs);
+  const { scopes, timers, handOver } = await given(logs);
   const terms = () =>
-    Promise.all(sessions.map(async ({ appends }) => (await appends.append({ value: Buffer.from('tea') })).term));
+    Promise.all(scopes.map(async ({ appends }) => (await appends.append({ value: Buffer.from('tea') })).term));
   expect(await terms()).toEqual(logs.map(() => 1));
   timers.areStopped = true;
 
@@ -86,11 +86,11 @@ test('the appends of every log reach the successor of their leader without any t
 });
 
 test('idle logs learn of the successor when their leader closes its connection', async () => {
-  const { sessions, addresses, former, timers, handOver } = await given(['first', 'default', 'other']);
+  const { scopes, addresses, former, timers, handOver } = await given(['first', 'default', 'other']);
   timers.areStopped = true;
 
   handOver();
   await former.stop(0);
 
-  await expect.poll(() => sessions.map(({ directory }) => directory.leader)).toEqual(sessions.map(() => addresses[1]));
+  await expect.poll(() => scopes.map(({ directory }) => directory.leader)).toEqual(scopes.map(() => addresses[1]));
 });

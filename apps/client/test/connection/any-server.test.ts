@@ -15,13 +15,13 @@ test('lists logs within the deadline although the first server never answers', a
     await sleep(timeoutMs, clock);
     throw new ApiError('DEADLINE_EXCEEDED', 'no response');
   };
-  const session = {
+  const scope = {
     init: { deadlineMs: 9000 },
     components: { clock, random },
     logs: { listLogs },
     connections: { requireFittingTls() {} },
   };
-  const logs = new LogsClient(session as never).list()[Symbol.asyncIterator]();
+  const logs = new LogsClient(scope as never).list()[Symbol.asyncIterator]();
   const [first] = await Promise.all([logs.next(), clock.pass(9000)]);
   expect(first.done).toBe(true);
 });

@@ -1,7 +1,7 @@
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
 import { until } from '@commitlog/simulation/test/until.js';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { SessionWorld } from '../../src/group/session-world.js';
+import { ConnectedWorld } from '../../src/group/connected-world.js';
 import { bytes, type Commitlog, connect, text } from '../../src/index.js';
 
 let cluster: TestCluster;
@@ -116,8 +116,12 @@ test('transform writes results once if a node still knows an earlier output log'
     await consumer.close();
   };
   // No cursor is saved, as if each consumer had died.
-  const sync = Reflect.get(SessionWorld.prototype, 'sync');
-  vi.spyOn(SessionWorld.prototype, 'sync').mockImplementation(function (this: SessionWorld, { members }, timeoutMs) {
+  const sync = Reflect.get(ConnectedWorld.prototype, 'sync');
+  vi.spyOn(ConnectedWorld.prototype, 'sync').mockImplementation(function (
+    this: ConnectedWorld,
+    { members },
+    timeoutMs,
+  ) {
     const unsaved = members.map((each) => ({ ...each, held: each.held.map((log) => ({ ...log, cursor: 0n })) }));
     return sync.call(this, { members: unsaved }, timeoutMs);
   });

@@ -1,6 +1,6 @@
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { SessionWorld } from '../../src/group/session-world.js';
+import { ConnectedWorld } from '../../src/group/connected-world.js';
 import { type Commitlog, type Consumer, connect, type LogRecord, type ReplayStep, text } from '../../src/index.js';
 
 let cluster: TestCluster;
@@ -12,8 +12,8 @@ const [older, forgetful] = [new Set<string>(), new Set<string>()];
 beforeAll(async () => {
   cluster = await createTestCluster({ nodes: 1 });
   client = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: 60_000 });
-  const sync = Reflect.get(SessionWorld.prototype, 'sync');
-  vi.spyOn(SessionWorld.prototype, 'sync').mockImplementation(function (this: SessionWorld, request, ...rest) {
+  const sync = Reflect.get(ConnectedWorld.prototype, 'sync');
+  vi.spyOn(ConnectedWorld.prototype, 'sync').mockImplementation(function (this: ConnectedWorld, request, ...rest) {
     for (const member of request.members) {
       if (older.has(member.group)) member.takesReplays = undefined;
       if (forgetful.has(member.group)) for (const held of member.held) held.cursor = undefined;

@@ -1,36 +1,36 @@
 import { ApiError, type groupsV1 } from '@commitlog/api/client';
 import type { RecordInput, RecordView } from '@commitlog/record';
 import type { Clock, Random } from '@commitlog/runtime';
-import type { Session } from '../connection/session.js';
+import type { LogScope } from '../connection/log-scope.js';
 import { groupsMissing, isOfEarlierRelease } from '../earlier-releases.js';
 import { CommitlogError } from '../errors.js';
 import { isPassing, toCommitlogError } from '../failures.js';
 import { StrayDeletions } from '../handles/stray-deletions.js';
 import { findLog } from '../logs/log-lookup.js';
-import { PartitionsClient } from '../logs/partitions-client.js';
+import { findPartitioned } from '../logs/partitions-client.js';
 import { wantedOf } from '../read/log-reading.js';
 import { BatchStream, type BatchStreamInit } from '../read/stream.js';
 import { afterUnblocked, SyncStream } from './sync-stream.js';
 import type { BatchSource, GroupProducer, GroupWorld, OutputLogs, ProducerOwner } from './world.js';
 
-/** The world of a client's consumers: its session. */
-export class SessionWorld implements GroupWorld {
+/** The world of a client's consumers: its scope. */
+export class ConnectedWorld implements GroupWorld {
   readonly clock: Clock;
   readonly random: Random;
   readonly host: string;
-  readonly #session: Session;
+  readonly #scope: LogScope;
   #syncStream: SyncStream | undefined;
 
-  constructor(session: Session) {
-    const { clock, random, host } = session.components;
+  constructor(scope: LogScope) {
+    const { clock, random, host } = scope.components;
     this.clock = clock;
     this.random = random;
     this.host = host;
-    this.#session = session;
+    this.#scope = scope;
   }
 
   async sync(request: groupsV1.SyncRequest, timeoutMs: number): Promise<groupsV1.SyncResponse> {
-    const { groups, cluster } = this.#session.connections;
+    const { groups, cluster } = this.#scope.connections;
     let stream: SyncStream | undefined;
     try {
       stream = this.#syncStreamFor(request);
@@ -55,16 +55,16 @@ export class SessionWorld implements GroupWorld {
   }
 
   async appendDeadLetters(request: groupsV1.AppendDeadLettersRequest): Promise<void> {
-    await this.#session.groups.appendDeadLetters(request).catch(rethrow);
+    await this.#scope.groups.appendDeadLetters(request).catch(rethrow);
   }
 
   async findDeadLetters(request: groupsV1.FindDeadLettersRequest): Promise<groupsV1.FindDeadLettersResponse> {
-    const { groups, init } = this.#session;
+    const { groups, init } = this.#scope;
     return await groups.findDeadLetters(request, { timeoutMs: init.deadlineMs }).catch(rethrow);
   }
 
   async readDeadLetters(request: groupsV1.ReadDeadLettersRequest): Promise<groupsV1.ReadDeadLettersResponse> {
-    const { groups, init } = this.#session;
+    const { groups, init } = this.#scope;
     return await groups.readDeadLetters(request, { timeoutMs: init.deadlineMs }).catch(rethrow);
   }
 
@@ -73,16 +73,16 @@ export class SessionWorld implements GroupWorld {
   }
 
   async append(log: string, record: RecordInput): Promise<void> {
-    if ((await findLog(this.#session, log))?.compaction !== undefined) {
+    if ((await findLog(this.#scope, log))?.compaction !== undefined) {
       const message = `deadLetterLog: "${log}" is compacted, so a dead letter would replace others with its key. Use another log`;
       throw new CommitlogError('INVALID_ARGUMENT', message);
     }
-    await this.#session.of(log).appends.append(record);
+    await this.#scope.of(log).appends.append(record);
   }
 
   async openProducer(log: string, { group, epoch, inputId }: ProducerOwner, logId?: string): Promise<GroupProducer> {
     const how = { mode: 'stream', isNamed: true, settleMs: 0, owner: { group, epoch } } as const;
-    const { sender, release } = this.#session.of(log).openSender(inputId, how);
+    const { sender, release } = this.#scope.of(log).openSender(inputId, how);
     const close = (): void => {
       sender.abandon(new CommitlogError('CLOSED', 'the producer of the group was closed'));
       release();
@@ -104,16 +104,16 @@ export class SessionWorld implements GroupWorld {
   }
 
   async findOutput(name: string, id?: string): Promise<OutputLogs> {
-    const found = await new PartitionsClient(this.#session).find(name);
+    const found = await findPartitioned(this.#scope, name);
     if (found === undefined) return { logs: [{ log: name, logId: id }] };
     if (id !== undefined && id !== found.partitioned?.id) throw nameLost(id);
     // By id, because a new log with this name may divide keys in another way.
     const logs = found.logs.map((each) => ({ log: each.log, logId: each.id }));
     if (found.partitioned?.compaction === undefined) return { hash: found.hash, logs };
-    const strays = new StrayDeletions({ name, logs: logs.map(({ log }) => log) }, this.#session);
+    const strays = new StrayDeletions({ name, logs: logs.map(({ log }) => log) }, this.#scope);
     const deleteStray = async (key: Uint8Array, home: number): Promise<void> => {
       const { warning } = await strays.delete({ key }, home);
-      if (warning !== undefined) this.#session.components.warn?.(warning);
+      if (warning !== undefined) this.#scope.components.warn?.(warning);
     };
     return { hash: found.hash, logs, deleteStray };
   }
@@ -131,7 +131,7 @@ export class SessionWorld implements GroupWorld {
 
   /** Without the id, a server with an outdated catalog would read an earlier log. */
   async #idOf(name: string): Promise<string | undefined> {
-    return (await findLog(this.#session, name))?.id;
+    return (await findLog(this.#scope, name))?.id;
   }
 
   /**
@@ -145,7 +145,7 @@ export class SessionWorld implements GroupWorld {
       const stream = this.#syncStreamFor(request);
       return stream && (await this.#answerOf(stream, request, Math.max(0, endMs - this.clock.monotonicMs())));
     } catch {
-      this.#session.connections.cluster.coordinatorId = undefined;
+      this.#scope.connections.cluster.coordinatorId = undefined;
       return undefined;
     }
   }
@@ -155,7 +155,7 @@ export class SessionWorld implements GroupWorld {
    * members leave, and their handlers have ended.
    */
   #syncStreamFor({ members }: groupsV1.SyncRequest): SyncStream | undefined {
-    const { groups, cluster } = this.#session.connections;
+    const { groups, cluster } = this.#scope.connections;
     const isLast = members.every(({ isLeaving, held }) => isLeaving && held.every(({ isReleased }) => isReleased));
     if (cluster.coordinator === undefined || isLast) {
       this.rest();
@@ -191,7 +191,7 @@ export class SessionWorld implements GroupWorld {
     log: string,
     how: Pick<BatchStreamInit, 'logId' | 'signal' | 'from' | 'follow' | 'limit' | 'withStubs'>,
   ): BatchStream {
-    const { readComponents, init } = this.#session.of(log);
+    const { readComponents, init } = this.#scope.of(log);
     return new BatchStream(
       { ...how, log, isLinearizable: false, confirmsEnd: false, deadlineMs: init.deadlineMs },
       readComponents,

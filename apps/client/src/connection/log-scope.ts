@@ -13,7 +13,7 @@ import { settledOrLate } from '../waiting/settled-or-late.js';
 import { Connections, type ConnectionsComponents, type ConnectionsInit } from './connections.js';
 import type { ConsumerObserver } from './consumer-observer.js';
 
-export interface SessionInit extends ConnectionsInit {
+export interface LogScopeInit extends ConnectionsInit {
   /** The log's name. */
   readonly log: string;
   readonly pendingBytesMax: number;
@@ -21,8 +21,8 @@ export interface SessionInit extends ConnectionsInit {
   readonly compression?: Compression;
 }
 
-/** Dependencies and observers of a session. */
-export interface SessionComponents extends ConnectionsComponents {
+/** Dependencies and observers of a scope. */
+export interface LogScopeComponents extends ConnectionsComponents {
   /** Name of this process for operators, such as `worker-3:4711`. */
   readonly host: string;
   readonly senderObserver?: (log: string) => SenderObserver;
@@ -33,7 +33,7 @@ export interface SessionComponents extends ConnectionsComponents {
   readonly warn?: (problem: CommitlogError) => void;
   /** Called when the servers or the leader of the client's first log have changed. */
   readonly onCluster?: (directory: Directory) => void;
-  /** Releases the resources that the session was given. */
+  /** Releases the resources that the scope was given. */
   readonly onClosed?: () => void;
 }
 
@@ -43,7 +43,7 @@ export interface OpenSender {
   readonly release: () => void;
 }
 
-/** A read or a table, which ends when its session is closed. */
+/** A read or a table, which ends when its scope is closed. */
 export interface OpenReading {
   end(ending: 'disconnected'): void;
 }
@@ -52,23 +52,23 @@ export interface OpenReading {
 const keepOpenMsMax = 1000;
 
 /**
- * The senders and reads of one log. A client's first session owns the connections, which all its
- * sessions use in the same way. Closing it closes the client.
+ * The senders and reads of one log. A client's first scope owns the connections, which all its
+ * scopes use in the same way. Closing it closes the client.
  */
-export class Session {
-  readonly init: SessionInit;
+export class LogScope {
+  readonly init: LogScopeInit;
   readonly directory: Directory;
-  readonly components: SessionComponents;
+  readonly components: LogScopeComponents;
   readonly connections: Connections;
-  /** The session that owns the connections: this one, or the one that has opened it. */
-  readonly first: Session;
-  /** Shared by all sessions of a client. */
+  /** The scope that owns the connections: this one, or the one that has opened it. */
+  readonly first: LogScope;
+  /** Shared by all scopes of a client. */
   readonly keyOrder: KeyOrder;
   readonly #calls: LogCalls;
-  /** The sessions that use the connections of this one, including those that are closing. */
-  readonly #others = new Set<Session>();
+  /** The scopes that use the connections of this one, including those that are closing. */
+  readonly #others = new Set<LogScope>();
   /** The newest of them for each log name. */
-  readonly #byName = new Map<string, Session>();
+  readonly #byName = new Map<string, LogScope>();
   readonly #senders = new Map<Sender, ProducerWire>();
   readonly #readings = new Set<OpenReading>();
   #appends: Sender | undefined;
@@ -81,7 +81,7 @@ export class Session {
   #isClosed = false;
   #closing: Promise<void> | undefined;
 
-  constructor(init: SessionInit, components: SessionComponents, first?: Session) {
+  constructor(init: LogScopeInit, components: LogScopeComponents, first?: LogScope) {
     this.init = init;
     this.components = components;
     this.first = first ?? this;
@@ -93,35 +93,35 @@ export class Session {
   }
 
   /**
-   * The session of another log, over the same connections.
+   * The scope of another log, over the same connections.
    *
    * @throws CommitlogError `CLOSED`
    */
-  of(log: string): Session {
+  of(log: string): LogScope {
     if (this.first !== this) return this.first.of(log);
     if (this.isClosed) throw closed('the client');
     const known = this.#byName.get(log);
     if (known !== undefined && !known.isClosed) return known;
-    const session = this.open(log);
-    this.#byName.set(log, session);
-    return session;
+    const scope = this.open(log);
+    this.#byName.set(log, scope);
+    return scope;
   }
 
   /**
-   * As {@link of}, but the session is not shared, so the program cannot close it by its name.
+   * As {@link of}, but the scope is not shared, so the program cannot close it by its name.
    *
    * @throws CommitlogError `CLOSED`
    */
-  open(log: string): Session {
+  open(log: string): LogScope {
     if (this.first !== this) return this.first.open(log);
     if (this.isClosed) throw closed('the client');
     const onClosed = (): void => {
-      this.#others.delete(session);
-      if (this.#byName.get(log) === session) this.#byName.delete(log);
+      this.#others.delete(scope);
+      if (this.#byName.get(log) === scope) this.#byName.delete(log);
     };
-    const session = new Session({ ...this.init, log }, { ...this.components, onClosed }, this);
-    this.#others.add(session);
-    return session;
+    const scope = new LogScope({ ...this.init, log }, { ...this.components, onClosed }, this);
+    this.#others.add(scope);
+    return scope;
   }
 
   /** The management of all logs. */
@@ -139,7 +139,7 @@ export class Session {
     return this.connections.calls.readsMax;
   }
 
-  /** Runs `work` when the session is closed, while its connections are still open. */
+  /** Runs `work` when the scope is closed, while its connections are still open. */
   onClosing(work: () => Promise<void>): void {
     this.#closings.push(work);
   }

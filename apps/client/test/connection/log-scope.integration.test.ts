@@ -4,7 +4,7 @@ import { nodeRandom } from '@commitlog/runtime/node';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { LogLocator } from '../../src/cluster/log-locator.js';
-import { Session } from '../../src/connection/session.js';
+import { LogScope } from '../../src/connection/log-scope.js';
 import { FakeServer } from '../fake-server.js';
 
 test('stops searching for the leader of a closed log while the client stays open', async () => {
@@ -13,7 +13,7 @@ test('stops searching for the leader of a closed log while the client stays open
   const leaderless = { term: 2, servers: [{ id: 'n1', address, isLeader: false }] };
   const locate = vi.spyOn(LogLocator.prototype, 'locate').mockResolvedValue(leaderless);
   const clock = new SimulatedClock();
-  const first = new Session(
+  const first = new LogScope(
     { log: 'first', servers: [address], deadlineMs: 10_000, pendingBytesMax: 1 << 21 },
     {
       ...{ credentials: ChannelCredentials.createInsecure(), clock, backgroundClock: clock },
@@ -44,7 +44,7 @@ test('stops searching for the leader of a closed log while the client stays open
 test('forgets the senders of a closed handle of `default`, whose directory stays', async () => {
   const server = await FakeServer.start(async () => {});
   const clock = new SimulatedClock();
-  const first = new Session(
+  const first = new LogScope(
     { log: 'first', servers: [server.address], deadlineMs: 10_000, pendingBytesMax: 1 << 21 },
     {
       ...{ credentials: ChannelCredentials.createInsecure(), clock, backgroundClock: clock },

@@ -1,47 +1,47 @@
 import { partitionOf } from '@commitlog/api/client';
-import type { OpenReading, Session } from '../connection/session.js';
+import type { LogScope, OpenReading } from '../connection/log-scope.js';
 import { CommitlogError } from '../errors.js';
 import { closed } from '../failures.js';
 import { findLog } from '../logs/log-lookup.js';
-import { PartitionsClient } from '../logs/partitions-client.js';
+import { findPartitioned } from '../logs/partitions-client.js';
 import { BatchStream } from '../read/stream.js';
 import type { OpenLogs, TableLog, TableLogs } from './table-logs.js';
 
 /** The logs of one table, over the connections of its client. */
-export class SessionLogs implements TableLogs {
+export class ConnectedLogs implements TableLogs {
   readonly #name: string;
-  readonly #client: Session;
-  #sessions: readonly Session[] = [];
+  readonly #client: LogScope;
+  #scopes: readonly LogScope[] = [];
   #reading: OpenReading | undefined;
   #isClosed = false;
 
-  constructor(name: string, client: Session) {
+  constructor(name: string, client: LogScope) {
     this.#name = name;
     this.#client = client;
   }
 
   async open(): Promise<OpenLogs> {
-    const found = await new PartitionsClient(this.#client).find(this.#name);
+    const found = await findPartitioned(this.#client, this.#name);
     // Otherwise a `set` could create a plain log with the name, if the servers have `auto-create`.
-    const wasPartitioned = this.#sessions.some(({ init }) => init.log !== this.#name);
+    const wasPartitioned = this.#scopes.some(({ init }) => init.log !== this.#name);
     if (found === undefined && wasPartitioned && (await findLog(this.#client, this.#name)) === undefined) {
       throw new CommitlogError('LOG_NOT_FOUND', `the log "${this.#name}" was deleted`, { retryable: true });
     }
     if (this.#isClosed) throw closed('the table');
     // With the same sender, appends keep their order.
-    const kept = found === undefined ? this.#sessions.find(({ init }) => init.log === this.#name) : undefined;
-    for (const session of this.#sessions) if (session !== kept) void session.close();
+    const kept = found === undefined ? this.#scopes.find(({ init }) => init.log === this.#name) : undefined;
+    for (const scope of this.#scopes) if (scope !== kept) void scope.close();
     if (found === undefined) {
-      const session = kept ?? this.#client.open(this.#name);
-      this.#sessions = [session];
-      return { logs: [logOf(session, undefined)], partitionOf: () => 0 };
+      const scope = kept ?? this.#client.open(this.#name);
+      this.#scopes = [scope];
+      return { logs: [logOf(scope, undefined)], partitionOf: () => 0 };
     }
     const partitioning = { count: found.logs.length, hash: found.hash };
-    this.#sessions = found.logs.map(({ log }) => this.#client.open(log));
-    for (const session of this.#sessions) session.useAsPartition(partitioning);
+    this.#scopes = found.logs.map(({ log }) => this.#client.open(log));
+    for (const scope of this.#scopes) scope.useAsPartition(partitioning);
     return {
       // By id, because a new log with this name may divide keys in another way.
-      logs: this.#sessions.map((session, at) => logOf(session, found.logs[at]!.id)),
+      logs: this.#scopes.map((scope, at) => logOf(scope, found.logs[at]!.id)),
       partitionOf: (key) => partitionOf(key, partitioning),
     };
   }
@@ -54,12 +54,12 @@ export class SessionLogs implements TableLogs {
   async close(): Promise<void> {
     this.#isClosed = true;
     if (this.#reading !== undefined) this.#client.removeReading(this.#reading);
-    await Promise.all(this.#sessions.map((session) => session.close()));
+    await Promise.all(this.#scopes.map((scope) => scope.close()));
   }
 }
 
-function logOf(session: Session, id: string | undefined): TableLog {
-  const { log, deadlineMs } = session.init;
+function logOf(scope: LogScope, id: string | undefined): TableLog {
+  const { log, deadlineMs } = scope.init;
   return {
     read: ({ offset, lineage, logId = id, follow, signal }) =>
       new BatchStream(
@@ -72,10 +72,10 @@ function logOf(session: Session, id: string | undefined): TableLog {
           // A restored log may end with one, and older servers do not report that gap.
           withStubs: true,
         },
-        session.readComponents,
+        scope.readComponents,
       ),
     async append(record) {
-      const sender = session.appends;
+      const sender = scope.appends;
       const { offset } = await sender.append(record).catch((cause: CommitlogError) => {
         if (id === undefined || cause.code !== 'LOG_NOT_FOUND') throw cause;
         // The server's advice is for a `PartitionedLog`.
