@@ -47,7 +47,11 @@ export async function recordsOf(target: Target, topic: string): Promise<kafkajs.
     };
     consumer.run({ autoCommit: false, eachBatch }).catch(reject);
   });
-  await within(waitMsMax, `reading ${topic}`, read).finally(() => consumer.disconnect());
+  try {
+    await within(waitMsMax, `reading ${topic}`, read);
+  } finally {
+    await consumer.disconnect();
+  }
   return records;
 }
 

@@ -37,7 +37,9 @@ if (flags.json) console.log(JSON.stringify({ commitlog, reference, ursula }));
 /** @param path below which streams can be created */
 async function measureCluster(title: string, cluster: ProcessCluster, path: string): Promise<HttpResult> {
   const bases = urlsOf(cluster).map((url) => new URL(path, url));
-  return await measure(title, bases).finally(() => cluster.stop());
+  const result = await measure(title, bases);
+  await cluster.stop();
+  return result;
 }
 
 async function measure(title: string, bases: readonly URL[]): Promise<HttpResult> {
