@@ -83,7 +83,7 @@ export class History {
     this.blame.stored(logId, now, hasLease);
     const what = `${logId}: ${text(before)}, then ${text(now)}`;
     if (before === undefined) {
-      if (now.resetEpoch !== this.firstEpoch) this.#reset(logId, now.cursor);
+      if (now.resetEpoch !== this.firstEpoch) this.#reset(log, now.cursor);
       else if (now.cursor > 0 && !log.starts.has(now.cursor)) this.#violated('a group begins at the start', what);
       return;
     }
@@ -95,7 +95,7 @@ export class History {
     }
     if (now.resetEpoch !== before.resetEpoch) {
       this.letters.reset(logId);
-      this.#reset(logId, now.cursor);
+      this.#reset(log, now.cursor);
       return;
     }
     // Once its lease has ended, a handler may overlap with those of the next owner.
@@ -110,14 +110,11 @@ export class History {
   }
 
   /** The group processes everything from here on, also again, and nothing before. */
-  #reset(logId: string, cursor: number): void {
-    const { settled, starts } = this.#logOf(logId);
+  #reset({ settled, starts }: LogHistory, cursor: number): void {
     this.#with.sometimes.reached('a group was reset');
     // Retention may have removed more since the new cursor was chosen.
     const first = Math.max(cursor, ...starts);
-    // A record with a letter may be left to a replay.
-    for (const offset of settled)
-      if (offset >= first && !this.letters.has(`${logId}#${offset}`)) settled.delete(offset);
+    for (const offset of settled) if (offset >= first) settled.delete(offset);
     for (let offset = 0; offset < first; offset += 1) settled.add(offset);
   }
 

@@ -9,7 +9,7 @@ export class LetterHistory {
   readonly #sometimes: Sometimes;
   /** Number of letters of each record, and of each letter that has failed in its replay. */
   readonly #counts: Map<string, number> = new Map();
-  /** For each record, the resets after the replay of its letter. Each repeats it once more. */
+  /** Number of resets of each log. Each gives the records to the handler once more. */
   readonly #resets: Map<string, number> = new Map();
   /** Records whose handler has not succeeded in a replay since their last letter. */
   readonly #pending: Set<string> = new Set();
@@ -28,10 +28,7 @@ export class LetterHistory {
   }
 
   reset(logId: string): void {
-    for (const record of this.#counts.keys()) {
-      const isRepeated = record.startsWith(`${logId}#`) && !this.#pending.has(record);
-      if (isRepeated) this.#resets.set(record, this.#resetsOf(record) + 1);
-    }
+    this.#resets.set(logId, (this.#resets.get(logId) ?? 0) + 1);
   }
 
   written({ value, headers }: RecordView): void {
@@ -60,6 +57,6 @@ export class LetterHistory {
   }
 
   #resetsOf(record: string): number {
-    return this.#resets.get(record) ?? 0;
+    return this.#resets.get(placeOf(record).logId) ?? 0;
   }
 }

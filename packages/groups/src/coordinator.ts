@@ -45,8 +45,6 @@ export interface GroupCoordinatorComponents {
   readonly hasKafka?: () => boolean;
   /** Whether all nodes know compaction. Before that, no log has gaps. Default: true. */
   readonly hasCompaction?: () => boolean;
-  /** Whether all nodes can find the letters ahead of a cursor. Default: true. */
-  readonly hasSingleLetters?: () => boolean;
   /** Whether calls go to this coordinator. Only then it acts without a call. Default: true. */
   readonly isLeading?: () => boolean;
   /** How long a silent member with an open connection keeps its logs, in ms. Default: 15,000. */

@@ -49,7 +49,6 @@ export class NodeGroups {
       isUpgraded: () => features.has('latestCursors'),
       hasKafka: () => features.has('kafka'),
       hasCompaction: () => features.has('compaction'),
-      hasSingleLetters: () => features.has('singleLetters'),
       isLeading: () => system.opened?.member.isLeader === true,
       positions: new RoutedPositions({ broker, principal, clock }),
     });

@@ -4,6 +4,7 @@ import { confirmName } from '../confirmation.js';
 import { type ConnectionOptions, withConnection } from '../connection.js';
 import { expandLetters } from '../groups/partition-letters.js';
 import { replay } from '../groups/replay.js';
+import { warnOfPendingLetters } from '../groups/reset-warning.js';
 import type { Invocation } from '../invocation.js';
 import { listOf, nonEmpty } from '../kinds.js';
 import { withChange, withClient, withRequests } from '../log-client.js';
@@ -72,7 +73,9 @@ export function groupCommands(parent: Command, invocation: Invocation): void {
           { last: number }
         >;
         const logs = (await Promise.all(log.map((each) => expandLetters(client, each)))).flat();
-        printMoved(await client.groups.reset(name, { to: where, logs, dryRun }), { name, dryRun }, invocation);
+        const moved = await client.groups.reset(name, { to: where, logs, dryRun });
+        printMoved(moved, { name, dryRun }, invocation);
+        await warnOfPendingLetters(client.groups, { group: name, moved }, invocation);
       }),
     );
   withConnection(group.command('replay'))

@@ -68,3 +68,27 @@ it('counts pending letters everywhere, and continues a replay after a restore', 
   await expect.poll(undeleted).toBeDefined();
   expect(await restored.get(`/streams/${await undeleted()}`)).toEqual([1, 2, 3]);
 });
+
+it('a reset delivers all records again, and says how to give up their letters', async () => {
+  const { client, run } = await start((await scratch()).dir, 'n1', { bootstrap: true });
+  await client.logs.create('orders');
+  for (const value of ['1', '2']) await client.log('orders').append(value);
+  const consume = async (handler: (value: string) => unknown): Promise<void> => {
+    const consumer = client.consumer({ group: 'bill', logs: 'orders', maxAttempts: 1 });
+    void consumer.run(async ({ value }) => void (await handler(value)));
+    await expect.poll(() => consumer.logs[0]?.cursor, patience).toBe(2);
+    await consumer.close();
+  };
+  await consume(() => Promise.reject(new Error('no money')));
+  const reset = (...args: string[]) => run('group', 'reset', 'bill', '--to', ...args);
+  const giveUp = 'group reset bill.replay --log orders.dead --to end';
+  const warned = { status: 0, err: expect.stringMatching(`2 pending dead letters .*: commitlog ${giveUp}`) };
+  expect(await reset('end')).toMatchObject({ status: 0, err: '' });
+  expect(await reset('start', '--dry-run')).toMatchObject(warned);
+  expect(await reset('start')).toMatchObject(warned);
+  const values: string[] = [];
+  await consume((value) => values.push(value));
+  expect(values).toEqual(['1', '2']);
+  await run(...giveUp.split(' '));
+  expect(await reset('start')).toMatchObject({ status: 0, err: '' });
+});

@@ -5,7 +5,6 @@ import { ownCopy, partitionNames } from '@commitlog/catalog/internal';
 import type { SystemStore } from '@commitlog/cluster';
 import { pagesOf, revisionOf } from '@commitlog/cluster/internal';
 import type { KeyValue } from '@commitlog/kv';
-import { replayGroupOf } from '@commitlog/record';
 import { type Clock, sleep, TaskLimit, untilAborted } from '@commitlog/runtime';
 import type { GroupAccess } from '../logs/group-access.js';
 import type { IndexedLog, LogIndex } from '../logs/log-index.js';
@@ -22,7 +21,6 @@ import {
   decodeRoster,
   firstCursor,
   groupKeys,
-  type LetterMark,
   parseGroupKey,
   type StoredCursor,
 } from '../state/group-records.js';
@@ -40,7 +38,6 @@ export interface GroupAdministrationComponents {
   readonly access: GroupAccess;
   readonly index: LogIndex;
   readonly rounds: Rounds;
-  readonly hasSingleLetters?: () => boolean;
 }
 
 /** Number of groups or logs in a response, by default and at most. */
@@ -217,7 +214,6 @@ export class GroupAdministration {
       }),
     );
     if (!request.isDryRun && moves.length > 0) {
-      const pending = await this.#pendingLetters(name, moves);
       // The revision of the write is not known yet. This is the lowest that it can be.
       const nextRevision = (await revisionOf(store)) + 1;
       signal?.throwIfAborted();
@@ -233,7 +229,7 @@ export class GroupAdministration {
           if (!isResetNeeded(group, request.unchangedSince, { moves, deleted, isNew })) return () => undefined;
           // Kafka's clients read their cursors only when they get a partition.
           requireNoKafkaMembers(group, 'stop them first');
-          for (const { log, offset } of moves) group.reset(log.id, offset, nextRevision, pending.get(log.id));
+          for (const { log, offset } of moves) group.reset(log.id, offset, nextRevision);
           return () => undefined;
         },
       });
@@ -244,25 +240,6 @@ export class GroupAdministration {
         ...(stored !== undefined && { oldCursor: BigInt(stored.cursor) }),
       })),
     };
-  }
-
-  /** Where the pending letters of a group begin, by the ids of their sources. */
-  async #pendingLetters(
-    name: string,
-    cursors: readonly CursorOf[],
-  ): Promise<ReadonlyMap<string, Omit<LetterMark, 'untilOffset'>>> {
-    const { index, rounds, hasSingleLetters } = this.#with;
-    const logs = cursors.flatMap(({ log }) => index.deadLettersOf(log.id).slice(0, 1));
-    if (logs.length === 0 || hasSingleLetters?.() === false) return new Map();
-    const replay = replayGroupOf(name);
-    const replayed = await rounds.run({
-      groups: [replay],
-      isCreating: false,
-      change: (find) => () => find(replay)?.cursors,
-    });
-    return new Map(
-      logs.map(({ id, deadLettersOf }) => [deadLettersOf!, { log: id, firstOffset: replayed?.get(id)?.cursor ?? 0 }]),
-    );
   }
 
   async delete(

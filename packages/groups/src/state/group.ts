@@ -288,12 +288,9 @@ export class Group {
    * Moves a cursor, also backwards. The owner gives up the log, and gets it again.
    *
    * @param revision above the request's `unchanged_since`, and at most the revision of this write
-   * @param pending where the pending letters of the log begin. Only a replay repeats their records
    */
-  reset(log: string, cursor: number, revision: number, pending?: Omit<LetterMark, 'untilOffset'>): void {
-    const stored = this.cursors.get(log) ?? firstCursor(this.record);
-    const untilOffset = Math.max(stored.cursor, stored.letters?.untilOffset ?? 0);
-    this.#cursors.reset(log, resetCursor(stored, cursor, pending && { ...pending, untilOffset }), revision);
+  reset(log: string, cursor: number, revision: number): void {
+    this.#cursors.reset(log, resetCursor(this.cursors.get(log) ?? firstCursor(this.record), cursor), revision);
     this.#checked.add(log);
     this.#keep();
   }

@@ -2,6 +2,7 @@ import type { Session } from '@commitlog/broker';
 import { deadLetterHeaders, encodeBatch, stampBatch } from '@commitlog/record';
 import { expect, it, vi } from 'vitest';
 import { DeadLetters } from '../../src/dead-letters/dead-letters.js';
+import { rewindCursors } from '../../src/restore/cursor-rewind.js';
 import { TestGroups } from '../groups.js';
 
 function letterOf(offset: number, group?: string): Buffer {
@@ -50,12 +51,15 @@ async function open() {
       find: async () => (await system.result(letters.find(owner, caller))).records.map(({ offset }) => offset),
     };
   };
-  const reset = (group: string, log: string, $case: 'start' | 'end') => {
-    groups.logs.set('orders.dead', { start: 0, end: stored.length });
-    const request = { group, logs: [log], to: { $case, value: true }, isDryRun: false };
+  const reset = (group: string) => {
+    const request = { group, logs: [], to: { $case: 'start' as const, value: true }, isDryRun: false };
     return system.result(coordinator.administration.reset(request, principal));
   };
-  return { join, reset, session, access: coordinator.parts.access };
+  const recover = async (endOffset: number) => {
+    const found = await system.result(catalog.find('orders'));
+    await system.result(rewindCursors(new Map([[found!.log.id, endOffset]]), system));
+  };
+  return { join, reset, recover, session, access: coordinator.parts.access };
 }
 
 it.each([1n, undefined])('no group can make another one skip a record (offset: %s)', async (offset) => {
@@ -95,18 +99,22 @@ it('a direct reader of a dead-letter log has nothing to skip', async () => {
   expect(await (await join('billing.replay', 'orders.dead')).find()).toEqual([]);
 });
 
-it('a reset repeats no record with a pending letter, until that is given up', async () => {
-  const { join, reset, session } = await open();
-  let billing = await join('billing');
+it('a reset delivers a record with a pending letter again', async () => {
+  const { join, reset } = await open();
+  const billing = await join('billing');
   await billing.append(letterOf(2, 'billing'), 2n);
   await billing.leave();
-  await reset('billing', 'orders', 'start');
-  billing = await join('billing');
-  expect(await billing.find()).toEqual([2n]);
-  await billing.append(letterOf(2, 'billing'), 2n);
-  expect(session.append).toHaveBeenCalledOnce();
-  await billing.leave();
-  await reset('billing.replay', 'orders.dead', 'end');
-  await reset('billing', 'orders', 'start');
+  await reset('billing');
   expect(await (await join('billing')).find()).toEqual([]);
+});
+
+it('a recovery does not repeat a record whose letter is ahead of the cursor', async () => {
+  const { join, recover } = await open();
+  const billing = await join('billing');
+  await billing.append(letterOf(2, 'billing'), 2n);
+  await billing.leave();
+  await recover(3);
+  // The coordinator notices the recovery at its next write.
+  await expect(join('billing')).rejects.toThrow('try again');
+  expect(await (await join('billing')).find()).toEqual([2n]);
 });
