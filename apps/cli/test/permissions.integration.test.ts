@@ -1,8 +1,8 @@
 import { text } from '@commitlog/client';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { nodeWith } from './team-node.js';
 
-it('a deletion fails if its key may stay in a partition that it may not consume', async () => {
+it('a deletion warns if its key may stay in a partition that it may not consume', async () => {
   const { root, team, runAsTeam } = await nodeWith(
     'keys/0, produce',
     'keys/1, produce',
@@ -15,9 +15,14 @@ it('a deletion fails if its key may stay in a partition that it may not consume'
   expect((await root.log('keys/1').get(1)).isTombstone).toBe(true);
   const command = ['produce', '--log', 'keys', '--key', 'a', '--tombstone'];
   expect(await runAsTeam(...command)).toMatchObject({ status: 0, err: '' });
+  const warnings = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warnings.mockRestore());
   await root.log('keys/2').append('old', { key: 'a' });
-  await expect((await team.partitioned('keys')).delete('a')).rejects.toMatchObject({ code: 'PERMISSION_DENIED' });
-  expect(await runAsTeam(...command)).toMatchObject({ status: 4, err: expect.stringContaining('may not consume') });
+  expect(await (await team.partitioned('keys')).delete('a')).toMatchObject({ partition: 0 });
+  expect(warnings).toHaveBeenCalledWith(expect.stringContaining('consume for all partitions'), expect.anything());
+  const { status, out, err } = await runAsTeam(...command, '--json');
+  expect([status, JSON.parse(out).keysMayStay]).toEqual([0, true]);
+  expect(err).toMatch(/warning: .*may stay.*consume for all partitions/);
 });
 
 it('log info and log trim need admin only for their log', async () => {

@@ -85,7 +85,7 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'apps/client/src/group/step-writer.ts',
-        find: '.filter((route) => !history?.has(route))',
+        find: 'if (history?.has(route)) continue;',
         replace: '',
       },
     ],

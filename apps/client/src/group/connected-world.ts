@@ -5,7 +5,6 @@ import type { LogScope } from '../connection/log-scope.js';
 import { groupsMissing, isOfEarlierRelease } from '../earlier-releases.js';
 import { CommitlogError } from '../errors.js';
 import { isPassing, toCommitlogError } from '../failures.js';
-import { StrayDeletions } from '../handles/stray-deletions.js';
 import { findLog } from '../logs/log-lookup.js';
 import { findPartitioned } from '../logs/partitions-client.js';
 import { wantedOf } from '../read/log-reading.js';
@@ -108,14 +107,7 @@ export class ConnectedWorld implements GroupWorld {
     if (found === undefined) return { logs: [{ log: name, logId: id }] };
     if (id !== undefined && id !== found.partitioned?.id) throw nameLost(id);
     // By id, because a new log with this name may divide keys in another way.
-    const logs = found.logs.map((each) => ({ log: each.log, logId: each.id }));
-    if (found.partitioned?.compaction === undefined) return { hash: found.hash, logs };
-    const strays = new StrayDeletions({ name, logs: logs.map(({ log }) => log) }, this.#scope);
-    const deleteStray = async (key: Uint8Array, home: number): Promise<void> => {
-      const { warning } = await strays.delete({ key }, home);
-      if (warning !== undefined) this.#scope.components.warn?.(warning);
-    };
-    return { hash: found.hash, logs, deleteStray };
+    return { hash: found.hash, logs: found.logs.map((each) => ({ log: each.log, logId: each.id })) };
   }
 
   async get(log: string, offset: number, id?: string): Promise<Pick<RecordView, 'headers'>> {

@@ -1,6 +1,6 @@
 import { inspect } from 'node:util';
 import { partitionOf } from '@commitlog/api/client';
-import { nullHeader, type RecordInput, replayGroupOf } from '@commitlog/record';
+import { type RecordInput, replayGroupOf } from '@commitlog/record';
 import { CommitlogError } from '../errors.js';
 import { GroupOutput } from './group-output.js';
 import type { LogWorker } from './log-worker.js';
@@ -95,10 +95,9 @@ export class StepWriter {
       return false;
     }
     this.warnOfMissing();
-    const unwritten = routes.filter((route) => !history?.has(route));
-    if (!(await this.#deleteStrays(unwritten))) return false;
     const batches = new Map<number, RecordInput[]>();
-    for (const route of unwritten) {
+    for (const route of routes) {
+      if (history?.has(route)) continue;
       if (!batches.has(route.partition)) batches.set(route.partition, []);
       batches.get(route.partition)!.push(route.record);
     }
@@ -172,21 +171,6 @@ export class StepWriter {
     return results.map(({ offset, record }) => ({ offset, record, partition: partitionOf(record.key!, partitioning) }));
   }
 
-  /**
-   * Comes before the step, so that the next owner repeats it after a crash. A repetition finds no
-   * value, and so writes nothing.
-   */
-  async #deleteStrays(routes: readonly (Result & Route)[]): Promise<boolean> {
-    const { deleteStray } = this.#target;
-    if (deleteStray === undefined) return true;
-    const deletions = routes.filter(({ record }) => isDeletion(record));
-    if (deletions.length === 0) return true;
-    const deleteAll = () => Promise.all(deletions.map(({ record, partition }) => deleteStray(record.key!, partition)));
-    return (
-      (await callOutput({ log: this.#init.to, kind: 'append' }, this.#worker, this.#with, deleteAll)) !== undefined
-    );
-  }
-
   /** Takes over all partitions, which ends the last step of the former owner. */
   async #survey(): Promise<boolean> {
     const { logs } = this.#target;
@@ -227,9 +211,4 @@ export class StepWriter {
     const message = `the handler returned other keys for the offsets ${firstOffset} to ${nextOffset - 1} of ${input} than in an interrupted run, so ${to} may lack some of their results or have them twice. Compute keys from the record alone. Then reset the group ${owner} to offset ${firstOffset} to write these results again, or to ${nextOffset} to skip them`;
     return new CommitlogError('HANDLER_FAILED', message, { offset: firstOffset });
   }
-}
-
-function isDeletion({ value, headers = [] }: RecordInput): boolean {
-  // A program without types may omit the value. The producer refuses such a record.
-  return value?.length === 0 && headers.some(({ key }) => key === nullHeader);
 }

@@ -56,8 +56,6 @@ export interface OutputLogs {
   readonly logs: readonly { readonly log: string; readonly logId?: string | undefined }[];
   /** Only for a partitioned log. */
   readonly hash?: PartitionHash;
-  /** Only if it is compacted: deletes a key in the other partitions than its own. */
-  readonly deleteStray?: ((key: Uint8Array, home: number) => Promise<void>) | undefined;
 }
 
 /** The input log for which a group has a producer, and its owner. */

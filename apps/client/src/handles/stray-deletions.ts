@@ -115,9 +115,13 @@ export class StrayDeletions {
 
   async #deleteIn(partition: number, deletions: readonly Deletion[]): Promise<void> {
     const strays = await this.#search(this.#init.logs[partition]!, deletions).catch((error: CommitlogError) => {
-      // Deletions keep working during an upgrade.
-      if (!hasErrorCode(error, 'UNSUPPORTED')) throw error;
-      const message = `a key that is deleted from "${this.#init.name}" may stay where another partitioner has written it: upgrade all nodes, and delete the key again`;
+      // Deletions keep working during an upgrade, and for a client without these permissions.
+      if (!hasErrorCode(error, 'UNSUPPORTED', 'PERMISSION_DENIED')) throw error;
+      const remedy =
+        error.code === 'UNSUPPORTED'
+          ? 'upgrade all nodes'
+          : 'give this client the permissions produce and consume for all partitions';
+      const message = `a key that is deleted from "${this.#init.name}" may stay where another partitioner has written it: ${remedy}, and delete the key again`;
       const warning = new CommitlogError(error.code, message);
       for (const deletion of deletions) deletion.warning = warning;
       return [];

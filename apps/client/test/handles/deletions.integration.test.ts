@@ -115,7 +115,7 @@ test('null stays a value, with one warning for each compacted log', async () => 
   await writer.close();
 });
 
-test('a tombstone from transform reaches each partition that has its key', async () => {
+test('a tombstone from transform reaches only the partition of its key', async () => {
   const { values } = await withStrayKey('copied');
   await client.logs.create('original', { compact: true, replicas: 1 });
   await client.log('original').delete('ada');
@@ -123,5 +123,5 @@ test('a tombstone from transform reaches each partition that has its key', async
   onTestFinished(() => consumer.close());
   void consumer.transform({ to: 'copied', codec: json() }, ({ key, value }) => ({ key: key!, value }));
   await expect.poll(() => consumer.logs[0]?.cursor).toBe(1);
-  expect(await values()).toEqual(['new deleted', 'old deleted', '']);
+  expect(await values()).toEqual(['new deleted', 'old', '']);
 });
