@@ -170,7 +170,7 @@ const changes: readonly Change[] = [
   {
     what: 'a removed export of /internal',
     file: 'packages/catalog/src/internal.ts',
-    from: 'type NameSearch, ',
+    from: /export \{ sealSender \}.*/,
     to: '',
     breaks: [],
   },

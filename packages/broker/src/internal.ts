@@ -20,4 +20,3 @@ export { localSession, type RecordSession } from './local-session.js';
 export { StallWatch } from './reads/stall-watch.js';
 export { batchOf } from './requests/replica-appends.js';
 export { gapsRefused, needsUpgrade, toApiError } from './routing/errors.js';
-export type { Logs } from './routing/routes.js';

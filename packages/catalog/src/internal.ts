@@ -28,5 +28,4 @@ export { recoveryServices } from './recovery/replicas-service.js';
 export { LogChanges } from './replicas/log-changes.js';
 export type { SharedLogSettings } from './replicas/replica-opener.js';
 export { isSealed, mayLackSeal } from './replicas/seal.js';
-export { SealDelivery } from './replicas/seal-delivery.js';
 export { sealSender } from './replicas/send-seal.js';

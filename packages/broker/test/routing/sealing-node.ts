@@ -1,7 +1,7 @@
 import { featuresOf, peerProtocol } from '@commitlog/api/peer';
 import { type CatalogLog, type PendingSeal, SystemCatalog } from '@commitlog/catalog';
-import { LogChanges, SealDelivery } from '@commitlog/catalog/internal';
-import { Sealer, type SendSeal } from '@commitlog/catalog/test/internals.js';
+import { LogChanges } from '@commitlog/catalog/internal';
+import { SealDelivery, Sealer, type SendSeal } from '@commitlog/catalog/test/internals.js';
 import { defaultEntry } from '@commitlog/catalog/test/logs/test-system.js';
 import type { LogNodes } from '@commitlog/catalog/test/replicas/log-nodes.js';
 import type { SystemStore } from '@commitlog/cluster';
