@@ -93,3 +93,11 @@ it('does not take a missing directory for damage', async () => {
   await deleteDirectory(`${dir}/log`, disk.files);
   await expect(start(disk)).rejects.toMatchObject({ code: 'wrong-directory' });
 });
+
+it('gives the new member the reserve of the damaged one on a full disk', async () => {
+  const disk = await diskOf('abc');
+  disk.flipBit(`${dir}/log/MANIFEST`, 160);
+  disk.capacityBytes = disk.usedBytes + 50_000;
+  expect(await start(disk)).not.toBe(storageId);
+  expect(disk.bytesOf(`${dir}/RESERVE`).length).toBeGreaterThan(200_000);
+});

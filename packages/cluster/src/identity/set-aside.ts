@@ -43,6 +43,7 @@ export async function setMemberAside(
   await new CompleteMark(directory.path, { files }).clear();
   await directory.change({ replacing: group });
   const target = `${setAsidePath(directory)}/${group}-${storageIdIn(group, directory.identity!)}`;
+  await freeReserves(directory, group, files);
   if (group === 'default') {
     await move(directory.logPath(group), target, files);
     await directory.change({ replacing: undefined, defaultStorageId: newId(random), state: 'joining' });
@@ -60,10 +61,19 @@ export async function setDirectoryAside(
   const { clusterId, clusterName, nodeId, storageId, protocol } = directory.identity!;
   const target = `${setAsidePath(directory)}/data-${storageId}`;
   await new CompleteMark(directory.path, { files }).clear();
+  for (const group of ['default', 'system'] as const) await freeReserves(directory, group, files);
   await move(directory.logsPath, `${target}/logs`, files);
   await move(directory.systemPath, `${target}/system`, files);
   await directory.copyIdentity(target, files);
   await directory.save({ clusterId, clusterName, nodeId, protocol, storageId: newId(random), state: 'joining' });
+}
+
+/** On a full disk, the next member could not allocate its own, and would stop the node. */
+async function freeReserves(directory: DataDirectory, group: NodeGroup, files: Files): Promise<void> {
+  const dir = group === 'default' ? directory.logPath(group) : `${directory.systemPath}/raft`;
+  // It may have moved before a crash. The move reports other errors.
+  const names = await files.list(dir).catch((): string[] => []);
+  for (const name of names) if (name.startsWith('RESERVE')) await files.remove(`${dir}/${name}`);
 }
 
 async function move(from: string, to: string, files: Files): Promise<void> {
