@@ -14,6 +14,7 @@ import { named } from '../logs/log-messages.js';
 import { LogsClient } from '../logs/logs-client.js';
 import { withNullWarning } from '../logs/null-values.js';
 import { createPartitioned, openPartitioned } from '../logs/partitions-client.js';
+import { StrayDeletions } from '../logs/stray-deletions.js';
 import { type Codec, requireCodec } from '../public/codec.js';
 import type { Commitlog, DeleteOptions, GetOptions, PartitionedLog } from '../public/commitlog.js';
 import type { Consumer, ConsumerSettings } from '../public/consumer.js';
@@ -40,7 +41,6 @@ import { LogReading } from '../read/log-reading.js';
 import { ConnectedLogs } from '../table/connected-logs.js';
 import { LogTable } from '../table/log-table.js';
 import { Partitions } from './partitioned-log.js';
-import { StrayDeletions } from './stray-deletions.js';
 
 const requireAppendOptionNames = optionsCheck<AppendOptions>(
   'expectedOffset',

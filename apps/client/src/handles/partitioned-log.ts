@@ -5,6 +5,7 @@ import type { Directory } from '../cluster/directory.js';
 import type { LogScope } from '../connection/log-scope.js';
 import { CommitlogError } from '../errors.js';
 import { invalidCall, rejected } from '../failures.js';
+import type { StrayDeletions } from '../logs/stray-deletions.js';
 import type {
   AppendStray,
   Commitlog,
@@ -17,7 +18,6 @@ import { optionsCheck, requireOptions, requireSignal } from '../public/options.j
 import type { InPartition, PartitionedReading, PartitionedReadOptions, ReadOptions } from '../public/reading.js';
 import type { Appended } from '../public/record.js';
 import { PartitionsReading } from '../read/partitions-reading.js';
-import type { StrayDeletions } from './stray-deletions.js';
 
 const requireReadOptions = optionsCheck<PartitionedReadOptions>('offsets');
 
