@@ -14,7 +14,7 @@ export interface ForwardedAppend {
   readonly isRepeatable: boolean;
 }
 
-export type ForwardedBatch = ForwardedAppend & AppendOptions;
+export type ForwardedBatch = ForwardedAppend & { readonly options?: AppendOptions };
 export type ForwardedRequest = ForwardedAppend & { readonly timesForwarded: number };
 
 interface Outcome<Answer> {
@@ -80,9 +80,9 @@ export function requestWire({
   };
 }
 
-function requestOf(append: ForwardedBatch): logV1.AppendRequest {
-  const { log, logId, batch, group, registersProducer, needsPrevious } = append;
-  const expectedOffset = append.expectedOffset === undefined ? undefined : BigInt(append.expectedOffset);
+function requestOf({ log, logId, batch, options = {} }: ForwardedBatch): logV1.AppendRequest {
+  const { group, registersProducer, needsPrevious } = options;
+  const expectedOffset = options.expectedOffset === undefined ? undefined : BigInt(options.expectedOffset);
   return { log, logId, batch, group, registersProducer, needsPrevious, expectedOffset };
 }
 

@@ -75,14 +75,8 @@ export class Appends {
       const sent = isClean ? unstamped(batch) : batch;
       if (appender.replica === undefined) {
         this.#requireStaying(appender, followsLeaders);
-        const passed = {
-          ...options,
-          log,
-          logId: call.logId,
-          batch: sent,
-          needsPrevious: attempt.needsPrevious,
-          isRepeatable: isNumbered,
-        };
+        const chained = { ...options, needsPrevious: attempt.needsPrevious };
+        const passed = { log, logId: call.logId, batch: sent, isRepeatable: isNumbered, options: chained };
         return this.#order.forwarder.passOn(appender, passed, this.#caller);
       }
       const here = (beginsAnywhere?: boolean): Promise<Appended> =>
