@@ -39,6 +39,7 @@ it('ends such a read at the first run, also on a node that has not heard of the 
 it('gives gaps to a reader of the stored records, but not by the earlier name of that option', async () => {
   const session = sessionUnder(protocolNumbers.compaction);
   await read(session, { scope: 'stored' });
+  // oxlint-disable-next-line typescript/no-deprecated -- released programs pass it
   await expect(read(session, { inherited: false })).rejects.toMatchObject(refusal);
 });
 
