@@ -164,7 +164,8 @@ describe('three agents in one process', () => {
     const before = await cluster.leader();
     const { member } = before.node.log;
     const transfer = member.transfer.bind(member);
-    const context = { principal: { kind: 'client', subject: 'me' }, signal: new AbortController().signal } as never;
+    const { signal } = new AbortController();
+    const context = { principal: { kind: 'client', subject: 'me' }, mayUse: () => true, signal } as never;
     const { append } = before.node.logService.openAppends(context);
     const refuse = async (): Promise<ApiError> => {
       const beganMs = nodeClock.monotonicMs();

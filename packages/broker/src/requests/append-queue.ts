@@ -1,7 +1,7 @@
 import { ApiError } from '@commitlog/api';
 import { AppendChain } from '@commitlog/replicated-log';
 import type { Appended } from '../calls/append-types.js';
-import { type Hold, OutOfTurn, type Waits } from '../routing/hold.js';
+import type { Hold, Waits } from '../routing/hold.js';
 import type { Appender, WantedLog } from '../routing/routes.js';
 import type { AppendWindow } from './append-window.js';
 
@@ -267,5 +267,6 @@ function concernsAll(error: unknown): boolean {
 }
 
 function earlierFailed(): ApiError {
-  return new OutOfTurn('an earlier append to this log has failed, so this one was not appended: send both again');
+  const message = 'an earlier append to this log has failed, so this one was not appended: send both again';
+  return new ApiError('NO_LEADER', message, { retryAfterMs: 100 });
 }

@@ -3,7 +3,6 @@ import type { Features } from '@commitlog/api/peer';
 import { baseSequenceOf, producerIdOf } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
 import type { Appended } from '../calls/append-types.js';
-import { OutOfTurn } from '../routing/hold.js';
 import type { Logs } from '../routing/routes.js';
 
 export interface EarlyBatchInit {
@@ -50,7 +49,7 @@ export class EarlyBatch {
     if (ahead === undefined || ahead.#isInTheWay) init.waiting.set(init.log, this);
   }
 
-  /** @returns rejects with `OutOfTurn` while the batch waits, so that its queue holds it */
+  /** @returns rejects with `OVERLOADED` while the batch waits, so that its queue holds it */
   attempt(append: (beginsAnywhere: boolean) => Promise<Appended>): Promise<Appended> {
     const { features, clock } = this.#with;
     const hasWaited = this.#init.isAfterOwn || clock.monotonicMs() >= (this.#waitsUntilMs ?? Number.POSITIVE_INFINITY);
@@ -60,7 +59,7 @@ export class EarlyBatch {
       const isUnknown = error.code === 'UNKNOWN_PRODUCER';
       if (!isUnknown && error.code !== 'SEQUENCE_GAP') throw error;
       this.#waitsUntilMs ??= clock.monotonicMs() + (isUnknown && (await this.#wasDeleted()) ? afterDeletionMs : waitMs);
-      throw new OutOfTurn('earlier batches of this producer have not arrived: send them, and then this one again');
+      throw new ApiError('OVERLOADED', 'the batch waits for earlier ones of its producer', { cause: error });
     });
   }
 

@@ -1,4 +1,5 @@
 import { ApiError, fromStatus } from '@commitlog/api';
+import { untilAborted } from '@commitlog/runtime';
 import type { Caller } from '../calls/call.js';
 import type { LogRouter } from '../routing/log-router.js';
 import type { Target } from '../routing/routes.js';
@@ -25,10 +26,11 @@ export class Forwarder<Append extends ForwardedAppend, Answer> {
   }
 
   /**
+   * @param signal gives up the answer, on a stream that outlives its caller
    * @returns rejects with the error of the other node, or `OUTCOME_UNKNOWN` if the stream breaks
    * @throws ApiError `OVERLOADED` or `NO_LEADER` at once, so that the caller sends no later append
    */
-  passOn(target: Target, append: Append, caller: Caller): Promise<Answer> {
+  passOn(target: Target, append: Append, caller: Caller, signal?: AbortSignal): Promise<Answer> {
     const router = this.#router;
     router.requireForwardable(caller);
     let stream = this.#streams.get(target.node);
@@ -37,8 +39,9 @@ export class Forwarder<Append extends ForwardedAppend, Answer> {
       this.#streams.set(target.node, stream);
     }
     const { log, logId, isRepeatable } = append;
-    const sent = stream.send(append);
+    const sent = stream.send(append, signal);
     return (isRepeatable ? router.unlessSilent(target, sent) : sent).catch((error: unknown) => {
+      signal?.throwIfAborted();
       const translated = router.translated(error);
       // A retry would create a log with another id.
       throw logId === undefined ? router.appendError(translated, log, caller) : translated;
@@ -68,16 +71,18 @@ class NodeStream<Append, Answer> {
     void this.#receive().finally(wire.release);
   }
 
-  send(append: Append): Promise<Answer> {
+  send(append: Append, signal?: AbortSignal): Promise<Answer> {
     if (this.#wire.stream.unsentBytes > unsentBytesMax) {
       throw new ApiError('OVERLOADED', 'too many appends wait for the node that leads the log', { retryAfterMs: 100 });
     }
-    return new Promise((resolve, reject) => {
-      this.#last += 1;
-      this.#waiting.set(this.#last, { resolve, reject });
+    this.#last += 1;
+    const number = this.#last;
+    const answer = new Promise<Answer>((resolve, reject) => {
+      this.#waiting.set(number, { resolve, reject });
       // Not awaited: `unsentBytes` limits what waits, and a failure ends the responses.
-      void this.#wire.write(this.#last, append);
+      void this.#wire.write(number, append);
     });
+    return signal === undefined ? answer : untilAborted(answer, signal).finally(() => this.#waiting.delete(number));
   }
 
   end(): void {

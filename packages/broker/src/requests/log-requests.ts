@@ -88,12 +88,11 @@ export class LogRequests {
    * @param batch owned by the log from now on
    */
   async appendOnce({ name: log, id: logId }: RequestedLog, batch: Buffer, caller: Caller): Promise<RequestResult> {
-    const appender = await this.#with.admission.appenderOf(log, caller, { logId });
     // The replicas of a new log may take longer than the client waits.
-    caller.signal.throwIfAborted();
+    const appender = await untilAborted(this.#with.admission.appenderOf(log, caller, { logId }), caller.signal);
     if (appender.replica !== undefined) return await this.#appendHere(appender, batch, caller);
     const request = { log, logId, batch, isRepeatable: true, timesForwarded: caller.timesForwarded + 1 };
-    return await this.#forwarder.passOn(appender, request, caller);
+    return await this.#forwarder.passOn(appender, request, caller, caller.signal);
   }
 
   /**
@@ -122,7 +121,7 @@ export class LogRequests {
         throw new ApiError('LOG_NOT_FOUND', `there is no log "${log.name}" any more`, { metadata: { log: log.name } });
       }
       const result = await (first === undefined
-        ? untilAborted(this.appendOnce(log, batch, limited), limited.signal)
+        ? this.appendOnce(log, batch, limited)
         : this.#appendHere(first, batch, limited));
       // Such a log cannot tell whether it has an earlier attempt. That attempt's error replaces
       // this one, so that the records are not appended again with another producer.

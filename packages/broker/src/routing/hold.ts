@@ -23,13 +23,6 @@ export interface Waits {
   readonly forLeader: boolean;
 }
 
-/** Refuses a batch because an earlier one is missing. It can be sent again after that one. */
-export class OutOfTurn extends ApiError {
-  constructor(message: string) {
-    super('NO_LEADER', message, { retryAfterMs: 100 });
-  }
-}
-
 /** A log that accepts nothing for this long has a fault. Kafka's clients wait for 30 s. */
 const holdMsMax = 20_000;
 /** The refusal must reach the caller before its deadline, after which the outcome is unknown. */
@@ -37,6 +30,8 @@ const answerMs = 250;
 /** Busy nodes can seem to be down for a moment. */
 const doubtMs = 1000;
 const delayMs = { first: 5, max: 100 };
+/** The same for all repeatable calls, so that new ones do not take the room of older ones. */
+const repeatMs = 50;
 /** How long every append waits for a move, or for a first leader. An election takes less. */
 const settleMsMax = 2000;
 const checkMs = { move: 20, firstLeader: 10 };
@@ -113,7 +108,7 @@ export class Hold {
         if (!isHeld || signal.aborted) throw doubt ?? error;
         if (error.retry !== 'yes') doubt = error;
       }
-      await this.#pause();
+      await (waits === undefined ? this.#with.wakeup.next(repeatMs, signal) : this.#pause());
     }
   }
 
@@ -125,9 +120,8 @@ export class Hold {
   async #isWorthWaiting(error: unknown, { forRoom, forLeader }: Waits): Promise<boolean> {
     const { router, clock } = this.#with;
     const code = error instanceof ApiError ? error.code : undefined;
-    const needsTurn = code === 'OVERLOADED' || error instanceof OutOfTurn;
-    const needsLeader = !needsTurn && (code === 'NOT_LEADER' || code === 'NO_LEADER');
-    if (!(needsLeader ? forLeader : forRoom && needsTurn)) return false;
+    const needsLeader = code === 'NOT_LEADER' || code === 'NO_LEADER';
+    if (!(needsLeader ? forLeader : forRoom && code === 'OVERLOADED')) return false;
     this.#sinceMs ??= clock.monotonicMs();
     const sinceMs = this.#sinceMs;
     if (clock.monotonicMs() - sinceMs >= holdMsMax) return false;

@@ -22,8 +22,8 @@ const batch = Buffer.alloc(0);
 function appendsOver(connect: () => ReturnType<typeof batchWire>) {
   const router = { requireForwardable() {}, translated: (error: unknown) => error };
   const forwarder = new Forwarder(router as never, connect);
-  return (log: string) =>
-    forwarder.passOn({ node: 'n2', nodes: [] }, { log, logId: 'id', batch, isRepeatable: false }, caller);
+  return (log: string, signal?: AbortSignal) =>
+    forwarder.passOn({ node: 'n2', nodes: [] }, { log, logId: 'id', batch, isRepeatable: false }, caller, signal);
 }
 
 const refusedWith = (message: string) => ({
@@ -52,10 +52,18 @@ it('a node of an earlier release answers in the order of the requests', async ()
   }
   const append = appendsOver(() => orderedBatchWire(callWith(written, responses())));
   const logs = ['one', 'two', 'unanswered'];
-  const sent = logs.map(append);
+  const sent = logs.map((log) => append(log));
   expect(await Promise.all(sent.map(messageOf))).toEqual(['first', 'second', expect.stringContaining('ended')]);
   expect(written).toEqual(logs.map((log) => ({ log, logId: 'id', batch })));
   await expect(sent[2]).rejects.toMatchObject({ code: 'OUTCOME_UNKNOWN' });
   // The next append opens another stream.
   expect(await messageOf(append('one'))).toBe('first');
+});
+
+it('a caller that gives up does not wait for the other node', async () => {
+  const silent = { [Symbol.asyncIterator]: () => ({ next: () => new Promise<never>(() => {}) }) };
+  const abort = new AbortController();
+  const sent = appendsOver(() => batchWire(callWith([], silent)))('stuck', abort.signal);
+  abort.abort(new Error('given up'));
+  expect(await messageOf(sent)).toBe('given up');
 });
