@@ -178,6 +178,7 @@ export class StreamRoutes {
   async #create(call: Call): Promise<Response> {
     const { name, request, visitor, caller } = call;
     const body = await this.#body(call);
+    requirePermission(visitor, 'admin', name);
     let wanted = newStream(request.headers, body);
     const { fork } = wanted;
     if (fork !== undefined) requirePermission(visitor, 'consume', fork.source);
@@ -194,8 +195,10 @@ export class StreamRoutes {
   }
 
   async #append(call: Call): Promise<Response> {
-    const { name, partition, request, reply, caller } = call;
+    const { name, partition, request, reply, visitor, caller } = call;
     let append = appendOf(request.headers, await this.#body(call));
+    // The policy may have changed during the upload, and a denial by the store would be a 403.
+    requirePermission(visitor, 'produce', partition ?? name);
     if (partition !== undefined) {
       append = routedAppend(append, partition);
       reply.header('record-partition', partition);

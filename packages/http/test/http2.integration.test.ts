@@ -60,6 +60,15 @@ describe('a body without a length and a type', () => {
   });
 });
 
+it.each(['PUT', 'POST'])('answers 401 to a %s that loses its permission during the upload', async (method) => {
+  const may = vi.fn<() => boolean>(() => true);
+  const { begin } = await open({ authorize: () => ({ subject: 'a', may, done() {} }) });
+  const request = begin(method, plain);
+  await vi.waitFor(() => expect(may).toHaveBeenCalled(), 10_000);
+  may.mockReturnValue(false);
+  expect(await statusOf(request.end('tea'))).toBe(401);
+});
+
 /** Begins a read whose response is too large to arrive unless the client takes it. */
 async function unreadResponse(query: string, clock: Clock = nodeClock) {
   const done = vi.fn<() => void>();

@@ -57,7 +57,7 @@ class TopicAdministration {
     logs.partitioned.require('admin', { name, count });
     const settings = { replicas: replicasOf(wanted), ...settingsOf(checkedConfigs(wanted.configs)) };
     // The creation decides between racing callers.
-    const exists = (await names.find(name, 'current')) !== undefined;
+    const exists = (await names.resolve(name, 'current')) !== undefined;
     if (exists) throw new KafkaError('TOPIC_ALREADY_EXISTS', `the topic "${name}" already exists`);
     const answer = {
       numPartitions: count,

@@ -63,6 +63,8 @@ export class NameResolver {
       return present?.log.id === id ? present.log : undefined;
     });
     if (owner === undefined || this.#permissions.may('any', owner)) return owner && named(owner);
+    // Clients of Kafka know no such name, so a denial would only reveal that the log exists.
+    if (owner.name.includes('/')) return undefined;
     this.#permissions.audit('consume', namesIn(owner)[0]!);
     throw this.#permissions.denied(`not use the log with the id ${id}`, {});
   }
