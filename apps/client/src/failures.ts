@@ -175,6 +175,11 @@ export function describeThrown(thrown: unknown): string {
   return inspect(thrown, { depth: 0, breakLength: Number.POSITIVE_INFINITY });
 }
 
+/** As {@link describeThrown}, but without the name of an `Error`. */
+export function thrownMessage(thrown: unknown): string {
+  return thrown instanceof Error ? thrown.message : describeThrown(thrown);
+}
+
 /** A rejected promise that does not end the process if the caller does not await it. */
 export function rejected(error: unknown): Promise<never> {
   const promise = Promise.reject(error);

@@ -13,7 +13,7 @@ import {
   stampBatch,
   termOf,
 } from '@commitlog/record';
-import { type Timer, untilAborted } from '@commitlog/runtime';
+import { sleep, untilAborted } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import type { StoredBatch } from '../read/stream.js';
 import type { BatchSource, GroupWorld } from './world.js';
@@ -82,14 +82,11 @@ export class ReplayReading {
 
   async #fetch(offset: number, signal: AbortSignal): Promise<void> {
     const world = this.#world;
-    let timer: Timer | undefined;
     try {
       const waitMs = this.#askAtMs - world.clock.monotonicMs();
       if (waitMs > 0) {
-        const waited = new Promise<void>((resolve) => {
-          timer = world.clock.after(waitMs, resolve);
-        });
-        await untilAborted(waited, signal);
+        await sleep(waitMs, world.clock, signal);
+        if (signal.aborted) return;
       }
       if (this.#asked?.offset !== offset) {
         this.#asked = { offset, response: world.readDeadLetters!({ ...this.#owner, offset: BigInt(offset) }) };
@@ -105,8 +102,6 @@ export class ReplayReading {
       if (signal.aborted) return;
       this.#asked = undefined;
       throw error;
-    } finally {
-      timer?.cancel();
     }
   }
 

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { inspect } from 'node:util';
-import { describeThrown, invalid, invalidCall } from '../failures.js';
+import { invalid, invalidCall, thrownMessage } from '../failures.js';
 
 /**
  * Converts values to bytes and back. Both methods may throw any error for values that they do not
@@ -76,10 +76,6 @@ export function encodeValue<T>(codec: Codec<T>, value: T): Uint8Array {
   try {
     return codec.encode(value);
   } catch (cause) {
-    throw invalidCall(`cannot encode the value: ${wordsOf(cause)}`, cause);
+    throw invalidCall(`cannot encode the value: ${thrownMessage(cause)}`, cause);
   }
-}
-
-function wordsOf(error: unknown): string {
-  return error instanceof Error ? error.message : describeThrown(error);
 }

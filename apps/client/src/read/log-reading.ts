@@ -1,6 +1,6 @@
 import { type CompactionView, isCompressed, type RecordView, records } from '@commitlog/record';
 import { CommitlogError } from '../errors.js';
-import { aborted, closed, describeThrown, invalid } from '../failures.js';
+import { aborted, closed, invalid, thrownMessage } from '../failures.js';
 import type { Codec } from '../public/codec.js';
 import type { Reading } from '../public/reading.js';
 import { LogRecord, type RecordBatch } from '../public/record.js';
@@ -285,8 +285,7 @@ export function decode<T>(view: RecordView, batch: StoredBatch, codec: Codec<T>)
   try {
     return new LogRecord(view, batch, codec);
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : describeThrown(cause);
-    const message = `cannot decode the value at offset ${view.offset}: ${why}. Continue after it, or read it with another codec`;
+    const message = `cannot decode the value at offset ${view.offset}: ${thrownMessage(cause)}. Continue after it, or read it with another codec`;
     throw new CommitlogError('DAMAGED', message, { offset: view.offset, cause });
   }
 }

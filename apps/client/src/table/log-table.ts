@@ -3,7 +3,7 @@ import { inspect } from 'node:util';
 import type { RecordInput } from '@commitlog/record';
 import { type Clock, type Random, sleep } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
-import { aborted, closed, describeThrown, invalidCall } from '../failures.js';
+import { aborted, closed, invalidCall, thrownMessage } from '../failures.js';
 import type { Codec } from '../public/codec.js';
 import { requireOptions, requireSignal } from '../public/options.js';
 import { recordOf, tombstoneOf } from '../public/record.js';
@@ -152,8 +152,7 @@ export class LogTable<T> implements Table<T> {
     try {
       return row && this.#settings.codec.decode(Buffer.from(row.value, 'latin1'));
     } catch (cause) {
-      const why = cause instanceof Error ? cause.message : describeThrown(cause);
-      const message = `cannot decode the value of the key ${shownKey(key)} in "${this.name}": ${why}. Set or delete the key, or use another codec`;
+      const message = `cannot decode the value of the key ${shownKey(key)} in "${this.name}": ${thrownMessage(cause)}. Set or delete the key, or use another codec`;
       throw new CommitlogError('DAMAGED', message, { offset: row!.offset, cause });
     }
   }
