@@ -140,17 +140,14 @@ export class Metrics {
   }
 
   #ofLog(log: MetricsComponents['log']): void {
-    const of = (name: string, help: string, read: (log: ReplicatedLog) => number) =>
+    const of = (name: string, help: string, read: (log: ReplicatedLog) => number | undefined) =>
       this.#gauge(name, help, () => {
         const open = log();
         return open && read(open);
       });
     // After a restart a node learns from the leader what is committed. Until then these would be 0.
     const ofApplied = (name: string, help: string, read: (log: ReplicatedLog) => number) =>
-      this.#gauge(name, help, () => {
-        const open = log();
-        return open !== undefined && open.member.appliedIndex > 0 ? read(open) : undefined;
-      });
+      of(name, help, (open) => (open.member.appliedIndex > 0 ? read(open) : undefined));
     of('commitlog_raft_is_leader', '1 if this node is the Raft leader.', ({ member }) => Number(member.isLeader));
     of('commitlog_raft_has_leader', '1 if this node knows the Raft leader.', ({ member }) =>
       Number(member.leader !== null),
