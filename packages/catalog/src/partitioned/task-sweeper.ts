@@ -1,4 +1,4 @@
-import { type Clock, type Logger, Wakeup } from '@commitlog/runtime';
+import { type Clock, type Logger, sleep } from '@commitlog/runtime';
 import type { PartitionedLogs } from './partitioned-logs.js';
 
 export interface TaskSweeperComponents {
@@ -39,8 +39,7 @@ export class TaskSweeper {
   async #sweepRegularly(): Promise<void> {
     const { partitioned, isLeader, clock, logger } = this.#with;
     const { signal } = this.#stopped;
-    const wakeup = new Wakeup(this.#with);
-    for (let removedMs = clock.monotonicMs(); !signal.aborted; await wakeup.next(sweepEveryMs, signal)) {
+    for (let removedMs = clock.monotonicMs(); !signal.aborted; await sleep(sweepEveryMs, clock, signal)) {
       if (!isLeader()) continue;
       try {
         await this.#sweep();

@@ -1,5 +1,5 @@
 import { type LogStorageComponents, type MoveSettings, moveLog, type ReplicatedLog } from '@commitlog/replicated-log';
-import { type NewFiles, Wakeup } from '@commitlog/runtime';
+import { type NewFiles, sleep } from '@commitlog/runtime';
 import type { CatalogEntry, CatalogLog, CatalogReplica } from '../records/catalog-types.js';
 
 export interface ArrivalInit {
@@ -77,8 +77,7 @@ export class Arrival {
     const freeBytes = (await files.freeBytes?.(this.#init.dir)) ?? Number.POSITIVE_INFINITY;
     if (freeBytes < neededBytes) throw new Error(`the log needs ${neededBytes} free bytes to move`);
     const prepared = await log.prepareMove(signal);
-    const wakeup = new Wakeup({ clock });
-    for (const endMs = clock.monotonicMs() + frozenMsMax; !log.isFrozen; await wakeup.next(checkEveryMs, signal)) {
+    for (const endMs = clock.monotonicMs() + frozenMsMax; !log.isFrozen; await sleep(checkEveryMs, clock, signal)) {
       signal.throwIfAborted();
       if (clock.monotonicMs() >= endMs) throw new Error('the leader of the shared group has not frozen the log');
       // The next turn tries again, or another leader does.

@@ -1,7 +1,7 @@
 import { type Alarm, type CompleteMark, decodeClusterState, type Group, nextOdd } from '@commitlog/cluster/internal';
 import { isJoint, membersOf, nodeOf } from '@commitlog/raft';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
-import { type Clock, type Logger, untilAborted, Wakeup } from '@commitlog/runtime';
+import { type Clock, type Logger, sleep, untilAborted } from '@commitlog/runtime';
 import type { AwaitedGroup, AwaitedGroups } from './awaited-groups.js';
 
 export interface CatchUpComponents {
@@ -71,9 +71,8 @@ export class CatchUp {
   }
 
   async #run(): Promise<void> {
-    const { mark, logger } = this.#with;
+    const { mark, logger, clock } = this.#with;
     const { signal } = this.#stopped;
-    const wakeup = new Wakeup(this.#with);
     while (!signal.aborted) {
       try {
         this.#note(await this.#find());
@@ -85,7 +84,7 @@ export class CatchUp {
         if (this.#isDone && this.#awaited.length === 0) return;
       }
       const pauseMs = (this.#isDone ? pause.msWhenDone : pause.msMin) + this.#awaited.length * pause.msPerGroup;
-      await wakeup.next(pauseMs, signal);
+      await sleep(pauseMs, clock, signal);
     }
   }
 

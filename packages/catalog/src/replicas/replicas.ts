@@ -9,7 +9,7 @@ import {
   Reserve,
   type ServedLog,
 } from '@commitlog/replicated-log';
-import { sleep, TaskLimit, untilAborted, Wakeup } from '@commitlog/runtime';
+import { sleep, TaskLimit, untilAborted } from '@commitlog/runtime';
 import {
   entryOf,
   isForksOnly,
@@ -224,7 +224,6 @@ export class Replicas {
       const own = replicas.filter(({ node }) => node === this.#init.node);
       if (carrier === undefined && own.some(({ state, isJoining }) => state === 'wanted' && !isJoining)) logs.push(log);
     }
-    const wakeup = new Wakeup({ clock });
     const confirm = async (log: CatalogLog): Promise<void> => {
       for (;;) {
         signal.throwIfAborted();
@@ -236,7 +235,7 @@ export class Replicas {
           );
         } catch {
           // The replica cannot be opened yet, or the log has no leader.
-          await wakeup.next(confirmAgainMs, signal);
+          await sleep(confirmAgainMs, clock, signal);
         }
       }
     };
@@ -253,7 +252,6 @@ export class Replicas {
   async #follow(): Promise<void> {
     const { catalog, changes, logger, clock } = this.#with;
     const { signal } = this.#closed;
-    const wakeup = new Wakeup({ clock });
     while (!signal.aborted) {
       try {
         for await (const entry of catalog.watch({ signal })) {
@@ -279,15 +277,14 @@ export class Replicas {
         const isExpected = error instanceof KvError && error.code === 'unavailable';
         logger[isExpected ? 'debug' : 'warn']({ error }, 'cannot follow the catalog of logs: trying again');
       }
-      await wakeup.next(watchAgainMs, signal);
+      await sleep(watchAgainMs, clock, signal);
     }
   }
 
   async #repeat(everyMs: number, work: () => Promise<void>): Promise<void> {
     const { signal } = this.#closed;
-    const wakeup = new Wakeup(this.#with);
     while (!signal.aborted) {
-      await wakeup.next(everyMs, signal);
+      await sleep(everyMs, this.#with.clock, signal);
       // After an error, the next round tries again.
       if (!signal.aborted) await work().catch(() => {});
     }
