@@ -104,3 +104,13 @@ export function fileError(error: unknown, doing: string, path: string): LogError
   if (hasErrorCode(error, 'ENOTDIR')) return say('wrong-directory', 'it is a file. Name a directory');
   return say('io', error instanceof Error ? error.message : String(error));
 }
+
+/** Whether a `LogError` was caused by a missing file. */
+export function isMissing(error: unknown): boolean {
+  return error instanceof LogError && hasErrorCode(error.cause, 'ENOENT');
+}
+
+/** Returns `undefined` for a missing file, and throws other errors again. */
+export function undefinedIfMissing(error: unknown): undefined {
+  if (!isMissing(error)) throw error;
+}

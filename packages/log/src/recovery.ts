@@ -1,8 +1,7 @@
 import { lengthOf } from '@commitlog/record';
 import type { OpenFile } from '@commitlog/runtime';
-import { hasErrorCode } from '@commitlog/runtime';
 import type { LogDirectory } from './directory.js';
-import { fileError, LogError } from './errors.js';
+import { fileError, LogError, undefinedIfMissing } from './errors.js';
 import { checkpointsOf } from './format/checkpoint.js';
 import { decodeManifest, type Manifest, type SealedSegment } from './format/manifest.js';
 import { segmentHeaderBytes, segmentHeaderProblem } from './format/segment-header.js';
@@ -240,7 +239,7 @@ async function openOneSealed(home: SegmentHome, extent: SealedSegment): Promise<
  * Size of a segment's file; `undefined` if it is missing, too short, or belongs to another segment.
  */
 async function bytesOfIntact({ directory }: SegmentHome, segment: Segment): Promise<number | undefined> {
-  const file = await openIfThere(directory.open(segment.file, 'read'));
+  const file = await directory.open(segment.file, 'read').catch(undefinedIfMissing);
   if (file === undefined) return undefined;
   try {
     const { header, path } = segment.surveyed;
@@ -269,7 +268,7 @@ async function openActive(
   // The part that is known without reading: everything that was synced.
   const extent = { ...active, end: mark.end, bytes: mark.position };
   const expected = new Segment(extent, home);
-  const file = await openIfThere(home.directory.open(expected.file, mode));
+  const file = await home.directory.open(expected.file, mode).catch(undefinedIfMissing);
   if (file === undefined) {
     const holes = [wholeSegment(expected.surveyed, 'the file is missing')];
     return { segment: new Segment(extent, home, { holes }), file, isDamaged: true, isTorn: false };
@@ -301,11 +300,4 @@ async function removeLeftovers({ directory }: SegmentHome, set: SegmentSet, foun
     const isOurs = kind !== undefined && kind !== 'lock';
     if (isOurs && !live.has(name)) await reclaim(() => directory.removeIfThere(name));
   }
-}
-
-async function openIfThere(opening: Promise<OpenFile>): Promise<OpenFile | undefined> {
-  return await opening.catch((error: unknown) => {
-    if (error instanceof LogError && hasErrorCode(error.cause, 'ENOENT')) return undefined;
-    throw error;
-  });
 }

@@ -1,8 +1,8 @@
 import { appendTimeOf, headerBytes, indexOf, lengthOf, nextOffsetOf } from '@commitlog/record';
-import { hasErrorCode, type OpenFile } from '@commitlog/runtime';
+import type { OpenFile } from '@commitlog/runtime';
 import type { Damage } from './damage.js';
 import type { LogDirectory } from './directory.js';
-import { fileError, LogError } from './errors.js';
+import { fileError, isMissing, LogError } from './errors.js';
 import type { FilePool } from './file-pool.js';
 import type { SealedSegment } from './format/manifest.js';
 import { type LogIdentity, type SegmentHeader, segmentHeaderBytes } from './format/segment-header.js';
@@ -416,8 +416,4 @@ function walkBodies({ bytes }: SegmentSlice, from: ScanPoint): WalkEnd {
 function lookUp(index: SparseIndex, target: Target): IndexEntry {
   if ('index' in target) return index.floorByIndex(target.index);
   return 'offset' in target ? index.floorByOffset(target.offset) : index.floorByTime(target.time);
-}
-
-function isMissing(error: unknown): boolean {
-  return error instanceof LogError && hasErrorCode(error.cause, 'ENOENT');
 }

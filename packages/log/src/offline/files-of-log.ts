@@ -35,11 +35,6 @@ async function openOffline(dir: string, files: Files): Promise<OfflineLog> {
   return { directory, manifest: decodeManifest(manifest, directory.pathOf(names.manifest)), found };
 }
 
-/** Returns `undefined` for a missing file, and throws other errors again. */
-export function undefinedIfMissing(error: unknown): undefined {
-  if (!(error instanceof LogError && hasErrorCode(error.cause, 'ENOENT'))) throw error;
-}
-
 /** Number of attempts to read a log that changes meanwhile. */
 const attemptsMax = 5;
 

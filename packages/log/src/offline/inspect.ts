@@ -1,4 +1,5 @@
 import type { Files } from '@commitlog/runtime';
+import { undefinedIfMissing } from '../errors.js';
 import { type CheckpointKey, checkpointsOf } from '../format/checkpoint.js';
 import type { HardState } from '../format/hard-state.js';
 import type { LogIdentity } from '../format/segment-header.js';
@@ -7,7 +8,7 @@ import { HardStateFile, newestOf } from '../hard-state-file.js';
 import { identify, names } from '../layout.js';
 import type { LogPosition } from '../position.js';
 import { SyncedFile } from '../synced-file.js';
-import { type OfflineLog, undefinedIfMissing, whileUnchanged } from './files-of-log.js';
+import { type OfflineLog, whileUnchanged } from './files-of-log.js';
 
 /** What the files of a log say about it, without reading its batches. */
 export interface LogDescription {

@@ -1,6 +1,6 @@
 import { addedCountOf } from '@commitlog/record';
-import { type Files, hasErrorCode } from '@commitlog/runtime';
-import { LogError } from '../errors.js';
+import type { Files } from '@commitlog/runtime';
+import { undefinedIfMissing } from '../errors.js';
 import { decodeCheckpoint } from '../format/checkpoint.js';
 import type { SealedSegment } from '../format/manifest.js';
 import { markOfActive, type SyncedMark } from '../format/synced.js';
@@ -156,10 +156,7 @@ class Verifier {
       until: segment.bytes,
       path: directory.pathOf(name),
     };
-    const file = await directory.open(name, 'read').catch((error: unknown) => {
-      if (error instanceof LogError && hasErrorCode(error.cause, 'ENOENT')) return undefined;
-      throw error;
-    });
+    const file = await directory.open(name, 'read').catch(undefinedIfMissing);
     if (file === undefined) {
       this.#hole(wholeSegment(surveyed, 'the file is missing'));
       return segment.end;
