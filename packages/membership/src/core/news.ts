@@ -48,10 +48,8 @@ export function hearNews(swim: Swim, news: News, isOwn = false): void {
       hearSuspect(swim, news, known);
       break;
     case 'failed':
-      hearFailed(swim, news, known);
-      break;
     case 'left':
-      hearLeft(swim, news, known);
+      hearGone(swim, news, known);
   }
 }
 
@@ -96,22 +94,13 @@ function hearSuspect(swim: Swim, news: Of<'suspect'>, known: Peer): void {
   else confirmSuspicion(swim, news);
 }
 
-function hearFailed(swim: Swim, news: Of<'failed'>, known: Peer): void {
-  if (known.status === 'failed') {
+function hearGone(swim: Swim, news: Of<'failed' | 'left'>, known: Peer): void {
+  if (known.status === news.kind) {
     if (news.incarnation > known.incarnation) swim.roster.set({ ...known, incarnation: news.incarnation });
     return;
   }
-  // If the member had left, it has returned since, with a higher incarnation, and failed.
-  bury(swim, { ...known, incarnation: news.incarnation, status: 'failed' });
-  swim.tell(news);
-}
-
-function hearLeft(swim: Swim, news: Of<'left'>, known: Peer): void {
-  if (known.status === 'left') {
-    if (news.incarnation > known.incarnation) swim.roster.set({ ...known, incarnation: news.incarnation });
-    return;
-  }
-  bury(swim, { ...known, incarnation: news.incarnation, status: 'left' });
+  // If a member fails after it had left, it has returned in between, with a higher incarnation.
+  bury(swim, { ...known, incarnation: news.incarnation, status: news.kind });
   swim.tell(news);
 }
 
