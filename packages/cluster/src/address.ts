@@ -1,6 +1,8 @@
 import { canonical, ipBytes } from '@commitlog/membership/core';
 import type { Address } from '@commitlog/runtime';
 
+export { addressText } from '@commitlog/membership/core';
+
 /**
  * Reads `host:port`, with an IPv6 address in brackets. Returns `undefined` for any other text.
  *
@@ -28,8 +30,4 @@ function hostOf(bracketed: string | undefined, plain: string | undefined): strin
 /** Whether it is an IP address and not a name. */
 export function isIp({ host }: Pick<Address, 'host'>): boolean {
   return ipBytes(host) !== undefined;
-}
-
-export function addressText({ host, port }: Address): string {
-  return `${host.includes(':') ? `[${host}]` : host}:${port}`;
 }

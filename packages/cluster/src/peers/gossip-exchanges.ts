@@ -2,6 +2,7 @@ import { ApiChannel, ApiError, anonymous, type ChannelCredentials, type Handler 
 import { checkHandshake, membershipV1, type peerV1 } from '@commitlog/api/peer';
 import type { ExchangeListener, Exchanges } from '@commitlog/membership';
 import type { Address } from '@commitlog/runtime';
+import { addressText } from '../address.js';
 
 type GossipHandler = Handler<(typeof membershipV1.MembershipServiceDefinition)['methods']['gossip']>;
 
@@ -79,7 +80,7 @@ export class GossipExchanges implements Exchanges {
     { timeoutMs, signal }: { readonly timeoutMs: number; readonly signal?: AbortSignal },
   ): Promise<Uint8Array> {
     const { credentials, self, targetOf } = this.#components;
-    const target = targetOf?.(to) ?? `${to.host.includes(':') ? `[${to.host}]` : to.host}:${to.port}`;
+    const target = targetOf?.(to) ?? addressText(to);
     const channel = this.#kept.get(target) ?? new ApiChannel({ target }, { credentials });
     this.#kept.delete(target);
     let hasAnswered = false;
