@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import { type FileAccess, type Files, hasErrorCode, type OpenFile } from './files.js';
+import { type FileAccess, type Files, hasErrorCode, type OpenFile, readIfThere, removeIfThere } from './files.js';
 
 /** New content of a file. */
 export interface FileReplacement {
@@ -49,12 +49,10 @@ export async function replaceFile(files: Files, replacement: FileReplacement): P
  * @throws errors of the file system; `EPERM` if the owner of the present file cannot be kept
  */
 export async function stageFile(files: Files, { path, text, permissions }: FileReplacement): Promise<StagedFile> {
-  const present = await accessOf(files, path);
+  const present = await readIfThere(files, path, async (file) => await file.access?.());
   const stagedPath = `${path}.new`;
   // A file left by a process that was killed may have other permissions.
-  await files.remove(stagedPath).catch((error: unknown) => {
-    if (!hasErrorCode(error, 'ENOENT')) throw error;
-  });
+  await removeIfThere(files, stagedPath);
   await create(files, { path: stagedPath, text, permissions }, async (file) => {
     if (present !== undefined) await keepAccess(file, present, { path, permissions });
   });
@@ -87,21 +85,6 @@ async function create(
     // An incomplete file would block the next attempt.
     await files.remove(path).catch(() => {});
     throw error;
-  }
-}
-
-async function accessOf(files: Files, path: string): Promise<FileAccess | undefined> {
-  let file: OpenFile;
-  try {
-    file = await files.open(path, 'read');
-  } catch (error) {
-    if (hasErrorCode(error, 'ENOENT')) return undefined;
-    throw error;
-  }
-  try {
-    return await file.access?.();
-  } finally {
-    await file.close();
   }
 }
 

@@ -201,6 +201,34 @@ export function hasErrorCode(error: unknown, ...codes: readonly string[]): boole
   return error instanceof Error && 'code' in error && codes.includes(String(error.code));
 }
 
+/** Opens a file for `read`, and closes it afterwards. Returns `undefined` if there is no file. */
+export async function readIfThere<T>(
+  files: Files,
+  path: string,
+  read: (file: OpenFile) => Promise<T>,
+): Promise<T | undefined> {
+  const file = await files.open(path, 'read').catch((error: unknown): undefined => {
+    if (!hasErrorCode(error, 'ENOENT')) throw error;
+  });
+  if (file === undefined) return undefined;
+  try {
+    return await read(file);
+  } finally {
+    await file.close();
+  }
+}
+
+/** Removes a file, without a sync of its directory. Returns whether there was one. */
+export async function removeIfThere(files: Files, path: string): Promise<boolean> {
+  try {
+    await files.remove(path);
+    return true;
+  } catch (error) {
+    if (hasErrorCode(error, 'ENOENT')) return false;
+    throw error;
+  }
+}
+
 /** The space of a file system, as `df` reports it. */
 export interface DiskSpace {
   readonly usedBytes: number;

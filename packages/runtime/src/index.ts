@@ -19,6 +19,8 @@ export {
   LockedError,
   type OpenFile,
   type OpenMode,
+  readIfThere,
+  removeIfThere,
 } from './files.js';
 export type { Logger } from './logger.js';
 export { defaultContentType, isJson, mediaTypeOf } from './media-type.js';

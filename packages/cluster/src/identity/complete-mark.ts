@@ -1,4 +1,4 @@
-import { type Files, hasErrorCode } from '@commitlog/runtime';
+import { type Files, removeIfThere } from '@commitlog/runtime';
 
 const name = 'COMPLETE';
 
@@ -30,12 +30,6 @@ export class CompleteMark {
 
   /** Resolves when the removal is durable. Works on a full disk. */
   async clear(): Promise<void> {
-    try {
-      await this.#files.remove(`${this.#dir}/${name}`);
-    } catch (error) {
-      if (hasErrorCode(error, 'ENOENT')) return;
-      throw error;
-    }
-    await this.#files.syncDirectory(this.#dir);
+    if (await removeIfThere(this.#files, `${this.#dir}/${name}`)) await this.#files.syncDirectory(this.#dir);
   }
 }

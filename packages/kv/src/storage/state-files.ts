@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { crc32 } from 'node:zlib';
 import type { LogPosition } from '@commitlog/log';
-import { type Files, hasErrorCode, type OpenFile } from '@commitlog/runtime';
+import { type Files, type OpenFile, removeIfThere } from '@commitlog/runtime';
 
 /*
  * A file has the position in the log that its state belongs to (u32 version, then index, term, next
@@ -66,9 +66,7 @@ export class StateFiles {
   }
 
   async remove(name: string): Promise<void> {
-    await this.#files.remove(this.#pathOf(name)).catch((error: unknown) => {
-      if (!hasErrorCode(error, 'ENOENT')) throw error;
-    });
+    await removeIfThere(this.#files, this.#pathOf(name));
   }
 
   /**

@@ -1,4 +1,4 @@
-import { type Address, type Files, hasErrorCode, replaceFile } from '@commitlog/runtime';
+import { type Address, type Files, readIfThere, replaceFile } from '@commitlog/runtime';
 import { type Incarnation, incarnationMax, isName, MembershipError } from '../core/index.js';
 
 /** State that a member saves to find the others after a restart. */
@@ -49,19 +49,11 @@ export class FileStore implements Store {
   }
 
   async #read(): Promise<Uint8Array | undefined> {
-    try {
-      const file = await this.#files.open(this.#path, 'read');
-      try {
-        const bytes = new Uint8Array(Math.min(await file.size(), fileBytesMax));
-        await file.read(bytes, 0);
-        return bytes;
-      } finally {
-        await file.close();
-      }
-    } catch (error) {
-      if (hasErrorCode(error, 'ENOENT')) return undefined;
-      throw error;
-    }
+    return await readIfThere(this.#files, this.#path, async (file) => {
+      const bytes = new Uint8Array(Math.min(await file.size(), fileBytesMax));
+      await file.read(bytes, 0);
+      return bytes;
+    });
   }
 }
 

@@ -16,7 +16,7 @@ import {
   stampBatch,
   typeOf,
 } from '@commitlog/record';
-import { type Files, hasErrorCode } from '@commitlog/runtime';
+import { type Files, hasErrorCode, readIfThere } from '@commitlog/runtime';
 import { carriedOverheadBytes, decodeCarried, encodeCarried } from './carried-batch.js';
 import { encodeMetadata } from './control-batches.js';
 import { positionAfter } from './entries.js';
@@ -135,14 +135,9 @@ function unlessInvalid<T>(decode: () => T): T | false {
 async function readRemains(path: string, position: number, files: Files): Promise<Buffer> {
   const remains = Buffer.alloc(carriedOverheadBytes + headerBytes);
   try {
-    const file = await files.open(path, 'read');
-    try {
-      await file.read(remains, position);
-    } finally {
-      await file.close();
-    }
+    await readIfThere(files, path, (file) => file.read(remains, position));
   } catch (error) {
-    if (!hasErrorCode(error, 'ENOENT', 'EIO')) throw error;
+    if (!hasErrorCode(error, 'EIO')) throw error;
   }
   return remains;
 }

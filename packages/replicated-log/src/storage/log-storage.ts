@@ -14,7 +14,7 @@ import {
   UnreadableError,
 } from '@commitlog/raft';
 import { batchBytesMaxDefault, indexOf, termOf } from '@commitlog/record';
-import { bufferOf, type Clock, type Files } from '@commitlog/runtime';
+import { bufferOf, type Clock, type Files, removeIfThere } from '@commitlog/runtime';
 import { CarriedLogs } from '../carried/carried-logs.js';
 import { BatchFormat, type BatchFormatComponents } from '../entries/batch-format.js';
 import { beginsCopy, entriesOf, entryOf, isKept, trimmedThrough } from '../entries/entries.js';
@@ -26,7 +26,6 @@ import { foundingBatch } from './founding.js';
 import { Repairs } from './repairs.js';
 import { Reserve } from './reserve.js';
 import { newestState } from './saved-state.js';
-import { removeIfThere } from './side-file.js';
 import { type Snapshot, SnapshotFile } from './snapshot-file.js';
 import {
   completeInstallation,

@@ -2,8 +2,8 @@ import { Buffer } from 'node:buffer';
 import { type Damage, type Log, LogError } from '@commitlog/log';
 import type { Entry, Index } from '@commitlog/raft';
 import { BatchError, checkBatch, indexOf, termOf } from '@commitlog/record';
-import { bufferOf, type Files, type OpenFile } from '@commitlog/runtime';
-import { readWhole, removeIfThere } from './side-file.js';
+import { bufferOf, type Files, type OpenFile, removeIfThere } from '@commitlog/runtime';
+import { readWhole } from './side-file.js';
 import { type TermRun, termIn } from './term-runs.js';
 
 /**

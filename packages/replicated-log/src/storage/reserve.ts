@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { isNoSpace } from '@commitlog/log';
-import { type Files, hasErrorCode, type OpenFile } from '@commitlog/runtime';
-import { removeIfThere, writeNew } from './side-file.js';
+import { type Files, hasErrorCode, type OpenFile, removeIfThere } from '@commitlog/runtime';
+import { writeNew } from './side-file.js';
 
 /** Sufficient for several new segments, a small manifest, and thousands of small entries. */
 const bytesMin = 256 * 1024;

@@ -2,7 +2,7 @@ import { Buffer } from 'node:buffer';
 import { crc32 } from 'node:zlib';
 import { isNoSpace } from '@commitlog/log';
 import { RaftError } from '@commitlog/raft';
-import { type Files, hasErrorCode, replaceFile } from '@commitlog/runtime';
+import { type Files, readIfThere, removeIfThere, replaceFile } from '@commitlog/runtime';
 
 const headerBytes = 8;
 
@@ -55,17 +55,10 @@ export class SideFile {
 
 /** Returns a file's bytes; `undefined` if there is no file. */
 export async function readWhole(files: Files, path: string): Promise<Buffer | undefined> {
-  const file = await files.open(path, 'read').catch((error: unknown) => {
-    if (hasErrorCode(error, 'ENOENT')) return undefined;
-    throw error;
-  });
-  if (file === undefined) return undefined;
-  try {
+  return await readIfThere(files, path, async (file) => {
     const bytes = Buffer.alloc(await file.size());
     return bytes.subarray(0, await file.read(bytes, 0));
-  } finally {
-    await file.close();
-  }
+  });
 }
 
 /**
@@ -82,15 +75,5 @@ export async function writeNew(files: Files, path: string, buffers: readonly Uin
     throw error;
   } finally {
     await file.close();
-  }
-}
-
-export async function removeIfThere(files: Files, path: string): Promise<boolean> {
-  try {
-    await files.remove(path);
-    return true;
-  } catch (error) {
-    if (hasErrorCode(error, 'ENOENT')) return false;
-    throw error;
   }
 }

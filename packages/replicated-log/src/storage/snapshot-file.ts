@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer';
 import type { SnapshotMeta } from '@commitlog/raft';
-import type { Files } from '@commitlog/runtime';
-import { removeIfThere, SideFile } from './side-file.js';
+import { type Files, removeIfThere } from '@commitlog/runtime';
+import { SideFile } from './side-file.js';
 
 /** A snapshot and its content: the state that is derived from the log up to its index. */
 export interface Snapshot {

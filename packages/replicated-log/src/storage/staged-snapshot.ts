@@ -1,8 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { RaftError, type SnapshotMeta } from '@commitlog/raft';
-import { bufferOf, type Files, type OpenFile } from '@commitlog/runtime';
+import { bufferOf, type Files, type OpenFile, removeIfThere } from '@commitlog/runtime';
 import type { Reserve } from './reserve.js';
-import { removeIfThere } from './side-file.js';
 
 /** Part of the reserve for the installation of the snapshot. */
 const leftBytes = 128 * 1024;

@@ -1,9 +1,10 @@
 import { setImmediate } from 'node:timers/promises';
 import { type MemberSet, NoSpaceError, type StorageOperation } from '@commitlog/raft';
+import { removeIfThere } from '@commitlog/runtime';
 import { SeededRandom, SimulatedClock, SimulatedDisk } from '@commitlog/simulation';
 import { expect, test, vi } from 'vitest';
 import { LogStorage, Reserve, storedCopy } from '../../src/index.js';
-import { removeIfThere, SideFile, writeNew } from '../../src/storage/side-file.js';
+import { SideFile, writeNew } from '../../src/storage/side-file.js';
 import { dataEntry } from '../entries.js';
 import { batchOf, Logs } from '../logs.js';
 

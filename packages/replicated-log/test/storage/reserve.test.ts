@@ -1,8 +1,9 @@
+import { removeIfThere } from '@commitlog/runtime';
 import { SimulatedClock, SimulatedDisk } from '@commitlog/simulation';
 import { expect, test, vi } from 'vitest';
 import { LogStorage } from '../../src/storage/log-storage.js';
 import { Reserve } from '../../src/storage/reserve.js';
-import { removeIfThere, writeNew } from '../../src/storage/side-file.js';
+import { writeNew } from '../../src/storage/side-file.js';
 
 test('has blocks of its own after a restart, because a copy may share the earlier ones', async () => {
   const disk = new SimulatedDisk();
