@@ -70,7 +70,7 @@ export class LogScan {
    * @throws ApiError `OFFSET_OUT_OF_RANGE` if retention overtakes a forward scan
    */
   async step(visit: (record: RecordView) => boolean): Promise<number> {
-    const { records, border, bytes } = await (this.#isBackward ? this.#before() : this.#after());
+    const { records, border, bytes } = await (this.#isBackward ? this.#before() : this.#read(this.#at, this.#end));
     const last = records.find((record) => !visit(record));
     if (last === undefined) this.#at = border;
     else this.#at = this.#isBackward ? last.offset : last.offset + 1;
@@ -78,10 +78,6 @@ export class LogScan {
     const valueBytes = records.reduce((sum, { value }) => sum + value.length, 0);
     if (valueBytes < step.bytesMax / 4 && records.length <= step.recordsMax / 2) this.#width *= 2;
     return bytes;
-  }
-
-  #after(): Promise<Stretch> {
-    return this.#read(this.#at, this.#end);
   }
 
   /** A log can only be read forward, so this reads a stretch that ends at the border. */

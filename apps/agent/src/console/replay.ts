@@ -10,10 +10,11 @@ const pageLogs = 1000;
  */
 export async function replayGroup(request: ConsoleRequest): Promise<ActionResults['replay-group']> {
   const { parameters, context, services, session } = request;
+  const { groupsService } = services;
   const { group = '', after: continuation = '' } = parameters;
   session.permissions.requireGroup('admin', group);
   const [after = '', ...within] = continuation.split(' ');
-  const page = await services.groupsService.describeGroup({ group, after, limit: pageLogs, omitsLag: true }, context);
+  const page = await groupsService.describeGroup({ group, after, limit: pageLogs, omitsLag: true }, context);
   const at = page.logs.findIndex(({ deadLetterLog }) => deadLetterLog !== undefined);
   if (at === -1 && within.length > 0) {
     const message = 'a log or its dead-letter log was deleted during the replay: undelete it, and replay again';
@@ -25,13 +26,7 @@ export async function replayGroup(request: ConsoleRequest): Promise<ActionResult
   session.require('consume', deadLetterLog!);
   session.require('produce', log);
   const wanted = { group, log, isToSource: parameters['to-source'] === 'true', after: within.join(' ') };
-  const {
-    replayed,
-    waiting,
-    skipped,
-    warnings,
-    next: rest,
-  } = await services.groupsService.replayDeadLetters(wanted, context);
+  const { replayed, waiting, skipped, warnings, next: rest } = await groupsService.replayDeadLetters(wanted, context);
   const following = at === page.logs.length - 1 ? page.next : log;
   const next = rest === '' ? following : `${page.logs[at - 1]?.log ?? after} ${rest}`;
   return {

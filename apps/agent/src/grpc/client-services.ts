@@ -6,7 +6,7 @@ import { ClusterView } from '@commitlog/cluster/internal';
 import type { Clock } from '@commitlog/runtime';
 import type { AppendObserver } from '../observability/request-metrics.js';
 import { AdminService, type AdminServiceComponents } from './admin-service.js';
-import { GroupsService, type GroupsServiceComponents } from './groups-service.js';
+import { type GroupsServiceComponents, groupsService } from './groups-service.js';
 import { type AddressOf, type Listener, serversOf } from './listener.js';
 import { LogHandlers } from './log-service.js';
 import { logsService } from './logs-service.js';
@@ -46,7 +46,7 @@ export function clientServices(addressOf: AddressOf, components: ClientServicesC
     }),
     manyLogsService: new ManyLogsService(listener),
     logsService: logsService(listener),
-    groupsService: new GroupsService({ ...groups, addressOf }),
+    groupsService: groupsService({ ...groups, addressOf }),
     adminService: new AdminService({ ...admin, broker, view }),
   };
 }

@@ -5,7 +5,6 @@ import {
   type CompleteHandlers,
   groupsV1,
   notLeader,
-  type Outgoing,
   type ServiceClient,
 } from '@commitlog/api';
 import { withAddress } from '@commitlog/broker';
@@ -37,151 +36,11 @@ const retryAfterMs = 100;
  * The public gRPC service `log.v1.Groups`. The leader of the system group answers, because the
  * store is there. The other nodes pass calls on to it. It also checks the permissions.
  */
-export class GroupsService implements CompleteHandlers<Definition> {
-  readonly #with: GroupsServiceComponents;
-
-  constructor(components: GroupsServiceComponents) {
-    this.#with = components;
-  }
-
-  async sync(request: groupsV1.SyncRequest, context: CallContext): Promise<groupsV1.SyncResponse> {
-    return await this.#atLeader(context, {
-      here: async ({ coordinator, self }) => ({
-        ...(await coordinator.sync(request, context.principal)),
-        coordinator: self,
-      }),
-      there: (client, settings) => client.sync(request, settings),
-    });
-  }
-
-  async syncStream(
-    requests: AsyncIterable<groupsV1.SyncStreamRequest>,
-    { principal, signal }: CallContext,
-    responses: Outgoing<groupsV1.SyncStreamResponse>,
-  ): Promise<void> {
-    // Streams are never passed on, so this one ends with the process of its members.
-    const members = this.#with.coordinator.openStream();
-    signal.addEventListener('abort', () => members.close(), { once: true });
-    try {
-      for await (const request of requests) {
-        if (this.#leader() !== this.#with.self) throw notLeader(undefined, retryAfterMs);
-        const complete = members.requestOf(request);
-        const response = await told(this.#with.coordinator.sync(complete, principal, members.connection));
-        await responses.write(members.responseOf(response));
-      }
-    } finally {
-      members.close();
-    }
-  }
-
-  async appendDeadLetters(
-    request: groupsV1.AppendDeadLettersRequest,
-    context: CallContext,
-  ): Promise<groupsV1.AppendDeadLettersResponse> {
-    return await this.#atLeader(context, {
-      here: ({ deadLetters }) => deadLetters.append(request, context),
-      there: (client, settings) => client.appendDeadLetters(request, settings),
-    });
-  }
-
-  async findDeadLetters(
-    request: groupsV1.FindDeadLettersRequest,
-    context: CallContext,
-  ): Promise<groupsV1.FindDeadLettersResponse> {
-    return await this.#atLeader(context, {
-      here: ({ deadLetters }) => deadLetters.find(request, context),
-      there: (client, settings) => client.findDeadLetters(request, settings),
-    });
-  }
-
-  async readDeadLetters(
-    request: groupsV1.ReadDeadLettersRequest,
-    context: CallContext,
-  ): Promise<groupsV1.ReadDeadLettersResponse> {
-    return await this.#atLeader(context, {
-      here: ({ deadLetters }) => deadLetters.read(request, context),
-      there: (client, settings) => client.readDeadLetters(request, settings),
-    });
-  }
-
-  async replayDeadLetters(
-    request: groupsV1.ReplayDeadLettersRequest,
-    context: CallContext,
-  ): Promise<groupsV1.ReplayDeadLettersResponse> {
-    return await this.#atLeader(context, {
-      here: ({ deadLetters }) => deadLetters.replay(request, context),
-      there: async (client, settings) => {
-        try {
-          return await client.replayDeadLetters(request, settings);
-        } catch (error) {
-          if (!(error instanceof ApiError && error.code === 'UNIMPLEMENTED')) throw error;
-        }
-        const replayed = this.#with.deadLetters.replay(request, context, {
-          sync: (members) => client.sync(members, settings),
-          describeGroup: (page) => client.describeGroup(page, settings),
-        });
-        return await told(replayed);
-      },
-    });
-  }
-
-  async listGroups(request: groupsV1.ListGroupsRequest, context: CallContext): Promise<groupsV1.ListGroupsResponse> {
-    return await this.#atLeader(context, {
-      here: ({ coordinator }) => coordinator.administration.list(request, context.principal),
-      there: (client, settings) => client.listGroups(request, settings),
-    });
-  }
-
-  async describeGroup(
-    request: groupsV1.DescribeGroupRequest,
-    context: CallContext,
-  ): Promise<groupsV1.DecodedDescribeGroupResponse> {
-    return await this.#atLeader(context, {
-      here: ({ deadLetters }) => deadLetters.describe(request, context),
-      there: async (client, settings) => {
-        const described = await client.describeGroup(request, settings);
-        // A coordinator of an earlier release says nothing about dead letters.
-        if (described.logs.every(({ takesReplays }) => takesReplays !== undefined)) return described;
-        return await told(this.#with.deadLetters.addTo(described, request, context));
-      },
-    });
-  }
-
-  async resetGroup(request: groupsV1.ResetGroupRequest, context: CallContext): Promise<groupsV1.ResetGroupResponse> {
-    return await this.#atLeader(context, {
-      here: ({ coordinator }) => coordinator.administration.reset(request, context.principal, context.signal),
-      there: (client, settings) => client.resetGroup(request, settings),
-    });
-  }
-
-  async deleteGroup(request: groupsV1.DeleteGroupRequest, context: CallContext): Promise<groupsV1.DeleteGroupResponse> {
-    return await this.#atLeader(context, {
-      here: ({ coordinator }) => coordinator.administration.delete(request, context.principal, context.signal),
-      there: (client, settings) => client.deleteGroup(request, settings),
-    });
-  }
-
-  async #atLeader<Response>(
-    context: CallContext,
-    answers: {
-      readonly here: (components: GroupsServiceComponents) => Promise<Response>;
-      readonly there: (client: ServiceClient<Definition>, settings: CallSettings) => Promise<Response>;
-    },
-  ): Promise<Response> {
-    const { self, forwarding, addressOf } = this.#with;
-    const rethrow = (error: unknown) => Promise.reject(withAddress(error, addressOf));
-    const leader = this.#leader();
-    if (leader === self) return await told(answers.here(this.#with)).catch(rethrow);
-    // A call that was passed on came for the leader. If another node leads now, the client tries
-    // again.
-    if (leader === undefined || context.timesForwarded > 0) throw notLeader(undefined, retryAfterMs);
-    const { channel, settings, release } = forwarding.open(leader, context);
-    return await answers.there(channel.client(groupsV1.GroupsDefinition), settings).catch(rethrow).finally(release);
-  }
+export function groupsService(components: GroupsServiceComponents): CompleteHandlers<Definition> {
+  const { self, system, logs, coordinator, deadLetters, forwarding, addressOf } = components;
 
   /** The node that leads the system group, if known. @throws ApiError `FAILED_PRECONDITION` */
-  #leader(): string | undefined {
-    const { system, logs } = this.#with;
+  function leadingNode(): string | undefined {
     if (logs() === undefined) {
       throw new ApiError(
         'FAILED_PRECONDITION',
@@ -192,6 +51,114 @@ export class GroupsService implements CompleteHandlers<Definition> {
     const leader = system()?.member.leader ?? null;
     return leader === null ? undefined : nodeOf(leader);
   }
+
+  async function atLeader<Response>(
+    context: CallContext,
+    answers: {
+      readonly here: () => Promise<Response>;
+      readonly there: (client: ServiceClient<Definition>, settings: CallSettings) => Promise<Response>;
+    },
+  ): Promise<Response> {
+    const rethrow = (error: unknown) => Promise.reject(withAddress(error, addressOf));
+    const leader = leadingNode();
+    if (leader === self) return await told(answers.here()).catch(rethrow);
+    // A call that was passed on came for the leader. If another node leads now, the client tries
+    // again.
+    if (leader === undefined || context.timesForwarded > 0) throw notLeader(undefined, retryAfterMs);
+    const { channel, settings, release } = forwarding.open(leader, context);
+    return await answers.there(channel.client(groupsV1.GroupsDefinition), settings).catch(rethrow).finally(release);
+  }
+
+  return {
+    sync: (request, context) =>
+      atLeader<groupsV1.SyncResponse>(context, {
+        here: async () => ({
+          ...(await coordinator.sync(request, context.principal)),
+          coordinator: self,
+        }),
+        there: (client, settings) => client.sync(request, settings),
+      }),
+
+    async syncStream(requests, { principal, signal }, responses) {
+      // Streams are never passed on, so this one ends with the process of its members.
+      const members = coordinator.openStream();
+      signal.addEventListener('abort', () => members.close(), { once: true });
+      try {
+        for await (const request of requests) {
+          if (leadingNode() !== self) throw notLeader(undefined, retryAfterMs);
+          const complete = members.requestOf(request);
+          const response = await told(coordinator.sync(complete, principal, members.connection));
+          await responses.write(members.responseOf(response));
+        }
+      } finally {
+        members.close();
+      }
+    },
+
+    appendDeadLetters: (request, context) =>
+      atLeader(context, {
+        here: () => deadLetters.append(request, context),
+        there: (client, settings) => client.appendDeadLetters(request, settings),
+      }),
+
+    findDeadLetters: (request, context) =>
+      atLeader(context, {
+        here: () => deadLetters.find(request, context),
+        there: (client, settings) => client.findDeadLetters(request, settings),
+      }),
+
+    readDeadLetters: (request, context) =>
+      atLeader(context, {
+        here: () => deadLetters.read(request, context),
+        there: (client, settings) => client.readDeadLetters(request, settings),
+      }),
+
+    replayDeadLetters: (request, context) =>
+      atLeader(context, {
+        here: () => deadLetters.replay(request, context),
+        there: async (client, settings) => {
+          try {
+            return await client.replayDeadLetters(request, settings);
+          } catch (error) {
+            if (!(error instanceof ApiError && error.code === 'UNIMPLEMENTED')) throw error;
+          }
+          const replayed = deadLetters.replay(request, context, {
+            sync: (members) => client.sync(members, settings),
+            describeGroup: (page) => client.describeGroup(page, settings),
+          });
+          return await told(replayed);
+        },
+      }),
+
+    listGroups: (request, context) =>
+      atLeader(context, {
+        here: () => coordinator.administration.list(request, context.principal),
+        there: (client, settings) => client.listGroups(request, settings),
+      }),
+
+    describeGroup: (request, context) =>
+      atLeader(context, {
+        here: () => deadLetters.describe(request, context),
+        there: async (client, settings) => {
+          const described = await client.describeGroup(request, settings);
+          // A coordinator of an earlier release says nothing about dead letters.
+          if (described.logs.every(({ takesReplays }) => takesReplays !== undefined)) return described;
+          return await told(deadLetters.addTo(described, request, context));
+        },
+      }),
+
+    resetGroup: (request, context) =>
+      atLeader(context, {
+        here: () => coordinator.administration.reset(request, context.principal, context.signal),
+        there: (client, settings) => client.resetGroup(request, settings),
+      }),
+
+    deleteGroup: (request, context) =>
+      atLeader(context, {
+        here: () => coordinator.administration.delete(request, context.principal, context.signal),
+        there: (client, settings) => client.deleteGroup(request, settings),
+      }),
+  };
 }
 
 /** Converts errors of the coordinator for the client. */

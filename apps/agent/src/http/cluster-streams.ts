@@ -20,7 +20,7 @@ import {
 } from '@commitlog/http';
 import type { Clock } from '@commitlog/runtime';
 import { httpCaller } from '../security/http-access.js';
-import { requireSame, wantedStream } from './new-stream.js';
+import { lifetimeOf, requireSame, wantedStream } from './new-stream.js';
 import { streamErrorOf, withStreamErrors } from './stream-errors.js';
 import { followPages, lineageAt, readPage, requireReadable, type Values } from './stream-pages.js';
 
@@ -173,13 +173,11 @@ export class ClusterStreams implements StreamStore {
 }
 
 function settingsOf(log: CatalogLog, clusterId: string): StreamSettings & { readonly id: string } {
-  const { ttlSeconds, expiresAtMs } = log.stream ?? {};
   return {
     // `default` has the same id in every cluster, and a new cluster may get this address.
     id: traitsOf(log.name).fixed ? clusterId : log.id,
     contentType: contentTypeOf(log),
-    ...(ttlSeconds !== undefined && { ttlSeconds }),
-    ...(expiresAtMs !== undefined && { expiresAtMs }),
+    ...lifetimeOf(log.stream),
   };
 }
 

@@ -13,14 +13,9 @@ export interface WantedStream {
 }
 
 /** Completes the settings of a new stream. A fork takes those that are missing from its source. */
-export async function wantedStream(
-  { contentType, ttlSeconds, expiresAtMs, values = [], isClosed = false, fork }: NewStream,
-  session: Session,
-): Promise<WantedStream> {
-  const lifetime = {
-    ...(ttlSeconds !== undefined && { ttlSeconds }),
-    ...(expiresAtMs !== undefined && { expiresAtMs }),
-  };
+export async function wantedStream(given: NewStream, session: Session): Promise<WantedStream> {
+  const { contentType, values = [], isClosed = false, fork } = given;
+  const lifetime = lifetimeOf(given);
   const hasContent = values.length > 0 || isClosed;
   if (fork === undefined) {
     const stream = { contentType: contentType ?? defaultContentType, ...lifetime };
@@ -37,7 +32,7 @@ export async function wantedStream(
     throw new StreamError('content-type', `a fork of "${fork.source}" has its type, ${sourceType}`);
   }
   const { copied, ...forked } = await divergence(fork, entry, session);
-  const inherited = Object.keys(lifetime).length > 0 ? lifetime : lifetimeOf(source);
+  const inherited = Object.keys(lifetime).length > 0 ? lifetime : lifetimeOf(source.stream);
   const own = [...copied, ...values];
   const stream = { contentType: contentType ?? sourceType, ...inherited, fork: forked };
   return { stream: { ...stream, ...((own.length > 0 || isClosed) && { hasContent: true }) }, values: own };
@@ -64,7 +59,7 @@ function isSameType(one: string, other: string): boolean {
   return mediaTypeOf(one) === mediaTypeOf(other);
 }
 
-function lifetimeOf({ stream }: CatalogLog): Pick<LogStream, 'ttlSeconds' | 'expiresAtMs'> {
+export function lifetimeOf(stream: NewStream | LogStream | undefined): Pick<LogStream, 'ttlSeconds' | 'expiresAtMs'> {
   return {
     ...(stream?.ttlSeconds !== undefined && { ttlSeconds: stream.ttlSeconds }),
     ...(stream?.expiresAtMs !== undefined && { expiresAtMs: stream.expiresAtMs }),

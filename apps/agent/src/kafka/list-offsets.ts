@@ -1,18 +1,12 @@
 import { ApiError } from '@commitlog/api';
-import type { Broker, Session } from '@commitlog/broker';
+import type { Session } from '@commitlog/broker';
 import { errorCodes, type Handlers, KafkaError } from '@commitlog/kafka';
 import { appendTimeOf, baseOffsetOf } from '@commitlog/record';
-import type { Clock } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
-import { withDeadline } from './deadline.js';
 import { readErrorOf } from './errors.js';
 import { Pace } from './pace.js';
+import { type TopicRequestComponents, withDeadline } from './topic-requests.js';
 import { logOf, type Topic } from './topics.js';
-
-export interface ListOffsetsComponents {
-  readonly broker: Pick<Broker, 'session'>;
-  readonly clock: Clock;
-}
 
 /** Empty if no record is that new. */
 interface Position {
@@ -31,16 +25,13 @@ const searchesMax = 64;
  * Finds offsets. Leaders confirm them: Kafka Connect reads its state up to the latest offset, and
  * would miss a part with an outdated one.
  */
-export function listOffsetsHandlers(client: KafkaClient, { broker, clock }: ListOffsetsComponents): Handlers {
+export function listOffsetsHandlers(client: KafkaClient, components: TopicRequestComponents): Handlers {
   return {
     ListOffsets: ({ topics: wanted }) =>
-      withDeadline(client.caller, waitMsMax, clock, async (caller) => {
-        const session = broker.session(caller);
-        const topics = await client.topics.findEach(
-          wanted.map(({ name }) => name),
-          { isCurrent: true },
-        );
-        const pace = new Pace({ clock, signal: caller.signal }, searchesMax);
+      withDeadline(client, waitMsMax, components, async (session, signal) => {
+        const names = wanted.map(({ name }) => name);
+        const topics = await client.topics.findEach(names, { isCurrent: true });
+        const pace = new Pace({ clock: components.clock, signal }, searchesMax);
         const answers = wanted.map(async ({ name, partitions }) => {
           const positions = partitions.map(async ({ partitionIndex, timestamp }) => {
             try {

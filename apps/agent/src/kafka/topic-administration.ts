@@ -3,11 +3,10 @@ import type { LogSettings, Session } from '@commitlog/broker';
 import { defaultSettings } from '@commitlog/broker/internal';
 import { errorCodes, type Handlers, KafkaError, type RequestOf, type ResponseOf } from '@commitlog/kafka';
 import type { KafkaClient } from './client.js';
-import { withDeadline } from './deadline.js';
 import { kafkaErrorOf } from './errors.js';
 import { Pace } from './pace.js';
 import { type TopicConfigsComponents, topicEntries } from './topic-configs.js';
-import { outcomesOf, waitMsOf } from './topic-requests.js';
+import { outcomesOf, waitMsOf, withDeadline } from './topic-requests.js';
 import { checkedConfigs, configsOf, policiesIn, settingsOf } from './topic-settings.js';
 import { logOf, requireTopicName, type Topic } from './topics.js';
 
@@ -21,92 +20,83 @@ const trimsMax = 64;
 
 /** Creates and deletes topics, and removes their oldest records. All of this needs `admin`. */
 export function topicAdministrationHandlers(client: KafkaClient, components: TopicConfigsComponents): Handlers {
-  const administration = new TopicAdministration(client, components);
   return {
     async CreateTopics({ topics: items, timeoutMs, validateOnly }) {
-      const handle = (topic: NewTopic, session: Session) => administration.create(topic, validateOnly, session);
+      const handle = (topic: NewTopic, session: Session) => create(topic, validateOnly, session, components);
       const outcomes = await outcomesOf({ items, keyOf: ({ name }) => name, timeoutMs, handle }, client, components);
       return { topics: outcomes.map(([{ name }, outcome]) => ({ name, ...outcome })) };
     },
 
     async DeleteTopics({ topics: items, timeoutMs }) {
       const keyOf = ({ name, topicId }: TopicToDelete): string => name ?? `/${topicId}`;
-      const handle = (topic: TopicToDelete, session: Session) => administration.delete(topic, session);
+      const handle = (topic: TopicToDelete, session: Session) => remove(topic, session, client);
       const outcomes = await outcomesOf({ items, keyOf, timeoutMs, handle }, client, components);
       return { responses: outcomes.map(([topic, outcome]) => ({ ...topic, ...outcome })) };
     },
 
-    DeleteRecords: (request) => administration.deleteRecords(request),
+    DeleteRecords: ({ topics: wanted, timeoutMs }) =>
+      withDeadline(client, waitMsOf(timeoutMs), components, async (session, signal) => {
+        const names = wanted.map(({ name }) => name);
+        const topics = await client.topics.findEach(names, { isCurrent: true });
+        const pace = new Pace({ clock: components.clock, signal }, trimsMax);
+        const answers = wanted.map(async ({ name, partitions }) => {
+          const starts = partitions.map(async ({ partitionIndex, offset }) => {
+            try {
+              const lowWatermark = await pace.run(() => trim(topics.get(name)!, partitionIndex, offset, session));
+              return { partitionIndex, lowWatermark };
+            } catch (error) {
+              return { partitionIndex, errorCode: errorCodes[kafkaErrorOf(error).code] };
+            }
+          });
+          return { name, partitions: await Promise.all(starts) };
+        });
+        return { topics: await Promise.all(answers) };
+      }),
   };
 }
 
-class TopicAdministration {
-  readonly #client: KafkaClient;
-  readonly #with: TopicConfigsComponents;
+/** Creates a partitioned log, with the hash of Kafka's Java client. */
+async function create(
+  wanted: NewTopic,
+  isDryRun: boolean,
+  { logs, names }: Session,
+  components: TopicConfigsComponents,
+): Promise<CreatedTopic> {
+  const { name } = wanted;
+  requireTopicName(name);
+  const count = partitionsOf(wanted);
+  logs.partitioned.require('admin', { name, count });
+  const settings = { replicas: replicasOf(wanted), ...settingsOf(checkedConfigs(wanted.configs)) };
+  // The creation decides between racing callers.
+  const exists = (await names.resolve(name, 'current')) !== undefined;
+  if (exists) throw new KafkaError('TOPIC_ALREADY_EXISTS', `the topic "${name}" already exists`);
+  const answer = {
+    numPartitions: count,
+    replicationFactor: settings.replicas,
+    configs: topicEntries(settings, components),
+  };
+  if (isDryRun) return answer;
+  const { partitioned } = await logs.partitioned.open(name, { count, hash: 'murmur2', settings, isExclusive: true });
+  return { ...answer, topicId: partitioned!.id };
+}
 
-  constructor(client: KafkaClient, components: TopicConfigsComponents) {
-    this.#client = client;
-    this.#with = components;
-  }
+async function remove(
+  { name, topicId }: TopicToDelete,
+  session: Session,
+  { topics }: KafkaClient,
+): Promise<TopicToDelete> {
+  const topic = await (name === null ? topics.findById(topicId) : topics.find(name, { isCurrent: true }));
+  await session.logs.remove(topic);
+  return { name: topic.name, topicId: topic.id };
+}
 
-  /** Creates a partitioned log, with the hash of Kafka's Java client. */
-  async create(wanted: NewTopic, isDryRun: boolean, { logs, names }: Session): Promise<CreatedTopic> {
-    const { name } = wanted;
-    requireTopicName(name);
-    const count = partitionsOf(wanted);
-    logs.partitioned.require('admin', { name, count });
-    const settings = { replicas: replicasOf(wanted), ...settingsOf(checkedConfigs(wanted.configs)) };
-    // The creation decides between racing callers.
-    const exists = (await names.resolve(name, 'current')) !== undefined;
-    if (exists) throw new KafkaError('TOPIC_ALREADY_EXISTS', `the topic "${name}" already exists`);
-    const answer = {
-      numPartitions: count,
-      replicationFactor: settings.replicas,
-      configs: topicEntries(settings, this.#with),
-    };
-    if (isDryRun) return answer;
-    const { partitioned } = await logs.partitioned.open(name, { count, hash: 'murmur2', settings, isExclusive: true });
-    return { ...answer, topicId: partitioned!.id };
-  }
-
-  async delete({ name, topicId }: TopicToDelete, session: Session): Promise<TopicToDelete> {
-    const { topics } = this.#client;
-    const topic = await (name === null ? topics.findById(topicId) : topics.find(name, { isCurrent: true }));
-    await session.logs.remove(topic);
-    return { name: topic.name, topicId: topic.id };
-  }
-
-  /** A log keeps batches whole, so its start may stay below the requested offset. */
-  deleteRecords({ topics: wanted, timeoutMs }: RequestOf<'DeleteRecords'>): Promise<ResponseOf<'DeleteRecords'>> {
-    const { broker, clock } = this.#with;
-    return withDeadline(this.#client.caller, waitMsOf(timeoutMs), clock, async (caller) => {
-      const session = broker.session(caller);
-      const names = wanted.map(({ name }) => name);
-      const topics = await this.#client.topics.findEach(names, { isCurrent: true });
-      const trim = async (topic: Topic | KafkaError, index: number, offset: number): Promise<number> => {
-        if (topic instanceof KafkaError) throw topic;
-        const log = logOf(topic, index);
-        session.require('admin', log);
-        requireTrimmable(topic, offset);
-        return await session.logs.trim({ log }, offset === unset ? 'end' : offset);
-      };
-      const pace = new Pace({ clock, signal: caller.signal }, trimsMax);
-      const answers = wanted.map(async ({ name, partitions }) => {
-        const starts = partitions.map(async ({ partitionIndex, offset }) => {
-          try {
-            return {
-              partitionIndex,
-              lowWatermark: await pace.run(() => trim(topics.get(name)!, partitionIndex, offset)),
-            };
-          } catch (error) {
-            return { partitionIndex, errorCode: errorCodes[kafkaErrorOf(error).code] };
-          }
-        });
-        return { name, partitions: await Promise.all(starts) };
-      });
-      return { topics: await Promise.all(answers) };
-    });
-  }
+/** A log keeps batches whole, so its start may stay below the requested offset. */
+async function trim(topic: Topic | KafkaError, index: number, offset: number, session: Session): Promise<number> {
+  if (topic instanceof KafkaError) throw topic;
+  const log = logOf(topic, index);
+  session.require('admin', log);
+  requireTrimmable(topic, offset);
+  return await session.logs.trim({ log }, offset === unset ? 'end' : offset);
 }
 
 function partitionsOf({ numPartitions, assignments }: NewTopic): number {

@@ -1,8 +1,9 @@
+import { setMaxListeners } from 'node:events';
+import { ApiError } from '@commitlog/api';
 import type { Broker, Session } from '@commitlog/broker';
 import { KafkaError } from '@commitlog/kafka';
 import type { Clock } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
-import { withDeadline } from './deadline.js';
 import { kafkaErrorOf } from './errors.js';
 import { Pace } from './pace.js';
 
@@ -22,24 +23,46 @@ export interface TopicRequest<Item, Result> {
 }
 
 /** Bounds for the timeout of a request. Some clients send 0, and most wait for 30 s. */
-const waitMs = { min: 5000, default: 20_000, max: 120_000 };
+const timeoutsMs = { min: 5000, default: 20_000, max: 120_000 };
 
 /** How long a request with this timeout may take. */
-export function waitMsOf(timeoutMs: number = waitMs.default): number {
-  return Math.min(Math.max(timeoutMs, waitMs.min), waitMs.max);
+export function waitMsOf(timeoutMs: number = timeoutsMs.default): number {
+  return Math.min(Math.max(timeoutMs, timeoutsMs.min), timeoutsMs.max);
+}
+
+/** Runs a request in a session that also ends after `waitMs`, with `DEADLINE_EXCEEDED`. */
+export async function withDeadline<T>(
+  { caller }: KafkaClient,
+  waitMs: number,
+  { broker, clock }: TopicRequestComponents,
+  work: (session: Session, signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  caller.signal.throwIfAborted();
+  // Not `AbortSignal.any`: Node.js 20 would remember all requests of the connection.
+  const limit = new AbortController();
+  const { signal } = limit;
+  setMaxListeners(0, signal);
+  const abort = (): void => limit.abort(caller.signal.reason);
+  caller.signal.addEventListener('abort', abort, { once: true });
+  const timer = clock.after(waitMs, () => limit.abort(new ApiError('DEADLINE_EXCEEDED', `no answer in ${waitMs} ms`)));
+  try {
+    return await work(broker.session({ ...caller, signal, deadlineMs: clock.wallMs() + waitMs }), signal);
+  } finally {
+    timer.cancel();
+    caller.signal.removeEventListener('abort', abort);
+  }
 }
 
 /** Handles one topic after the other, so that a request cannot flood the catalog. */
 export function outcomesOf<Item, Result>(
   { items, keyOf, timeoutMs, handle }: TopicRequest<Item, Result>,
   client: KafkaClient,
-  { broker, clock }: TopicRequestComponents,
+  components: TopicRequestComponents,
 ): Promise<readonly (readonly [Item, Result | KafkaError['fields']])[]> {
   const distinct = new Map<string, { readonly item: Item; readonly isRepeated: boolean }>();
   for (const item of items) distinct.set(keyOf(item), { item, isRepeated: distinct.has(keyOf(item)) });
-  return withDeadline(client.caller, waitMsOf(timeoutMs), clock, async (caller) => {
-    const session = broker.session(caller);
-    const pace = new Pace({ clock, signal: caller.signal });
+  return withDeadline(client, waitMsOf(timeoutMs), components, async (session, signal) => {
+    const pace = new Pace({ clock: components.clock, signal });
     const outcomes: (readonly [Item, Result | KafkaError['fields']])[] = [];
     for (const { item, isRepeated } of distinct.values()) {
       try {

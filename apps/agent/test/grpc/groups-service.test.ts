@@ -1,12 +1,12 @@
 import { ApiError, type CallContext } from '@commitlog/api';
 import { expect, test } from 'vitest';
-import { GroupsService, type GroupsServiceComponents } from '../../src/grpc/groups-service.js';
+import { type GroupsServiceComponents, groupsService } from '../../src/grpc/groups-service.js';
 
 const context = { timesForwarded: 0 } as CallContext;
 
-function serviceWith(logs: unknown): GroupsService {
+function serviceWith(logs: unknown): ReturnType<typeof groupsService> {
   const components = { self: 'n1', system: () => undefined, logs: () => logs };
-  return new GroupsService(components as unknown as GroupsServiceComponents);
+  return groupsService(components as unknown as GroupsServiceComponents);
 }
 
 test('a node that has not opened the store yet lets callers try again', async () => {
@@ -19,12 +19,12 @@ test('a cluster with older nodes says that it has no consumer groups yet', async
 });
 
 test('a node counts and replays dead letters itself only for a coordinator of an earlier release', async () => {
-  const serviceOf = (code: ApiError['code'], log: object): GroupsService => {
+  const serviceOf = (code: ApiError['code'], log: object): ReturnType<typeof groupsService> => {
     const client = () => ({
       replayDeadLetters: () => Promise.reject(new ApiError(code, 'refused')),
       describeGroup: async () => ({ logs: [log] }),
     });
-    return new GroupsService({
+    return groupsService({
       ...{ self: 'n1', system: () => ({ member: { leader: 'n2@disk' } }), logs: () => ({}) },
       forwarding: { open: () => ({ channel: { client } }) },
       deadLetters: { replay: async () => 'here', addTo: async () => 'here' },

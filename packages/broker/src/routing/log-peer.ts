@@ -1,8 +1,7 @@
 import { adminV1, logsV1, logV1, type ServiceClient } from '@commitlog/api';
 import { requestsV1 } from '@commitlog/api/peer';
 import type { ForwardedCall } from '@commitlog/cluster';
-import type { CompactionView } from '@commitlog/record';
-import type { CompactionRun, CompactionStatus, ReadFrom } from '@commitlog/replicated-log';
+import type { CompactionStatus, ReadFrom } from '@commitlog/replicated-log';
 import { bufferOf } from '@commitlog/runtime';
 import type { ProducerAnswer, ProducerRequest } from '../calls/append-types.js';
 import type { Call } from '../calls/call.js';
@@ -40,20 +39,14 @@ export class LogPeer {
 
   async openProducer(log: string, { name, group, groupEpoch, attempt }: ProducerRequest): Promise<ProducerAnswer> {
     const request = { log, name, group, attempt, groupEpoch: toBigInt(groupEpoch) };
-    const {
-      producerId,
-      epoch,
-      lastOffset,
-      partitions,
-      logId,
-      hash = '',
-    } = await this.#log.openProducer(request, this.#settings);
-    const opened = {
+    const answer = await this.#log.openProducer(request, this.#settings);
+    const { producerId, epoch, lastOffset, partitions, logId, hash = '' } = answer;
+    return {
       producerId: Number(producerId),
       producerEpoch: epoch,
       ...(partitions !== undefined && { partitioning: { count: partitions, hash }, logId }),
+      ...(lastOffset !== undefined && { lastOffset: Number(lastOffset) }),
     };
-    return lastOffset === undefined ? opened : { ...opened, lastOffset: Number(lastOffset) };
   }
 
   /** Reads the records that a log stores itself. */
@@ -78,7 +71,7 @@ export class LogPeer {
         lineage: response.lineage,
         isClosed: response.isClosed,
         logId: response.logId,
-        compaction: response.compaction && decodedView(response.compaction),
+        compaction: response.compaction && numbersOf(response.compaction),
       };
     }
     this.#isReading = false;
@@ -141,18 +134,15 @@ function toBigInt(value: number | undefined): bigint | undefined {
   return value === undefined ? undefined : BigInt(value);
 }
 
-function decodedView({ generation, firstOffset, historyEnd, purgedOffset }: logV1.CompactionView): CompactionView {
-  return {
-    generation: Number(generation),
-    firstOffset: Number(firstOffset),
-    historyEnd: Number(historyEnd),
-    purgedOffset: Number(purgedOffset),
-  };
+/** Converts a message whose fields are all 64-bit integers. */
+function numbersOf<Field extends string>(message: Record<Field, bigint>): Record<Field, number> {
+  const entries = Object.entries(message).map(([field, value]) => [field, Number(value)]);
+  return Object.fromEntries(entries) as Record<Field, number>;
 }
 
 function decodedStatus({ last, running, problem }: logsV1.CompactionStatus = {}): CompactionStatus {
   return {
-    ...(last !== undefined && { last: decodedRun(last) }),
+    ...(last !== undefined && { last: numbersOf(last) }),
     ...(running !== undefined && {
       running: {
         phase: running.phase as NonNullable<CompactionStatus['running']>['phase'],
@@ -161,19 +151,6 @@ function decodedStatus({ last, running, problem }: logsV1.CompactionStatus = {})
       },
     }),
     ...(problem !== undefined && { problem }),
-  };
-}
-
-function decodedRun(run: logsV1.CompactionRun): CompactionRun {
-  return {
-    timeMs: Number(run.timeMs),
-    durationMs: Number(run.durationMs),
-    recordsBefore: Number(run.recordsBefore),
-    recordsAfter: Number(run.recordsAfter),
-    bytesBefore: Number(run.bytesBefore),
-    bytesAfter: Number(run.bytesAfter),
-    heldBack: Number(run.heldBack),
-    tombstones: Number(run.tombstones),
   };
 }
 
