@@ -12,7 +12,7 @@ export async function someLog(): Promise<string> {
   const dir = join(base, 'log');
   const text = await readFile(join(packageDirectory, 'text/the-log.txt'));
   await using log = await openLog({ dir, segmentBytes: 4096 }, { files: nodeFiles, clock: nodeClock });
-  const { pieces } = cutLines(text, true, text.length);
+  const { pieces } = cutLines(text, text.length);
   await Promise.all(pieces.map((value) => log.append(encodeBatch([{ value, time: nodeClock.wallMs() }]))));
   return dir;
 }

@@ -1,4 +1,4 @@
-import type { ListedLog } from '@commitlog/agent';
+import type { GroupToRestore, ListedLog } from '@commitlog/agent';
 import type { LogDescription } from '@commitlog/client';
 import { hasErrorCode } from '@commitlog/runtime';
 import { CommandError } from '../errors.js';
@@ -7,7 +7,13 @@ import { unreadable } from '../small-file.js';
 import type { World } from '../world.js';
 import { mapAtOnce } from './at-once.js';
 import { endsEarly, requireDistinct } from './backup-check.js';
-import { type BackedUpLog, directoriesIn, directoryOf, salvageContents } from './backup-contents.js';
+import {
+  type BackedUpGroup,
+  type BackedUpLog,
+  directoriesIn,
+  directoryOf,
+  salvageContents,
+} from './backup-contents.js';
 import type { FoundCluster, FoundRecords } from './found-cluster.js';
 import { copyIn, copyInBackup, isDamage } from './log-copy.js';
 
@@ -53,35 +59,24 @@ export async function clusterInBackup(
     // The backup of a user without access to `default` has only others.
     first: logs.find(({ log }) => log.name === 'default')?.found ?? unused,
     others: logs.filter(({ log }) => log.name !== 'default'),
-    groups: contents.groups.map(
-      ({
-        name,
-        createTimeMs: createdMs,
-        subscriptions,
-        cursors,
-        resetEpochs = {},
-        outputs = {},
-        takesReplays = {},
-        replayEnds = {},
-        restoredResults = {},
-        metadata = {},
-        expires,
-      }) => {
-        return {
-          name,
-          createdMs,
-          subscriptions,
-          cursors: new Map(Object.entries(cursors)),
-          resetEpochs: new Map(Object.entries(resetEpochs)),
-          outputs: new Map(Object.entries(outputs)),
-          takesReplays: new Map(Object.entries(takesReplays)),
-          replayEnds: new Map(Object.entries(replayEnds)),
-          restoredResults: new Map(Object.entries(restoredResults)),
-          metadata: new Map(Object.entries(metadata)),
-          expires,
-        };
-      },
-    ),
+    groups: contents.groups.map(groupOf),
+  };
+}
+
+function groupOf(group: BackedUpGroup): GroupToRestore {
+  const mapOf = <T>(byLog: Readonly<Record<string, T>> = {}): Map<string, T> => new Map(Object.entries(byLog));
+  return {
+    name: group.name,
+    createdMs: group.createTimeMs,
+    subscriptions: group.subscriptions,
+    cursors: new Map(Object.entries(group.cursors)),
+    resetEpochs: mapOf(group.resetEpochs),
+    outputs: mapOf(group.outputs),
+    takesReplays: mapOf(group.takesReplays),
+    replayEnds: mapOf(group.replayEnds),
+    restoredResults: mapOf(group.restoredResults),
+    metadata: mapOf(group.metadata),
+    expires: group.expires,
   };
 }
 

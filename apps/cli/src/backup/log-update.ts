@@ -2,18 +2,15 @@ import type { Commitlog, LogDescription } from '@commitlog/client';
 import { CommandError } from '../errors.js';
 import type { World } from '../world.js';
 import { type BackedUpLog, directoryOf, setAside } from './backup-contents.js';
-import { BackupLog, BrokenOff, type Repair, type UpdateOptions } from './backup-log.js';
+import { BackupLog, BrokenOff, type Update, type UpdateOptions } from './backup-log.js';
 import { CompactedBackup } from './compacted-backup.js';
 import type { Drafts } from './drafts.js';
 import { isDamage } from './log-copy.js';
 
 /** A log whose new records were added. */
-export interface UpdatedLog extends Repair {
+export interface UpdatedLog extends Omit<Update, 'nextOffset' | 'isClosed'> {
   /** Its entry in the list of logs. */
   readonly entry: BackedUpLog;
-  readonly added: number;
-  readonly records: number;
-  readonly firstOffset: number;
 }
 
 export interface LogToUpdate extends Omit<UpdateOptions, 'logId' | 'sourceId'> {

@@ -1,6 +1,7 @@
 import type { RestoredDirectory } from '@commitlog/agent';
+import type { Result } from '../invocation.js';
 import { count, moment, range, some } from '../presentation/quantity.js';
-import { table } from '../presentation/table.js';
+import { numeric, table } from '../presentation/table.js';
 import type { OffsetRange } from './history-parts.js';
 import type { Loss, RestorePlan } from './restore-plan.js';
 import type { RestoreSource } from './restore-source.js';
@@ -18,19 +19,10 @@ interface Outcome {
 
 /** Maximum number of logs in a list for people. */
 const rowsMax = 50;
-const columns = [
-  { heading: 'log' },
-  { heading: 'records', isNumber: true },
-  { heading: 'offsets' },
-  { heading: 'last term', isNumber: true },
-  { heading: 'last append' },
-];
+const columns = ['log', numeric('records'), 'offsets', numeric('last term'), 'last append'];
 
 /** What `restore` prints. */
-export function restoreReport({ sources, dataDir, nodeId, source, plan, restored, counts }: Outcome): {
-  readonly json: object;
-  readonly text: string;
-} {
+export function restoreReport({ sources, dataDir, nodeId, source, plan, restored, counts }: Outcome): Result {
   const { missing, lost } = plan;
   const byName = plan.others.toSorted((one, other) => (one.name < other.name ? -1 : 1));
   const ends = byName.map(({ name, stream }) => {

@@ -33,78 +33,47 @@ export interface BenchResult {
 /** @throws CommitlogError, CommandError `interrupted` */
 export async function bench(
   logs: readonly Commitlog[],
-  settings: BenchSettings,
+  { what, records, warmUp, size, inFlight, rate, verify }: BenchSettings,
   signal: AbortSignal,
-  world: World,
+  { err, clock, random }: World,
 ): Promise<BenchResult> {
-  const run = new Run(logs, settings, signal, world);
+  const progress = new Progress(err, clock);
+  const phase = (name: string, all: number): { clock: World['clock']; watch: Watch } => {
+    const beganMs = clock.monotonicMs();
+    const watch: Watch = (records) =>
+      progress.show(() => {
+        const perSecond = (records * 1000) / Math.max(clock.monotonicMs() - beganMs, 1);
+        return `${name}: ${count(records)} of ${count(all)}, ${count(perSecond)}/s`;
+      });
+    return { clock, watch };
+  };
+  const reading = (name: string, ranges: readonly LogRange[]): Promise<Measured> => {
+    const all = ranges.reduce((sum, { limit }) => sum + limit, 0);
+    return consume(ranges, signal, phase(name, all));
+  };
   try {
-    return settings.what === 'consume' ? { consume: await run.consumeWhatIsThere() } : await run.produceFirst();
-  } finally {
-    run.end();
-  }
-}
-
-class Run {
-  readonly #logs: readonly Commitlog[];
-  readonly #settings: BenchSettings;
-  readonly #signal: AbortSignal;
-  readonly #world: World;
-  readonly #progress: Progress;
-
-  constructor(logs: readonly Commitlog[], settings: BenchSettings, signal: AbortSignal, world: World) {
-    this.#logs = logs;
-    this.#settings = settings;
-    this.#signal = signal;
-    this.#world = world;
-    this.#progress = new Progress(world.err, world.clock);
-  }
-
-  async consumeWhatIsThere(): Promise<Measured> {
-    const { records, warmUp } = this.#settings;
-    const starts = this.#logs.map((log) => ({ log, from: 'start' as const }));
-    await this.#consume('warming up', sharing(starts, warmUp));
-    return this.#consume('consuming', sharing(starts, records));
-  }
-
-  async produceFirst(): Promise<BenchResult> {
-    const { what, records, warmUp, size, inFlight, rate, verify } = this.#settings;
-    const signal = this.#signal;
-    const payload = new Payload(size, this.#world.random);
+    if (what === 'consume') {
+      const starts = logs.map((log) => ({ log, from: 'start' as const }));
+      await reading('warming up', sharing(starts, warmUp));
+      return { consume: await reading('consuming', sharing(starts, records)) };
+    }
+    const payload = new Payload(size, random);
     const paced = { payload, inFlight, signal, ...(rate !== undefined && { rate }) };
     const appending = (name: string, from: number, many: number) =>
-      produce(this.#logs, { ...paced, from, records: many }, this.#with(name, many));
+      produce(logs, { ...paced, from, records: many }, phase(name, many));
     if (warmUp > 0) await appending('warming up', 0, warmUp);
     const { ranges, ...produced } = await appending('producing', warmUp, records);
-    if (what === 'both' && warmUp > 0) await this.#consume('warming up', sharing(ranges, warmUp));
-    const consumed = what === 'both' ? await this.#consume('consuming', ranges) : undefined;
-    const { watch } = this.#with('verifying', records);
+    if (what === 'both' && warmUp > 0) await reading('warming up', sharing(ranges, warmUp));
+    const consumed = what === 'both' ? await reading('consuming', ranges) : undefined;
+    const { watch } = phase('verifying', records);
     const wanted = { payload, from: warmUp, records };
     return {
       produce: produced,
       ...(consumed && { consume: consumed }),
       ...(verify && { verified: await isAllThere(ranges, wanted, signal, watch) }),
     };
-  }
-
-  end(): void {
-    this.#progress.end();
-  }
-
-  #consume(name: string, ranges: readonly LogRange[]): Promise<Measured> {
-    const records = ranges.reduce((sum, { limit }) => sum + limit, 0);
-    return consume(ranges, this.#signal, this.#with(name, records));
-  }
-
-  #with(name: string, all: number): { clock: World['clock']; watch: Watch } {
-    const { clock } = this.#world;
-    const beganMs = clock.monotonicMs();
-    const watch: Watch = (records) =>
-      this.#progress.show(() => {
-        const perSecond = (records * 1000) / Math.max(clock.monotonicMs() - beganMs, 1);
-        return `${name}: ${count(records)} of ${count(all)}, ${count(perSecond)}/s`;
-      });
-    return { clock, watch };
+  } finally {
+    progress.end();
   }
 }
 

@@ -38,14 +38,12 @@ export async function durabilityOf(
 }
 
 async function votersOf(connection: Connection, world: World): Promise<number | undefined> {
-  const admin = await Admin.open(connection, world);
+  using admin = await Admin.open(connection, world);
   try {
     const { members } = await admin.anyone((client, timeoutMs) => client.listMembers({}, { timeoutMs }));
     return members.map(shownMember).filter(({ role }) => role === 'voter').length;
   } catch (error) {
     if (error instanceof ApiError && error.code === 'PERMISSION_DENIED') return undefined;
     throw error;
-  } finally {
-    admin.close();
   }
 }

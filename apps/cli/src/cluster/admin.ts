@@ -40,8 +40,7 @@ export interface AdminSettings extends Connection {
  * cluster that is starting. All requests together take at most the connection's deadline.
  */
 export class Admin {
-  readonly #connection: Connection;
-  readonly #isForLog: boolean;
+  readonly #connection: AdminSettings;
   readonly #credentials: ChannelCredentials;
   readonly #clock: Clock;
   readonly #progress: Progress | undefined;
@@ -54,7 +53,6 @@ export class Admin {
     { clock, progress }: AdminComponents,
   ) {
     this.#connection = connection;
-    this.#isForLog = connection.isForLog ?? false;
     this.#credentials = credentials;
     this.#clock = clock;
     this.#progress = progress;
@@ -236,7 +234,7 @@ export class Admin {
 
   /** The id and address of the leader. Both are empty if the server knows none. */
   async #leaderKnownTo(server: string, timeoutMs: number): Promise<{ leaderId: string; leaderAddress: string }> {
-    if (!this.#isForLog) return await this.#client(server).getClusterStatus({}, { timeoutMs });
+    if (!this.#connection.isForLog) return await this.#client(server).getClusterStatus({}, { timeoutMs });
     const { servers } = await this.#channel(server).client(logV1.LogDefinition).getServers({}, { timeoutMs });
     const leader = servers.find(({ isLeader }) => isLeader);
     return { leaderId: leader?.id ?? '', leaderAddress: leader?.rpcAddr ?? '' };

@@ -12,7 +12,7 @@ import { nonEmpty } from '../kinds.js';
 import { withClient, withTarget } from '../log-client.js';
 import { Progress } from '../presentation/progress.js';
 import { count, range, some } from '../presentation/quantity.js';
-import { table } from '../presentation/table.js';
+import { numeric, table } from '../presentation/table.js';
 import { withAdmin } from './cluster.js';
 
 interface BackupOptions extends ConnectionOptions {
@@ -135,12 +135,7 @@ async function backUpCluster(dir: string, options: BackupOptions, invocation: In
       count(log.records),
       range(log.firstOffset, log.entry.nextOffset - 1),
     ]);
-    const columns = [
-      { heading: 'log' },
-      { heading: 'added', isNumber: true },
-      { heading: 'records', isNumber: true },
-      { heading: 'offsets' },
-    ];
+    const columns = ['log', numeric('added'), numeric('records'), 'offsets'];
     const whole = `${dir} has ${some(logs.length, 'log')} with ${some(records, 'record')}, and ${some(groups, 'consumer group')}`;
     const hint = updated.only === options.log ? '' : onlyOne(updated.only!);
     const listed = logs.map(({ name, ...log }) => ({ log: name, ...log }));

@@ -3,8 +3,7 @@ import { type BenchResult, type BenchSettings, bench, type What } from '../bench
 import { type Durability, durabilityOf } from '../bench/durability.js';
 import type { Measured } from '../bench/measured.js';
 import { sizeMin } from '../bench/payload.js';
-import type { Connection } from '../connection.js';
-import { connectionOf } from '../connection.js';
+import { type Connection, connectionOf } from '../connection.js';
 import { CommandError, exitStatus } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { bytes, integer } from '../kinds.js';
@@ -12,7 +11,7 @@ import { LocalCluster } from '../local-cluster/local-cluster.js';
 import { type LogClientOptions, openTarget, withConnect, withLogFlags } from '../log-client.js';
 import { facts } from '../presentation/facts.js';
 import { count, size, some } from '../presentation/quantity.js';
-import { table } from '../presentation/table.js';
+import { numeric, table } from '../presentation/table.js';
 import { recordBytesMax } from '../records/limits.js';
 
 interface BenchOptions extends LogClientOptions {
@@ -151,7 +150,7 @@ function inWords(
       ...[megabytesPerSecond, p50Ms, p90Ms, p99Ms, p999Ms, maxMs].map(String),
     ]);
   const numbers = ['records', 'records/s', 'MB/s', 'p50 ms', 'p90 ms', 'p99 ms', 'p99.9 ms', 'max ms'];
-  const columns = [{ heading: '' }, ...numbers.map((heading) => ({ heading, isNumber: true }))];
+  const columns = ['', ...numbers.map(numeric)];
   const { cpu, cores, memoryBytes, system, node } = world.machine;
   const paced =
     rate === undefined ? `${some(inFlight, 'append')} in flight at a time` : `${count(rate)} due each second`;

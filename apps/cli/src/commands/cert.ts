@@ -351,7 +351,7 @@ async function serialNumbersOf(
   if (valid.length === 0) return [(own ?? ofHolder[0]!).serialNumber];
   if (valid.length === 1 || isAll) return valid.map(({ serialNumber }) => serialNumber);
   const rows = valid.map((each) => [each.serialNumber, moment(each.expiresMs), holderOf(each)]);
-  world.err.write(table([{ heading: 'serial number' }, { heading: 'expires' }, { heading: 'holder' }], rows));
+  world.err.write(table(['serial number', 'expires', 'holder'], rows));
   invocation.errorDetails = { serialNumbers: valid.map(({ serialNumber }) => serialNumber) };
   throw new CommandError(
     'usage',
@@ -430,7 +430,7 @@ async function listIssued({ caDir, crl }: InspectOptions, invocation: Invocation
     expires,
     serialNumber,
   ]);
-  const columns = [{ heading: 'holder' }, { heading: 'state' }, { heading: 'expires' }, { heading: 'serial number' }];
+  const columns = ['holder', 'state', 'expires', 'serial number'];
   print({ json: { dir, certificates: issued }, lines: issued, text: table(columns, rows) });
 }
 

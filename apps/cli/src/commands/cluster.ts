@@ -14,7 +14,7 @@ import { facts } from '../presentation/facts.js';
 import type { Paint } from '../presentation/paint.js';
 import { Progress } from '../presentation/progress.js';
 import { count, some } from '../presentation/quantity.js';
-import { table } from '../presentation/table.js';
+import { numeric, table } from '../presentation/table.js';
 
 interface StatusOptions extends ConnectionOptions {
   /** How long to wait for a healthy cluster, in ms. */
@@ -182,7 +182,7 @@ async function status(options: StatusOptions, invocation: Invocation): Promise<v
   for (let leastMs = askAgainMs; ; leastMs = answerMsMin) {
     const leftMs = endMs - clock.monotonicMs();
     const deadline = waitMs === undefined ? {} : { deadline: Math.max(leftMs, leastMs) };
-    const { isWell, result } = await withAdmin({ ...options, ...deadline }, invocation, (admin) => statusOf(admin));
+    const { isWell, result } = await withAdmin({ ...options, ...deadline }, invocation, statusOf);
     if (isWell || endMs - clock.monotonicMs() <= askAgainMs) {
       progress.end();
       if (!isWell) invocation.status = exitStatus.negative;
@@ -329,13 +329,6 @@ async function members(admin: Admin, { print }: Invocation): Promise<void> {
     matchIndex === null ? '-' : count(matchIndex),
     ...(hasZones ? [zone ?? '-'] : []),
   ]);
-  const columns = [
-    { heading: 'node' },
-    { heading: 'address' },
-    { heading: 'role' },
-    { heading: 'health' },
-    { heading: 'last index', isNumber: true },
-    ...(hasZones ? [{ heading: 'zone' }] : []),
-  ];
+  const columns = ['node', 'address', 'role', 'health', numeric('last index'), ...(hasZones ? ['zone'] : [])];
   print({ json: { members: nodes }, lines: nodes, text: table(columns, rows) });
 }

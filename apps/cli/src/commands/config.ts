@@ -26,7 +26,7 @@ export function configCommands(parent: Command, invocation: Invocation): void {
     .action(async (args: string[]) => {
       const { shown, warnings } = await read(args, invocation);
       const rows = shown.map(({ path, value, origin }) => [path, value, origin]);
-      const columns = [{ heading: 'setting' }, { heading: 'value' }, { heading: 'from' }];
+      const columns = ['setting', 'value', 'from'];
       invocation.print({ json: { settings: shown, warnings }, lines: shown, text: table(columns, rows) });
     });
   agentSettings(config, 'validate')

@@ -51,7 +51,7 @@ export function contextCommands(parent: Command, invocation: Invocation): void {
         each.servers ?? '',
         each['tls-cert'] ?? 'no TLS',
       ]);
-      const columns = [{ heading: 'name' }, { heading: 'used' }, { heading: 'servers' }, { heading: 'certificate' }];
+      const columns = ['name', 'used', 'servers', 'certificate'];
       const text =
         listed.length === 0 ? 'there are no contexts: create one with `commitlog context add`\n' : table(columns, rows);
       print({ json: { contexts: listed }, lines: listed, text });

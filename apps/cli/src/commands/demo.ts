@@ -120,7 +120,7 @@ class Story implements DemoAudience {
       String(node.process.pid),
       node === leader ? 'leader' : 'follower',
     ]);
-    const columns = [{ heading: 'node' }, { heading: 'address' }, { heading: 'process' }, { heading: 'role' }];
+    const columns = ['node', 'address', 'process', 'role'];
     this.#say('ready', `in ${duration(readyMs)}, with new certificates, in ${this.#text.dir}`);
     this.#tell(`\n${table(columns, rows)}\n`);
   };

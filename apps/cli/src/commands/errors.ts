@@ -46,6 +46,6 @@ function all(): Result {
   const codes = Object.keys(errorTable) as ApiErrorCode[];
   const errors = codes.map(explained);
   const rows = codes.map((code) => [code, errorTable[code].retry, errorTable[code].meaning]);
-  const columns = [{ heading: 'code' }, { heading: 'try again' }, { heading: 'meaning' }];
+  const columns = ['code', 'try again', 'meaning'];
   return { json: { errors }, lines: errors, text: table(columns, rows) };
 }

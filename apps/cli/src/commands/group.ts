@@ -9,7 +9,7 @@ import type { Invocation } from '../invocation.js';
 import { listOf, nonEmpty } from '../kinds.js';
 import { withChange, withClient, withRequests } from '../log-client.js';
 import { count, delay, moment, some } from '../presentation/quantity.js';
-import { table } from '../presentation/table.js';
+import { numeric, table } from '../presentation/table.js';
 import { type Place, place, readFrom } from '../records/place.js';
 
 interface ResetOptions extends ConnectionOptions {
@@ -68,10 +68,7 @@ export function groupCommands(parent: Command, invocation: Invocation): void {
     )
     .action((name: string, { to, log = [], dryRun = false, ...options }: ResetOptions) =>
       (dryRun ? withRequests : withChange)(options, invocation, async (client) => {
-        const where = readFrom(to, invocation.world.clock.wallMs()) as Exclude<
-          ReturnType<typeof readFrom>,
-          { last: number }
-        >;
+        const where = readFrom(to, invocation.world.clock.wallMs());
         const logs = (await Promise.all(log.map((each) => expandLetters(client, each)))).flat();
         const moved = await client.groups.reset(name, { to: where, logs, dryRun });
         printMoved(moved, { name, dryRun }, invocation);
@@ -116,12 +113,7 @@ function printList(found: readonly GroupSummary[], { print }: Invocation): void 
     return { group: name, members: memberCount, logs: logCount, created: moment(createTimeMs) };
   });
   const rows = lines.map(({ group, members, logs, created }) => [group, count(members), count(logs), created]);
-  const columns = [
-    { heading: 'group' },
-    { heading: 'members', isNumber: true },
-    { heading: 'logs', isNumber: true },
-    { heading: 'created' },
-  ];
+  const columns = ['group', numeric('members'), numeric('logs'), 'created'];
   print({ json: { groups: lines }, lines, text: lines.length === 0 ? 'no groups\n' : table(columns, rows) });
 }
 
@@ -151,13 +143,7 @@ function printDetails(
   const deadLetters = logs.reduce((sum, each) => sum + (each.deadLetters ?? 0), 0);
   const hasLetters = logs.some(({ deadLetterLog }) => deadLetterLog !== undefined);
   const membersTable = table(
-    [
-      { heading: 'member' },
-      { heading: 'host' },
-      { heading: 'subject' },
-      { heading: 'has', isNumber: true },
-      { heading: 'of' },
-    ],
+    ['member', 'host', 'subject', numeric('has'), 'of'],
     members.map(({ id, host, subject, assigned, logs: patterns }) => [
       id.slice(0, shownIdLength),
       host || '-',
@@ -168,13 +154,13 @@ function printDetails(
   );
   const logsTable = table(
     [
-      { heading: 'log' },
-      { heading: 'cursor', isNumber: true },
-      { heading: 'end', isNumber: true },
-      { heading: 'lag', isNumber: true },
-      { heading: 'behind', isNumber: true },
-      ...(hasLetters ? [{ heading: 'dead letters', isNumber: true }] : []),
-      { heading: 'member' },
+      'log',
+      numeric('cursor'),
+      numeric('end'),
+      numeric('lag'),
+      numeric('behind'),
+      ...(hasLetters ? [numeric('dead letters')] : []),
+      'member',
     ],
     logs.map((log) => [
       log.log,
@@ -228,7 +214,7 @@ function printMoved(
     oldCursor === undefined ? '-' : count(oldCursor),
     count(newCursor),
   ]);
-  const columns = [{ heading: 'log' }, { heading: 'from', isNumber: true }, { heading: 'to', isNumber: true }];
+  const columns = ['log', numeric('from'), numeric('to')];
   const what = dryRun ? `would move group "${name}"` : `moved group "${name}"`;
   const text =
     moved.length === 0

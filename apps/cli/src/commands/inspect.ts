@@ -69,8 +69,8 @@ function inWords(
   ];
   return [
     facts.map(([name, value]) => `${name!.padEnd(12)} ${value}\n`).join(''),
-    segmentsTable(segments, { isAbridged: false }),
-    filesTable(files, { isAbridged: false }),
+    segmentsTable(segments),
+    filesTable(files),
   ].join('\n');
 }
 

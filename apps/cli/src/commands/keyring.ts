@@ -96,7 +96,7 @@ async function list(options: ConnectionOptions, invocation: Invocation): Promise
       nodeIds.join(', '),
       sealingNodeIds.join(', ') || '-',
     ]);
-    const columns = [{ heading: 'key' }, { heading: 'on nodes' }, { heading: 'encrypting nodes' }];
+    const columns = ['key', 'on nodes', 'encrypting nodes'];
     invocation.print({ json: { keys, unreachableNodeIds }, lines: keys, text: table(columns, rows) });
     tellUnreachable(unreachableNodeIds, invocation);
     tellApart(keys, invocation);

@@ -12,7 +12,7 @@ import { findPartitioned, mayBePartitioned, partitionNames } from '../log-lists.
 import { awaitChange } from '../pause.js';
 import { facts } from '../presentation/facts.js';
 import { count, moment, range, size, some } from '../presentation/quantity.js';
-import { table } from '../presentation/table.js';
+import { numeric, table } from '../presentation/table.js';
 import { withAdmin, withAdminChange } from './cluster.js';
 
 interface LogOptions extends ConnectionOptions {
@@ -79,7 +79,7 @@ function atMost({ isCompacted }: { readonly isCompacted?: boolean | undefined })
 function printPartitions(log: string, partitions: readonly Info[], { print }: Invocation): void {
   const records = partitions.reduce((sum, each) => sum + each.records, 0);
   const bytes = partitions.reduce((sum, each) => sum + each.bytes, 0);
-  const numbers = ['records', 'start', 'end', 'on disk'].map((heading) => ({ heading, isNumber: true }));
+  const numbers = ['records', 'start', 'end', 'on disk'].map(numeric);
   const rows = partitions.map((each) => [
     each.log,
     ...[each.records, each.start, each.end].map(count),
@@ -88,7 +88,7 @@ function printPartitions(log: string, partitions: readonly Info[], { print }: In
   ]);
   const isCompacted = partitions.some((each) => each.isCompacted);
   const sentence = `"${log}" has ${atMost({ isCompacted })}${some(records, 'record')} in ${some(partitions.length, 'partition')}, ${size(bytes)} on disk`;
-  const text = `${sentence}\n\n${table([{ heading: 'partition' }, ...numbers, { heading: 'last append' }], rows)}`;
+  const text = `${sentence}\n\n${table(['partition', ...numbers, 'last append'], rows)}`;
   print({ json: { log, records, bytes, partitions }, lines: partitions, text });
 }
 

@@ -8,7 +8,7 @@ import type { Invocation } from '../invocation.js';
 import { nonEmpty } from '../kinds.js';
 import { awaitChange } from '../pause.js';
 import { count, moment, some } from '../presentation/quantity.js';
-import { table } from '../presentation/table.js';
+import { numeric, table } from '../presentation/table.js';
 import { withAdmin } from './cluster.js';
 
 interface RecoverOptions extends ConnectionOptions {
@@ -79,13 +79,13 @@ function planText(name: string, { survivor, fenced, logs }: replicasV1.PlanRecov
   const warning = `If you can start ${down.join(', ')} again, do that instead. Otherwise make sure that each is stopped:\nnodes that are only cut off may still acknowledge records, which are lost too.\n`;
   return [
     `${name} has no quorum. It can continue from the replica on ${survivor}${others}:\n`,
-    table([{ heading: 'log' }, { heading: 'next offset', isNumber: true }, { heading: 'last entry' }], rows),
+    table(['log', numeric('next offset'), 'last entry'], rows),
     'Any records from the next offset on are lost, even if they were acknowledged. New records get their offsets.\n',
     'If they include results of a transform, its group skips their inputs. To process these again, use commitlog group reset.\n',
     ...losses,
     'These replicas never take part again. Their files are not deleted:\n',
     table(
-      [{ heading: 'node' }, { heading: 'directory' }, { heading: 'state' }],
+      ['node', 'directory', 'state'],
       fenced.map(({ node, replicaId, reason }) => [node, `logs/${replicaId}`, reason]),
     ),
     down.length > 0 ? warning : '',

@@ -133,7 +133,7 @@ class Demo {
 
   async #appendText(log: Commitlog): Promise<Acknowledged[]> {
     const beganMs = this.#world.clock.monotonicMs();
-    const { pieces, lines } = cutLines(this.#settings.text, true, recordBytesMax);
+    const { pieces, lines } = cutLines(this.#settings.text, recordBytesMax);
     const producer = log.producer();
     const appends: Promise<Position>[] = [];
     for (const value of pieces) {

@@ -29,7 +29,9 @@ export async function appendThrough(
   { killLeader, clock, signal }: { killLeader: () => Promise<void>; clock: Clock; signal: AbortSignal },
 ): Promise<Failover> {
   const acknowledged: Acknowledged[] = [];
-  const pauses = new Pauses(clock);
+  let isKilling = false;
+  let acknowledgedMs = clock.monotonicMs();
+  let pausedMs = 0;
   let [next, term, byNextLeader, hasEnded] = [0, 0, 0, false];
   const appendOneByOne = async (): Promise<void> => {
     while (!hasEnded) {
@@ -37,9 +39,11 @@ export async function appendThrough(
       const value = Buffer.from(`record ${next}, appended while the leader is killed`);
       const appended = await log.append(value, { signal });
       acknowledged.push({ value, offset: appended.offset });
-      pauses.acknowledged();
-      if (pauses.isWatching && appended.term > term) byNextLeader += 1;
-      if (!pauses.isWatching) term = appended.term;
+      const nowMs = clock.monotonicMs();
+      if (isKilling) pausedMs = Math.max(pausedMs, nowMs - acknowledgedMs);
+      else term = appended.term;
+      acknowledgedMs = nowMs;
+      if (appended.term > term) byNextLeader += 1;
     }
   };
   const appending = Promise.all(Array.from({ length: inFlight }, appendOneByOne));
@@ -52,47 +56,15 @@ export async function appendThrough(
   });
   try {
     await until(() => acknowledged.length >= acknowledgedEach);
-    pauses.watch();
+    isKilling = true;
     await killLeader();
     await until(() => byNextLeader >= acknowledgedEach);
     hasEnded = true;
     await appending;
-    return { acknowledged, pausedMs: pauses.longestMs };
+    return { acknowledged, pausedMs };
   } catch (error) {
     hasEnded = true;
     requireGoing(signal);
     throw error;
-  }
-}
-
-/** Measures the time between acknowledgements. */
-class Pauses {
-  readonly #clock: Clock;
-  #lastMs: number;
-  #longestMs = 0;
-  #isWatching = false;
-
-  constructor(clock: Clock) {
-    this.#clock = clock;
-    this.#lastMs = clock.monotonicMs();
-  }
-
-  get isWatching(): boolean {
-    return this.#isWatching;
-  }
-
-  /** The longest pause that has ended since `watch` was called. */
-  get longestMs(): number {
-    return this.#longestMs;
-  }
-
-  watch(): void {
-    this.#isWatching = true;
-  }
-
-  acknowledged(): void {
-    const nowMs = this.#clock.monotonicMs();
-    if (this.#isWatching) this.#longestMs = Math.max(this.#longestMs, nowMs - this.#lastMs);
-    this.#lastMs = nowMs;
   }
 }

@@ -2,35 +2,31 @@
 export interface CutLines {
   /**
    * Views of the input: each is one line with its line feed, or a part of a line that is too long.
-   * Concatenated, they are the input without `rest`.
+   * Concatenated, they are the input.
    */
   readonly pieces: readonly Buffer[];
   /** Number of lines. A line may consist of several pieces. */
   readonly lines: number;
-  /** An incomplete last line, which continues in the next bytes. Also a view. */
-  readonly rest: Buffer;
 }
 
 const lineFeed = 0x0a;
 
 /**
- * Splits bytes after every line feed. The bytes need not be text.
+ * Splits bytes after every line feed. The bytes need not be text. What follows the last line feed
+ * is a line, too.
  *
- * @param isLast whether the input ends here: what follows the last line feed is then a line, too
  * @param pieceBytesMax a longer line becomes several pieces
  */
-export function cutLines(bytes: Buffer, isLast: boolean, pieceBytesMax: number): CutLines {
+export function cutLines(bytes: Buffer, pieceBytesMax: number): CutLines {
   const pieces: Buffer[] = [];
   let [at, lines] = [0, 0];
   while (at < bytes.length) {
     const furthest = Math.min(bytes.length, at + pieceBytesMax);
     const found = bytes.subarray(at, furthest).indexOf(lineFeed);
-    const isCutShort = found === -1 && furthest === bytes.length;
-    if (isCutShort && !isLast) break;
     const end = found === -1 ? furthest : at + found + 1;
     pieces.push(bytes.subarray(at, end));
-    if (found !== -1 || isCutShort) lines += 1;
+    if (found !== -1 || end === bytes.length) lines += 1;
     at = end;
   }
-  return { pieces, lines, rest: bytes.subarray(at) };
+  return { pieces, lines };
 }

@@ -3,7 +3,7 @@ import { untilAborted } from '@commitlog/runtime';
 import { CommandError } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { count, some } from '../presentation/quantity.js';
-import { table } from '../presentation/table.js';
+import { numeric, table } from '../presentation/table.js';
 
 /** Replays the dead letters of a group, and prints the result: also after a signal. */
 export async function replay(
@@ -59,7 +59,7 @@ function printReplayed(group: string, steps: readonly ReplayStep[], pending: num
   const logs = steps.map(({ log, replayed }) => ({ log, records: replayed }));
   const records = logs.reduce((sum, log) => sum + log.records, 0);
   const rows = logs.map((log) => [log.log, count(log.records)]);
-  const lines = table([{ heading: 'log' }, { heading: 'records', isNumber: true }], rows);
+  const lines = table(['log', numeric('records')], rows);
   const note =
     pending === 0
       ? ''

@@ -88,13 +88,9 @@ export class LocalCluster {
 
   /** The nodes, as the leader sees them. */
   async members(): Promise<ShownMember[]> {
-    const admin = await Admin.open(this.connection(), this.#world);
-    try {
-      const { members } = await admin.leader((client, timeoutMs) => client.listMembers({}, { timeoutMs }));
-      return members.map(shownMember);
-    } finally {
-      admin.close();
-    }
+    using admin = await Admin.open(this.connection(), this.#world);
+    const { members } = await admin.leader((client, timeoutMs) => client.listMembers({}, { timeoutMs }));
+    return members.map(shownMember);
   }
 
   /** Kills a node with SIGKILL, and waits until it has ended. */
@@ -196,13 +192,9 @@ export class LocalCluster {
   async #doAllVote(): Promise<boolean> {
     const { nodes } = this.#settings;
     if ((await this.members()).filter(({ role }) => role === 'voter').length !== nodes) return false;
-    const admin = await Admin.open(this.connection(), this.#world);
-    try {
-      const { store } = await admin.leader((client, timeoutMs) => client.getClusterStatus({}, { timeoutMs }));
-      return store?.voters === nodes && !store.isChanging;
-    } finally {
-      admin.close();
-    }
+    using admin = await Admin.open(this.connection(), this.#world);
+    const { store } = await admin.leader((client, timeoutMs) => client.getClusterStatus({}, { timeoutMs }));
+    return store?.voters === nodes && !store.isChanging;
   }
 
   async #lookAgain(untilMs: number, what: string): Promise<void> {

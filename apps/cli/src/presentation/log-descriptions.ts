@@ -3,7 +3,7 @@ import type { LogDescription, LogDetails } from '@commitlog/client';
 import { type CompactionOfLog, compactionFacts } from './compaction.js';
 import { facts } from './facts.js';
 import { age, count, moment, size, some } from './quantity.js';
-import { table } from './table.js';
+import { numeric, table } from './table.js';
 
 type Facts = Parameters<typeof facts>[0];
 
@@ -102,12 +102,12 @@ export function logTable(logs: readonly LogDescription[], time: 'created' | 'del
     moment(log.deleteTimeMs ?? log.createTimeMs),
   ]);
   const columns = [
-    { heading: 'log' },
-    { heading: 'state' },
-    ...(hasPartitions ? [{ heading: 'partitions', isNumber: true }] : []),
-    { heading: 'replicas', isNumber: true },
-    { heading: 'records' },
-    { heading: time },
+    'log',
+    'state',
+    ...(hasPartitions ? [numeric('partitions')] : []),
+    numeric('replicas'),
+    'records',
+    time,
   ];
   return table(columns, rows);
 }

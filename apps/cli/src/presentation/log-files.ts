@@ -1,9 +1,6 @@
 import type { LogDescription, SegmentDescription } from '@commitlog/log';
 import { count, moment, range } from './quantity.js';
-import { table } from './table.js';
-
-/** Longer tables omit the rows in the middle. */
-const rowsMax = 17;
+import { numeric, table } from './table.js';
 
 const purposes: readonly (readonly [RegExp, string])[] = [
   [/\.new$/, 'incomplete: the log stopped while writing it; ignored'],
@@ -17,20 +14,17 @@ const purposes: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** The files of a log, and their purpose. */
-export function filesTable(files: LogDescription['files'], options: { readonly isAbridged: boolean }): string {
+export function filesTable(files: LogDescription['files']): string {
   const rows = files.map(({ name, bytes }) => [
     name,
     count(bytes),
     purposes.find(([pattern]) => pattern.test(name))?.[1] ?? 'not a file of the log',
   ]);
-  const columns = [{ heading: 'file' }, { heading: 'bytes', isNumber: true }, { heading: 'purpose' }];
-  return table(columns, rows, options.isAbridged ? { rowsMax } : {});
+  const columns = ['file', numeric('bytes'), 'purpose'];
+  return table(columns, rows);
 }
 
-export function segmentsTable(
-  segments: readonly SegmentDescription[],
-  options: { readonly isAbridged: boolean },
-): string {
+export function segmentsTable(segments: readonly SegmentDescription[]): string {
   const rows = segments.map(({ id, isActive, base, end, bytes }) => [
     String(id),
     isActive ? 'active' : 'sealed',
@@ -40,14 +34,6 @@ export function segmentsTable(
     count(bytes),
     moment(end.appendTime),
   ]);
-  const columns = [
-    { heading: 'segment', isNumber: true },
-    { heading: 'state' },
-    { heading: 'indexes' },
-    { heading: 'offsets' },
-    { heading: 'term', isNumber: true },
-    { heading: 'bytes', isNumber: true },
-    { heading: 'last append' },
-  ];
-  return table(columns, rows, options.isAbridged ? { rowsMax } : {});
+  const columns = [numeric('segment'), 'state', 'indexes', 'offsets', numeric('term'), numeric('bytes'), 'last append'];
+  return table(columns, rows);
 }

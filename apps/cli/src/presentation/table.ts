@@ -1,9 +1,11 @@
 import { visible } from './invisible.js';
 
-/** A column. Numbers are aligned right. */
-export interface Column {
-  readonly heading: string;
-  readonly isNumber?: boolean;
+/** The heading of a column of text, or the result of {@link numeric}. */
+export type Column = string | { readonly heading: string; readonly isNumber: true };
+
+/** A column of numbers, which are aligned right. */
+export function numeric(heading: string): Column {
+  return { heading, isNumber: true };
 }
 
 export interface TableOptions {
@@ -17,16 +19,16 @@ export function table(
   rows: readonly (readonly string[])[],
   options: TableOptions = {},
 ): string {
-  const headings = columns.map(({ heading }) => heading);
+  const headings = columns.map((column) => (typeof column === 'string' ? column : column.heading));
   const shown = abridged(
     rows.map((row) => row.map(visible)),
     options.rowsMax ?? Number.POSITIVE_INFINITY,
   );
   const cells = [headings, ...shown.filter((row) => typeof row !== 'string')];
   const widths = columns.map((_, at) => Math.max(...cells.map((row) => row[at]!.length)));
-  const line = (row: readonly string[]): string =>
-    row.map((cell, at) => (columns[at]!.isNumber ? cell.padStart(widths[at]!) : cell.padEnd(widths[at]!))).join('  ');
-  const lines = [headings, ...shown].map((row) => (typeof row === 'string' ? row : line(row)));
+  const padded = (cell: string, at: number): string =>
+    typeof columns[at] === 'string' ? cell.padEnd(widths[at]!) : cell.padStart(widths[at]!);
+  const lines = [headings, ...shown].map((row) => (typeof row === 'string' ? row : row.map(padded).join('  ')));
   return lines.map((text) => `  ${text.trimEnd()}\n`).join('');
 }
 

@@ -1,6 +1,6 @@
 import type { Appended } from '@commitlog/client';
 import { count, range, some } from '../presentation/quantity.js';
-import { table } from '../presentation/table.js';
+import { numeric, table } from '../presentation/table.js';
 import { AppendedInput, type InputPosition, type InputReport, unitOf } from './appended-input.js';
 
 /** Maximum number of partitions in a report for people. */
@@ -68,11 +68,7 @@ export class PartitionedInput implements InputReport {
       .map(([log, { lines }]) => [log, count(lines.appendedLines), count(lines.possibleLines)]);
     const hidden = this.#partitions.size - rows.length;
     const others = hidden === 0 ? '' : `and ${some(hidden, 'other partition')}. With --json, the error lists all.\n`;
-    const columns = [
-      { heading: 'partition' },
-      { heading: `has its records up to ${unit}`, isNumber: true },
-      { heading: 'perhaps up to', isNumber: true },
-    ];
+    const columns = ['partition', numeric(`has its records up to ${unit}`), numeric('perhaps up to')];
     const doubtful = `${unit}s ${range(appendedLines + 1, possibleLines)}`;
     return `${certain}The log may have some of ${doubtful}. If you repeat them, it gets these twice:\n${table(columns, rows)}${others}`;
   }

@@ -32,6 +32,6 @@ export function place(text: string): Place {
   );
 }
 
-export function readFrom(where: Place, wallMs: number): ReadFrom {
+export function readFrom(where: Place, wallMs: number): Exclude<ReadFrom, { readonly last: number }> {
   return typeof where === 'object' && 'agoMs' in where ? { time: wallMs - where.agoMs } : where;
 }

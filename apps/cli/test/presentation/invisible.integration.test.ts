@@ -27,7 +27,7 @@ it('colours the first paragraph of a result', () => {
 });
 
 it('keeps a cell on its line and in its column', () => {
-  expect(table([{ heading: 'a' }, { heading: 'b' }], [['x\ny', 'z']])).toBe('  a     b\n  x\\ny  z\n');
+  expect(table(['a', 'b'], [['x\ny', 'z']])).toBe('  a     b\n  x\\ny  z\n');
   expect(facts([['host', 'x\n\u202e']])).toBe('  host  x\\n\\u{202e}\n');
 });
 

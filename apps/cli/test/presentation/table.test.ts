@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { table } from '../../src/presentation/table.js';
+import { numeric, table } from '../../src/presentation/table.js';
 
-const columns = [{ heading: 'name' }, { heading: 'bytes', isNumber: true }, { heading: 'purpose' }];
+const columns = ['name', numeric('bytes'), 'purpose'];
 
 it('fits columns to their cells, aligns numbers right, and ends no line in spaces', () => {
   const rows = [
