@@ -17,6 +17,7 @@ import { notOwner, ownedCursor } from './members/ownership.js';
 import { lettersIdOf, ReplayMembers, replayIdOf } from './members/replay-members.js';
 import { StreamedMembers } from './members/streamed-members.js';
 import {
+  invalid,
   requireFrom,
   requireGroupName,
   requireHeld,
@@ -206,8 +207,7 @@ export class GroupCoordinator {
     const group = requireGroupName(member.group);
     const wish = requireWish(member.logs, member.matchesDeadLetters);
     if (wish.patterns.length === 0) {
-      const message = 'expected names or patterns of the logs to read, such as "orders/*", got none';
-      throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'logs' } });
+      throw invalid('logs', 'expected names or patterns of the logs to read, such as "orders/*", got none');
     }
     this.#access.requireOnGroup(principal, ['join'], group);
     // Of a pattern, the member gets the logs that it may consume.

@@ -1,10 +1,9 @@
 import { defaultLog, type Handlers, type Principal, type Security } from '@commitlog/api';
-import type { coordinatorV1, Features } from '@commitlog/api/peer';
+import type { coordinatorV1 } from '@commitlog/api/peer';
 import type { Broker } from '@commitlog/broker';
 import type { NodeLogs } from '@commitlog/catalog';
 import { partitionedNameOf } from '@commitlog/catalog/internal';
-import type { SystemGroup } from '@commitlog/cluster';
-import type { ServedLog } from '@commitlog/replicated-log';
+import type { NodeParts } from '@commitlog/cluster/internal';
 import type { Clock, Logger, Random } from '@commitlog/runtime';
 import { type GroupLag, type GroupLagComponents, groupLags } from './administration/group-lag.js';
 import { GroupCoordinator } from './coordinator.js';
@@ -19,12 +18,8 @@ export interface NodeGroupsInit {
   readonly memberTimeoutMs: number;
 }
 
-export interface NodeGroupsComponents {
-  /** The log `default`. */
-  readonly log: ServedLog;
-  readonly system: SystemGroup;
+export interface NodeGroupsComponents extends Pick<NodeParts, 'log' | 'system' | 'features'> {
   readonly logs: Pick<NodeLogs, 'catalog' | 'replicas'>;
-  readonly features: Features;
   readonly broker: Broker;
   readonly security: Security;
   readonly clock: Clock;

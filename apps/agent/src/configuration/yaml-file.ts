@@ -1,17 +1,13 @@
 import { type Document, isAlias, isMap, isNode, isScalar, isSeq, LineCounter, parseDocument, type YAMLMap } from 'yaml';
 import { isSettingPath, settingPaths } from './names.js';
-import { Source, type Written } from './sources.js';
+import { type Misplaced, Source, type Written } from './sources.js';
 
 const aliasesMax = 100;
 
 /**
  * A file that is not YAML, or not settings. Nothing else can be said about such a configuration.
  */
-export interface UnreadableFile {
-  readonly value: unknown;
-  readonly origin: string;
-  readonly expected: string;
-}
+export type UnreadableFile = Omit<Misplaced, 'path'>;
 
 /**
  * Reads the settings of a YAML file. Anchors, aliases and merge keys (`<<`) work. A key that is not

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Group, oddUpTo, tagNames } from '@commitlog/cluster/internal';
-import type { Logger } from '@commitlog/runtime';
+import { type Logger, untilAborted } from '@commitlog/runtime';
 import { freePorts } from '@commitlog/runtime/node';
 import type { Agent } from '../agent.js';
 import { type AgentSettings, createAgent } from './create-agent.js';
@@ -104,11 +104,14 @@ export async function createTestCluster({
       },
       { logger: noting(logger, (problem) => problems.set(node, problem)) },
     );
+    const starting = agent.start();
+    const late = new AbortController();
+    const timer = setTimeout(() => late.abort(), timeoutMs);
     try {
-      await inTime(agent.start(), timeoutMs);
+      await untilAborted(starting, late.signal).finally(() => clearTimeout(timer));
     } catch (error) {
       await agent.stop();
-      if (!(error instanceof TimeoutError)) throw error;
+      if (!late.signal.aborted) throw error;
       const why = problems.get(node) ?? 'it has logged no problem';
       throw new Error(`node ${node} did not start within ${timeoutMs} ms: ${why}`);
     }
@@ -174,21 +177,6 @@ export async function createTestCluster({
   } catch (error) {
     await stop();
     throw error;
-  }
-}
-
-class TimeoutError extends Error {}
-
-async function inTime(work: Promise<void>, timeoutMs: number): Promise<void> {
-  const timer = new AbortController();
-  const late = sleep(timeoutMs, undefined, { signal: timer.signal }).then(() => {
-    throw new TimeoutError();
-  });
-  try {
-    await Promise.race([work, late]);
-  } finally {
-    late.catch(() => {});
-    timer.abort();
   }
 }
 

@@ -10,7 +10,6 @@ import type { Clock } from '@commitlog/runtime';
 import { Counter, Gauge, Registry } from 'prom-client';
 import { type CompactionObserver, type LogRun, registerCompactionMetrics } from './compaction-metrics.js';
 import type { LogValues } from './log-activity.js';
-import { registerLogMetrics } from './log-metrics.js';
 import { processMetrics } from './process-metrics.js';
 import { ReplicationDelays } from './replication-delays.js';
 import {
@@ -54,6 +53,9 @@ export interface MetricsComponents {
   /** The dead letters from the logs that this node leads. */
   readonly pendingLetters: () => Promise<readonly PendingLetters[]>;
 }
+
+/** The values of a metric with labels, at one scrape. */
+type Samples = readonly { readonly labels: Record<string, string>; readonly value: number }[];
 
 const secondsPerDay = 86_400;
 
@@ -124,13 +126,12 @@ export class Metrics {
       components.processorShortage,
     );
     this.#ofLog(components.log);
-    registerLogMetrics(this.registry, components.logs);
+    this.#ofLogs(components.logs);
     this.#ofStore(components.store);
     this.#ofReplicas(components);
     this.#ofDelays(components);
     this.#ofScrub(components);
-    this.#ofGroups(components.groupLags);
-    this.#ofDeadLetters(components.pendingLetters);
+    this.#ofGroups(components);
     this.#ofGossip(components);
     this.#ofSecurity(components);
   }
@@ -188,6 +189,19 @@ export class Metrics {
     );
   }
 
+  #ofLogs(read: MetricsComponents['logs']): void {
+    const logs = sharedInScrape(async () => read());
+    this.#counters(
+      'commitlog_log_appended_records_total',
+      'Records that this node has appended since its start, as the leader of their logs.',
+      ['log'],
+      async () => (await logs()).map(({ log, appended }) => ({ labels: { log }, value: appended })),
+    );
+    this.#gauges('commitlog_log_stored_bytes', 'Size of a log on the disk of this node in bytes.', ['log'], async () =>
+      (await logs()).map(({ log, bytes }) => ({ labels: { log }, value: bytes })),
+    );
+  }
+
   #ofStore(store: MetricsComponents['store']): void {
     const of = (name: string, help: string, read: (member: KvStore['member']) => number) =>
       this.#gauge(name, help, () => {
@@ -240,16 +254,12 @@ export class Metrics {
         return commitMs && commitMs / 1000;
       },
     );
-    new Gauge({
-      name: 'commitlog_raft_follower_delay_seconds',
-      help: 'Longest wait of a batch for a running node, in the Raft groups that this node leads.',
-      labelNames: ['follower'],
-      registers: [this.registry],
-      collect() {
-        this.reset();
-        for (const [follower, ms] of observe()?.followersMs ?? []) this.set({ follower }, ms / 1000);
-      },
-    });
+    this.#gauges(
+      'commitlog_raft_follower_delay_seconds',
+      'Longest wait of a batch for a running node, in the Raft groups that this node leads.',
+      ['follower'],
+      () => [...(observe()?.followersMs ?? [])].map(([follower, ms]) => ({ labels: { follower }, value: ms / 1000 })),
+    );
   }
 
   #ofScrub({ replicas }: MetricsComponents): void {
@@ -283,64 +293,37 @@ export class Metrics {
     );
   }
 
-  #ofDeadLetters(read: MetricsComponents['pendingLetters']): void {
-    new Gauge({
-      name: 'commitlog_group_pending_dead_letters',
-      help: 'Dead letters of a consumer group that no replay has finished, from the logs that this node leads.',
-      ...{ labelNames: ['group', 'log'], registers: [this.registry] },
-      async collect() {
-        const pending = await read();
-        this.reset();
-        for (const { group, log, count } of pending) this.set({ group, log }, count);
-      },
-    });
-  }
-
-  #ofGroups(read: MetricsComponents['groupLags']): void {
-    let reading: ReturnType<typeof read> | undefined;
-    /** Both metrics of a scrape share the values. */
-    const current = (): ReturnType<typeof read> => {
-      reading ??= read().finally(() => {
-        reading = undefined;
-      });
-      return reading;
-    };
-    const labels = { labelNames: ['group', 'log'], registers: [this.registry] };
-    new Gauge({
-      name: 'commitlog_group_lag_records',
-      help: 'Records that a consumer group has not processed, in the logs that this node leads.',
-      ...labels,
-      async collect() {
-        const lags = await current();
-        this.reset();
-        for (const { group, log, lag } of lags) this.set({ group, log }, lag);
-      },
-    });
-    new Counter({
-      name: 'commitlog_group_skipped_records_total',
-      help: 'Records that retention removed before a consumer group has processed them.',
-      ...labels,
-      async collect() {
-        const lags = await current();
-        this.reset();
-        for (const { group, log, skipped } of lags) if (skipped > 0) this.inc({ group, log }, skipped);
-      },
-    });
+  #ofGroups({ groupLags, pendingLetters }: MetricsComponents): void {
+    const lags = sharedInScrape(groupLags);
+    const skipping = async () => (await lags()).filter(({ skipped }) => skipped > 0);
+    this.#gauges(
+      'commitlog_group_lag_records',
+      'Records that a consumer group has not processed, in the logs that this node leads.',
+      ['group', 'log'],
+      async () => (await lags()).map(({ group, log, lag }) => ({ labels: { group, log }, value: lag })),
+    );
+    this.#counters(
+      'commitlog_group_skipped_records_total',
+      'Records that retention removed before a consumer group has processed them.',
+      ['group', 'log'],
+      async () => (await skipping()).map(({ group, log, skipped }) => ({ labels: { group, log }, value: skipped })),
+    );
+    this.#gauges(
+      'commitlog_group_pending_dead_letters',
+      'Dead letters of a consumer group that no replay has finished, from the logs that this node leads.',
+      ['group', 'log'],
+      async () => (await pendingLetters()).map(({ group, log, count }) => ({ labels: { group, log }, value: count })),
+    );
   }
 
   #ofGossip({ gossip, isRemoved }: MetricsComponents): void {
-    new Gauge({
-      name: 'commitlog_gossip_members',
-      help: 'Nodes known to gossip, by status.',
-      labelNames: ['status'],
-      registers: [this.registry],
-      collect() {
-        const members = gossip()?.members();
-        if (members === undefined) return this.reset();
-        // Gossip remembers a removed node that was stopped, but the cluster does not miss it.
-        const statuses = members.map(({ name, status }) => (status === 'failed' && isRemoved(name) ? 'left' : status));
-        for (const status of gossipStatuses) this.set({ status }, statuses.filter((each) => each === status).length);
-      },
+    this.#gauges('commitlog_gossip_members', 'Nodes known to gossip, by status.', ['status'], () => {
+      const members = gossip()?.members();
+      if (members === undefined) return [];
+      // Gossip remembers a removed node that was stopped, but the cluster does not miss it.
+      const statuses = members.map(({ name, status }) => (status === 'failed' && isRemoved(name) ? 'left' : status));
+      const countOf = (status: string): number => statuses.filter((each) => each === status).length;
+      return gossipStatuses.map((status) => ({ labels: { status }, value: countOf(status) }));
     });
     this.#gauge(
       'commitlog_gossip_health_score',
@@ -374,23 +357,31 @@ export class Metrics {
       'Open connections with a client certificate.',
       () => tls.status.connections,
     );
-    new Counter({
-      name: 'commitlog_audit_events_total',
-      help: 'Security events since the start, by kind.',
-      labelNames: ['kind'],
-      registers: [this.registry],
-      collect() {
+    const events = (): Samples => Object.entries(audit.counts).map(([kind, value]) => ({ labels: { kind }, value }));
+    this.#counters('commitlog_audit_events_total', 'Security events since the start, by kind.', ['kind'], events);
+    this.#gauges('commitlog_audit_events', 'Deprecated. Security events since the start, by kind.', ['kind'], events);
+  }
+
+  /** A gauge with labels. Each scrape replaces all its values. */
+  #gauges(name: string, help: string, labelNames: string[], read: () => Samples | Promise<Samples>): void {
+    new Gauge<string>({
+      ...{ name, help, labelNames, registers: [this.registry] },
+      async collect() {
+        const samples = await read();
         this.reset();
-        for (const [kind, count] of Object.entries(audit.counts)) this.inc({ kind }, count);
+        for (const { labels, value } of samples) this.set(labels, value);
       },
     });
-    new Gauge({
-      name: 'commitlog_audit_events',
-      help: 'Deprecated. Security events since the start, by kind.',
-      labelNames: ['kind'],
-      registers: [this.registry],
-      collect() {
-        for (const [kind, count] of Object.entries(audit.counts)) this.set({ kind }, count);
+  }
+
+  /** The same for totals that are counted elsewhere. */
+  #counters(name: string, help: string, labelNames: string[], read: () => Samples | Promise<Samples>): void {
+    new Counter<string>({
+      ...{ name, help, labelNames, registers: [this.registry] },
+      async collect() {
+        const samples = await read();
+        this.reset();
+        for (const { labels, value } of samples) this.inc(labels, value);
       },
     });
   }
@@ -408,4 +399,15 @@ export class Metrics {
       },
     });
   }
+}
+
+/** All metrics of a scrape are collected in the same turn, and share one call of `read`. */
+function sharedInScrape<T>(read: () => Promise<T>): () => Promise<T> {
+  let reading: Promise<T> | undefined;
+  return () => {
+    reading ??= read().finally(() => {
+      reading = undefined;
+    });
+    return reading;
+  };
 }

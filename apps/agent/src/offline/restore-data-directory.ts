@@ -141,15 +141,15 @@ async function restoreLogs(
   };
   const firstEnd = await replicas.addDefault(observed(defaultLog, first));
   if (firstEnd === undefined) return undefined;
-  const ids = new NewIds(random);
+  const idOf = newIds(random);
   const others = new Map<string, RestoredLog>();
   consumers.add({ id: defaultLog, newId: defaultLog, name: defaultLog, nextOffset: firstEnd.nextOffset });
   for await (const log of logs) {
     const { id, name, stream, partitionOf, deadLettersOf } = log;
-    if (partitionOf !== undefined) replicas.partitions.add({ ...partitionOf, id: ids.of(partitionOf.id) });
-    const end = await replicas.add(createdLog(log, ids, random), observed(name, log));
+    if (partitionOf !== undefined) replicas.partitions.add({ ...partitionOf, id: idOf(partitionOf.id) });
+    const end = await replicas.add(createdLog(log, idOf, random), observed(name, log));
     const nextOffset = end?.nextOffset ?? stream?.fork?.offset ?? 0;
-    consumers.add({ id, newId: ids.of(id), name, nextOffset, source: end && deadLettersOf });
+    consumers.add({ id, newId: idOf(id), name, nextOffset, source: end && deadLettersOf });
     if (end !== undefined) others.set(name, endOf(end));
   }
   const catalog = await replicas.finish();
@@ -162,32 +162,25 @@ async function restoreLogs(
  * The new ids of logs, by their former ones. A restored log may get other records at offsets that
  * the former log had, too.
  */
-class NewIds {
-  readonly #random: Random;
-  readonly #ids = new Map<string, string>([[defaultLog, defaultLog]]);
-
-  constructor(random: Random) {
-    this.#random = random;
-  }
-
-  /** The log may be restored later. */
-  of(former: string): string {
-    const id = this.#ids.get(former) ?? newId(this.#random);
-    this.#ids.set(former, id);
-    return id;
-  }
+function newIds(random: Random): (former: string) => string {
+  const ids = new Map<string, string>([[defaultLog, defaultLog]]);
+  return (former) => {
+    // The log may be restored later.
+    if (!ids.has(former)) ids.set(former, newId(random));
+    return ids.get(former)!;
+  };
 }
 
 function createdLog(
   { id, name, settings, createdMs, stream, deadLettersOf }: LogToRestore,
-  ids: NewIds,
+  idOf: (former: string) => string,
   random: Random,
 ): CatalogLog {
-  const fork = stream?.fork && { ...stream.fork, source: ids.of(stream.fork.source) };
+  const fork = stream?.fork && { ...stream.fork, source: idOf(stream.fork.source) };
   return {
-    ...{ id: ids.of(id), name, group: newId(random), settings, state: 'created', createdMs },
+    ...{ id: idOf(id), name, group: newId(random), settings, state: 'created', createdMs },
     ...(stream && { stream: { ...stream, ...(fork && { fork }) } }),
-    ...(deadLettersOf && { deadLettersOf: ids.of(deadLettersOf) }),
+    ...(deadLettersOf && { deadLettersOf: idOf(deadLettersOf) }),
   };
 }
 

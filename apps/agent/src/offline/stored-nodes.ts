@@ -100,17 +100,10 @@ export async function readStoredNodes(
     ];
     const unreadable = [...own.unreadable, ...(carriers.get(log.carrier ?? '')?.unreadable ?? [])];
     // Its history may differ from that of the other copies, so they must not fill its gaps.
-    const named = chooseCopies(
-      {},
-      found.filter((copy) => preferred.has(copy.dir) && copy.nextOffset > copy.firstOffset),
-    );
-    const choice =
-      named.copies.length > 0
-        ? named
-        : chooseCopies(
-            log,
-            found.filter(({ dir }) => !preferred.has(dir)),
-          );
+    const wanted = found.filter((copy) => preferred.has(copy.dir) && copy.nextOffset > copy.firstOffset);
+    const others = found.filter(({ dir }) => !preferred.has(dir));
+    const named = chooseCopies({}, wanted);
+    const choice = named.copies.length > 0 ? named : chooseCopies(log, others);
     return { ...choice, isUnused: log.state === 'created' && found.length === 0, unreadable };
   };
   const logs: StoredNodes['logs'][number][] = [];

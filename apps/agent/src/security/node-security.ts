@@ -14,9 +14,9 @@ import {
 } from '@commitlog/auth/server';
 import { AgentError } from '@commitlog/cluster';
 import type { PeerCredentials } from '@commitlog/cluster/internal';
-import type { Clock, Files, Logger, Random } from '@commitlog/runtime';
+import type { Logger } from '@commitlog/runtime';
 import type { Configuration } from '../configuration/settings.js';
-import { type NodeTokens, openTokens } from './node-tokens.js';
+import { type NodeSecurityComponents, type NodeTokens, openTokens } from './node-tokens.js';
 import { insecurePeers, openPeerTls } from './peer-tls.js';
 
 /** Credentials and access control of a node. */
@@ -34,13 +34,6 @@ export interface NodeSecurity {
   reload(): Promise<void>;
   /** Call this after the server has stopped. */
   stop(): Promise<void>;
-}
-
-export interface NodeSecurityComponents {
-  readonly files: Files;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly logger: Logger;
 }
 
 /** Audit events that say that a changed file has no effect. The operator must correct it. */

@@ -2,6 +2,13 @@ import { TokenKeys, Tokens } from '@commitlog/auth/server';
 import type { Clock, Files, Logger, Random } from '@commitlog/runtime';
 import type { Configuration } from '../configuration/settings.js';
 
+export interface NodeSecurityComponents {
+  readonly files: Files;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+}
+
 /** The tokens for HTTP, with their keys. */
 export interface NodeTokens {
   readonly tokens: Tokens;
@@ -12,10 +19,7 @@ export interface NodeTokens {
 /** @throws AuthError for an invalid file of keys or CA certificates */
 export async function openTokens(
   configuration: Configuration,
-  {
-    logger,
-    ...components
-  }: { readonly files: Files; readonly clock: Clock; readonly random: Random; readonly logger: Logger },
+  { logger, ...components }: NodeSecurityComponents,
 ): Promise<NodeTokens> {
   const { 'http.token-keys': path, 'cluster-name': cluster, insecure } = configuration;
   const onRefused = (reason: string): void =>

@@ -1,23 +1,16 @@
-import type { peerV1 } from '@commitlog/api/peer';
 import { nodeOf } from '@commitlog/raft';
-import { type Clock, type Logger, sleep, type Wakeup } from '@commitlog/runtime';
-import type { Gossip } from '../members/gossip.js';
+import { type Clock, type Logger, sleep } from '@commitlog/runtime';
 import { abortedAfter, type Group, handOver, handOverMsMax, leadsOthers, lingerMs } from '../members/hand-over.js';
 import { leaveCluster } from '../members/leaving.js';
 import type { Reconciler } from '../members/reconciler.js';
-import type { Dialer } from '../peers/open-channel.js';
-import type { SystemGroup } from '../system/system-group.js';
+import type { NodeParts } from './node-parts.js';
 
-export interface DepartureComponents {
-  /** This node's handshake. */
-  readonly self: peerV1.Handshake;
-  /** The log `default`. */
-  readonly log: Group;
+export interface DepartureComponents
+  extends Pick<NodeParts, 'self' | 'log' | 'system' | 'gossip' | 'dialer' | 'wakeup'> {
   /** The address of the leader of `default`, if known. */
   readonly leaderAddress: () => string | undefined;
   /** Removes a node, while this one leads `default`. */
   readonly remove: (node: string, signal: AbortSignal) => Promise<void>;
-  readonly system: SystemGroup;
   /** The logs besides `default`. */
   readonly logs: {
     readonly replicas: { readonly leadsOthers: boolean };
@@ -25,9 +18,6 @@ export interface DepartureComponents {
     onlyCopiesOn(node: string): Promise<readonly string[]>;
   };
   readonly reconciler: Reconciler;
-  readonly gossip: Gossip;
-  readonly dialer: Dialer;
-  readonly wakeup: Wakeup;
   readonly clock: Clock;
   readonly logger: Logger;
 }

@@ -19,15 +19,8 @@ export interface MembershipServiceComponents {
 }
 
 /** The service for requests between nodes, except those of Raft. */
-export function membershipService({
-  self,
-  gossip,
-  gossipKeys,
-  remove,
-  onQuarantined,
-  clock,
-  logger,
-}: MembershipServiceComponents): Handlers<Definition> {
+export function membershipService(components: MembershipServiceComponents): Handlers<Definition> {
+  const { self, gossip, gossipKeys, remove, onQuarantined, clock, logger } = components;
   let refused: string | undefined;
   return {
     identify: ({ handshake }, { principal }) => {

@@ -125,6 +125,7 @@ export async function openParts(
     savedAddressOf: (node) => gossip.savedAddressOf(node),
   };
   const roster = new Roster({ self: member }, ofRoster);
+  const addressOf = (node: string): string | undefined => roster.addressOf(node);
   const check: CopyCheck = new CopyCheck(identity, {
     ...components,
     isRemoved: (node) => decodeClusterState(log.metadata)?.removed.has(node) === true,
@@ -143,7 +144,7 @@ export async function openParts(
   const transport = network.newTransport(
     { self },
     {
-      addressOf: (node) => roster.addressOf(node),
+      addressOf,
       credentials: peers.ofAnyNode,
       isFramed: () => features.has('frames'),
       allowsPackedFrames: () => features.has('packedFrames'),
@@ -207,15 +208,11 @@ export async function openParts(
     ...{ host, log, wakeup, self, onProblem },
     roster: new Roster({ self: member, group: 'system' }, ofRoster),
     onFailed: (error) => check.failed('system', error),
-    peers: new GrpcSystemPeers({ self, addressOf: (node) => roster.addressOf(node), ...dialer }),
+    peers: new GrpcSystemPeers({ self, addressOf, ...dialer }),
   })
     .catch(blame('system'))
     .catch(closeAndThrow);
-  const forwarding = new Forwarding({
-    ...dialer,
-    clock,
-    addressOf: (node) => roster.addressOf(node),
-  });
+  const forwarding = new Forwarding({ ...dialer, clock, addressOf });
   const mayAnswer = (other: string): boolean => ['alive', 'suspect'].includes(gossip.member(other)?.status ?? '');
   const space = new CompactionSpace({
     clock,

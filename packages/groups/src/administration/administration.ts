@@ -11,7 +11,7 @@ import type { IndexedLog, LogIndex } from '../logs/log-index.js';
 import type { LogPositions } from '../logs/log-positions.js';
 import { isPrefix, matcherOf, mayConsume } from '../logs/selections.js';
 import { isBacklog, subscribersOf } from '../logs/subscriptions.js';
-import { requireAnyGroupName, requireFrom, requireWish } from '../requests.js';
+import { invalid, requireAnyGroupName, requireFrom, requireWish } from '../requests.js';
 import { reportedResults } from '../restore/restored-cursors.js';
 import type { FindGroup, Rounds } from '../rounds/rounds.js';
 import { reportedDeaths } from '../state/crashes.js';
@@ -178,8 +178,7 @@ export class GroupAdministration {
     const name = requireAnyGroupName(request.group);
     const wish = requireWish(request.logs, false);
     if (request.to === undefined) {
-      const message = 'expected where to move the cursors: start, end, time_ms or offset';
-      throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'to' } });
+      throw invalid('to', 'expected where to move the cursors: start, end, time_ms or offset');
     }
     const to = requireFrom(request.to);
     access.requireOnGroup(principal, ['admin'], name);
@@ -217,13 +216,10 @@ export class GroupAdministration {
       // The revision of the write is not known yet. This is the lowest that it can be.
       const nextRevision = (await revisionOf(store)) + 1;
       signal?.throwIfAborted();
+      const sizes = moves.flatMap(({ stored }) => (stored === undefined ? 1 : []));
       await rounds.run({
         ...{ groups: [name], isCreating: named.length > 0 },
-        growth: (find) =>
-          cursorGrowth(
-            requireGroup(find, name),
-            moves.flatMap(({ stored }) => (stored === undefined ? 1 : [])),
-          ),
+        growth: (find) => cursorGrowth(requireGroup(find, name), sizes),
         change: (find) => {
           const group = requireGroup(find, name);
           if (!isResetNeeded(group, request.unchangedSince, { moves, deleted, isNew })) return () => undefined;

@@ -20,7 +20,7 @@ import { bufferOf, TaskLimit, untilAborted } from '@commitlog/runtime';
 import type { GroupCoordinator } from '../coordinator.js';
 import type { Owner } from '../members/ownership.js';
 import { lettersIdOf } from '../members/replay-members.js';
-import { requireGroupName } from '../requests.js';
+import { invalid, requireGroupName } from '../requests.js';
 import { decodeCursor, decodeLatest, groupKeys, latestOf, parseGroupKey } from '../state/group-records.js';
 import { type CoordinatorCalls, EarlierCoordinator } from './earlier-coordinator.js';
 import { type CountedLog, LetterCounts } from './letter-counts.js';
@@ -117,8 +117,7 @@ export class DeadLetters {
     access.requireOnLog(caller.principal, 'consume', source.name);
     const letters = index.get(lettersIdOf(request.logId) ?? '');
     if (letters === undefined) {
-      const message = `expected the id of a replay, got that of the log "${source.name}"`;
-      throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'log_id' } });
+      throw invalid('log_id', `expected the id of a replay, got that of the log "${source.name}"`);
     }
     const end = rounds.current(request.group)?.cursors.get(source.id)?.replayEnds?.[letters.id] ?? 0;
     const { bytes, next } = await this.#inSession(caller, (session) => readLetters(session, letters, { first, end }));
@@ -249,13 +248,9 @@ export class DeadLetters {
     const inTime = async (counted: Counted): Promise<number | undefined> => {
       if (counted.logs.length === 0) return 0;
       const caller = { principal, signal, deadlineMs: clock.wallMs() + timeMs };
+      const count = (): Promise<number> => this.#inSession(caller, (session) => sumOf(counted, session));
       try {
-        return await limit.run(() =>
-          untilAborted(
-            this.#inSession(caller, (session) => sumOf(counted, session)),
-            signal,
-          ),
-        );
+        return await limit.run(() => untilAborted(count(), signal));
       } catch (error) {
         if (error instanceof ApiError || signal.aborted) return undefined;
         throw error;
@@ -295,14 +290,13 @@ function requireOwnLetters(group: string, batch: Buffer): readonly RecordView[] 
   const letters = [...records(batch)];
   if (letters.every(({ headers }) => isDeadLetterOf(group, headers))) return letters;
   const message = `expected "${group}" in the header ${deadLetterHeaders.group}, got another name: write only the letters of the member's own group`;
-  throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'batch' } });
+  throw invalid('batch', message);
 }
 
 /** @throws ApiError `INVALID_REQUEST` */
 function onlyOneOf([first, second]: readonly RecordView[]): RecordView {
   if (first !== undefined && second === undefined) return first;
-  const message = 'expected one record together with an offset, got several: use one call for each';
-  throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'batch' } });
+  throw invalid('batch', 'expected one record together with an offset, got several: use one call for each');
 }
 
 /** Reads the cursors of `<group>.replay` from this node's copy of the store. */

@@ -6,7 +6,7 @@ import { requireGroup } from '../administration/administration.js';
 import { cursorsIn } from '../administration/group-cursors.js';
 import type { GroupAccess } from '../logs/group-access.js';
 import type { LogIndex } from '../logs/log-index.js';
-import { requireGroupName } from '../requests.js';
+import { invalid, requireGroupName } from '../requests.js';
 import type { EarlierCoordinator } from './earlier-coordinator.js';
 import type { LetterCounts } from './letter-counts.js';
 import { type GroupLetters, SourceReplay, type SourceReplayComponents } from './source-replay.js';
@@ -209,5 +209,5 @@ function parseContinuation(text: string): { readonly id: string; readonly end: n
   const [, id, end] = /^(\w+)(?: (\d{1,15}))?$/.exec(text) ?? [];
   if (id !== undefined) return { id, end: end === undefined ? undefined : Number(end) };
   const message = `after: expected the "next" of the previous answer, got ${JSON.stringify(text.slice(0, 100))}`;
-  throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'after' } });
+  throw invalid('after', message);
 }
