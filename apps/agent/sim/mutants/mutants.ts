@@ -382,7 +382,9 @@ export const mutants: readonly Mutant[] = [
   {
     name: 'refused-when-busy',
     trap: 'a log without room refuses a batch, and later ones pass',
-    patches: [{ file: 'packages/broker/src/routing/hold.ts', find: 'forRoom && needsTurn', replace: 'false' }],
+    patches: [
+      { file: 'packages/broker/src/routing/hold.ts', find: "forRoom && code === 'OVERLOADED'", replace: 'false' },
+    ],
   },
   {
     name: 'refused-during-a-move',
