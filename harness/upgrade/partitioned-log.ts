@@ -80,7 +80,7 @@ export class PartitionedLog {
     await rejects(this.#new.partitioned(name), { code: 'LOG_NOT_FOUND' });
     await rejects(this.#old.partitioned(name, partitions - 1), { code: 'LOG_EXISTS' });
     await logs.undelete(last);
-    const retentions = (await this.#new.logs.describe(name))!.logs.map(({ retention }) => retention);
+    const retentions = (await this.#new.logs.describe(name))!.logs!.map(({ retention }) => retention);
     deepStrictEqual(retentions, [{}, {}, { maxBytes: 2 ** 30 }]);
   }
 

@@ -127,7 +127,11 @@ export async function withConnect(
     return client;
   };
   try {
-    await run(connect, signal).finally(() => Promise.all(clients.map((client) => client.close())));
+    try {
+      await run(connect, signal);
+    } finally {
+      await Promise.all(clients.map((client) => client.close()));
+    }
   } catch (error) {
     // The operation's own message may say more.
     if (!(error instanceof CommandError && error.code === 'interrupted')) requireGoing(signal);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { createTestCluster } from '@commitlog/agent';
 import { connect, text } from '@commitlog/client';
 
-test('a record outlives its leader', async (t) => {
+await test('a record outlives its leader', async (t) => {
   const cluster = await createTestCluster({ nodes: 3 });
   t.after(() => cluster.stop());
   await using log = await connect({ servers: cluster.addresses, insecure: true, codec: text() });

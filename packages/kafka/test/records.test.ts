@@ -130,6 +130,7 @@ it.each([
 });
 
 it('requires keys on request', () => {
+  // oxlint-disable-next-line typescript/no-deprecated -- released programs pass it
   expect(refusalOf(() => fromKafkaBatch(javaBatch('none'), { requiresKeys: true }))).toMatch('none in record 2');
 });
 

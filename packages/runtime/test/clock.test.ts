@@ -12,7 +12,7 @@ test('sleep resolves when the timer of the given clock fires', async () => {
 });
 
 test('sleep ends at an abort, also at an earlier one, and cancels its timer', async () => {
-  const cancel = vi.fn();
+  const cancel = vi.fn<() => void>();
   const clock = { after: () => ({ cancel }) };
   const stop = new AbortController();
   const slept = sleep(250, clock, stop.signal);
