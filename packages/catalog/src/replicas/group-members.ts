@@ -1,4 +1,4 @@
-import { type Configuration, isJoint, type MemberId, type MemberSet } from '@commitlog/raft';
+import { type Configuration, isJoint, type MemberId, type MemberSet, nodeOf } from '@commitlog/raft';
 import { memberOf } from '../records/catalog-records.js';
 import type { CatalogReplica } from '../records/catalog-types.js';
 
@@ -21,9 +21,13 @@ export function nextMembers({ configuration, replicas, caughtUp }: GroupView): M
   if (isJoint(configuration) || wanted.length === 0) return undefined;
   const { voters, learners } = configuration;
   const staying = voters.filter((voter) => wanted.includes(voter));
-  const leaving = voters.filter((voter) => !wanted.includes(voter));
   const joining = wanted.filter((member) => !voters.includes(member));
   const ready = joining.filter((member) => learners.includes(member) && caughtUp.has(member));
+  // Raft refuses two voters on one node, so a replica first replaces the former one of its node.
+  const isSucceeded = (voter: MemberId): boolean => ready.some((member) => nodeOf(member) === nodeOf(voter));
+  const leaving = voters
+    .filter((voter) => !wanted.includes(voter))
+    .sort((one, other) => Number(isSucceeded(other)) - Number(isSucceeded(one)));
   const replaced = Math.min(ready.length, leaving.length);
   const voting =
     ready.length === joining.length
