@@ -143,7 +143,7 @@ const changes: readonly Change[] = [
     what: 'wiring that a public type now leads to',
     file: 'packages/catalog/src/placer.ts',
     from: 'export class Placer {',
-    to: "$& sweeper?: import('./partitioned/task-sweeper.js').TaskSweeper;",
+    to: "$& sweeper?: import('./internal.js').TaskSweeper;",
     breaks: ['Placer.sweeper: makes the wiring TaskSweeper public'],
   },
   {
@@ -170,7 +170,7 @@ const changes: readonly Change[] = [
   {
     what: 'a removed export of /internal',
     file: 'packages/catalog/src/internal.ts',
-    from: /export \{ sealSender \}.*/,
+    from: 'type NameSearch, ',
     to: '',
     breaks: [],
   },
