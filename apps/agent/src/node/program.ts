@@ -1,3 +1,4 @@
+import { paceCompiler } from './compiler-pace.js';
 import { setHeapGrowthLate } from './engine.js';
 
 export { engineOptions, restartWithEngineOptions } from './engine.js';
@@ -19,5 +20,6 @@ export async function runProgram(args: readonly string[], commandName = 'commitl
   // Programs that only start agents do not need to load one.
   const { main } = await import('./program-main.js');
   setHeapGrowthLate();
+  paceCompiler();
   return await main(args, commandName);
 }

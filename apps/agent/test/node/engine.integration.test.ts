@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
+import { compilerPace } from '../../src/node/compiler-pace.js';
 import { engineOptions } from '../../src/node/engine.js';
 
 const megabyte = 1024 * 1024;
@@ -40,6 +41,13 @@ it.skipIf('execve' in process)('the heap may grow 2.5 times in a process that ca
   const tracing = ['--expose-gc', '--trace-gc-verbose', '--input-type=module', '--eval'];
   const trace = await node([...fromSources, ...tracing, late]);
   expect(trace).toMatch(/Limit: old size: \d+ KB, new limit: \d+ KB \(2\.5\)/);
+});
+
+it('V8 has the option that paces its compiler, with the default that we restore', async () => {
+  const options: string[] = [];
+  const check = compilerPace({ busyMs: 0, processorMs: 0 }, (option) => options.push(option));
+  while (options.length < 2) check({ busyMs: 500, processorMs: 0 });
+  expect(await node(['--v8-options'])).toContain(`default: ${options[1]}\n`);
 });
 
 it('the command reads a configuration that is an open file', async () => {
