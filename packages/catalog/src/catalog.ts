@@ -110,6 +110,10 @@ export class SystemCatalog implements Catalog {
     return this.#lookup.find(name, options);
   }
 
+  cached(name: string): CatalogEntry | undefined {
+    return this.#lookup.cached(name);
+  }
+
   findById(id: string): Promise<CatalogEntry | undefined> {
     return this.#lookup.findById(id);
   }

@@ -5,9 +5,9 @@ import { isSealed, mayLackSeal } from '@commitlog/catalog/internal';
 import { BatchError, isTombstone, type RecordView, records } from '@commitlog/record';
 import { isJson } from '@commitlog/runtime';
 import type { Caller } from '../calls/call.js';
-import { type HoldComponents, settled } from '../routing/hold.js';
+import { type HoldComponents, isSettled, settled } from '../routing/hold.js';
 import type { LogRouter } from '../routing/log-router.js';
-import type { Appender, Logs, WantedLog } from '../routing/routes.js';
+import type { Appender, LocalAppender, Logs, WantedLog } from '../routing/routes.js';
 import type { StreamUses } from './stream-uses.js';
 
 export interface AdmissionComponents extends HoldComponents {
@@ -29,10 +29,25 @@ export class Admission {
     this.#with = components;
   }
 
+  /**
+   * As {@link appenderOf}, if that needs no waiting. So the batches of a bundle reach their logs in
+   * one loop.
+   */
+  knownAppender(name: string, caller: Caller, wanted?: WantedLog): Appender | undefined {
+    const { router, logs } = this.#with;
+    const fixed = router.knownAppender(name, caller, wanted);
+    if (fixed !== undefined || caller.signal.aborted) return fixed;
+    const found = router.locateAtOnce(name, wanted);
+    if (found === undefined || !isSettled(found)) return undefined;
+    const appender = router.appenderAt(found, caller, wanted);
+    const isInDoubt = appender.replica !== undefined && doubtAbout(appender, logs()?.isCatchingUp) !== undefined;
+    return isInDoubt ? undefined : appender;
+  }
+
   /** Finds the replica on this node, or the other node, that gets an append. */
   async appenderOf(name: string, caller: Caller, wanted?: WantedLog): Promise<Appender> {
     const { router, logs } = this.#with;
-    const known = router.knownAppender(name, caller, wanted);
+    const known = this.knownAppender(name, caller, wanted);
     if (known !== undefined) return known;
     try {
       const isCatchingUp = logs()?.isCatchingUp === true;
@@ -41,9 +56,9 @@ export class Admission {
       const appender = router.appenderAt(found, caller, wanted);
       // The next node checks the name itself. This one may never catch up, if its disk is full.
       if (appender.replica === undefined || wanted?.isCurrent === true) return appender;
-      const { log, replica, expectedMetadata = '' } = appender;
-      if (isSealed(log, expectedMetadata)) await router.names.catchUp(name);
-      else if (!isCatchingUp && !mayLackSeal(log, replica)) return appender;
+      const doubt = doubtAbout(appender, isCatchingUp);
+      if (doubt === undefined) return appender;
+      if (doubt === 'sealed') await router.names.catchUp(name);
     } catch (error) {
       throw wanted?.logId === undefined ? router.appendError(error, name, caller) : error;
     }
@@ -59,6 +74,15 @@ export class Admission {
     requireKeys(log, batch);
     uses.use(log);
   }
+}
+
+/** Why a log may be deleted, although this node's copy of the catalog has it. */
+function doubtAbout(
+  { log, replica, expectedMetadata = '' }: LocalAppender,
+  isCatchingUp = false,
+): 'sealed' | 'unconfirmed' | undefined {
+  if (isSealed(log, expectedMetadata)) return 'sealed';
+  return isCatchingUp || mayLackSeal(log, replica) ? 'unconfirmed' : undefined;
 }
 
 /**

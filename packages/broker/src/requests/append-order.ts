@@ -77,7 +77,7 @@ export class AppendOrder {
 
   #newQueue(log: string): AppendQueue {
     const ways: Ways = {
-      known: (wanted) => this.#with.router.knownAppender(log, this.#caller, wanted),
+      known: (wanted) => this.#with.admission.knownAppender(log, this.#caller, wanted),
       search: (wanted) => this.#search(log, wanted),
       behind: (taken) => this.#behind(taken),
     };

@@ -131,9 +131,9 @@ export class Appends {
   }
 
   async #appendValueOnce(log: string, call: AppendCall, value: Uint8Array): Promise<number> {
-    const { router, admission } = this.#with;
+    const { admission } = this.#with;
     const caller = this.#caller;
-    const appender = router.knownAppender(log, caller, call) ?? (await admission.appenderOf(log, caller, call));
+    const appender = admission.knownAppender(log, caller, call) ?? (await admission.appenderOf(log, caller, call));
     if (appender.replica !== undefined) {
       return (await this.#appendHere(appender, batchOf(value), {}, { signal: caller.signal })).baseOffset;
     }

@@ -190,6 +190,12 @@ export async function settled(
   return found;
 }
 
+/** Whether {@link settled} has nothing to do for a log on this node. */
+export function isSettled(found: LocatedLog): boolean {
+  const { replica } = found;
+  return replica !== undefined && replica.member.leader !== null && !isOnTheMove(found) && !movingSinceMs.has(replica);
+}
+
 /** Whether a log leaves a shared group, or may have just arrived in its own. */
 function isOnTheMove({ log, replica }: LocatedLog): boolean {
   return replica !== undefined && (replica.isMoving || (log.founders?.length === 0 && replica.member.leader === null));

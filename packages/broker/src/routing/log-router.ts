@@ -89,17 +89,24 @@ export class LogRouter {
     const { catalog } = logs;
     return await withCatalog(async () => {
       const known = isCurrent ? undefined : await catalog.find(name, { hasForksOnly });
-      const isMeant = ({ log }: CatalogEntry): boolean => logId === undefined || log.id === logId;
-      // Only the current catalog can tell that a log does not exist, or that it is still empty.
-      const isEnough = known?.log.state === 'active' && isMeant(known);
-      const entry = isEnough ? known : await catalog.find(name, { isCurrent: true, hasForksOnly });
+      const entry = isEnough(known, logId) ? known : await catalog.find(name, { isCurrent: true, hasForksOnly });
       if (entry === undefined) throw await missingLog(name, caller, catalog);
-      if (!isMeant(entry)) {
+      if (!isMeant(entry, logId)) {
         const message = `the log "${name}" has the id "${entry.log.id}", expected "${logId}": it was created again, or restored from a backup`;
         throw new ApiError('LOG_NOT_FOUND', message, { metadata: { log: name } });
       }
       return await this.#located(entry, logs);
     });
+  }
+
+  /** As {@link locate}, if that needs no waiting: the log was found before, and is open here. */
+  locateAtOnce(name: string, { logId, entry: found, isCurrent = false }: WantedLog = {}): LocatedLog | undefined {
+    const logs = this.#with.logs();
+    if (logs === undefined || isCurrent || found !== undefined) return undefined;
+    const entry = logs.catalog.cached?.(name);
+    if (entry === undefined || !isEnough(entry, logId)) return undefined;
+    const replica = logs.replicas.openReplicaOf(entry.log);
+    return replica && this.#locatedWith(entry, replica);
   }
 
   /** As {@link locate}. Another node may read the source of a fork here. */
@@ -300,9 +307,14 @@ export class LogRouter {
   }
 
   async #located(entry: CatalogEntry, logs: Logs): Promise<LocatedLog> {
-    const { log, replicas } = entry;
+    const { log } = entry;
     // If a replica cannot be opened, this node logs the reason, and the others answer.
     const replica = log.state === 'created' ? undefined : await logs.replicas.replicaOf(log).catch(() => undefined);
+    return this.#locatedWith(entry, replica);
+  }
+
+  #locatedWith(entry: CatalogEntry, replica: ServedLog | undefined): LocatedLog {
+    const { log, replicas } = entry;
     const isServing = replica !== undefined && !isFenced(replica, entry) && !isLearning(replica, entry);
     return { log, replica: isServing ? replica : undefined, nodes: this.#othersOf(replicas) };
   }
@@ -336,6 +348,15 @@ function leaderElsewhere({ member }: ServedLog, nodes: readonly string[], caller
   const { leader, self } = member;
   const isElsewhere = leader !== null && leader !== self && caller.timesForwarded < forwardsMax;
   return isElsewhere ? { node: nodeOf(leader), follower: member, nodes } : undefined;
+}
+
+function isMeant({ log }: CatalogEntry, logId: string | undefined): boolean {
+  return logId === undefined || log.id === logId;
+}
+
+/** Only the current catalog can tell that a log does not exist, or that it is still empty. */
+function isEnough(known: CatalogEntry | undefined, logId: string | undefined): boolean {
+  return known?.log.state === 'active' && isMeant(known, logId);
 }
 
 function isKept(state: CatalogReplica['state']): boolean {

@@ -32,6 +32,7 @@ class Node {
     const appender = () => (this.leader === 'n1' ? { replica, log: {} } : { node: this.leader });
     const components = {
       admission: {
+        knownAppender: () => (this.isKnown ? appender() : undefined),
         appenderOf: async () => {
           this.searches += 1;
           await this.confirmation;
@@ -39,7 +40,6 @@ class Node {
         },
       },
       router: {
-        knownAppender: () => (this.isKnown ? appender() : undefined),
         requireForwardable() {},
         isSilent: () => false,
         translated: (error: unknown) => error,

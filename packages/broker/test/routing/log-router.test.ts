@@ -231,3 +231,38 @@ it('sends requests to a survivor, and not to new replicas that are still empty',
   voters.push('n1@r');
   expect((await router.locate('orders', context)).replica).toBe(replica);
 });
+
+/** A log that this node leads, and that was found before. */
+async function foundBefore(isCatchingUp = false) {
+  const catalog = new MemoryCatalog(['n1']);
+  const entry = await catalog.activate((await catalog.create('orders', {})).id);
+  const member: { self: string; leader: string | null } = { self: 'n1@a', leader: 'n1@a' };
+  const replica = { metadata: '', isMoving: false, member };
+  const caching = Object.assign(catalog, { cached: () => entry });
+  return { replica, ...routerOf(caching, replica as unknown as ServedLog, false, isCatchingUp) };
+}
+
+it('an append to a log that was found before needs no search', async () => {
+  const { admission, replica } = await foundBefore();
+  expect(admission.knownAppender('orders', context)).toMatchObject({ replica, expectedMetadata: '' });
+  replica.member.leader = 'n2@b';
+  expect(admission.knownAppender('orders', context)).toMatchObject({ node: 'n2' });
+});
+
+it.each([
+  ['is sealed', { metadata: '{"sealRevision":7}' }],
+  ['moves', { isMoving: true }],
+  ['has no leader', { member: { self: 'n1@a', leader: null } }],
+])('an append needs a search if its log %s', async (_, change) => {
+  const { admission, replica } = await foundBefore();
+  Object.assign(replica, change);
+  expect(admission.knownAppender('orders', context)).toBeUndefined();
+});
+
+it('an append needs a search after a start, for another id, and after its call has ended', async () => {
+  const { admission } = await foundBefore();
+  expect(admission.knownAppender('orders', context, { logId: 'another' })).toBeUndefined();
+  expect(admission.knownAppender('orders', context, { isCurrent: true })).toBeUndefined();
+  expect(admission.knownAppender('orders', { ...context, signal: AbortSignal.abort() })).toBeUndefined();
+  expect((await foundBefore(true)).admission.knownAppender('orders', context)).toBeUndefined();
+});

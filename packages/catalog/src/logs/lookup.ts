@@ -46,16 +46,15 @@ export class Lookup {
     this.#with = components;
   }
 
-  async find(
-    name: string,
-    { isCurrent = false, hasForksOnly = false, hasExpired = hasForksOnly }: FindOptions = {},
-  ): Promise<CatalogEntry | undefined> {
-    const { clock, defaultEntry } = this.#with;
-    if (name === defaultLog) return defaultEntry?.();
+  async find(name: string, options: FindOptions = {}): Promise<CatalogEntry | undefined> {
+    if (name === defaultLog) return this.#with.defaultEntry?.();
+    const { isCurrent = false } = options;
     const entry = (isCurrent ? undefined : this.#cache()?.get(name)) ?? (await this.#read(name, isCurrent));
-    if (entry === undefined) return undefined;
-    if (!hasForksOnly && isForksOnly(entry.log)) return undefined;
-    return !hasExpired && isExpired(entry.log, clock.wallMs()) ? undefined : entry;
+    return this.#visible(entry, options);
+  }
+
+  cached(name: string): CatalogEntry | undefined {
+    return this.#visible(this.#cache()?.get(name), {});
   }
 
   async findById(id: string): Promise<CatalogEntry | undefined> {
@@ -93,6 +92,14 @@ export class Lookup {
     if (!isUnchanged) this.#recent.delete(name);
     const log = isUnchanged ? recent.log : found && decodeLog(found);
     return log?.name === name && this.#isInUse(log);
+  }
+
+  #visible(
+    entry: CatalogEntry | undefined,
+    { hasForksOnly = false, hasExpired = hasForksOnly }: FindOptions,
+  ): CatalogEntry | undefined {
+    if (entry === undefined || (!hasForksOnly && isForksOnly(entry.log))) return undefined;
+    return !hasExpired && isExpired(entry.log, this.#with.clock.wallMs()) ? undefined : entry;
   }
 
   async #read(name: string, isCurrent: boolean): Promise<CatalogEntry | undefined> {

@@ -299,6 +299,8 @@ export interface Catalog {
   find(name: string, options?: FindOptions): Promise<CatalogEntry | undefined>;
   /** A log in any state, except `default`, as this node's copy has it. */
   findById(id: string): Promise<CatalogEntry | undefined>;
+  /** What {@link find} returns by default, if that needs no read of this node's copy. */
+  cached?(name: string): CatalogEntry | undefined;
   /** The forks of some logs in this node's copy, and then the forks of these forks. */
   findForks(sourceIds: readonly string[], limit: number): Promise<readonly CatalogLog[]>;
   /**

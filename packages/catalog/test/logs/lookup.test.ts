@@ -14,8 +14,10 @@ test('finds a log again without a read, until the catalog changes', async () => 
   await system.result(store.transact({ do: [{ kind: 'put', key: 'cursors/a', value: Buffer.of(1) }] }));
   expect((await find())?.log.state).toBe('created');
   expect(get).not.toHaveBeenCalled();
+  expect(catalog.cached('orders')?.log.state).toBe('created');
 
   await system.result(system.catalog.activate(id));
+  expect(catalog.cached('orders')).toBeUndefined();
   expect((await find())?.replicas).toHaveLength(3);
 });
 
