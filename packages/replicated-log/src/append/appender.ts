@@ -129,29 +129,22 @@ export class Appender {
   }
 
   /** @throws BatchError if it is not an unstamped data batch */
-  async append(log: AppendedLog, wanted: Wanted, signal?: AbortSignal): Promise<Appended> {
+  append(log: AppendedLog, wanted: Wanted, signal?: AbortSignal): Promise<Appended> {
     const bytes = feeBytes + (wanted.kind === 'data' ? wanted.batch.length : 0);
     try {
       signal?.throwIfAborted();
       this.#admit(log, wanted, bytes);
     } catch (error) {
       linkOf(wanted)?.refuse();
-      throw error;
+      return Promise.reject(error);
     }
-    let abort = (): void => {};
-    try {
-      return await new Promise((resolve, reject) => {
-        const waiting = { log, wanted, bytes, resolve, reject, isProposed: false, isOver: false };
-        abort = () => {
-          waiting.isOver = true;
-          reject(waiting.isProposed ? aborted(signal) : signal?.reason);
-        };
-        signal?.addEventListener('abort', abort, { once: true });
-        this.#enqueue(waiting);
-      });
-    } finally {
-      signal?.removeEventListener('abort', abort);
-    }
+    let waiting!: Waiting;
+    const appended = new Promise<Appended>((resolve, reject) => {
+      waiting = { log, wanted, bytes, resolve, reject, isProposed: false, isOver: false };
+    });
+    const result = signal === undefined ? appended : abortable(appended, waiting, signal);
+    this.#enqueue(waiting);
+    return result;
   }
 
   #admit(log: AppendedLog, wanted: Wanted, bytes: number): void {
@@ -290,7 +283,11 @@ export class Appender {
       if (entryIndex === null) link?.refuse();
       else if (entry !== batch) reign.place(batch, entry);
       const index = entryIndex === null ? null : indexOf(batch);
-      item.proposed(batch, { index, committed: this.#committed(outcome) });
+      item.proposed(batch, index);
+      outcome.then(
+        (result) => (result.kind === 'committed' ? item.committed() : item.failed(this.#errorOf(result))),
+        (error: unknown) => item.failed(error),
+      );
       const items = itemsOf.get(reign);
       if (items === undefined) itemsOf.set(reign, [item]);
       else items.push(item);
@@ -305,10 +302,10 @@ export class Appender {
     const reign = leadership.reignOf(log);
     waiting.isProposed = true;
     const judgement = judgementOf(waiting, reign);
-    if (judgement.kind === 'answer') this.#settle(waiting, againOf(judgement.result));
+    if (judgement.kind === 'answer') this.#settle(waiting, Promise.resolve(judgement.result), asDuplicate);
     if (judgement.kind === 'refuse') {
       linkOf(wanted)?.refuse();
-      this.#settle(waiting, this.#refused(judgement, leadership.term));
+      this.#refused(judgement, leadership.term).catch((error: unknown) => this.#fail(waiting, error));
     }
     if (judgement.kind !== 'propose') {
       if (wanted.kind === 'data') this.#with.format.release(wanted.batch);
@@ -322,15 +319,12 @@ export class Appender {
     if (first !== undefined) accept(acceptedOf(log, reign, encodeRegistration(first), first), judged);
     accept({ ...accepted, link: linkOf(wanted) }, judged);
     const { item } = accepted;
-    this.#settle(
-      waiting,
-      item.outcome.then(({ baseOffset, term, appendTime }) => {
-        const appended = { baseOffset, term, appendTime, isDuplicate: false };
-        if (opening === undefined) return appended;
-        const registered = { ...registration!, id: registration!.id || item.index };
-        return { ...appended, opening: { ...opening, registration: registered } };
-      }),
-    );
+    this.#settle(waiting, item.outcome, ({ baseOffset, term, appendTime }) => {
+      const appended = { baseOffset, term, appendTime, isDuplicate: false };
+      if (opening === undefined) return appended;
+      const registered = { ...registration!, id: registration!.id || item.index };
+      return { ...appended, opening: { ...opening, registration: registered } };
+    });
   }
 
   /**
@@ -345,19 +339,24 @@ export class Appender {
     throw error;
   }
 
-  #settle(waiting: Waiting, outcome: Promise<Appended>): void {
-    const over = (): void => {
-      this.#pendingBytes -= waiting.bytes;
-    };
-    outcome.finally(over).then(waiting.resolve, waiting.reject);
+  #settle(waiting: Waiting, outcome: Promise<BatchPosition>, resultOf: (position: BatchPosition) => Appended): void {
+    outcome.then(
+      (position) => {
+        this.#pendingBytes -= waiting.bytes;
+        waiting.resolve(resultOf(position));
+      },
+      (error: unknown) => this.#fail(waiting, error),
+    );
   }
 
-  async #committed(proposal: Promise<ProposalOutcome>): Promise<void> {
-    const outcome = await proposal;
-    if (outcome.kind === 'committed') return;
-    throw outcome.kind === 'not-applied' && outcome.reason === 'stopped'
-      ? (this.#end ?? closed())
-      : outcomeError(outcome);
+  #fail(waiting: Waiting, error: unknown): void {
+    this.#pendingBytes -= waiting.bytes;
+    waiting.reject(error);
+  }
+
+  #errorOf(outcome: Exclude<ProposalOutcome, { kind: 'committed' }>): ReplicatedLogError {
+    const isStopped = outcome.kind === 'not-applied' && outcome.reason === 'stopped';
+    return isStopped ? (this.#end ?? closed()) : outcomeError(outcome);
   }
 
   #refuseWaiting(error: ReplicatedLogError): void {
@@ -373,6 +372,15 @@ export class Appender {
     linkOf(wanted)?.refuse();
     if (wanted.kind === 'data') this.#with.format.release(wanted.batch);
   }
+}
+
+function abortable(appended: Promise<Appended>, waiting: Waiting, signal: AbortSignal): Promise<Appended> {
+  const abort = (): void => {
+    waiting.isOver = true;
+    waiting.reject(waiting.isProposed ? aborted(signal) : signal.reason);
+  };
+  signal.addEventListener('abort', abort, { once: true });
+  return appended.finally(() => signal.removeEventListener('abort', abort));
 }
 
 /** @throws BatchError if the batch does not fit into an entry of the group */
@@ -437,8 +445,8 @@ function batchOf(wanted: Wanted, registration: Registration | undefined, state: 
 }
 
 /** The position of a batch that was sent before. */
-async function againOf(first: BatchPosition | Promise<BatchPosition>): Promise<Appended> {
-  return { ...(await first), isDuplicate: true };
+function asDuplicate(first: BatchPosition): Appended {
+  return { ...first, isDuplicate: true };
 }
 
 function overloaded(bytesMax: number): ReplicatedLogError {
@@ -461,8 +469,8 @@ function unconfirmed(cause: unknown): ReplicatedLogError {
   return new ReplicatedLogError('not-leader', message, { leader: null, cause });
 }
 
-function aborted(signal: AbortSignal | undefined): ReplicatedLogError {
+function aborted(signal: AbortSignal): ReplicatedLogError {
   const message =
     'aborted after it was proposed, so it may be in the log or not. Append it again, with the same producer and sequence';
-  return new ReplicatedLogError('unknown', message, { cause: signal?.reason });
+  return new ReplicatedLogError('unknown', message, { cause: signal.reason });
 }

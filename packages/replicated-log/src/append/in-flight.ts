@@ -60,10 +60,9 @@ export class InFlight {
     this.registration = registration;
     this.change = changeOf(batch);
     this.outcome = new Promise((resolve, reject) => {
-      [this.#resolve, this.#reject] = [resolve, reject];
+      this.#resolve = resolve;
+      this.#reject = reject;
     });
-    // Avoid an unhandled rejection when no caller awaits this promise.
-    this.outcome.catch(() => {});
   }
 
   /** Its index in the log; 0 if the proposal was refused. */
@@ -86,23 +85,26 @@ export class InFlight {
   }
 
   /**
-   * The batch was proposed.
+   * The batch was proposed. Then {@link committed} or {@link failed} follows.
    *
-   * @param batch contains its position, unless it was refused
-   * @param committed resolves when it is committed
+   * @param batch contains its position
+   * @param index `null` if the proposal was refused
    */
-  proposed(
-    batch: Buffer,
-    { index, committed }: { readonly index: Index | null; readonly committed: Promise<void> },
-  ): void {
-    if (index !== null) {
-      this.#index = index;
-      this.#position = { baseOffset: baseOffsetOf(batch), term: termOf(batch), appendTime: appendTimeOf(batch) };
-    }
-    committed.then(() => {
-      this.#isCommitted = true;
-      this.#resolve(this.#position);
-    }, this.#reject);
+  proposed(batch: Buffer, index: Index | null): void {
+    if (index === null) return;
+    this.#index = index;
+    this.#position = { baseOffset: baseOffsetOf(batch), term: termOf(batch), appendTime: appendTimeOf(batch) };
+  }
+
+  committed(): void {
+    this.#isCommitted = true;
+    this.#resolve(this.#position);
+  }
+
+  failed(error: unknown): void {
+    // Avoid an unhandled rejection when no caller awaits this promise.
+    this.outcome.catch(() => {});
+    this.#reject(error);
   }
 
   /** Adds it to a table that contains everything before it. */
