@@ -171,7 +171,7 @@ export class CarriedLogState {
     const head = Buffer.allocUnsafe(varintBytesMax);
     const numbers = Buffer.allocUnsafe((1 + numbersPerPart * this.#parts.length) * varintBytesMax);
     let end = writeVarint(numbers, 0, this.#parts.length);
-    for (const part of this.#parts) for (const number of numbersOf(part)) end = writeVarint(numbers, end, number);
+    for (const part of this.#parts) end = writePart(numbers, end, part);
     return Buffer.concat([head.subarray(0, writeVarint(head, 0, state.length)), state, numbers.subarray(0, end)]);
   }
 
@@ -223,15 +223,22 @@ export class CarriedLogState {
   }
 }
 
-const positionFields = ['index', 'term', 'nextOffset', 'appendTime'] as const;
-
-function numbersOf(part: CarriedPart): number[] {
-  const { base, end, firstEntry, lastEntry, writtenBefore, bytes, skipped, isCopied } = part;
-  return [
-    ...positionFields.map((field) => base[field]),
-    ...positionFields.map((field) => end[field] - base[field]),
-    ...[firstEntry, lastEntry - firstEntry, writtenBefore, bytes, 2 * skipped + Number(isCopied)],
-  ];
+/** Each checkpoint writes all parts of the changed logs, so this allocates nothing. */
+function writePart(bytes: Buffer, from: number, part: CarriedPart): number {
+  const { base, end, firstEntry } = part;
+  let at = writeVarint(bytes, from, base.index);
+  at = writeVarint(bytes, at, base.term);
+  at = writeVarint(bytes, at, base.nextOffset);
+  at = writeVarint(bytes, at, base.appendTime);
+  at = writeVarint(bytes, at, end.index - base.index);
+  at = writeVarint(bytes, at, end.term - base.term);
+  at = writeVarint(bytes, at, end.nextOffset - base.nextOffset);
+  at = writeVarint(bytes, at, end.appendTime - base.appendTime);
+  at = writeVarint(bytes, at, firstEntry);
+  at = writeVarint(bytes, at, part.lastEntry - firstEntry);
+  at = writeVarint(bytes, at, part.writtenBefore);
+  at = writeVarint(bytes, at, part.bytes);
+  return writeVarint(bytes, at, 2 * part.skipped + Number(part.isCopied));
 }
 
 function readPart(reader: VarintReader): CarriedPart {
