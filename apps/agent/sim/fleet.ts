@@ -10,8 +10,8 @@ import { Quorums } from './quorums.js';
 export interface FleetComponents {
   readonly world: World<Plan>;
   readonly sometimes: Sometimes;
-  /** Whether a group may delete its data, because its log was deleted long ago. */
-  readonly mayBeGone: (group: string) => boolean;
+  /** Whether a group may delete the data of its voters. Default: while no node serves it. */
+  readonly mayBeGone?: (group: string) => boolean;
   readonly onStarted: (node: SimulatedNode) => void;
 }
 
@@ -25,7 +25,7 @@ export class Fleet {
   readonly #with: FleetComponents;
 
   constructor(components: FleetComponents) {
-    const { world, mayBeGone } = components;
+    const { world, mayBeGone = (group) => !this.#serves(group) } = components;
     this.#with = components;
     this.gossip = new Gossip(world, () => this.nodes);
     this.#channels = new Channels(world, components.sometimes);
@@ -86,6 +86,12 @@ export class Fleet {
     const again = await node.start();
     if (again !== 'started') this.#with.world.violated('a node starts', `${node.node} was full, then ${again}`);
     else this.#with.onStarted(node);
+  }
+
+  /** The group of a move serves nothing until the move ends, so the move can be given up. */
+  #serves(group: string): boolean {
+    const served = this.nodes.flatMap(({ service }) => [...(service?.logs.replicas.groups() ?? [])]);
+    return served.some(([, { member }]) => member.id === group);
   }
 
   describe(): string {

@@ -29,7 +29,7 @@ export abstract class HealthyRun {
   protected readonly sometimes: Sometimes;
 
   constructor(world: World<Plan>, sometimes: Sometimes) {
-    this.fleet = new Fleet({ world, sometimes, mayBeGone: () => false, onStarted: () => {} });
+    this.fleet = new Fleet({ world, sometimes, onStarted: () => {} });
     this.world = world;
     this.sometimes = sometimes;
   }

@@ -6,7 +6,7 @@ export interface QuorumsComponents {
   readonly world: World;
   /** The hosts of the running nodes. */
   readonly hosts: () => readonly ObservedHost[];
-  /** Whether a group may delete its data, because its log was deleted long ago. */
+  /** Whether a group may delete its data, because its log was purged or its move was given up. */
   readonly mayBeGone: (group: string) => boolean;
 }
 

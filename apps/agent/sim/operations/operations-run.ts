@@ -35,7 +35,7 @@ export class OperationsRun {
   constructor(world: World<Plan>, sometimes: Sometimes) {
     this.#world = world;
     this.#sometimes = sometimes;
-    this.#fleet = new Fleet({ world, sometimes, mayBeGone: () => true, onStarted: () => {} });
+    this.#fleet = new Fleet({ world, sometimes, onStarted: () => {} });
   }
 
   async run(): Promise<void> {
