@@ -175,6 +175,22 @@ export class HostedLog {
     for (const replica of inOrder) if (this.#open === undefined) await this.#openReplica(replica);
     this.#open?.log.changeRetention(retentionOf(this.#entry.log));
     this.#checkGroup();
+    await this.#reportOpen();
+  }
+
+  /**
+   * Corrects the catalog after a disk has returned. The open replica is not lost, which this node's
+   * copy of the catalog may show only later. A successor on this node can never run next to it.
+   */
+  async #reportOpen(): Promise<void> {
+    const { register } = this.#with;
+    const own = this.#own.filter(({ state }) => state !== 'left');
+    const open = own.find(({ id, disk }) => id === this.#open?.replica.id && disk === this.#init.disk);
+    if (open === undefined) return;
+    if (open.state === 'lost') await register.setFound(open);
+    for (const other of own) {
+      if (other !== open && other.state !== 'lost') await register.setLost(other, { isDeleted: false });
+    }
   }
 
   /** The catalog forgets the replicas of a removed node, which may return with its old disk. */
@@ -194,9 +210,7 @@ export class HostedLog {
     let cause: unknown;
     if (isNew || replica.disk === disk) {
       try {
-        await this.#opener.open(replica, isNew);
-        if (replica.state === 'lost') await register.setFound(replica);
-        return;
+        return await this.#opener.open(replica, isNew);
       } catch (error) {
         if (isNew || !isLoss(error)) throw error;
         cause = error;

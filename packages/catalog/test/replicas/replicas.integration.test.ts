@@ -1,4 +1,5 @@
 import { membersOf, nodeOf } from '@commitlog/raft';
+import { sleep } from '@commitlog/runtime';
 import { expect, test } from 'vitest';
 import { keys, memberOf } from '../../src/records/catalog-records.js';
 import { deleteDirectory } from '../../src/replicas/delete-directory.js';
@@ -215,6 +216,33 @@ test('serves a log with one replica again when the right disk returns', async ()
   await nodes.stop();
 });
 
+test('finds a lost replica that was opened with the old catalog of the returned disk', async () => {
+  const nodes = await LogNodes.open('wrong disk', 'a');
+  const log = await nodes.create('orders', { replicas: 1 });
+  const oldCopy = await nodes.withOldCopy();
+  await nodes.cutPower('a');
+  const disk = nodes.disks.get('a')!;
+  nodes.replaceDisk('a');
+  await nodes.start('a');
+  await nodes.system.pass(3000);
+  await nodes.cutPower('a');
+
+  nodes.replaceDisk('a', disk);
+  const { store } = nodes.system;
+  await nodes.start('a', {
+    ...oldCopy,
+    async *watch(options) {
+      // The copy catches up once the replica is open.
+      while (nodes.open(log).length === 0) await sleep(10, nodes.system.clock);
+      await oldCopy.range();
+      yield* store.watch(options);
+    },
+  });
+  expect((await nodes.entryOf(log)).replicas).toMatchObject([{ state: 'lost' }]);
+  await nodes.settled(log, wanted('a'));
+  await nodes.stop();
+});
+
 test('opens a replica again after a failed sync', async () => {
   const nodes = await LogNodes.open('sync');
   const log = await nodes.create('orders');
@@ -427,3 +455,32 @@ test('transfers the leadership of a log again if the first attempt has failed', 
   expect(member.leader).not.toBeNull();
   await nodes.stop();
 });
+
+test.each(['is created', 'is not created yet'])(
+  'gives up a successor that %s when the right disk returns',
+  async (fate) => {
+    // Ids decide the order in which a node looks at its replicas.
+    for (const seed of '1234') {
+      const nodes = await LogNodes.open(`two on a node ${seed}`);
+      const log = await nodes.create('orders', { replicas: 5 });
+      const before = await nodes.settled(log, wanted('abc'));
+      // Without a quorum, the lost replica cannot leave.
+      await nodes.cutPower('b');
+      await nodes.cutPower('c');
+      const disk = nodes.disks.get('c')!;
+      const wrong = nodes.replaceDisk('c');
+      await nodes.start('c');
+      wrong.isReadOnly = fate !== 'is created';
+      await nodes.system.pass(3000);
+      const onC = (await nodes.entryOf(log)).replicas.filter(({ node }) => node === 'c');
+      expect(onC.map(({ state }) => state).sort()).toEqual(['lost', 'wanted']);
+
+      await nodes.cutPower('c');
+      nodes.replaceDisk('c', disk);
+      await nodes.start('c');
+      expect((await nodes.settled(log, wanted('abc'))).replicas).toEqual(before.replicas);
+      expect(await nodes.valuesOf(log)).toEqual(['first']);
+      await nodes.stop();
+    }
+  },
+);
