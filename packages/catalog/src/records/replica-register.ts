@@ -54,6 +54,11 @@ export class ReplicaRegister {
     await this.#change(replica, (found) => (found.state === 'lost' ? { ...found, state: 'wanted' } : found));
   }
 
+  /** Called by the log's leader for a voter that was about to leave, but has no successor. */
+  async setKept(replica: CatalogReplica): Promise<void> {
+    await this.#change(replica, (found) => (found.state === 'leaving' ? { ...found, state: 'wanted' } : found));
+  }
+
   /**
    * Called by a founder that leads the new group of a log, once a quorum has the log. From then on,
    * that group serves it instead of the carrier's. It has no effect if the log has other founders.

@@ -1,10 +1,11 @@
 import { isJoint, membersOf } from '@commitlog/raft';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
 import type { Clock, Logger, Timer } from '@commitlog/runtime';
+import type { Nodes } from '../placement/placement.js';
 import { memberOf } from '../records/catalog-records.js';
 import type { CatalogEntry } from '../records/catalog-types.js';
 import type { ReplicaRegister } from '../records/replica-register.js';
-import { nextMembers } from './group-members.js';
+import { keptVoter, nextMembers } from './group-members.js';
 
 export interface GroupChangesComponents {
   readonly log: Pick<ReplicatedLog, 'member' | 'confirm'>;
@@ -12,7 +13,9 @@ export interface GroupChangesComponents {
   readonly entry: () => CatalogEntry;
   /** The log with every change of the catalog that was answered before the call. */
   readonly currentEntry: () => Promise<CatalogEntry | undefined>;
-  readonly register: Pick<ReplicaRegister, 'setJoined' | 'setLeft' | 'setMoved'>;
+  readonly register: Pick<ReplicaRegister, 'setJoined' | 'setKept' | 'setLeft' | 'setMoved'>;
+  /** The nodes of the cluster. */
+  readonly nodes: () => Nodes;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -81,7 +84,7 @@ export class GroupChanges {
   }
 
   async #step(): Promise<void> {
-    const { log, currentEntry, register, logger } = this.#with;
+    const { log, currentEntry, register, nodes, logger } = this.#with;
     // Read the configuration first. If another leader changes it while the catalog is read, this
     // one is deposed, and a change that expects the old configuration is refused.
     const { term, configuration: before } = log.member.status;
@@ -105,6 +108,8 @@ export class GroupChanges {
       if (replica.state === 'wanted' || replica.state === 'left' || present.has(memberOf(replica))) continue;
       await register.setLeft(replica);
     }
+    const kept = keptVoter(entry, voters, nodes);
+    if (kept !== undefined) return await register.setKept(kept);
     const caughtUp = new Set(members.filter(({ isCaughtUp }) => isCaughtUp).map(({ member }) => member)).add(self);
     const view = { configuration: configuration.configuration, replicas: entry.replicas, caughtUp };
     const next = nextMembers(view);

@@ -1,6 +1,7 @@
 import { type Configuration, isJoint, type MemberId, type MemberSet, nodeOf } from '@commitlog/raft';
+import { isInService, type Nodes } from '../placement/placement.js';
 import { memberOf } from '../records/catalog-records.js';
-import type { CatalogReplica } from '../records/catalog-types.js';
+import type { CatalogEntry, CatalogReplica } from '../records/catalog-types.js';
 
 /** What the leader of a log's group knows. */
 export interface GroupView {
@@ -38,6 +39,26 @@ export function nextMembers({ configuration, replicas, caughtUp }: GroupView): M
   const learning = joining.filter((member) => !next.includes(member));
   const isSame = hasSameMembers(next, voters) && hasSameMembers(learning, learners);
   return isSame ? undefined : { voters: next, learners: learning };
+}
+
+/**
+ * Returns a leaving voter that must stay, because too few replicas are wanted to replace the
+ * voters: a successor was lost or given up. Otherwise a log with three intact copies could end with
+ * one. Voters on nodes that are gone or removed leave anyway.
+ */
+export function keptVoter(
+  { log, replicas }: CatalogEntry,
+  voters: readonly MemberId[],
+  nodes: () => Nodes,
+): CatalogReplica | undefined {
+  const wanted = replicas.filter(({ state }) => state === 'wanted');
+  if (wanted.length >= Math.min(log.settings.replicas, voters.length)) return undefined;
+  const hasData = ({ node, disk }: CatalogReplica): boolean => {
+    const state = nodes().get(node);
+    return disk !== undefined && (isInService(state) || state === 'draining' || state === 'down');
+  };
+  const leaving = replicas.filter((replica) => replica.state === 'leaving' && voters.includes(memberOf(replica)));
+  return leaving.find(hasData);
 }
 
 function hasSameMembers(one: readonly MemberId[], other: readonly MemberId[]): boolean {

@@ -152,7 +152,7 @@ export class ReplicaOpener {
     const { smallBytesMax = 0 } = this.#init;
     const { entry } = this.#owner;
     return {
-      changes: new GroupChanges({ log, entry, register, clock, logger, currentEntry: () => currentEntry(id) }),
+      changes: new GroupChanges({ log, entry, register, nodes, clock, logger, currentEntry: () => currentEntry(id) }),
       leaderReturn: new LeaderReturn({ log, entry, clock, random, logger }),
       departures: isCarrier
         ? new Departures({ carrier: id, smallBytesMax }, { log, carried, nodes, store, clock, random, logger })

@@ -1,6 +1,6 @@
 import { memberId, nodeOf } from '@commitlog/raft';
 import { expect, it } from 'vitest';
-import { nextMembers } from '../../src/replicas/group-members.js';
+import { keptVoter, nextMembers } from '../../src/replicas/group-members.js';
 
 const member = (name: string) => memberId(name[0]!, name);
 
@@ -12,4 +12,19 @@ it.each(['a1 b1 c1', 'a1 c1 b1', 'c1 b1 a1'])('never gives a node two of the vot
   expect(next.voters.map(nodeOf).sort()).toEqual(['a', 'b', 'c']);
   expect(next.voters).toContain(member('b2'));
   expect(next.learners).toEqual([member('d1')]);
+});
+
+it.each([
+  ['keeps a voter on a drained node', 'draining', 3, 'bc', 'a'],
+  ['keeps a voter on a node that is down', 'down', 3, 'bc', 'a'],
+  ['keeps no voter on a node that is gone', 'gone', 3, 'bc', undefined],
+  ['keeps no voter on a removed node', 'removed', 3, 'bc', undefined],
+  ['keeps no voter that has a successor', 'draining', 5, 'bcd', undefined],
+  ['keeps no surplus voter', 'up', 1, 'b', undefined],
+] as const)('%s', (_name, state, count, wanted, expected) => {
+  const replicas = `a${wanted}`
+    .split('')
+    .map((id) => ({ id, node: id, disk: id, state: id === 'a' ? 'leaving' : 'wanted' }));
+  const entry = { log: { settings: { replicas: count } }, replicas } as never;
+  expect(keptVoter(entry, ['a', 'b', 'c'].map(member), () => new Map([['a', state]]))?.node).toBe(expected);
 });

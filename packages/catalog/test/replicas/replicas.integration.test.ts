@@ -456,6 +456,35 @@ test('transfers the leadership of a log again if the first attempt has failed', 
   await nodes.stop();
 });
 
+test.each(['gone', 'wiped'])('keeps drained replicas if the nodes of their successors are %s', async (fate) => {
+  const nodes = await LogNodes.open(`successors ${fate}`);
+  const log = await nodes.create('orders');
+  const before = await nodes.settled(log, wanted('abc'));
+  const stateOn = async (name: string) => (await nodes.entryOf(log)).replicas.find(({ node }) => node === name)?.state;
+  // The successors are created, but cannot learn the log.
+  for (const name of 'de') {
+    nodes.network.disconnect(name);
+    await nodes.start(name);
+  }
+  for (const name of 'ab') nodes.setState(name, 'draining');
+  await nodes.system.pass(2000);
+  expect([await stateOn('a'), await stateOn('b')]).toEqual(['leaving', 'leaving']);
+
+  for (const name of 'de') {
+    await nodes.cutPower(name);
+    if (fate === 'wiped') {
+      nodes.replaceDisk(name);
+      await nodes.start(name);
+    }
+    nodes.setState(name, fate === 'gone' ? 'gone' : 'full');
+  }
+  await nodes.system.pass(5000);
+  const { replicas } = await nodes.entryOf(log);
+  expect(replicas.filter(({ state }) => state !== 'left')).toEqual(before.replicas);
+  expect((await nodes.leader(log)).member.status.configuration.configuration.voters).toHaveLength(3);
+  await nodes.stop();
+});
+
 test.each(['is created', 'is not created yet'])(
   'gives up a successor that %s when the right disk returns',
   async (fate) => {
