@@ -38,7 +38,7 @@ export const benchmarks = {
   },
   pipeline: {
     measures: 'keyed records through a partitioned log to a group, compared with Kafka',
-    minutes: 25,
+    minutes: 45,
     main: 'harness/bench/pipeline/main.ts',
     builds: ['prepare'],
   },

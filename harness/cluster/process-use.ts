@@ -4,11 +4,13 @@ import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { sum } from '../../scripts/kit/statistics.js';
 import type { NodeProcess } from './process-cluster.js';
 
+type Process = Pick<NodeProcess, 'name' | 'process'>;
+
 /** Duration of one tick of Linux' process accounting. */
 const tickMs = 10;
 
 /** Processor time of these nodes together, since their start. */
-async function cpuMsOf(nodes: readonly NodeProcess[]): Promise<number> {
+async function cpuMsOf(nodes: readonly Process[]): Promise<number> {
   const stats = await Promise.all(nodes.map((node) => readFile(pathOf(node, 'stat'), 'utf8')));
   // The fields after the name in parentheses: proc_pid_stat(5) counts them from 3.
   const rows = stats.map((stat) => stat.slice(stat.lastIndexOf(')') + 2).split(' '));
@@ -16,7 +18,7 @@ async function cpuMsOf(nodes: readonly NodeProcess[]): Promise<number> {
 }
 
 /** @returns a function that tells how many cores the nodes have used together since this call */
-export async function coreMeter(nodes: readonly NodeProcess[]): Promise<() => Promise<number>> {
+export async function coreMeter(nodes: readonly Process[]): Promise<() => Promise<number>> {
   const [beforeMs, beganMs] = [await cpuMsOf(nodes), performance.now()];
   return async () => ((await cpuMsOf(nodes)) - beforeMs) / (performance.now() - beganMs);
 }
@@ -46,7 +48,7 @@ async function statusBytesOf(node: NodeProcess, field: string): Promise<number> 
   return 1024 * Number(new RegExp(`^${field}:\\s+(\\d+) kB$`, 'm').exec(status)?.[1]);
 }
 
-function pathOf({ name, process }: NodeProcess, file: string): string {
+function pathOf({ name, process }: Process, file: string): string {
   if (process === undefined) throw new Error(`the process of ${name} has ended`);
   return `/proc/${process.pid}/${file}`;
 }

@@ -8,30 +8,31 @@ import { within } from '../../cluster/waiting.js';
  * reads a command from each line, and answers with lines of JSON: `{ "error" }` for a failure.
  */
 export class Driver {
-  readonly #child: ChildProcessByStdio<Writable, Readable, null>;
+  readonly name = 'the client';
+  readonly process: ChildProcessByStdio<Writable, Readable, null>;
   readonly #lines: AsyncIterator<string>;
   #command = '';
 
   /** @param signal ends the process */
   constructor([program, ...args]: readonly string[], signal: AbortSignal) {
-    this.#child = spawn(program!, args, { stdio: ['pipe', 'pipe', 'inherit'], signal, killSignal: 'SIGKILL' });
+    this.process = spawn(program!, args, { stdio: ['pipe', 'pipe', 'inherit'], signal, killSignal: 'SIGKILL' });
     // The end of its output reports both errors.
-    this.#child.on('error', () => undefined);
-    this.#child.stdin.on('error', () => undefined);
-    this.#lines = createInterface({ input: this.#child.stdout })[Symbol.asyncIterator]();
+    this.process.on('error', () => undefined);
+    this.process.stdin.on('error', () => undefined);
+    this.#lines = createInterface({ input: this.process.stdout })[Symbol.asyncIterator]();
   }
 
-  /** Sends a command, and returns its first answer. */
+  /** Sends a command, and returns its answer. */
   ask<T>(command: string, limitMs: number): Promise<T> {
     this.#command = command;
-    this.#child.stdin.write(`${command}\n`);
-    return this.nextAnswer(limitMs);
+    this.process.stdin.write(`${command}\n`);
+    return this.#answer(limitMs);
   }
 
-  async nextAnswer<T>(limitMs: number): Promise<T> {
+  async #answer<T>(limitMs: number): Promise<T> {
     const line = await within(limitMs, `"${this.#command}"`, this.#nextJson()).catch((error: unknown) => {
       // A late answer must not count for the next command.
-      this.#child.kill('SIGKILL');
+      this.process.kill('SIGKILL');
       throw error;
     });
     const answer = JSON.parse(line) as T & { readonly error?: string };

@@ -32,11 +32,14 @@ final class KafkaPipeline {
   private static final int KEY_COUNT = 10_007;
   private static final int IN_FLIGHT_MAX = 20_000;
   private static final int BURST_MAX = 2000;
-  private static final long DRAIN_NS_MAX = 45_000_000_000L;
+  private static final long DRAIN_NS_MAX = 100_000_000_000L;
   private static final byte[] NOISE = new byte[256];
   private static final Properties SETTINGS = new Properties();
 
-  private record Window(long fromNs, long untilNs, int sampleEvery, AtomicLong records, Histogram latenciesUs) {}
+  private record Window(long untilNs, int sampleEvery, AtomicLong records, Histogram latenciesUs) {}
+
+  /** At a fixed rate, record number {@code first} was due at {@code startNs}. */
+  private record Pace(long rate, long startNs, long first) {}
 
   private final String topic;
   private final KafkaProducer<byte[], byte[]> producer;
@@ -46,8 +49,9 @@ final class KafkaPipeline {
   private final AtomicLong acknowledged = new AtomicLong();
   private final AtomicLong repeated = new AtomicLong();
   private long sent;
+  private Pace pace = new Pace(0, 0, 0);
   private volatile long arrived;
-  private volatile Window window = new Window(0, 0, 1, new AtomicLong(), new Histogram(3));
+  private volatile Window window = new Window(System.nanoTime(), 1, new AtomicLong(), new Histogram(3));
   private volatile Exception failure;
   private volatile boolean isClosing;
   private final Callback acknowledge =
@@ -68,7 +72,8 @@ final class KafkaPipeline {
       try {
         switch (input.next()) {
           case "open" -> pipeline = new KafkaPipeline(admin, input.next(), input.nextInt());
-          case "run" -> answer = pipeline.run(input.nextLong(), input.nextLong(), input.nextLong());
+          case "load" -> answer = pipeline.load(input.nextLong(), input.nextLong());
+          case "drain" -> pipeline.drain();
           default -> pipeline.close(admin);
         }
       } catch (Exception error) {
@@ -91,7 +96,7 @@ final class KafkaPipeline {
     while (consumer.assignment().size() < partitions) consumer.poll(Duration.ofMillis(100));
     for (var partition : consumer.assignment()) consumer.position(partition);
     reader.start();
-    while (sent < KEY_COUNT) appendDue(0, 0, 0);
+    while (sent < KEY_COUNT) appendDue();
     while (arrived < sent) pause(50);
   }
 
@@ -108,26 +113,18 @@ final class KafkaPipeline {
     }
   }
 
-  private String run(long rate, long leadInMs, long measuredMs) throws Exception {
-    long first = sent;
+  private String load(long rate, long measuredMs) throws Exception {
     long startNs = System.nanoTime();
-    long fromNs = startNs + leadInMs * 1_000_000;
-    long untilNs = fromNs + measuredMs * 1_000_000;
-    window = new Window(fromNs, untilNs, rate == 0 ? 10 : 1, new AtomicLong(), new Histogram(3));
-    for (long endNs : new long[] {fromNs, untilNs}) {
-      while (System.nanoTime() < endNs) {
-        appendDue(rate, startNs, first);
-        pause(1);
-      }
-      System.out.println("{}");
+    if (rate != pace.rate) pace = new Pace(rate, startNs, sent);
+    window = new Window(startNs + measuredMs * 1_000_000, rate == 0 ? 10 : 1, new AtomicLong(), new Histogram(3));
+    while (System.nanoTime() < window.untilNs) {
+      appendDue();
+      pause(1);
     }
-    while (Math.min(arrived, acknowledged.get()) < sent) {
-      if (System.nanoTime() > untilNs + DRAIN_NS_MAX) {
-        throw new IllegalStateException(
-            "of " + sent + " records, " + acknowledged + " were acknowledged and " + arrived + " arrived");
-      }
-      pause(10);
-    }
+    return figures(measuredMs);
+  }
+
+  private synchronized String figures(long measuredMs) {
     return String.format(
         Locale.ROOT,
         "{\"recordsPerSecond\":%d,\"p50Ms\":%.2f,\"p99Ms\":%.2f,\"repeated\":%d}",
@@ -135,6 +132,18 @@ final class KafkaPipeline {
         window.latenciesUs.getValueAtPercentile(50) / 1000.0,
         window.latenciesUs.getValueAtPercentile(99) / 1000.0,
         repeated.getAndSet(0));
+  }
+
+  private void drain() throws Exception {
+    long untilNs = System.nanoTime() + DRAIN_NS_MAX;
+    pace = new Pace(0, 0, 0);
+    while (Math.min(arrived, acknowledged.get()) < sent) {
+      if (System.nanoTime() > untilNs) {
+        throw new IllegalStateException(
+            "of " + sent + " records, " + acknowledged + " were acknowledged and " + arrived + " arrived");
+      }
+      pause(10);
+    }
   }
 
   private void close(Admin admin) throws Exception {
@@ -145,7 +154,8 @@ final class KafkaPipeline {
     admin.deleteTopics(List.of(topic)).all().get();
   }
 
-  private void appendDue(long rate, long startNs, long first) {
+  private void appendDue() {
+    long rate = pace.rate, startNs = pace.startNs, first = pace.first;
     long due = rate == 0 ? sent + BURST_MAX : first + (System.nanoTime() - startNs) * rate / 1_000_000_000;
     for (long end = Math.min(due, arrived + IN_FLIGHT_MAX); sent < end; sent += 1) {
       var value = NOISE.clone();
@@ -166,9 +176,9 @@ final class KafkaPipeline {
     }
   }
 
-  private void handle(ConsumerRecords<byte[], byte[]> records, Window window) {
+  private synchronized void handle(ConsumerRecords<byte[], byte[]> records, Window window) {
     long nowNs = System.nanoTime();
-    boolean isMeasured = nowNs >= window.fromNs && nowNs < window.untilNs;
+    boolean isMeasured = nowNs < window.untilNs;
     long count = arrived;
     for (var record : records) {
       var value = ByteBuffer.wrap(record.value());

@@ -11,16 +11,17 @@ import { runComparison } from '../comparison/program.js';
 import { startSystem } from '../comparison/system.js';
 import { Turns } from '../comparison/turns.js';
 import { type Case, chosenSystems, flagTable, type SystemName } from './flags.js';
-import { caseText, summaryOf } from './report.js';
+import { caseText, rowOf, summaryOf } from './report.js';
 import { RunningSystem } from './running-system.js';
 import { Schedule } from './schedule.js';
 import { systemOf } from './systems.js';
 
 const flags = readFlags('pnpm bench pipeline', flagTable, chosenSystems);
 const names = chosenSystems(flags);
-const turns = new Turns(
-  async (name: SystemName) => new RunningSystem(await startSystem(systemOf(name, flags.baseline))),
-);
+const turns = new Turns(async (name: SystemName) => {
+  const system = systemOf(name, flags.baseline);
+  return new RunningSystem(flags, system, await startSystem(system));
+});
 const schedule = new Schedule(flags, turns);
 const unmeasured = { commitlog: null, commitlogByKafka: null, kafka: null };
 await runComparison(flags, {
@@ -32,7 +33,7 @@ await runComparison(flags, {
   printTables() {
     for (const load of flags.cases) {
       console.log(`\n${caseText(load)}`);
-      console.table(summariesOf(load));
+      console.table(Object.fromEntries(names.map((name) => [name, rowOf(summaryOf(schedule.roundsOf(name, load)))])));
     }
   },
 });

@@ -1,6 +1,7 @@
 import { median } from '../../../scripts/kit/statistics.js';
 import type { Usage } from '../comparison/meter.js';
 import type { Case } from './flags.js';
+import type { WarmUp } from './warm-up.js';
 
 /** What a driver measures. Latency is from the time when an append was due to the handler. */
 export interface Delivery {
@@ -11,19 +12,44 @@ export interface Delivery {
   readonly repeated: number;
 }
 
-export type Round = Delivery & Usage;
+export interface Round extends Delivery, Usage {
+  /** Processor time of the three nodes together, and of the process that appends and reads. */
+  readonly cpuUsPerRecord: { readonly nodes: number; readonly client: number };
+  /** Partitions that began to leave their carriers in the measured time. */
+  readonly movedPartitions: number;
+  readonly warmUp: WarmUp;
+}
 
-/** The median of each figure, but the highest memory. `null` without a round. */
-export function summaryOf(rounds: readonly Round[]): Omit<Round, 'repeated' | 'waitingCores'> | null {
+type Summary = Omit<Round, 'repeated' | 'waitingCores'>;
+
+/** The median of each figure, but the worst memory, moves and warm-up. `null` without a round. */
+export function summaryOf(rounds: readonly Round[]): Summary | null {
   if (rounds.length === 0) return null;
-  const figure = (name: keyof Round): number => median(rounds.map((round) => round[name]));
+  const figure = (name: keyof Delivery | keyof Usage): number => median(rounds.map((round) => round[name]));
   return {
     recordsPerSecond: figure('recordsPerSecond'),
     p50Ms: figure('p50Ms'),
     p99Ms: figure('p99Ms'),
     serverCores: figure('serverCores'),
     peakRssMb: Math.max(...rounds.map(({ peakRssMb }) => peakRssMb)),
+    cpuUsPerRecord: {
+      nodes: median(rounds.map(({ cpuUsPerRecord }) => cpuUsPerRecord.nodes)),
+      client: median(rounds.map(({ cpuUsPerRecord }) => cpuUsPerRecord.client)),
+    },
+    movedPartitions: Math.max(...rounds.map(({ movedPartitions }) => movedPartitions)),
+    warmUp: (rounds.find(({ warmUp }) => !warmUp.isLevel) ?? rounds[0]!).warmUp,
   };
+}
+
+/** A summary without nested objects, for a table. */
+export function rowOf(summary: Summary | null): object {
+  if (summary === null) return {};
+  const { cpuUsPerRecord, warmUp, ...figures } = summary;
+  return { ...figures, nodesUs: cpuUsPerRecord.nodes, clientUs: cpuUsPerRecord.client, isLevel: warmUp.isLevel };
+}
+
+export function warmUpText({ seconds, isLevel, recordsPerSecond }: WarmUp): string {
+  return `${isLevel ? 'level' : 'NOT level'} at ${recordsPerSecond}/s after a warm-up of ${seconds} s`;
 }
 
 export function caseText({ partitions, rate }: Case): string {
@@ -34,6 +60,8 @@ export function roundText(round: Round): string {
   return [
     `${round.recordsPerSecond}/s, p50 ${round.p50Ms} ms, p99 ${round.p99Ms} ms`,
     `${round.serverCores} cores (waiting systems ${round.waitingCores}), ${round.peakRssMb} MB`,
+    `${round.cpuUsPerRecord.nodes} µs per record on the nodes and ${round.cpuUsPerRecord.client} in the client`,
+    ...(round.movedPartitions > 0 ? [`${round.movedPartitions} partitions moved`] : []),
     ...(round.repeated > 0 ? [`${round.repeated} records repeated`] : []),
   ].join(', ');
 }

@@ -1,46 +1,75 @@
+import { existsSync } from 'node:fs';
+import { readdir, statfs } from 'node:fs/promises';
+import { join } from 'node:path';
+import { rounded } from '../../../scripts/kit/statistics.js';
 import type { ProcessCluster } from '../../cluster/process-cluster.js';
+import { coreMeter } from '../../cluster/process-use.js';
 import type { Driver } from '../comparison/driver.js';
 import { settle, startMeter } from '../comparison/meter.js';
 import type { Started } from '../comparison/system.js';
-import type { Case } from './flags.js';
+import { type Flags, measuredMsOf } from './flags.js';
 import type { Delivery, Round } from './report.js';
+import type { PipelineSystem } from './systems.js';
+import { type Pass, passMs, valueBytes, type WarmUp, warmUp } from './warm-up.js';
 
-const openMsMax = 180_000;
-const answerMsMax = 60_000;
+const openMsMax = 300_000;
+const answerMsMax = 120_000;
+/** More partitions take too long to grow out of their carriers. */
+const movingPartitionsMax = 100;
+/** Three replicas of a record, with its key and framing. */
+const storedBytesPerRecord = 3 * (valueBytes + 32);
 
 /** The nodes and the driver of one system, with at most one log. */
 export class RunningSystem {
+  readonly #flags: Flags;
+  readonly #system: PipelineSystem;
   readonly #cluster: ProcessCluster;
   readonly #driver: Driver;
   #logsCreated = 0;
-  #partitions: number | undefined;
 
-  constructor({ cluster, client }: Started<Driver>) {
+  constructor(flags: Flags, system: PipelineSystem, { cluster, client }: Started<Driver>) {
+    this.#flags = flags;
+    this.#system = system;
     this.#cluster = cluster;
     this.#driver = client;
   }
 
-  /** Consecutive cases with the same number of partitions use the same log. */
-  async run({ partitions, rate }: Case, leadInMs: number, measuredMs: number): Promise<Round> {
-    if (partitions !== this.#partitions) {
-      await this.deleteLog();
-      this.#partitions = partitions;
-      const startMs = performance.now();
-      await this.#driver.ask(`open pipeline-${++this.#logsCreated} ${partitions}`, openMsMax);
-      console.error(`${partitions} new partitions were in use after ${Math.round(performance.now() - startMs)} ms`);
+  /** Creates a log, and warms up on it at full speed. */
+  async openLog(partitions: number): Promise<WarmUp> {
+    const startMs = performance.now();
+    await this.#driver.ask(`open pipeline-${++this.#logsCreated} ${partitions}`, openMsMax);
+    console.error(`${partitions} new partitions were in use after ${Math.round(performance.now() - startMs)} ms`);
+    const plan = {
+      minMs: this.#logsCreated === 1 ? this.#system.firstWarmUpMsMin : 0,
+      maxMs: 1000 * this.#flags.warmUp,
+      measuredMs: 1000 * this.#flags.seconds,
+      movingPartitions: this.#system.hasMoves && partitions <= movingPartitionsMax ? partitions : 0,
+    };
+    return await warmUp(plan, () => this.#pass());
+  }
+
+  /** Measures a rate on the open log. Every record must then arrive. */
+  async measure(rate: number): Promise<Omit<Round, 'warmUp'>> {
+    if (rate > 0) {
+      await this.#drain();
+      // The disk must not be busy with the pages of the load at full speed.
       await settle(this.#cluster);
+      await this.#load(rate, 1000 * this.#flags.leadIn);
     }
-    await this.#driver.ask(`run ${rate} ${leadInMs} ${measuredMs}`, leadInMs + answerMsMax);
-    const readMeter = await startMeter(this.#cluster);
-    await this.#driver.nextAnswer(measuredMs + answerMsMax);
-    const usage = await readMeter();
-    return { ...(await this.#driver.nextAnswer<Delivery>(answerMsMax)), ...usage };
+    const groupsBefore = await this.#groups();
+    const [readMeter, readClientCores] = await Promise.all([startMeter(this.#cluster), coreMeter([this.#driver])]);
+    const delivery = await this.#load(rate, measuredMsOf(this.#flags, rate));
+    const [usage, clientCores] = await Promise.all([readMeter(), readClientCores()]);
+    const movedPartitions = Math.max(0, (await this.#groups()) - groupsBefore);
+    await this.#drain();
+    if (delivery.recordsPerSecond === 0) throw new Error('no record arrived in the measured time');
+    const usPerRecord = (cores: number): number => rounded((1e6 * cores) / delivery.recordsPerSecond, 1);
+    const cpuUsPerRecord = { nodes: usPerRecord(usage.serverCores), client: usPerRecord(clientCores) };
+    return { ...delivery, ...usage, cpuUsPerRecord, movedPartitions };
   }
 
   /** Without a log, a system has nothing to replicate, and no pages that wait for the disk. */
   async deleteLog(): Promise<void> {
-    if (this.#partitions === undefined) return;
-    this.#partitions = undefined;
     this.#cluster.checkRunning();
     await this.#driver.ask('close', answerMsMax);
     await settle(this.#cluster);
@@ -48,5 +77,26 @@ export class RunningSystem {
 
   stop(): Promise<void> {
     return this.#cluster.stop();
+  }
+
+  async #pass(): Promise<Pass> {
+    const { recordsPerSecond } = await this.#load(0, passMs);
+    const [groups, { bavail, bsize }] = await Promise.all([this.#groups(), statfs(this.#cluster.dir)]);
+    const diskLastsMs = (1000 * bavail * bsize) / (recordsPerSecond * storedBytesPerRecord);
+    return { recordsPerSecond, groups, diskLastsMs };
+  }
+
+  #load(rate: number, ms: number): Promise<Delivery> {
+    return this.#driver.ask(`load ${rate} ${ms}`, ms + answerMsMax);
+  }
+
+  #drain(): Promise<unknown> {
+    return this.#driver.ask('drain', answerMsMax);
+  }
+
+  /** A node of Commitlog has a directory for each Raft group. Kafka has no such directory. */
+  async #groups(): Promise<number> {
+    const directory = join(this.#cluster.dataDir(this.#cluster.nodes[0]!.name), 'logs');
+    return existsSync(directory) ? (await readdir(directory)).length : 0;
   }
 }

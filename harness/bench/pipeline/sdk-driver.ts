@@ -3,8 +3,9 @@
  * Its arguments are the URL of an SDK, and the settings of `connect` as JSON. Commands:
  *
  * - `open NAME PARTITIONS` creates a log, and answers when a group has read a record of each key.
- * - `run RATE LEAD_IN_MS MEASURED_MS` answers three times: after the lead-in, after the measured
- *   time, and with the figures when every record is acknowledged and has arrived.
+ * - `load RATE MS` appends for that time, and answers with its figures. The next `load` continues
+ *   without a pause. A rate of 0 is full speed.
+ * - `drain` answers when every record is acknowledged and has arrived.
  * - `close` deletes the log, and purges its replicas.
  */
 
@@ -16,6 +17,7 @@ import { percentile, rounded } from '../../../scripts/kit/statistics.js';
 import { loadSdk } from '../../cluster/sdk.js';
 import { Arrivals, keyCount } from './arrivals.js';
 import type { Delivery } from './report.js';
+import { valueBytes } from './warm-up.js';
 
 type Batch = { readonly records: readonly { readonly value: Uint8Array }[] };
 
@@ -23,8 +25,8 @@ type Batch = { readonly records: readonly { readonly value: Uint8Array }[] };
 const inFlightMax = 20_000;
 /** Records between two pauses, at full speed. */
 const burstMax = 2000;
-const drainMsMax = 45_000;
-const noise = randomBytes(256);
+const drainMsMax = 100_000;
+const noise = randomBytes(valueBytes);
 
 const [sdkUrl, settings] = process.argv.slice(2) as [string, string];
 const sdk = await loadSdk(sdkUrl);
@@ -41,7 +43,9 @@ class Pipeline {
   #sent = 0;
   #acknowledged = 0;
   #failure: Error | undefined;
-  #window = { fromMs: 0, untilMs: 0, sampleEvery: 1, records: 0, latenciesMs: [] as number[] };
+  /** At a fixed rate, record number `first` was due at `startMs`. */
+  #pace = { rate: 0, startMs: 0, first: 0 };
+  #window = { untilMs: 0, sampleEvery: 1, records: 0, latenciesMs: [] as number[] };
 
   constructor(name: string, partitions: number) {
     this.#name = name;
@@ -56,28 +60,17 @@ class Pipeline {
     this.#group.runBatches((batch) => this.#handle(batch)).catch(this.#fail);
     while (this.#group.logs.length < this.#partitions) await this.#pause(50);
     // The first append to a partition creates its replicas.
-    while (this.#sent < keyCount) this.#appendDue(0, 0, 0);
+    while (this.#sent < keyCount) this.#appendDue();
     while (this.#arrivals.count < this.#sent) await this.#pause(50);
   }
 
-  async run(rate: number, leadInMs: number, measuredMs: number): Promise<Delivery> {
-    const [startMs, first, repeatedBefore] = [performance.now(), this.#sent, this.#arrivals.repeated];
-    const [fromMs, untilMs] = [startMs + leadInMs, startMs + leadInMs + measuredMs];
-    this.#window = { fromMs, untilMs, sampleEvery: rate === 0 ? 10 : 1, records: 0, latenciesMs: [] };
-    for (const endMs of [fromMs, untilMs]) {
-      while (performance.now() < endMs) {
-        this.#appendDue(rate, startMs, first);
-        await this.#pause(1);
-      }
-      answer({});
-    }
-    while (Math.min(this.#arrivals.count, this.#acknowledged) < this.#sent) {
-      if (performance.now() > untilMs + drainMsMax) {
-        throw new Error(
-          `of ${this.#sent} records, ${this.#acknowledged} were acknowledged and ${this.#arrivals.count} arrived`,
-        );
-      }
-      await this.#pause(10);
+  async load(rate: number, measuredMs: number): Promise<Delivery> {
+    const [startMs, repeatedBefore] = [performance.now(), this.#arrivals.repeated];
+    if (rate !== this.#pace.rate) this.#pace = { rate, startMs, first: this.#sent };
+    this.#window = { untilMs: startMs + measuredMs, sampleEvery: rate === 0 ? 10 : 1, records: 0, latenciesMs: [] };
+    while (performance.now() < this.#window.untilMs) {
+      this.#appendDue();
+      await this.#pause(1);
     }
     const msAt = (percent: number): number => rounded(percentile(this.#window.latenciesMs, percent), 2);
     return {
@@ -86,6 +79,19 @@ class Pipeline {
       p99Ms: msAt(99),
       repeated: this.#arrivals.repeated - repeatedBefore,
     };
+  }
+
+  async drain(): Promise<void> {
+    const untilMs = performance.now() + drainMsMax;
+    this.#pace = { rate: 0, startMs: 0, first: 0 };
+    while (Math.min(this.#arrivals.count, this.#acknowledged) < this.#sent) {
+      if (performance.now() > untilMs) {
+        throw new Error(
+          `of ${this.#sent} records, ${this.#acknowledged} were acknowledged and ${this.#arrivals.count} arrived`,
+        );
+      }
+      await this.#pause(10);
+    }
   }
 
   async close(): Promise<void> {
@@ -101,7 +107,8 @@ class Pipeline {
     await this.#writer.close();
   }
 
-  #appendDue(rate: number, startMs: number, first: number): void {
+  #appendDue(): void {
+    const { rate, startMs, first } = this.#pace;
     const due = rate === 0 ? this.#sent + burstMax : first + Math.floor(((performance.now() - startMs) * rate) / 1000);
     for (const end = Math.min(due, this.#arrivals.count + inFlightMax); this.#sent < end; this.#sent += 1) {
       const value = Buffer.from(noise);
@@ -113,7 +120,7 @@ class Pipeline {
 
   #handle({ records }: Batch): void {
     const [nowMs, window] = [performance.now(), this.#window];
-    const isMeasured = nowMs >= window.fromMs && nowMs < window.untilMs;
+    const isMeasured = nowMs < window.untilMs;
     try {
       for (const { value } of records) {
         if (!this.#arrivals.add(doubleAt(value, 8)) || !isMeasured) continue;
@@ -150,10 +157,12 @@ function answer(fields: object): void {
 let pipeline: Pipeline;
 
 async function execute([command, ...args]: readonly string[]): Promise<object> {
-  if (command === 'run') return await pipeline.run(Number(args[0]), Number(args[1]), Number(args[2]));
+  if (command === 'load') return await pipeline.load(Number(args[0]), Number(args[1]));
   if (command === 'open') {
     pipeline = new Pipeline(args[0]!, Number(args[1]));
     await pipeline.open();
+  } else if (command === 'drain') {
+    await pipeline.drain();
   } else {
     await pipeline.close();
   }

@@ -7,23 +7,40 @@ import { javaClientCommand, prepareKafka, startKafka } from '../../tools/kafka.j
 import { Driver } from '../comparison/driver.js';
 import type { System } from '../comparison/system.js';
 import type { SystemName } from './flags.js';
+import { copyDirectory, copyWithoutDepartures } from './without-departures.js';
 
 /** Servers, and a driver with the commands of sdk-driver.ts. */
-type PipelineSystem = System<Driver>;
+export interface PipelineSystem extends System<Driver> {
+  /** Whether partitions leave their carriers when they grow. */
+  readonly hasMoves: boolean;
+  /** A JVM gains speed in steps, so its rate can look level long before it is. */
+  readonly firstWarmUpMsMin: number;
+}
 
 const pathOf = (relative: string): string => fileURLToPath(new URL(relative, import.meta.url));
+const root = pathOf('../../..');
 
 /** @param baseline another checkout of Commitlog */
 export function systemOf(name: SystemName, baseline: string | undefined): PipelineSystem {
   switch (name) {
     case 'commitlog':
-      return commitlogOf(pathOf('../../..'));
+      return commitlogOf(root);
     case 'commitlogByKafka':
-      return byKafka(commitlogOf(pathOf('../../..')));
+      return byKafka(commitlogOf(root));
     case 'baseline':
       return commitlogOf(baseline!);
+    case 'ownGroups':
+      return inOwnGroups();
+    case 'ownGroupsByKafka':
+      return byKafka(inOwnGroups());
+    case 'carriers':
+      return inCarriers();
+    case 'carriersByKafka':
+      return byKafka(inCarriers());
     case 'kafka':
       return {
+        hasMoves: false,
+        firstWarmUpMsMin: 90_000,
         prepare: prepareKafka,
         async start(cluster) {
           await startKafka(cluster);
@@ -38,14 +55,15 @@ function commitlogOf(checkout: string): PipelineSystem {
   const program = resolve(checkout, 'dist/lib/main.js');
   const sdk = pathToFileURL(resolve(checkout, 'dist/lib/index.js')).href;
   return {
-    // Each partition has its own Raft group from the start, as it has after 8 MiB.
-    nodes: { program: [program, 'agent'], flags: ['--small-log-max-bytes', '0'] },
+    hasMoves: true,
+    firstWarmUpMsMin: 0,
+    nodes: { program: [program, 'agent'], hasDefaultTiming: true },
     async prepare() {
       if (existsSync(program)) return undefined;
       throw new Error(`expected a build at ${program}: run \`npm run prepare\` in that checkout`);
     },
     async start(cluster) {
-      await cluster.startAll();
+      await startNodes(cluster);
       const settings = { ...sdkSettingsOf(cluster), deadlineMs: 180_000 };
       const command = [process.execPath, ...process.execArgv, pathOf('sdk-driver.ts'), sdk, JSON.stringify(settings)];
       return new Driver(command, cluster.stopped);
@@ -53,16 +71,38 @@ function commitlogOf(checkout: string): PipelineSystem {
   };
 }
 
+/** Each partition has its own Raft group from the start. */
+function inOwnGroups(): PipelineSystem {
+  const commitlog = commitlogOf(root);
+  return { ...commitlog, hasMoves: false, nodes: { ...commitlog.nodes, flags: ['--small-log-max-bytes', '0'] } };
+}
+
+/** No partition leaves its carrier. */
+function inCarriers(): PipelineSystem {
+  return {
+    ...commitlogOf(copyDirectory),
+    hasMoves: false,
+    prepare: () => copyWithoutDepartures(root).then(() => undefined),
+  };
+}
+
 /** The same nodes with their listener for Kafka's clients, and the driver that Kafka gets. */
 function byKafka(commitlog: PipelineSystem): PipelineSystem {
   return {
+    hasMoves: commitlog.hasMoves,
+    firstWarmUpMsMin: 60_000,
     nodes: { ...commitlog.nodes, hasKafka: true },
     prepare: async () => (await commitlog.prepare()) ?? (await prepareKafka()),
     async start(cluster) {
-      await cluster.startAll();
+      await startNodes(cluster);
       return await javaDriver(cluster);
     },
   };
+}
+
+async function startNodes(cluster: ProcessCluster): Promise<void> {
+  await cluster.startAll();
+  await cluster.untilAllVote();
 }
 
 async function javaDriver(cluster: ProcessCluster): Promise<Driver> {
