@@ -38,6 +38,7 @@ export interface Committed extends Commit {
 
 interface KafkaStep<Answer> {
   readonly isCreating?: boolean;
+  readonly caller?: string;
   readonly growth?: (group: Group) => Growth;
   readonly change: (group: Group | undefined, nowMs: number) => Answer;
 }
@@ -106,6 +107,8 @@ export class KafkaGroups {
     }
     await this.#run(name, {
       isCreating: claim.generation < 0,
+      // A consumer outside of the group has no id.
+      caller: `${name}/${claim.memberId || commits[0]?.log}`,
       growth: (group) =>
         cursorGrowth(
           group,
@@ -225,12 +228,12 @@ export class KafkaGroups {
     return answer as Answer;
   }
 
-  async #run<Answer>(name: string, { isCreating = false, growth, change }: KafkaStep<Answer>): Promise<Answer> {
+  async #run<Answer>(name: string, { isCreating = false, caller, growth, change }: KafkaStep<Answer>): Promise<Answer> {
     const { rounds, index, clock, isLeading } = this.#with;
     await index.loaded();
     if (!isLeading()) throw notCoordinator();
     return await rounds.run({
-      ...{ groups: [name], isCreating, isKafka: true },
+      ...{ groups: [name], isCreating, caller, isKafka: true },
       growth: (find) => {
         const group = find(name);
         return group && growth?.(group);

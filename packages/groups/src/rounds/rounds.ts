@@ -3,7 +3,7 @@ import { keys } from '@commitlog/catalog/internal';
 import type { SystemStore } from '@commitlog/cluster';
 import { pagesOf } from '@commitlog/cluster/internal';
 import type { Operation } from '@commitlog/kv';
-import { type Clock, type Logger, sleep } from '@commitlog/runtime';
+import type { Clock, Logger } from '@commitlog/runtime';
 import type { LogIndex } from '../logs/log-index.js';
 import { remember, subscriptionLimits } from '../logs/subscriptions.js';
 import { Group, type StoredParts } from '../state/group.js';
@@ -27,13 +27,14 @@ import { cursorGrowth, type Growth, keysMax, type Need, noRoom, plainGrowth } fr
 import { memberTimeoutMsDefault } from '../state/lease.js';
 import { KeyCount } from './key-count.js';
 import { Office } from './office.js';
+import { SequentialCallers } from './sequential-callers.js';
 
 /** A larger value counts as several groups or cursors. */
 const valueBytes = 448;
 const recountMs = 10_000;
 /**
- * A round begins this long after its first request, in ms. It costs a transaction, however many
- * requests share it.
+ * A round begins this long after its first request, in ms, unless a sequential caller waits for it.
+ * It costs a transaction, however many requests share it.
  */
 const gatherMs = 30;
 /** Interval at which groups without members leave the memory. */
@@ -68,6 +69,8 @@ export interface Step<Answer> {
   readonly isCreating: boolean;
   /** Whether it comes from a Kafka client, whose groups expire. Default: false. */
   readonly isKafka?: boolean;
+  /** Names a caller that may wait for each answer; see {@link SequentialCallers}. */
+  readonly caller?: string;
   /** The values that it adds, or only their sizes. Without room for them, the step fails. */
   readonly growth?: (find: FindGroup) => Growth | readonly number[] | undefined;
   /**
@@ -96,7 +99,11 @@ export class Rounds {
   readonly #groups: Map<string, Group> = new Map();
   /** Groups for which the limit on subscriptions was logged. */
   readonly #overLimit: WeakSet<Group> = new WeakSet();
+  readonly #callers = new SequentialCallers();
   #waiting: Waiting[] = [];
+  /** Whether one of the waiting steps is from a sequential caller. */
+  #isUrgent = false;
+  #endGathering: (() => void) | undefined;
   #isRunning = false;
   #isResigning = false;
   #sweptMs = Number.NEGATIVE_INFINITY;
@@ -114,6 +121,10 @@ export class Rounds {
   run<Answer>(step: Step<Answer>): Promise<Answer> {
     return new Promise((resolve, reject) => {
       this.#waiting.push({ ...step, resolve: resolve as Waiting['resolve'], reject });
+      if (step.caller !== undefined && this.#callers.isUrgent(step.caller, this.#with.clock.monotonicMs())) {
+        this.#isUrgent = true;
+        this.#endGathering?.();
+      }
       if (!this.#isRunning) void this.#run();
     });
   }
@@ -147,7 +158,8 @@ export class Rounds {
   async #run(): Promise<void> {
     this.#isRunning = true;
     while (this.#waiting.length > 0) {
-      await sleep(gatherMs, this.#with.clock);
+      if (!this.#isUrgent) await this.#gather();
+      this.#isUrgent = false;
       const steps = this.#waiting.splice(0);
       try {
         await this.#round(steps);
@@ -159,6 +171,17 @@ export class Rounds {
       if (this.#isResigning) this.#leave();
     }
     this.#isRunning = false;
+  }
+
+  #gather(): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = this.#with.clock.after(gatherMs, () => this.#endGathering?.());
+      this.#endGathering = () => {
+        this.#endGathering = undefined;
+        timer.cancel();
+        resolve();
+      };
+    });
   }
 
   #leave(): void {
