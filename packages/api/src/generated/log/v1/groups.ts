@@ -91,7 +91,29 @@ export interface HeldLog {
     | Recovery
     | undefined;
   /** With `is_released`: records before this offset may have only some of their results. */
-  unfinishedOffset?: bigint | undefined;
+  unfinishedOffset?:
+    | bigint
+    | undefined;
+  /**
+   * Letters from FindDeadLetters whose records this member has handled again. Repeat this until a
+   * call succeeds.
+   */
+  superseded?: SupersededLetters | undefined;
+}
+
+/** Dead letters that are no longer pending, because their group has handled their records again. */
+export interface SupersededLetters {
+  /** Id of the dead-letter log. */
+  lettersId: string;
+  /** Names its last recovery, after which other letters may have the same offsets. */
+  recovery: string;
+  ranges: LetterRange[];
+}
+
+/** Offsets in a dead-letter log. Only the letters of one group count. */
+export interface LetterRange {
+  firstOffset: bigint;
+  nextOffset: bigint;
 }
 
 export interface SlowHandler {
@@ -203,7 +225,11 @@ export interface AssignedLog {
     | boolean
     | undefined;
   /** The cursor is before the `unfinished_offset` of a former owner. */
-  isUnfinished?: boolean | undefined;
+  isUnfinished?:
+    | boolean
+    | undefined;
+  /** A reset has moved the cursor back, and the group has not caught up with its former cursor. */
+  isRepeating?: boolean | undefined;
 }
 
 /** A restore keeps no producers, which would name the last result in each partition. */
@@ -276,10 +302,24 @@ export interface FindDeadLettersRequest {
   /** As in AssignedLog. */
   logId: string;
   epoch: number;
+  /** Also find the pending letters of the records from this offset on, which the member repeats. */
+  repeatedFrom?: bigint | undefined;
 }
 
 export interface FindDeadLettersResponse {
+  /** The member skips these records. */
   records: GivenUpRecord[];
+  /** Only with `repeated_from`. */
+  repeated?: RepeatedLetters | undefined;
+}
+
+export interface RepeatedLetters {
+  /** As in SupersededLetters. */
+  lettersId: string;
+  recovery: string;
+  records: GivenUpRecord[];
+  /** There are too many letters to name them all. */
+  isPartial: boolean;
 }
 
 /** A record that has a dead letter. */
@@ -291,6 +331,10 @@ export interface GivenUpRecord {
    * log may have another record at this offset.
    */
   checksum: number;
+  /** The offset of the letter. */
+  letterOffset: bigint;
+  /** Number of records directly before the letter that are no pending letters of this group. */
+  othersBefore: bigint;
 }
 
 export interface ReadDeadLettersRequest {
@@ -487,6 +531,9 @@ export interface GroupLog {
     | undefined;
   /** The unfinished replays of this log's dead letters. */
   replayEnds?: ReplayEnd[] | undefined;
+  /** As in AssignedLog. */
+  isRepeating?: boolean | undefined;
+  superseded?: SupersededLetters | undefined;
 }
 
 /** {@link GroupLog} as it is received: with the fields that a sender may leave out. */
@@ -881,6 +928,7 @@ function createBaseHeldLog(): HeldLog {
     slowHandler: undefined,
     recovery: undefined,
     unfinishedOffset: undefined,
+    superseded: undefined,
   };
 }
 
@@ -918,6 +966,9 @@ export const HeldLog: MessageFns<HeldLog> = {
         throw new globalThis.Error("value provided for field message.unfinishedOffset of type uint64 too large");
       }
       writer.uint32(320).uint64(message.unfinishedOffset);
+    }
+    if (message.superseded !== undefined) {
+      SupersededLetters.encode(message.superseded, writer.uint32(402).fork()).join();
     }
     return writer;
   },
@@ -999,6 +1050,14 @@ export const HeldLog: MessageFns<HeldLog> = {
             message.unfinishedOffset = reader.uint64() as bigint;
             continue;
           }
+          case 50: {
+            if (tag !== 402) {
+              break;
+            }
+
+            message.superseded = SupersededLetters.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1030,6 +1089,165 @@ export const HeldLog: MessageFns<HeldLog> = {
     message.unfinishedOffset = (object.unfinishedOffset !== undefined && object.unfinishedOffset !== null)
       ? BigInt(object.unfinishedOffset)
       : undefined;
+    message.superseded = (object.superseded !== undefined && object.superseded !== null)
+      ? SupersededLetters.fromPartial(object.superseded)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseSupersededLetters(): SupersededLetters {
+  return { lettersId: "", recovery: "", ranges: [] };
+}
+
+export const SupersededLetters: MessageFns<SupersededLetters> = {
+  encode(message: SupersededLetters, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.lettersId !== "") {
+      writer.uint32(82).string(message.lettersId);
+    }
+    if (message.recovery !== "") {
+      writer.uint32(90).string(message.recovery);
+    }
+    for (const v of message.ranges) {
+      LetterRange.encode(v!, writer.uint32(98).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SupersededLetters {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSupersededLetters();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.lettersId = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.recovery = reader.string();
+            continue;
+          }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.ranges.push(LetterRange.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<SupersededLetters>, I>>(base?: I): SupersededLetters {
+    return SupersededLetters.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<SupersededLetters>, I>>(object: I): SupersededLetters {
+    const message = createBaseSupersededLetters();
+    message.lettersId = object.lettersId ?? "";
+    message.recovery = object.recovery ?? "";
+    message.ranges = object.ranges?.map((e) => LetterRange.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseLetterRange(): LetterRange {
+  return { firstOffset: 0n, nextOffset: 0n };
+}
+
+export const LetterRange: MessageFns<LetterRange> = {
+  encode(message: LetterRange, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.firstOffset !== 0n) {
+      if (BigInt.asUintN(64, message.firstOffset) !== message.firstOffset) {
+        throw new globalThis.Error("value provided for field message.firstOffset of type uint64 too large");
+      }
+      writer.uint32(80).uint64(message.firstOffset);
+    }
+    if (message.nextOffset !== 0n) {
+      if (BigInt.asUintN(64, message.nextOffset) !== message.nextOffset) {
+        throw new globalThis.Error("value provided for field message.nextOffset of type uint64 too large");
+      }
+      writer.uint32(88).uint64(message.nextOffset);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): LetterRange {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseLetterRange();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.firstOffset = reader.uint64() as bigint;
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.nextOffset = reader.uint64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<LetterRange>, I>>(base?: I): LetterRange {
+    return LetterRange.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<LetterRange>, I>>(object: I): LetterRange {
+    const message = createBaseLetterRange();
+    message.firstOffset = (object.firstOffset !== undefined && object.firstOffset !== null)
+      ? BigInt(object.firstOffset)
+      : 0n;
+    message.nextOffset = (object.nextOffset !== undefined && object.nextOffset !== null)
+      ? BigInt(object.nextOffset)
+      : 0n;
     return message;
   },
 };
@@ -1479,6 +1697,7 @@ function createBaseAssignedLog(): AssignedLog {
     restoredResults: undefined,
     hasLettersAhead: undefined,
     isUnfinished: undefined,
+    isRepeating: undefined,
   };
 }
 
@@ -1525,6 +1744,9 @@ export const AssignedLog: MessageFns<AssignedLog> = {
     }
     if (message.isUnfinished !== undefined) {
       writer.uint32(488).bool(message.isUnfinished);
+    }
+    if (message.isRepeating !== undefined) {
+      writer.uint32(496).bool(message.isRepeating);
     }
     return writer;
   },
@@ -1638,6 +1860,14 @@ export const AssignedLog: MessageFns<AssignedLog> = {
             message.isUnfinished = reader.bool();
             continue;
           }
+          case 62: {
+            if (tag !== 496) {
+              break;
+            }
+
+            message.isRepeating = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1673,6 +1903,7 @@ export const AssignedLog: MessageFns<AssignedLog> = {
       : undefined;
     message.hasLettersAhead = object.hasLettersAhead ?? undefined;
     message.isUnfinished = object.isUnfinished ?? undefined;
+    message.isRepeating = object.isRepeating ?? undefined;
     return message;
   },
 };
@@ -2211,7 +2442,7 @@ export const AppendDeadLettersResponse: MessageFns<AppendDeadLettersResponse> = 
 };
 
 function createBaseFindDeadLettersRequest(): FindDeadLettersRequest {
-  return { group: "", memberId: "", logId: "", epoch: 0 };
+  return { group: "", memberId: "", logId: "", epoch: 0, repeatedFrom: undefined };
 }
 
 export const FindDeadLettersRequest: MessageFns<FindDeadLettersRequest> = {
@@ -2227,6 +2458,12 @@ export const FindDeadLettersRequest: MessageFns<FindDeadLettersRequest> = {
     }
     if (message.epoch !== 0) {
       writer.uint32(104).uint32(message.epoch);
+    }
+    if (message.repeatedFrom !== undefined) {
+      if (BigInt.asUintN(64, message.repeatedFrom) !== message.repeatedFrom) {
+        throw new globalThis.Error("value provided for field message.repeatedFrom of type uint64 too large");
+      }
+      writer.uint32(112).uint64(message.repeatedFrom);
     }
     return writer;
   },
@@ -2276,6 +2513,14 @@ export const FindDeadLettersRequest: MessageFns<FindDeadLettersRequest> = {
             message.epoch = reader.uint32();
             continue;
           }
+          case 14: {
+            if (tag !== 112) {
+              break;
+            }
+
+            message.repeatedFrom = reader.uint64() as bigint;
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2297,18 +2542,24 @@ export const FindDeadLettersRequest: MessageFns<FindDeadLettersRequest> = {
     message.memberId = object.memberId ?? "";
     message.logId = object.logId ?? "";
     message.epoch = object.epoch ?? 0;
+    message.repeatedFrom = (object.repeatedFrom !== undefined && object.repeatedFrom !== null)
+      ? BigInt(object.repeatedFrom)
+      : undefined;
     return message;
   },
 };
 
 function createBaseFindDeadLettersResponse(): FindDeadLettersResponse {
-  return { records: [] };
+  return { records: [], repeated: undefined };
 }
 
 export const FindDeadLettersResponse: MessageFns<FindDeadLettersResponse> = {
   encode(message: FindDeadLettersResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     for (const v of message.records) {
       GivenUpRecord.encode(v!, writer.uint32(82).fork()).join();
+    }
+    if (message.repeated !== undefined) {
+      RepeatedLetters.encode(message.repeated, writer.uint32(90).fork()).join();
     }
     return writer;
   },
@@ -2334,6 +2585,14 @@ export const FindDeadLettersResponse: MessageFns<FindDeadLettersResponse> = {
             message.records.push(GivenUpRecord.decode(reader, reader.uint32()));
             continue;
           }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.repeated = RepeatedLetters.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2352,12 +2611,106 @@ export const FindDeadLettersResponse: MessageFns<FindDeadLettersResponse> = {
   fromPartial<I extends Exact<DeepPartial<FindDeadLettersResponse>, I>>(object: I): FindDeadLettersResponse {
     const message = createBaseFindDeadLettersResponse();
     message.records = object.records?.map((e) => GivenUpRecord.fromPartial(e)) || [];
+    message.repeated = (object.repeated !== undefined && object.repeated !== null)
+      ? RepeatedLetters.fromPartial(object.repeated)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseRepeatedLetters(): RepeatedLetters {
+  return { lettersId: "", recovery: "", records: [], isPartial: false };
+}
+
+export const RepeatedLetters: MessageFns<RepeatedLetters> = {
+  encode(message: RepeatedLetters, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.lettersId !== "") {
+      writer.uint32(82).string(message.lettersId);
+    }
+    if (message.recovery !== "") {
+      writer.uint32(90).string(message.recovery);
+    }
+    for (const v of message.records) {
+      GivenUpRecord.encode(v!, writer.uint32(98).fork()).join();
+    }
+    if (message.isPartial !== false) {
+      writer.uint32(104).bool(message.isPartial);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RepeatedLetters {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRepeatedLetters();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.lettersId = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.recovery = reader.string();
+            continue;
+          }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.records.push(GivenUpRecord.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.isPartial = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<RepeatedLetters>, I>>(base?: I): RepeatedLetters {
+    return RepeatedLetters.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<RepeatedLetters>, I>>(object: I): RepeatedLetters {
+    const message = createBaseRepeatedLetters();
+    message.lettersId = object.lettersId ?? "";
+    message.recovery = object.recovery ?? "";
+    message.records = object.records?.map((e) => GivenUpRecord.fromPartial(e)) || [];
+    message.isPartial = object.isPartial ?? false;
     return message;
   },
 };
 
 function createBaseGivenUpRecord(): GivenUpRecord {
-  return { offset: 0n, checksum: 0 };
+  return { offset: 0n, checksum: 0, letterOffset: 0n, othersBefore: 0n };
 }
 
 export const GivenUpRecord: MessageFns<GivenUpRecord> = {
@@ -2370,6 +2723,18 @@ export const GivenUpRecord: MessageFns<GivenUpRecord> = {
     }
     if (message.checksum !== 0) {
       writer.uint32(93).fixed32(message.checksum);
+    }
+    if (message.letterOffset !== 0n) {
+      if (BigInt.asUintN(64, message.letterOffset) !== message.letterOffset) {
+        throw new globalThis.Error("value provided for field message.letterOffset of type uint64 too large");
+      }
+      writer.uint32(96).uint64(message.letterOffset);
+    }
+    if (message.othersBefore !== 0n) {
+      if (BigInt.asUintN(64, message.othersBefore) !== message.othersBefore) {
+        throw new globalThis.Error("value provided for field message.othersBefore of type uint64 too large");
+      }
+      writer.uint32(104).uint64(message.othersBefore);
     }
     return writer;
   },
@@ -2403,6 +2768,22 @@ export const GivenUpRecord: MessageFns<GivenUpRecord> = {
             message.checksum = reader.fixed32();
             continue;
           }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.letterOffset = reader.uint64() as bigint;
+            continue;
+          }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.othersBefore = reader.uint64() as bigint;
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2422,6 +2803,12 @@ export const GivenUpRecord: MessageFns<GivenUpRecord> = {
     const message = createBaseGivenUpRecord();
     message.offset = (object.offset !== undefined && object.offset !== null) ? BigInt(object.offset) : 0n;
     message.checksum = object.checksum ?? 0;
+    message.letterOffset = (object.letterOffset !== undefined && object.letterOffset !== null)
+      ? BigInt(object.letterOffset)
+      : 0n;
+    message.othersBefore = (object.othersBefore !== undefined && object.othersBefore !== null)
+      ? BigInt(object.othersBefore)
+      : 0n;
     return message;
   },
 };
@@ -3527,6 +3914,8 @@ function createBaseGroupLog(): DecodedGroupLog {
     restoredResults: undefined,
     metadata: undefined,
     replayEnds: [],
+    isRepeating: undefined,
+    superseded: undefined,
   };
 }
 
@@ -3603,6 +3992,12 @@ export const GroupLog: MessageFns<GroupLog, DecodedGroupLog> = {
     }
     for (const v of (message.replayEnds ?? [])) {
       ReplayEnd.encode(v!, writer.uint32(562).fork()).join();
+    }
+    if (message.isRepeating !== undefined) {
+      writer.uint32(568).bool(message.isRepeating);
+    }
+    if (message.superseded !== undefined) {
+      SupersededLetters.encode(message.superseded, writer.uint32(578).fork()).join();
     }
     return writer;
   },
@@ -3764,6 +4159,22 @@ export const GroupLog: MessageFns<GroupLog, DecodedGroupLog> = {
             message.replayEnds.push(ReplayEnd.decode(reader, reader.uint32()));
             continue;
           }
+          case 71: {
+            if (tag !== 568) {
+              break;
+            }
+
+            message.isRepeating = reader.bool();
+            continue;
+          }
+          case 72: {
+            if (tag !== 578) {
+              break;
+            }
+
+            message.superseded = SupersededLetters.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3809,6 +4220,10 @@ export const GroupLog: MessageFns<GroupLog, DecodedGroupLog> = {
       : undefined;
     message.metadata = object.metadata ?? undefined;
     message.replayEnds = object.replayEnds?.map((e) => ReplayEnd.fromPartial(e)) || [];
+    message.isRepeating = object.isRepeating ?? undefined;
+    message.superseded = (object.superseded !== undefined && object.superseded !== null)
+      ? SupersededLetters.fromPartial(object.superseded)
+      : undefined;
     return message;
   },
 };

@@ -77,6 +77,8 @@ export interface ClaimSpaceRequest {
   node: string;
   /** 0 only measures. */
   bytes: number;
+  /** The copy does not fit on the called node, whose member must not store it during the run. */
+  isLeftOut: boolean;
 }
 
 export interface ClaimSpaceResponse {
@@ -667,7 +669,7 @@ export const LogEnd: MessageFns<LogEnd> = {
 };
 
 function createBaseClaimSpaceRequest(): ClaimSpaceRequest {
-  return { node: "", bytes: 0 };
+  return { node: "", bytes: 0, isLeftOut: false };
 }
 
 export const ClaimSpaceRequest: MessageFns<ClaimSpaceRequest> = {
@@ -677,6 +679,9 @@ export const ClaimSpaceRequest: MessageFns<ClaimSpaceRequest> = {
     }
     if (message.bytes !== 0) {
       writer.uint32(17).double(message.bytes);
+    }
+    if (message.isLeftOut !== false) {
+      writer.uint32(24).bool(message.isLeftOut);
     }
     return writer;
   },
@@ -710,6 +715,14 @@ export const ClaimSpaceRequest: MessageFns<ClaimSpaceRequest> = {
             message.bytes = reader.double();
             continue;
           }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.isLeftOut = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -729,6 +742,7 @@ export const ClaimSpaceRequest: MessageFns<ClaimSpaceRequest> = {
     const message = createBaseClaimSpaceRequest();
     message.node = object.node ?? "";
     message.bytes = object.bytes ?? 0;
+    message.isLeftOut = object.isLeftOut ?? false;
     return message;
   },
 };
