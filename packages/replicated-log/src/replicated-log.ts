@@ -90,6 +90,7 @@ export class ReplicatedLog extends ServedLog {
       : undefined;
     super({ state, group, appender, reader, administration, compactor });
     this.#compactor = compactor;
+    if (compactor !== undefined) storage.staysOut = (hasCopy) => compactor.staysOut(hasCopy);
     this.#storage = storage;
     this.#host = host;
     this.#group = group;

@@ -153,7 +153,9 @@ export class ClusterNode implements ClientServices {
     this.inspectionService = {
       ...inspector,
       // The field is a double, which may be NaN.
-      claimSpace: async ({ node, bytes }) => ({ disk: await parts.space.answer(node, Math.max(bytes || 0, 0)) }),
+      claimSpace: async ({ node, bytes, isLeftOut }) => ({
+        disk: await parts.space.answer(node, Math.max(bytes || 0, 0), isLeftOut),
+      }),
     };
     this.membershipService = local.membershipService;
   }

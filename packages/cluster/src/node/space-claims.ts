@@ -16,16 +16,16 @@ const principal = { kind: 'client', subject: 'compaction' } as const;
 /** Claims disk space for this node's compactions on other nodes, over gRPC. */
 export function claimSender(self: string, components: ClaimSenderComponents): CompactionSpaceComponents['ask'] {
   const { forwarding, features, isUp } = components;
-  const ask: CompactionSpaceComponents['ask'] = async (node, bytes) => {
+  const ask: CompactionSpaceComponents['ask'] = async (node, bytes, isLeftOut) => {
     const { channel, settings, release } = forwarding.open(node, { ...ofThisNode, principal });
     if (features.has('spaceClaims')) {
       const client = channel.client(inspectionV1.InspectionServiceDefinition);
-      return (await client.claimSpace({ node: self, bytes }, { timeoutMs }).finally(release)).disk;
+      return (await client.claimSpace({ node: self, bytes, isLeftOut }, { timeoutMs }).finally(release)).disk;
     }
     const client = channel.client(adminV1.AdminServiceDefinition);
     const { diskFreeBytes } = await client.getClusterStatus({}, { ...settings, timeoutMs }).finally(release);
     return diskFreeBytes === undefined ? undefined : { freeBytes: Number(diskFreeBytes) };
   };
   // After an error, the node is down or out of reach.
-  return async (node, bytes) => (isUp(node) ? await ask(node, bytes).catch(() => undefined) : undefined);
+  return async (node, ...claim) => (isUp(node) ? await ask(node, ...claim).catch(() => undefined) : undefined);
 }

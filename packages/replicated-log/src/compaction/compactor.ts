@@ -141,7 +141,7 @@ export class Compactor {
     const { log, state, group, clock, nowMs, measure } = components;
     const disks = new MemberDisks(
       { segmentBytes, spareBytes: settings.compaction?.spareBytes },
-      { log, state, group, measure, space: spaceOf(components), onShortage: () => this.#relieve() },
+      { log, state, group, clock, measure, space: spaceOf(components), onShortage: () => this.#relieve() },
     );
     this.#disks = disks;
     const hasSteps = (): boolean => components.node?.hasSteps?.() === true;
@@ -151,6 +151,11 @@ export class Compactor {
   /** The limit for the appends in flight. 0 while they would take the space that a run needs. */
   get pendingBytesMax(): number {
     return this.#attempt !== undefined && this.#disks.isCritical ? 0 : this.#disks.pendingBytesMax;
+  }
+
+  /** See `MemberDisks.staysOut`. */
+  staysOut(hasCopy: boolean): boolean {
+    return this.#disks.staysOut(hasCopy);
   }
 
   /** Whether a run reads the log. */

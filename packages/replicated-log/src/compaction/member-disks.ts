@@ -1,5 +1,6 @@
 import type { Log } from '@commitlog/log';
 import { membersOf, nodeOf, type RaftGroup } from '@commitlog/raft';
+import type { Clock } from '@commitlog/runtime';
 import { ReplicatedLogError } from '../errors.js';
 import { servedBytes } from '../state/history.js';
 import type { LogState } from '../state/log-state.js';
@@ -16,6 +17,7 @@ export interface MemberDisksComponents extends Pick<SpaceUser, 'measure' | 'onSh
   readonly state: Pick<LogState, 'start' | 'history' | 'hasLeftovers'>;
   readonly group: Pick<RaftGroup, 'isLeader' | 'status'>;
   readonly space: CompactionSpace;
+  readonly clock: Clock;
 }
 
 export type Claim =
@@ -41,6 +43,8 @@ const newShareMin = 1 / 32;
 const minorityShareMin = 1 / 4;
 /** Nodes that know no steps make no claims, so their runs need a margin. */
 const unclaimedSpareBytes = 64 * 1024 * 1024;
+/** A member that was left out of a run has this time to fetch the snapshot that frees its disk. */
+const leftOutMs = 3000;
 
 /** The rules for the space of one compacted log, on the disks of all of its members. */
 export class MemberDisks {
@@ -50,6 +54,11 @@ export class MemberDisks {
   /** Whether the claimed step may use the reserve, because no smaller one exists. */
   #mayBorrow = false;
   #wasLeader = false;
+  #claimedBytes = 0;
+  /** The nodes that the present run goes on without. */
+  #leftOut: readonly string[] = [];
+  /** On a follower: it takes no entries until then. */
+  #outUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(settings: MemberDisksSettings, components: MemberDisksComponents) {
     const { space, measure, onShortage } = components;
@@ -92,8 +101,40 @@ export class MemberDisks {
     return !isMinority || bytes >= minorityShareMin * servedBytes(this.#with.state.history);
   }
 
-  /** Whether the rest of a step can still be written. */
-  canTake(bytes: number): boolean {
+  /**
+   * Whether this follower must act as if its disk were full. It then gets a snapshot after the run,
+   * and so drops the originals before it stores the copy. Its other logs keep their space.
+   *
+   * @param hasCopy whether it is about to store a kept entry
+   */
+  staysOut(hasCopy: boolean): boolean {
+    const { space, group, clock } = this.#with;
+    const nowMs = clock.monotonicMs();
+    if (!hasCopy && nowMs >= this.#outUntilMs) return false;
+    const { leader } = group.status;
+    if (leader !== null && space.isLeftOutBy(nodeOf(leader))) this.#outUntilMs = nowMs + leftOutMs;
+    return nowMs < this.#outUntilMs && !group.isLeader;
+  }
+
+  /**
+   * Whether the rest of a step can still be written. Followers that it would nearly fill are left
+   * out of the run, if the others are a quorum that can do without them.
+   */
+  async canTake(bytes: number): Promise<boolean> {
+    const { group, space } = this.#with;
+    const { self, members, configuration } = group.status;
+    const isOut = (node: string): boolean =>
+      this.#leftOut.includes(node) || bytes > shares.alone * space.diskOf(node).freeBytes;
+    const out = this.#peers.filter(isOut);
+    const able = members.filter(({ isCaughtUp, isFull }) => isCaughtUp && !isFull).map(({ member }) => member);
+    const { voters, outgoing } = configuration.configuration;
+    const rest = voters.filter(
+      (voter) => voter === self || (able.includes(voter) && !this.#isSilent(voter) && !out.includes(nodeOf(voter))),
+    );
+    if (out.length > this.#leftOut.length && outgoing.length === 0 && 2 * rest.length > voters.length) {
+      this.#leftOut = out;
+      await this.#claim(this.#claimedBytes);
+    }
     return this.#holdsForQuorum((disk) => bytes <= disk.freeBytes + (this.#mayBorrow ? disk.reserveBytes : 0));
   }
 
@@ -105,19 +146,20 @@ export class MemberDisks {
    * @param hasSteps if false, the only size is that of the whole copy
    */
   async claim(sizes: readonly number[], hasSteps: boolean): Promise<Claim> {
-    const { space } = this.#with;
-    await space.claim(this.#user, this.#peers, 0);
+    await this.#claim(0);
     if (!hasSteps) return this.#checkWhole(sizes[0]!);
     const wanted = this.#choose(sizes);
     if (wanted.kind !== 'granted') return wanted;
-    await space.claim(this.#user, this.#peers, sizes[wanted.at]!);
+    await this.#claim(sizes[wanted.at]!);
     const claim = this.#choose(sizes.slice(0, wanted.at + 1));
     if (claim.kind === 'granted') this.#mayBorrow = sizes[claim.at] === sizes[0];
-    else this.release();
+    else this.#with.space.release(this.#user);
     return claim;
   }
 
+  /** Call this at the end of a run. */
   release(): void {
+    this.#leftOut = [];
     this.#with.space.release(this.#user);
   }
 
@@ -132,6 +174,11 @@ export class MemberDisks {
 
   stop(): void {
     this.#with.space.remove(this.#user);
+  }
+
+  #claim(bytes: number): Promise<void> {
+    this.#claimedBytes = bytes;
+    return this.#with.space.claim(this.#user, { peers: this.#peers, bytes, leftOut: this.#leftOut });
   }
 
   #choose(sizes: readonly number[]): Claim {
@@ -165,13 +212,20 @@ export class MemberDisks {
     return new ReplicatedLogError('no-space', message, { expected, actual });
   }
 
-  /** The quorum must include this member. */
+  /** The quorum must include this member. A silent member cannot stand in for another one. */
   #holdsForQuorum(holds: (disk: DiskSpace) => boolean): boolean {
     const { group, space } = this.#with;
     const { self, configuration } = group.status;
     const { voters } = configuration.configuration;
-    const fit = voters.filter((voter) => voter === self || holds(space.diskOf(nodeOf(voter))));
-    return holds(space.diskOf()) && 2 * fit.length > voters.length;
+    const heard = voters.filter((voter) => voter !== self && !this.#isSilent(voter)).map(nodeOf);
+    const fit = heard.filter((node) => !this.#leftOut.includes(node) && holds(space.diskOf(node)));
+    return holds(space.diskOf()) && (fit.length === heard.length || 2 * (fit.length + 1) > voters.length);
+  }
+
+  #isSilent(voter: string): boolean {
+    return this.#with.group.status.members.some(
+      ({ member, isLost, steadyMs }) => member === voter && (isLost || steadyMs === 0),
+    );
   }
 
   get #peers(): readonly string[] {

@@ -225,7 +225,7 @@ export class Run {
     const keep = async (entry: Buffer | undefined): Promise<void> => {
       if (entry === undefined) return;
       // Other writers have taken the space. The next run frees this copy, in smaller steps.
-      if (!this.#with.disks.canTake(Math.max(restBytes, entry.length))) throw new RunInterrupted();
+      if (!(await this.#with.disks.canTake(Math.max(restBytes, entry.length)))) throw new RunInterrupted();
       await this.#keep(entry);
       parts += 1;
       restBytes -= entry.length;

@@ -24,7 +24,7 @@ export interface CompactionSpaceComponents {
    *
    * @returns `undefined` without an answer. A node may tell only its free space
    */
-  readonly ask: (node: string, claimBytes: number) => Promise<Partial<DiskSpace> | undefined>;
+  readonly ask: (node: string, claimBytes: number, isLeftOut: boolean) => Promise<Partial<DiskSpace> | undefined>;
 }
 
 /** What one replica adds to its disk. */
@@ -39,6 +39,20 @@ export interface SpaceUser {
   measure(): Promise<Pick<DiskSpace, 'freeBytes' | 'reserveBytes'>>;
   /** Called with each measurement of a disk that is short of space. */
   onShortage(): void;
+}
+
+/** What a run asks of the nodes of the other members. */
+interface RunClaim {
+  readonly peers: readonly string[];
+  readonly bytes: number;
+  /** Those peers whose members must not store the copy. */
+  readonly leftOut: readonly string[];
+}
+
+interface Lease {
+  readonly bytes: number;
+  readonly isLeftOut: boolean;
+  readonly untilMs: number;
 }
 
 const tickMs = 1000;
@@ -78,8 +92,8 @@ export class CompactionSpace {
   /** The last measurements by node. In all three, `undefined` stands for this node. */
   readonly #disks: Map<string | undefined, DiskSpace> = new Map();
   readonly #polled: Set<string | undefined> = new Set();
-  readonly #leases: Map<string | undefined, { readonly bytes: number; readonly untilMs: number }> = new Map();
-  #claim: { readonly user: SpaceUser; readonly peers: readonly string[]; readonly bytes: number } | undefined;
+  readonly #leases: Map<string | undefined, Lease> = new Map();
+  #claim: (RunClaim & { readonly user: SpaceUser }) | undefined;
   #grownBytes = 0;
   #leastFreeBytes = 0;
   #ticks = 0;
@@ -95,10 +109,17 @@ export class CompactionSpace {
    * Replaces the claim of a node on this disk, and measures the disk.
    *
    * @param claimBytes 0 ends the claim
+   * @param isLeftOut whether that node's run does not fit here, and goes on without this node
    * @returns `undefined` if this node has no compacted log, or cannot measure its disk
    */
-  answer(node: string, claimBytes: number): Promise<DiskSpace | undefined> {
-    return this.#answer(node, claimBytes);
+  answer(node: string, claimBytes: number, isLeftOut = false): Promise<DiskSpace | undefined> {
+    return this.#answer(node, claimBytes, isLeftOut);
+  }
+
+  /** @internal */
+  isLeftOutBy(node: string): boolean {
+    const lease = this.#leases.get(node);
+    return lease?.isLeftOut === true && lease.untilMs > this.#with.clock.monotonicMs();
   }
 
   /** @internal */
@@ -143,9 +164,9 @@ export class CompactionSpace {
    *
    * @internal
    */
-  async claim(user: SpaceUser, peers: readonly string[], bytes: number): Promise<void> {
-    this.#claim = { user, peers, bytes };
-    await Promise.all([undefined, ...peers].map((node) => this.#measure(node)));
+  async claim(user: SpaceUser, claim: RunClaim): Promise<void> {
+    this.#claim = { ...claim, user };
+    await Promise.all([undefined, ...claim.peers].map((node) => this.#measure(node)));
   }
 
   /** @internal */
@@ -179,9 +200,12 @@ export class CompactionSpace {
   }
 
   async #measure(node: string | undefined): Promise<void> {
-    const { peers = [], bytes = 0 } = this.#claim ?? {};
+    const { peers = [], bytes = 0, leftOut = [] } = this.#claim ?? {};
+    const isLeftOut = node !== undefined && leftOut.includes(node);
     const asked =
-      node === undefined ? this.#answer(node, bytes) : this.#with.ask(node, peers.includes(node) ? bytes : 0);
+      node === undefined
+        ? this.#answer(node, bytes, false)
+        : this.#with.ask(node, peers.includes(node) && !isLeftOut ? bytes : 0, isLeftOut);
     const disk = { ...unknownDisk, ...(await asked) };
     this.#disks.set(node, disk);
     // A full disk cannot get fuller.
@@ -190,9 +214,9 @@ export class CompactionSpace {
     if (isShort(disk)) for (const user of this.#usages.keys()) user.onShortage();
   }
 
-  async #answer(node: string | undefined, claimBytes: number): Promise<DiskSpace | undefined> {
+  async #answer(node: string | undefined, claimBytes: number, isLeftOut: boolean): Promise<DiskSpace | undefined> {
     const nowMs = this.#with.clock.monotonicMs();
-    this.#leases.set(node, { bytes: claimBytes, untilMs: nowMs + leaseMs });
+    this.#leases.set(node, { bytes: claimBytes, isLeftOut, untilMs: nowMs + leaseMs });
     let claimedBytes = 0;
     for (const [other, { bytes, untilMs }] of this.#leases) {
       if (untilMs <= nowMs) this.#leases.delete(other);

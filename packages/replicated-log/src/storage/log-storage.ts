@@ -159,6 +159,12 @@ export class LogStorage implements RaftStorage {
   readonly #carriesLogs: boolean;
   /** Whether the last write or check found no space. */
   #isFull = false;
+  /**
+   * Whether this member is left out of a compaction, and so acts as if its disk were full.
+   *
+   * @internal
+   */
+  staysOut: ((hasCopy: boolean) => boolean) | undefined;
   #snapshotProblem: RaftError | undefined;
 
   private constructor(settings: SnapshotsSettings & { readonly roomBytes: number }, parts: Parts) {
@@ -309,6 +315,10 @@ export class LogStorage implements RaftStorage {
           await this.#change(operation);
         }
         const entries = operation.kind === 'persist' ? operation.entries : [];
+        if (this.staysOut && entries.some(({ data }) => isKept(bufferOf(data))) && this.staysOut(true)) {
+          await appends.flush();
+          throw new LogError('no-space', 'the disk has too little space for the copy of a compaction');
+        }
         if (entries.some((entry) => this.#beginsSegment(entry))) {
           await appends.flush();
           await this.#reserve.spend(() => this.log.seal());
@@ -358,7 +368,7 @@ export class LogStorage implements RaftStorage {
     await this.#growReserve();
     const nowMs = this.#clock.monotonicMs();
     const freeBytes = await this.#reserve.freeBytes(nowMs);
-    if (freeBytes < this.#roomBytes) this.#isFull = true;
+    if (freeBytes < this.#roomBytes || this.staysOut?.(false)) this.#isFull = true;
     // Free space may be unavailable because of a quota, so only a write shows that there is space
     // again.
     else if (this.#isFull) this.#isFull = !(await this.#reserve.hasRoom(this.#roomBytes, nowMs));

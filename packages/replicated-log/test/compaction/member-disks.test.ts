@@ -1,7 +1,8 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { MemberDisks, type MemberDisksComponents } from '../../src/compaction/member-disks.js';
 import type { DiskSpace } from '../../src/compaction/space.js';
 
+const claim = vi.fn<(user: unknown, claim: object) => Promise<void>>(async () => {});
 const mib = 2 ** 20;
 const ample: DiskSpace = {
   ...{ freeBytes: 10_000 * mib, reserveBytes: mib, claimedBytes: 0 },
@@ -9,14 +10,19 @@ const ample: DiskSpace = {
 };
 
 /** `a` leads a log with a history of 1000 MiB. */
-function disksOf(disks: Readonly<Record<string, Partial<DiskSpace>>>, hasLeftovers = false): MemberDisks {
+function disksOf(disks: Readonly<Record<string, Partial<DiskSpace>>>, hasLeftovers = false, ofB = {}): MemberDisks {
+  const healthy = { isCaughtUp: true, steadyMs: 1000 };
+  const members = [
+    { member: 'b@1', ...healthy, ...ofB },
+    { member: 'c@1', ...healthy },
+  ];
   const configuration = { voters: ['a@1', 'b@1', 'c@1'], outgoing: [], learners: [] };
   const diskOf = (node = 'a'): DiskSpace => ({ ...ample, ...disks[node] });
   const components: unknown = {
     log: { segments: [] },
     state: { hasLeftovers, history: { firstOffset: 0, parts: [[1, 1, 0, 1, 1000 * mib]] } },
-    group: { isLeader: true, status: { self: 'a@1', configuration: { configuration } } },
-    space: { diskOf, add: () => {}, claim: async () => {}, release: () => {} },
+    group: { isLeader: true, status: { self: 'a@1', members, configuration: { configuration } } },
+    space: { diskOf, add: () => {}, claim, release: () => {} },
   };
   return new MemberDisks({ segmentBytes: 16 * mib, spareBytes: undefined }, components as MemberDisksComponents);
 }
@@ -36,6 +42,25 @@ test.each([
 ])('a step of %i MiB, with a claim on a follower that has %i MiB free, is %s', async (size, free, kind) => {
   const disks = disksOf({ c: { freeBytes: free * mib, claimedBytes: 70 * mib } });
   expect(await disks.claim([size * mib], true)).toMatchObject({ kind });
+});
+
+test('a silent follower does not stand in for one without space', async () => {
+  const silent = { steadyMs: 0 };
+  expect(await disksOf({}, false, silent).claim([16 * mib], true)).toMatchObject({ kind: 'granted' });
+  const disks = disksOf({ c: { freeBytes: 10 * mib } }, false, silent);
+  expect(await disks.claim([16 * mib], true)).toMatchObject({ kind: 'full' });
+});
+
+test.each([
+  [{}, ['c']],
+  [{ isCaughtUp: false }, []],
+  [{ isFull: true }, []],
+  [{ isLost: true }, []],
+])('if the other follower is %o, a step that nearly fills one leaves out %o', async (ofB, leftOut) => {
+  const disks = disksOf({ c: { freeBytes: 20 * mib } }, false, ofB);
+  await disks.claim([0], true);
+  expect(await disks.canTake(16 * mib)).toBe(true);
+  expect(claim.mock.lastCall?.[1]).toMatchObject({ leftOut });
 });
 
 test('one full follower starts a run only for a quarter of the history', () => {

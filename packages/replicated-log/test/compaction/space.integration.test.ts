@@ -15,7 +15,8 @@ async function start(settings: Partial<ReplicatedLogSettings> = {}, bytesPerSeco
   logs = new KeyedLogs('space', { ...settings, compaction }, new CompactionPace({ bytesPerSecond }));
   spaces = [];
   for (const [at, self] of ['a', 'b', 'c'].entries()) {
-    const ask = async (node: string, bytes: number) => await spaces['abc'.indexOf(node)]?.answer(self, bytes);
+    const ask = async (node: string, bytes: number, isLeftOut: boolean) =>
+      await spaces['abc'.indexOf(node)]?.answer(self, bytes, isLeftOut);
     spaces.push(new CompactionSpace({ clock: logs.clock, ask }));
     logs.compaction = { ...logs.compaction!, space: spaces[at]!, hasSteps: () => true };
     logs.reserve = new Reserve('/', logs.disks[at]!.files, { bytes: 2 ** 19 });
@@ -73,6 +74,26 @@ test.each([40_000, 2000, 0])('one follower with %i bytes free gets through a run
   await logs.write('later=1');
   await logs.settle();
   expect(withoutOffsets(await logs.settled(textOf(logs.logs[at]!)))).toEqual([...live, 'later=1']);
+});
+
+test.each([1e9, 10_000])('a follower without space for a step stays out of the run (%i B/s)', async (rate) => {
+  await startWithHistory(rate);
+  const live = round(100);
+  await logs.write(...live);
+  await logs.settle();
+  const at = (logs.logs.indexOf(await logs.leading()) + 1) % 3;
+  const disk = logs.disks[at]!;
+  const { usedBytes } = disk;
+  let mostBytes = 0;
+  disk.onOperation = () => {
+    mostBytes = Math.max(mostBytes, disk.usedBytes);
+  };
+  leave(12_000, [disk]);
+  await logs.compact();
+  await logs.write('later=1');
+  await logs.settle();
+  expect(withoutOffsets(await logs.settled(textOf(logs.logs[at]!)))).toEqual([...live, 'later=1']);
+  expect(mostBytes - usedBytes).toBeLessThan(6000);
 });
 
 test('the history of several steps is found again without a snapshot', async () => {
