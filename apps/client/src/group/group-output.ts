@@ -1,11 +1,13 @@
 import {
   currentSourceOf,
   inputOffsetAfter,
+  type RecordHeader,
   type RecordInput,
   type RecordView,
   type ResultSource,
   type ResultStep,
   replayGroupOf,
+  resultSourceOf,
   sourceHeaderOf,
 } from '@commitlog/record';
 import { CommitlogError } from '../errors.js';
@@ -26,8 +28,8 @@ interface Attempt {
   readonly producerId: number;
   /** Offset of the producer's last record before it; −1 if there was none. */
   readonly before: number;
-  /** The next input offset to process after the batch. */
-  readonly nextOffset: number;
+  /** The next input offset to process after the batch. Absent if it has no results. */
+  readonly nextOffset: number | undefined;
 }
 
 /**
@@ -48,6 +50,8 @@ export class GroupOutput {
   #producer: GroupProducer | undefined;
   /** Offset of the producer's last record in the output log. */
   #lastOffset: number | undefined;
+  /** The source header of that record. */
+  #source: RecordHeader | undefined;
 
   constructor(init: GroupOutputInit, worker: LogWorker, components: OutputComponents) {
     this.#init = init;
@@ -65,6 +69,7 @@ export class GroupOutput {
       const producer = await this.#open();
       if (producer?.lastOffset === undefined) return producer === undefined ? undefined : {};
       const last = await this.#recordAt(producer.lastOffset);
+      this.#source = last?.headers.findLast(isSource);
       return { last: currentSourceOf(last?.headers ?? [], this.#input) };
     });
   }
@@ -75,11 +80,26 @@ export class GroupOutput {
    * @param nextOffset the next input offset to process
    * @returns false if the log was lost: the next owner writes its own results
    */
-  async write(records: readonly RecordInput[], nextOffset: number, step?: ResultStep): Promise<boolean> {
+  write(records: readonly RecordInput[], nextOffset: number, step?: ResultStep): Promise<boolean> {
     const { logId, epoch, group } = this.#input;
-    const source = sourceHeaderOf(logId, nextOffset, epoch, { group, log: this.#init.log }, step);
+    this.#source = sourceHeaderOf(logId, nextOffset, epoch, { group, log: this.#init.log }, step);
+    return this.#append(records, nextOffset);
+  }
+
+  /**
+   * Appends records that are part of no step. The last one repeats the header of the last result,
+   * so that the next owner finds the same progress.
+   */
+  writeAside(records: readonly RecordInput[]): Promise<boolean> {
+    return this.#append(records, undefined);
+  }
+
+  async #append(records: readonly RecordInput[], nextOffset: number | undefined): Promise<boolean> {
     const last = records.at(-1)!;
-    const batch = [...records.slice(0, -1), { ...last, headers: [...(last.headers ?? []), source] }];
+    const own = last.headers ?? [];
+    // A handler may have copied the source header of its input.
+    const headers = this.#source ? [...own, this.#source] : own.filter((header) => !isSource(header));
+    const batch = [...records.slice(0, -1), { ...last, headers }];
     let attempt: Attempt | undefined;
     const isWritten = await this.#untilDone('append', async () => {
       if (this.#producer === undefined) {
@@ -157,4 +177,8 @@ export class GroupOutput {
       throw new CommitlogError(code, `${message}: ${reason}`, { cause: error });
     }
   }
+}
+
+function isSource(header: RecordHeader): boolean {
+  return resultSourceOf([header]) !== undefined;
 }

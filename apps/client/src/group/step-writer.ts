@@ -1,6 +1,6 @@
 import { inspect } from 'node:util';
 import { partitionOf } from '@commitlog/api/client';
-import { type RecordInput, replayGroupOf } from '@commitlog/record';
+import { nullHeader, type RecordInput, replayGroupOf } from '@commitlog/record';
 import { CommitlogError } from '../errors.js';
 import { GroupOutput } from './group-output.js';
 import type { LogWorker } from './log-worker.js';
@@ -95,12 +95,9 @@ export class StepWriter {
       return false;
     }
     this.warnOfMissing();
-    const batches = new Map<number, RecordInput[]>();
-    for (const route of routes) {
-      if (history?.has(route)) continue;
-      if (!batches.has(route.partition)) batches.set(route.partition, []);
-      batches.get(route.partition)!.push(route.record);
-    }
+    const unwritten = routes.filter((route) => !history?.has(route));
+    if (!(await this.#deleteStrays(unwritten))) return false;
+    const batches = batchesOf(unwritten);
     const { firstOffset, nextOffset } = step;
     const shared = this.#target.hash && { firstOffset, partitions: partitions.size, checksum: checksumOf(routes) };
     const writes = [...batches].map(([at, records]) => this.#outputs.get(at)!.write(records, nextOffset, shared));
@@ -171,6 +168,26 @@ export class StepWriter {
     return results.map(({ offset, record }) => ({ offset, record, partition: partitionOf(record.key!, partitioning) }));
   }
 
+  /**
+   * Appends tombstones to the partitions to which another partitioner has written their keys. That
+   * comes before the step, so the next owner repeats it after a crash. It uses the producers of the
+   * results, so a former owner cannot delete a newer value.
+   */
+  async #deleteStrays(routes: readonly (Result & Route)[]): Promise<boolean> {
+    const { findStray } = this.#target;
+    const deletions = findStray === undefined ? [] : routes.filter(({ record }) => isDeletion(record));
+    if (deletions.length === 0) return true;
+    const straysOf = async ({ record, partition: home }: Result & Route) =>
+      (await findStray!(record.key!, home)).map((partition) => ({ record, partition }));
+    const findAll = () => Promise.all(deletions.map(straysOf));
+    const found = await callOutput({ log: this.#init.to, kind: 'open' }, this.#worker, this.#with, findAll);
+    if (found === undefined) return false;
+    const batches = batchesOf(found.flat());
+    if (!(await this.#takeOver([...batches.keys()]))) return false;
+    const tombstones = [...batches].map(([at, records]) => this.#outputs.get(at)!.writeAside(records));
+    return (await Promise.all(tombstones)).every(Boolean);
+  }
+
   /** Takes over all partitions, which ends the last step of the former owner. */
   async #survey(): Promise<boolean> {
     const { logs } = this.#target;
@@ -211,4 +228,18 @@ export class StepWriter {
     const message = `the handler returned other keys for the offsets ${firstOffset} to ${nextOffset - 1} of ${input} than in an interrupted run, so ${to} may lack some of their results or have them twice. Compute keys from the record alone. Then reset the group ${owner} to offset ${firstOffset} to write these results again, or to ${nextOffset} to skip them`;
     return new CommitlogError('HANDLER_FAILED', message, { offset: firstOffset });
   }
+}
+
+function batchesOf(routes: readonly Pick<Result & Route, 'record' | 'partition'>[]): Map<number, RecordInput[]> {
+  const batches = new Map<number, RecordInput[]>();
+  for (const { record, partition } of routes) {
+    if (!batches.has(partition)) batches.set(partition, []);
+    batches.get(partition)!.push(record);
+  }
+  return batches;
+}
+
+function isDeletion({ value, headers = [] }: RecordInput): boolean {
+  // A program without types may omit the value. The producer refuses such a record.
+  return value?.length === 0 && headers.some(({ key }) => key === nullHeader);
 }

@@ -1,7 +1,8 @@
+import { partitionOf } from '@commitlog/api/client';
 import { nullHeader } from '@commitlog/record';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { StepHistory } from '../../src/group/step-history.js';
-import { bytes, type Codec, json, text } from '../../src/index.js';
+import { bytes, type Codec, CommitlogError, json, text } from '../../src/index.js';
 import { ModelWorld } from './model.js';
 
 /** A log of 100 records, of which compaction has left those at odd offsets. */
@@ -94,3 +95,68 @@ test.each([text(), bytes()] as Codec<string>[])(
     expect(results.map(({ headers }) => headers.some(({ key }) => key === nullHeader))).toEqual([false, true]);
   },
 );
+
+/** Copies `a=1` and a deletion of `ada` to two partitions. That of `a` also has the key `ada`. */
+function withStrayKey() {
+  const world = new ModelWorld();
+  const partitionOfKey = (key: string): number => partitionOf(Buffer.from(key), { count: 2, hash: 'crc32' });
+  const stray = 1 - partitionOfKey('ada');
+  const key = ['a', 'b', 'c', 'd'].find((each) => partitionOfKey(each) === stray)!;
+  const findStray = vi.fn<() => Promise<number[]>>(async () => [stray]);
+  world.findOutput = async () => ({ hash: 'crc32', logs: [{ log: 'out/0' }, { log: 'out/1' }], findStray });
+  world.put('in', `${key}:1`);
+  world.assign('in');
+  const start = () => {
+    const consumer = world.consumer({ logs: 'in', on: { error() {} } });
+    void consumer.transform({ to: 'out', codec: text() }, (record) => record).catch(() => {});
+    return consumer;
+  };
+  const remove = () =>
+    world.add('in', [{ key: Buffer.from('ada'), value: Buffer.alloc(0), headers: [{ key: nullHeader }] }]);
+  return { world, findStray, start, remove, home: `out/${1 - stray}`, other: `out/${stray}` };
+}
+
+test('a crash after a tombstone in another partition repeats and loses no result', async () => {
+  const { world, findStray, start, remove, home, other } = withStrayKey();
+  const first = start();
+  await world.pass(1000);
+  world.stalled.add(home);
+  remove();
+  await world.pass(1000);
+  first.abandon();
+  await world.pass(10_000);
+  const written = world.valuesOf(other);
+  expect([written.length, world.valuesOf(home)]).toEqual([2, []]);
+  world.stalled.clear();
+  findStray.mockResolvedValue([]);
+  world.assign('in', { epoch: 2 });
+  world.assigned[0]!.isUnfinished = true;
+  world.owner = start().memberId;
+  await world.pass(3000);
+  expect([world.valuesOf(other), world.valuesOf(home), world.cursors.get('in')]).toEqual([written, [''], 2]);
+});
+
+test('a former owner deletes no key in another partition', async () => {
+  const { world, findStray, start, remove, other } = withStrayKey();
+  start();
+  await world.pass(1000);
+  findStray.mockImplementationOnce(async () => {
+    // The next owner takes over during the search.
+    await world.openProducer(other, { group: 'billing', inputId: 'in', epoch: 2 });
+    world.trouble = new CommitlogError('UNAVAILABLE', 'cut off');
+    return [Number(other.at(-1))];
+  });
+  remove();
+  await world.pass(10_000);
+  expect(findStray).toHaveBeenCalled();
+  expect(world.valuesOf(other)).toHaveLength(1);
+});
+
+test('transform waits while a partition cannot be searched', async () => {
+  const { world, findStray, start, remove, home, other } = withStrayKey();
+  findStray.mockRejectedValueOnce(new CommitlogError('UNAVAILABLE', 'no leader'));
+  remove();
+  start();
+  await world.pass(3000);
+  expect([world.valuesOf(other).length, world.valuesOf(home), world.cursors.get('in')]).toEqual([2, [''], 2]);
+});

@@ -115,13 +115,13 @@ test('null stays a value, with one warning for each compacted log', async () => 
   await writer.close();
 });
 
-test('a tombstone from transform reaches only the partition of its key', async () => {
+test('a tombstone from transform reaches each partition that has its key', async () => {
   const { values } = await withStrayKey('copied');
   await client.logs.create('original', { compact: true, replicas: 1 });
   await client.log('original').delete('ada');
   const consumer = client.consumer({ group: 'copier', logs: 'original' });
   onTestFinished(() => consumer.close());
   void consumer.transform({ to: 'copied', codec: json() }, ({ key, value }) => ({ key: key!, value }));
-  await expect.poll(() => consumer.logs[0]?.cursor).toBe(1);
-  expect(await values()).toEqual(['new deleted', 'old', '']);
+  await expect.poll(() => consumer.logs[0]?.cursor, { timeout: 120_000 }).toBe(1);
+  expect(await values()).toEqual(['new deleted', 'old deleted', '']);
 });
