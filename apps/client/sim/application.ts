@@ -140,6 +140,7 @@ export class Application {
 
   /** Notes the records whose results an error calls into question. */
   #noteDoubts(message: string): void {
+    if (message.includes('may stay pending')) this.#history.letters.mayStayPending = true;
     const [, letter, source] = /^offset (\d+) of (\S+) became a dead letter/.exec(message) ?? [];
     if (letter !== undefined) this.#history.mayRepeatResults.add(`${source}#${letter}`);
     const [, ranges = '', log] = /only some of the results for (.+?) of (\S+):/.exec(message) ?? [];

@@ -60,13 +60,13 @@ export class ClientWorld implements GroupWorld {
     return response;
   }
 
-  async appendDeadLetters(request: groupsV1.AppendDeadLettersRequest): Promise<void> {
+  async appendDeadLetters(request: groupsV1.AppendDeadLettersRequest): Promise<groupsV1.AppendDeadLettersResponse> {
     const { world, coordinators, sometimes } = this.#with;
     if (!world.isHealed && world.random.chance(world.plan.letterKillRate)) {
       sometimes.reached('a process was killed around a letter');
       this.clock.after(world.random.below(world.random.pick([100, 1000])), () => this.#process.kill());
     }
-    await this.#call(letterMsMax, () =>
+    return await this.#call(letterMsMax, () =>
       coordinators.letters(this.host, (letters, from) => letters.append(request, from)),
     );
   }

@@ -93,6 +93,7 @@ export class History {
       this.handovers += 1;
       this.#with.sometimes.reached('a log got another owner');
     }
+    this.letters.stored(logId, before, now);
     if (now.resetEpoch !== before.resetEpoch) {
       this.letters.reset(logId);
       this.#reset(log, now.cursor);
@@ -150,6 +151,7 @@ export class History {
   /** A handler has succeeded. */
   succeeded(logId: string, offset: number): void {
     this.processed += 1;
+    this.letters.succeeded(`${logId}#${offset}`);
     const { settled } = this.#logOf(logId);
     if (settled.has(offset)) this.#with.sometimes.reached('a record was processed twice');
     settled.add(offset);

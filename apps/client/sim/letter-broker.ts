@@ -93,7 +93,7 @@ export class LetterBroker {
     for (const letter of letters) {
       const { logId, offset } = placeOf(letter.value);
       history.buried(logId, offset);
-      history.letters.written(letter);
+      history.letters.written(letter, log.end - 1);
     }
     return log.end - 1;
   }

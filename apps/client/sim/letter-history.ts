@@ -1,3 +1,4 @@
+import type { StoredCursor } from '@commitlog/agent/components';
 import { earlierLetterHeader, type RecordView } from '@commitlog/record';
 import type { Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
@@ -5,14 +6,20 @@ import { placeOf } from './log-model.js';
 
 /** Checks dead letters and their replays. A record is `<log id>#<offset>`. */
 export class LetterHistory {
+  /** Whether a member has warned that it could not read the letters of repeated records. */
+  mayStayPending = false;
   readonly #world: World;
   readonly #sometimes: Sometimes;
   /** Number of letters of each record, and of each letter that has failed in its replay. */
   readonly #counts: Map<string, number> = new Map();
   /** Number of resets of each log. Each gives the records to the handler once more. */
   readonly #resets: Map<string, number> = new Map();
-  /** Records whose handler has not succeeded in a replay since their last letter. */
-  readonly #pending: Set<string> = new Set();
+  /** Records whose handler has not succeeded since their last letter, with its offset. */
+  readonly #pending: Map<string, number> = new Map();
+  /** Those of them whose letter is older than the present epoch of their log. */
+  readonly #inherited: Set<string> = new Set();
+  /** Inherited letters whose records a handler has begun with in this epoch. */
+  readonly #repeated: Map<string, number> = new Map();
 
   constructor({ world, sometimes }: { readonly world: World; readonly sometimes: Sometimes }) {
     this.#world = world;
@@ -24,14 +31,14 @@ export class LetterHistory {
   }
 
   pendingOf(logId: string): readonly string[] {
-    return [...this.#pending].filter((record) => placeOf(record).logId === logId);
+    return [...this.#pending.keys()].filter((record) => placeOf(record).logId === logId);
   }
 
   reset(logId: string): void {
     this.#resets.set(logId, (this.#resets.get(logId) ?? 0) + 1);
   }
 
-  written({ value, headers }: RecordView): void {
+  written({ value, headers }: RecordView, letterOffset: number): void {
     const record = `${value}`;
     const earlier = headers.find(({ key }) => key === earlierLetterHeader)?.value;
     if (earlier !== undefined) this.#sometimes.reached('a letter failed in its replay');
@@ -41,13 +48,36 @@ export class LetterHistory {
     if (count > (earlier === undefined ? this.#resetsOf(record) : 0))
       this.#world.violated('a record has one pending letter', `${failed} gets another one`);
     this.#counts.set(failed, count + 1);
-    this.#pending.add(record);
+    this.#pending.set(record, letterOffset);
+    this.#inherited.delete(record);
   }
 
   /** A handler starts with a record from its log. */
   started(record: string): void {
     if ((this.#counts.get(record) ?? 0) > this.#resetsOf(record))
       this.#world.violated('only a replay repeats a dead letter', `a handler starts with ${record}`);
+    const letterOffset = this.#pending.get(record);
+    if (letterOffset !== undefined && this.#inherited.has(record)) this.#repeated.set(record, letterOffset);
+  }
+
+  /** A handler has succeeded with a record from its log. */
+  succeeded(record: string): void {
+    this.#pending.delete(record);
+  }
+
+  /** The coordinator has stored a cursor. */
+  stored(logId: string, before: StoredCursor, now: StoredCursor): void {
+    const isNewEpoch = now.epoch !== before.epoch;
+    if (isNewEpoch) for (const record of this.pendingOf(logId)) this.#inherited.add(record);
+    for (const [record, letter] of this.#repeated) {
+      const place = placeOf(record);
+      if (place.logId !== logId || (!isNewEpoch && place.offset >= now.cursor)) continue;
+      this.#repeated.delete(record);
+      if (isNewEpoch || this.mayStayPending) continue;
+      if (!now.superseded?.ranges.some(([first, next]) => first <= letter && letter < next))
+        this.#world.violated('a repeated record supersedes its letter', `${record} keeps the letter ${letter}`);
+      this.#sometimes.reached('a letter was superseded');
+    }
   }
 
   /** A handler has succeeded in a replay. */

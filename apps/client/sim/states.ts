@@ -22,6 +22,7 @@ export const states: readonly string[] = [
   'a late letter was fenced',
   'an owner found the letter of another',
   'a letter was replayed',
+  'a letter was superseded',
   'a letter failed in its replay',
   'a record was processed twice',
   'a request arrived late',

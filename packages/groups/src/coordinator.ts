@@ -30,7 +30,7 @@ import { reportedResults } from './restore/restored-cursors.js';
 import { type FindGroup, Rounds } from './rounds/rounds.js';
 import { reportedDeaths } from './state/crashes.js';
 import type { Group, MemberReport, Selection, WantedStart } from './state/group.js';
-import { lettersAhead, type StoredCursor } from './state/group-records.js';
+import { isRepeating, lettersAhead, type StoredCursor } from './state/group-records.js';
 import { leaseMs, type MemberConnection } from './state/lease.js';
 
 export interface GroupCoordinatorComponents {
@@ -339,6 +339,7 @@ function assignedOf(log: string, logId: string, stored: StoredCursor): groupsV1.
     ...reportedResults(stored),
     ...(cursor < (stored.unfinishedOffset ?? 0) && { isUnfinished: true }),
     ...(lettersAhead(stored) && { hasLettersAhead: true }),
+    ...(isRepeating(stored) && { isRepeating: true }),
   };
   return crashes === undefined ? assigned : { ...assigned, losses: crashes.losses, deaths: reportedDeaths(stored) };
 }

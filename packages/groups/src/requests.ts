@@ -11,9 +11,10 @@ import {
 import { logsMax } from '@commitlog/catalog/internal';
 import { isPrefix, type Wish } from './logs/selections.js';
 import type { From, HeldReport } from './state/group.js';
+import type { SupersededLetters } from './state/superseded-letters.js';
 
 /** Limits of one request. A member may have all logs, and `default`. */
-const limits = { members: 1000, patterns: 100, held: logsMax + 1, hostCharacters: 256 } as const;
+const limits = { members: 1000, patterns: 100, held: logsMax + 1, hostCharacters: 256, idCharacters: 128 } as const;
 
 const memberIdPattern = /^[A-Za-z0-9_-]{16,64}$/;
 /** Maximum length of a text in an error. */
@@ -85,19 +86,30 @@ export function requireHeld(held: readonly groupsV1.HeldLog[]): readonly HeldRep
   if (held.length > limits.held) {
     throw invalid('held', `expected at most ${limits.held} logs of a member, got ${held.length}`);
   }
-  return held.map(({ logId, epoch, cursor, skipped, isReleased, slowHandler, recovery, unfinishedOffset }) => ({
+  return held.map(({ logId, epoch, cursor, skipped, isReleased, recovery, unfinishedOffset, ...more }) => ({
     log: logId,
     epoch,
     cursor: cursor === undefined ? undefined : requireOffset(cursor),
     skipped: requireInteger('skipped', skipped),
     isReleased,
     unfinishedOffset: unfinishedOffset === undefined ? undefined : requireOffset(unfinishedOffset),
-    slowHandler,
+    slowHandler: more.slowHandler,
+    superseded: more.superseded && requireSuperseded(more.superseded),
     recovery: recovery && {
       ...recovery,
       aloneOffset: recovery.aloneOffset === undefined ? undefined : requireOffset(recovery.aloneOffset),
     },
   }));
+}
+
+function requireSuperseded({ lettersId, recovery, ranges }: groupsV1.SupersededLetters): SupersededLetters {
+  if (Math.max(lettersId.length, recovery.length) > limits.idCharacters) {
+    throw invalid('superseded', 'expected the letters_id and the recovery from FindDeadLetters, got longer ones');
+  }
+  return {
+    ...{ id: lettersId, recovery: recovery || undefined },
+    ranges: ranges.map(({ firstOffset, nextOffset }) => [requireOffset(firstOffset), requireOffset(nextOffset)]),
+  };
 }
 
 /** A log's name, or the beginning of one and `*`. It may end after a slash: `orders/*`. */

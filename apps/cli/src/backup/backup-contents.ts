@@ -47,6 +47,10 @@ export interface BackedUpGroup {
   readonly takesReplays?: Readonly<Record<string, boolean>>;
   /** Where the unfinished replays end, by the id of each dead-letter log. */
   readonly replayEnds?: Readonly<Record<string, number>>;
+  /** Whether the group gets records again after a reset, by the id of each log. */
+  readonly repeats?: Readonly<Record<string, boolean>>;
+  /** The ranges of letters that are no longer pending, by the id of each dead-letter log. */
+  readonly supersededLetters?: Readonly<Record<string, readonly (readonly [first: number, next: number])[]>>;
   /** The offsets that an earlier restore has found for a partitioned output, by input id. */
   readonly restoredResults?: Readonly<Record<string, readonly number[]>>;
   /** What Kafka clients have committed together with the cursors, by the id of each log. */

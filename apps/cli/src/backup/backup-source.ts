@@ -74,6 +74,8 @@ function groupOf(group: BackedUpGroup): GroupToRestore {
     outputs: mapOf(group.outputs),
     takesReplays: mapOf(group.takesReplays),
     replayEnds: mapOf(group.replayEnds),
+    repeats: mapOf(group.repeats),
+    supersededLetters: mapOf(group.supersededLetters),
     restoredResults: mapOf(group.restoredResults),
     metadata: mapOf(group.metadata),
     expires: group.expires,

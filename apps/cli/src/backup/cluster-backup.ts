@@ -358,6 +358,8 @@ async function groupsOf({ groups }: Commitlog, only?: ReadonlySet<string>): Prom
       );
       const replays = described.logs.flatMap(({ logId, takesReplays }) => (takesReplays ? [[logId, true]] : []));
       const ends = described.logs.flatMap(({ replayEnds = {} }) => Object.entries(replayEnds));
+      const repeats = described.logs.flatMap(({ logId, isRepeating }) => (isRepeating ? [[logId, true]] : []));
+      const superseded = described.logs.flatMap(({ supersededLetters = {} }) => Object.entries(supersededLetters));
       const restored = described.logs.flatMap(({ logId, restoredResults }) =>
         restoredResults === undefined ? [] : [[logId, restoredResults]],
       );
@@ -371,6 +373,8 @@ async function groupsOf({ groups }: Commitlog, only?: ReadonlySet<string>): Prom
         outputs: Object.fromEntries(outputs),
         ...(replays.length > 0 && { takesReplays: Object.fromEntries(replays) }),
         ...(ends.length > 0 && { replayEnds: Object.fromEntries(ends) }),
+        ...(repeats.length > 0 && { repeats: Object.fromEntries(repeats) }),
+        ...(superseded.length > 0 && { supersededLetters: Object.fromEntries(superseded) }),
         ...(restored.length > 0 && { restoredResults: Object.fromEntries(restored) }),
         ...(metadata.length > 0 && { metadata: Object.fromEntries(metadata) }),
         ...('expires' in described && { expires: described.expires }),

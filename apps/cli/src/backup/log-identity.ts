@@ -113,6 +113,8 @@ export function withCursorIds(group: BackedUpGroup, idOf: (id: string) => string
     outputs: withIds(group.outputs),
     ...(group.takesReplays && { takesReplays: withIds(group.takesReplays) }),
     ...(group.replayEnds && { replayEnds: withIds(group.replayEnds) }),
+    ...(group.repeats && { repeats: withIds(group.repeats) }),
+    ...(group.supersededLetters && { supersededLetters: withIds(group.supersededLetters) }),
     ...(group.restoredResults && { restoredResults: withIds(group.restoredResults) }),
     ...(group.metadata && { metadata: withIds(group.metadata) }),
   };

@@ -1,9 +1,8 @@
 import type { GroupLogDescription, Groups, MovedCursor } from '@commitlog/client';
-import { replayGroupOf } from '@commitlog/record';
 import type { Invocation } from '../invocation.js';
 import { some } from '../presentation/quantity.js';
 
-/** A reset delivers records again, but leaves their dead letters pending. */
+/** A reset delivers records again, and their dead letters stay pending until it has done so. */
 export async function warnOfPendingLetters(
   groups: Groups,
   { group, moved }: { readonly group: string; readonly moved: readonly MovedCursor[] },
@@ -13,10 +12,10 @@ export async function warnOfPendingLetters(
   if (rewound.size === 0) return;
   // The reset has succeeded, so a failure to count must not fail the command.
   const logs = await logsWithLetters(groups, group, rewound).catch(() => []);
-  for (const { log, deadLetterLog, deadLetters } of logs) {
+  for (const { log, deadLetters } of logs) {
     if (!deadLetters) continue;
     world.err.write(
-      `commitlog: warning: group "${group}" keeps ${some(deadLetters, 'pending dead letter')} of "${log}", so a replay would repeat records that the reset delivers again. To give up all of them, also those before the new cursor: commitlog group reset ${replayGroupOf(group)} --log ${deadLetterLog} --to end\n`,
+      `commitlog: warning: group "${group}" has ${some(deadLetters, 'pending dead letter')} of "${log}". A letter is no longer pending once the group has handled its record again. Replay only after the group has caught up, or such records are processed twice\n`,
     );
   }
 }

@@ -1,6 +1,7 @@
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type AgentSettings, createAgent } from '@commitlog/agent';
-import { connect, text } from '@commitlog/client';
+import { type Commitlog, type Consumer, connect, text } from '@commitlog/client';
 import { expect, it, onTestFinished } from 'vitest';
 import { scratch, typed } from '../command-line.js';
 
@@ -51,9 +52,12 @@ it('counts pending letters everywhere, and continues a replay after a restore', 
   expect(await get('/console/group?group=bill')).toMatchObject({ logs: [{ deadLetters: { log, count: 2 } }] });
   expect(await metrics()).toContain('commitlog_group_pending_dead_letters{group="bill",log="orders"} 2');
 
-  // As if the backup had read the cursor before the last letter was written.
-  expect(await run('group', 'reset', 'bill', '--to', '2')).toMatchObject({ status: 0 });
   expect(await run('backup', 'backup')).toMatchObject({ status: 0 });
+  // As if the backup had read the cursor before the last letter was written.
+  const path = join(dir, 'backup', 'BACKUP.json');
+  const { checksum: _, ...contents } = JSON.parse(await readFile(path, 'utf8'));
+  contents.groups[0].cursors[(await client.groups.describe('bill')).logs[0]!.logId] = 2;
+  await writeFile(path, JSON.stringify(contents));
   expect(await run('restore', 'backup', 'n2', '--node-id', 'n2')).toMatchObject({ status: 0, err: '' });
   const restored = await start(dir, 'n2');
   const second = restored.client.consumer(settings);
@@ -69,26 +73,86 @@ it('counts pending letters everywhere, and continues a replay after a restore', 
   expect(await restored.get(`/streams/${await undeleted()}`)).toEqual([1, 2, 3]);
 });
 
-it('a reset delivers all records again, and says how to give up their letters', async () => {
-  const { client, run } = await start((await scratch()).dir, 'n1', { bootstrap: true });
-  await client.logs.create('orders');
-  for (const value of ['1', '2']) await client.log('orders').append(value);
-  const consume = async (handler: (value: string) => unknown): Promise<void> => {
-    const consumer = client.consumer({ group: 'bill', logs: 'orders', maxAttempts: 1 });
-    void consumer.run(async ({ value }) => void (await handler(value)));
-    await expect.poll(() => consumer.logs[0]?.cursor, patience).toBe(2);
-    await consumer.close();
-  };
-  await consume(() => Promise.reject(new Error('no money')));
-  const reset = (...args: string[]) => run('group', 'reset', 'bill', '--to', ...args);
-  const giveUp = 'group reset bill.replay --log orders.dead --to end';
-  const warned = { status: 0, err: expect.stringMatching(`2 pending dead letters .*: commitlog ${giveUp}`) };
-  expect(await reset('end')).toMatchObject({ status: 0, err: '' });
-  expect(await reset('start', '--dry-run')).toMatchObject(warned);
-  expect(await reset('start')).toMatchObject(warned);
+/** The group `bill` has made dead letters of the four records of `orders`. */
+async function withLetters() {
+  const { dir } = await scratch();
+  const node = await start(dir, 'n1', { bootstrap: true });
+  await node.client.logs.create('orders');
+  for (const value of ['0', '1', '2', '3']) await node.client.log('orders').append(value);
+  await consume(node.client, ['0', '1', '2', '3']);
+  return { dir, ...node };
+}
+
+/** Runs `bill` until it has caught up, and returns the values that its handler got. */
+async function consume(client: Commitlog<string>, failing: string[], seek?: { to: number; values: number }) {
   const values: string[] = [];
-  await consume((value) => values.push(value));
-  expect(values).toEqual(['1', '2']);
-  await run(...giveUp.split(' '));
-  expect(await reset('start')).toMatchObject({ status: 0, err: '' });
+  const consumer = client.consumer({ group: 'bill', logs: 'orders', maxAttempts: 1 });
+  void consumer.run(({ value }) => {
+    values.push(value);
+    if (failing.includes(value)) throw new Error('no money');
+  });
+  await expect.poll(() => consumer.logs[0]?.cursor, patience).toBeDefined();
+  if (seek !== undefined) consumer.seek('orders', seek.to);
+  await expect.poll(() => values.length >= (seek?.values ?? 0) && consumer.logs[0]?.cursor, patience).toBe(4);
+  await consumer.close();
+  return values;
+}
+
+const pendingOf = async ({ groups }: Commitlog<string>) => (await groups.describe('bill')).logs[0]!.deadLetters;
+
+/** Replays the pending letters, and returns their values. */
+async function replayed(client: Commitlog<string>): Promise<string[]> {
+  const values: string[] = [];
+  await client.groups.replay('bill');
+  const consumer = client.consumer({ group: 'bill', logs: 'orders' });
+  void consumer.run(({ value }) => void values.push(value));
+  await expect.poll(() => pendingOf(client), patience).toBe(0);
+  await consumer.close();
+  return values;
+}
+
+it('after a reset, a record has one pending letter, and none if it is processed', async () => {
+  const { client, run } = await withLetters();
+  const reset = (...args: string[]) => run('group', 'reset', 'bill', '--to', ...args);
+  const warned = { status: 0, err: expect.stringContaining('4 pending dead letters') };
+  expect(await reset('end')).toMatchObject({ status: 0, err: '' });
+  expect(await reset('1', '--dry-run')).toMatchObject(warned);
+  expect(await reset('1')).toMatchObject(warned);
+  expect(await consume(client, ['2'])).toEqual(['1', '2', '3']);
+  expect(await pendingOf(client)).toBe(2);
+  expect(await replayed(client)).toEqual(['0', '2']);
+});
+
+it('a seek back supersedes letters, also for a replay to the source', async () => {
+  const { client, run } = await withLetters();
+  expect(await consume(client, ['2'], { to: 1, values: 3 })).toEqual(['1', '2', '3']);
+  expect(await run('group', 'replay', 'bill', '--to-source')).toMatchObject({ status: 0 });
+  expect((await run('consume', '--log', 'orders', '--from', '4')).out).toBe('0\n2\n');
+});
+
+it('a letter stays pending if a trim, a reset or a seek skips its record', async () => {
+  const { client } = await withLetters();
+  await client.groups.reset('bill', { to: 'start' });
+  await client.logs.trim('orders', { before: 1 });
+  await client.groups.reset('bill', { to: 2 });
+  const values: string[] = [];
+  const on = { assigned: () => queueMicrotask(() => consumer.seek('orders', 3)) };
+  const consumer: Consumer<string> = client.consumer({ group: 'bill', logs: 'orders', on });
+  void consumer.run(({ value }) => void values.push(value));
+  await expect.poll(() => values, patience).toEqual(['3']);
+  await consumer.close();
+  expect(await replayed(client)).toEqual(['0', '1', '2']);
+});
+
+it('a restore keeps a reset, and the letters that an earlier one has superseded', async () => {
+  const { dir, client, run } = await withLetters();
+  await client.groups.reset('bill', { to: 3 });
+  await consume(client, []);
+  await client.groups.reset('bill', { to: 1 });
+  expect(await run('backup', 'backup')).toMatchObject({ status: 0 });
+  expect(await run('restore', 'backup', 'n2', '--node-id', 'n2')).toMatchObject({ status: 0, err: '' });
+  const restored = (await start(dir, 'n2')).client;
+  expect(await pendingOf(restored)).toBe(3);
+  expect(await consume(restored, ['2'])).toEqual(['1', '2', '3']);
+  expect(await replayed(restored)).toEqual(['0', '2']);
 });

@@ -85,8 +85,8 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'apps/client/src/group/step-writer.ts',
-        find: 'if (history?.has(route)) continue;',
-        replace: '',
+        find: 'routes.filter((route) => !history?.has(route))',
+        replace: 'routes',
       },
     ],
   },
@@ -108,6 +108,17 @@ export const mutants: readonly Mutant[] = [
       {
         file: 'apps/client/src/group/letters-ahead.ts',
         find: 'if (!hasLettersAhead) ',
+        replace: '',
+      },
+    ],
+  },
+  {
+    name: 'letter-not-superseded',
+    trap: 'a letter stays pending after a reset has repeated its record',
+    patches: [
+      {
+        file: 'apps/client/src/group/letters-ahead.ts',
+        find: 'if (own !== undefined) this.#begun.set(offset, own);',
         replace: '',
       },
     ],

@@ -43,6 +43,9 @@ const errorCharactersMax = 1000;
 /** The first and the longest delay before a refused dead letter is written again. */
 const rewriteMs = { first: 20, max: 5000 };
 
+/** Number of attempts to find the pending letters of records that are handled again. */
+const repeatedAttemptsMax = 5;
+
 /** Calls handlers again after a failure, and writes dead letters. */
 export class Attempts {
   readonly #init: AttemptsInit;
@@ -102,24 +105,35 @@ export class Attempts {
     }
   }
 
-  /** Asks for the letters of former owners, until it has them or the log ends. Never rejects. */
+  /** Asks for the letters after the cursor, until it has them or the log ends. Never rejects. */
   async findLetters(worker: LogWorker): Promise<void> {
     const { group, memberId } = this.#init;
-    const { log, logId, epoch } = worker.assigned;
-    const { world, onError } = this.#with;
+    const { letters, assigned } = worker;
+    const { log, logId, epoch } = assigned;
+    const { world, onError, warn } = this.#with;
     const backoff = new Backoff(world.random, rewriteMs);
-    while (!worker.isEnding && !worker.letters.isKnown) {
+    for (let attempts = 1; !worker.isEnding && !letters.isKnown; attempts += 1) {
+      const from = letters.repeatedFrom;
+      const request = { group, memberId, logId, epoch, ...(from !== undefined && { repeatedFrom: BigInt(from) }) };
       try {
-        worker.letters.found((await world.findDeadLetters!({ group, memberId, logId, epoch })).records);
-        worker.touch();
+        const found = (await world.findDeadLetters?.(request)) ?? { records: [] };
+        if (found.repeated?.isPartial) warn(staysPending(log, 'OVERLOADED', 'there are too many'));
+        letters.found(found, from);
       } catch (cause) {
         if (worker.isEnding) return;
         const { code, message: reason } = cause as CommitlogError;
+        // A letter that stays pending loses nothing, so the log does not wait long for those.
+        if (letters.knowsSkipped && (isFinal(cause as CommitlogError) || attempts >= repeatedAttemptsMax)) {
+          if (code !== 'UNSUPPORTED') warn(staysPending(log, code, reason));
+          letters.found({ records: [] }, from);
+          continue;
+        }
         const message = `cannot read the last dead letters of ${log}, so that log waits: ${reason}`;
         onError(new CommitlogError(code, message, { retryable: true, cause }));
         await worker.pause(backoff.nextMs());
       }
     }
+    worker.touch();
   }
 
   /**
@@ -181,7 +195,8 @@ export class Attempts {
     }
     const isRepeated = offset < worker.cursor || worker.letters.isRepeated(offset);
     const once = isRepeated ? {} : { offset: BigInt(offset) };
-    await this.#with.world.appendDeadLetters({ group, memberId, logId, epoch, batch, ...once });
+    const { baseOffset } = await this.#with.world.appendDeadLetters({ group, memberId, logId, epoch, batch, ...once });
+    worker.letters.written(offset, baseOffset);
   }
 
   #headersOf({ log, offset, error, attempts }: FailedRecord): RecordHeader[] {
@@ -198,6 +213,11 @@ export class Attempts {
 function interrupted(log: string, offset: number): CommitlogError {
   const message = `the lease ended while the handler repeated offset ${offset} of ${log}, so it runs again. Check the connection to the cluster`;
   return new CommitlogError('UNAVAILABLE', message, { retryable: true, offset });
+}
+
+function staysPending(log: string, code: CommitlogError['code'], reason: string): CommitlogError {
+  const message = `dead letters of ${log} may stay pending although the group gets their records again, so a replay would repeat these. Not all letters could be read: ${reason}`;
+  return new CommitlogError(code, message);
 }
 
 const encoder = new TextEncoder();

@@ -7,6 +7,7 @@ import { CommitlogError } from '../errors.js';
 import { isPassing, toCommitlogError } from '../failures.js';
 import { findLog } from '../logs/log-lookup.js';
 import { findPartitioned } from '../logs/partitions-client.js';
+import { StrayDeletions } from '../logs/stray-deletions.js';
 import { wantedOf } from '../read/log-reading.js';
 import { BatchStream, type BatchStreamInit } from '../read/stream.js';
 import { afterUnblocked, SyncStream } from './sync-stream.js';
@@ -53,8 +54,8 @@ export class ConnectedWorld implements GroupWorld {
     this.#syncStream = undefined;
   }
 
-  async appendDeadLetters(request: groupsV1.AppendDeadLettersRequest): Promise<void> {
-    await this.#scope.groups.appendDeadLetters(request).catch(rethrow);
+  async appendDeadLetters(request: groupsV1.AppendDeadLettersRequest): Promise<groupsV1.AppendDeadLettersResponse> {
+    return await this.#scope.groups.appendDeadLetters(request).catch(rethrow);
   }
 
   async findDeadLetters(request: groupsV1.FindDeadLettersRequest): Promise<groupsV1.FindDeadLettersResponse> {
@@ -107,7 +108,16 @@ export class ConnectedWorld implements GroupWorld {
     if (found === undefined) return { logs: [{ log: name, logId: id }] };
     if (id !== undefined && id !== found.partitioned?.id) throw nameLost(id);
     // By id, because a new log with this name may divide keys in another way.
-    return { hash: found.hash, logs: found.logs.map((each) => ({ log: each.log, logId: each.id })) };
+    const logs = found.logs.map((each) => ({ log: each.log, logId: each.id }));
+    if (found.partitioned?.compaction === undefined) return { hash: found.hash, logs };
+    const strays = new StrayDeletions({ name, logs: logs.map(({ log }) => log) }, this.#scope);
+    const findStray = async (key: Uint8Array, home: number): Promise<readonly number[]> => {
+      const partitions: number[] = [];
+      const { warning } = await strays.delete({ key }, home, async (partition) => void partitions.push(partition));
+      if (warning !== undefined) this.#scope.components.warn?.(warning);
+      return partitions;
+    };
+    return { hash: found.hash, logs, findStray };
   }
 
   async get(log: string, offset: number, id?: string): Promise<Pick<RecordView, 'headers'>> {

@@ -322,6 +322,7 @@ export class GroupConsumer<T> implements Consumer<T> {
       },
       onDefect: (cause) => this.#fail(new CommitlogError('INTERNAL', `the consumer has failed: ${cause}`, { cause })),
     });
+    worker.letters.onUnknown = () => void attempts.findLetters(worker);
     if (!worker.letters.isKnown) void attempts.findLetters(worker);
     const sourceId = assigned.replay?.sourceId ?? logId;
     for (const other of replay === undefined ? this.#replayWorkers : this.#workers) {

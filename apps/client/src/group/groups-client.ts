@@ -226,6 +226,8 @@ function logOf({
   takesReplays,
   restoredResults,
   replayEnds = [],
+  isRepeating,
+  superseded,
   metadata,
 }: groupsV1.GroupLog): GroupLogDescription {
   return {
@@ -243,6 +245,14 @@ function logOf({
     ...(takesReplays !== undefined && { takesReplays }),
     ...(replayEnds.length > 0 && {
       replayEnds: Object.fromEntries(replayEnds.map(({ lettersId, endOffset }) => [lettersId, Number(endOffset)])),
+    }),
+    ...(isRepeating && { isRepeating }),
+    ...(superseded && {
+      supersededLetters: {
+        [superseded.lettersId]: superseded.ranges.map(
+          ({ firstOffset, nextOffset }) => [Number(firstOffset), Number(nextOffset)] as const,
+        ),
+      },
     }),
     ...(metadata !== undefined && { metadata }),
     ...(restoredResults !== undefined && { restoredResults: restoredResults.nextOffsets.map(Number) }),

@@ -1,38 +1,116 @@
 import type { groupsV1 } from '@commitlog/api/client';
 import { letterChecksumOf, type RecordView } from '@commitlog/record';
 
-/** The records after the cursor that former owners of a log have made dead letters. */
+/**
+ * The dead letters of records after the cursor. If a former owner has left one there, the record is
+ * skipped. After a reset or a seek, the record is handled again, which supersedes its letter.
+ */
 export class LettersAhead {
-  /** By offset. `undefined` until the cluster has named them. */
-  #checksums: ReadonlyMap<number, number> | undefined;
+  /** The first record whose pending letters are wanted, until the cluster has named them. */
+  repeatedFrom: number | undefined;
+  /** Called when a seek has made {@link isKnown} false. */
+  onUnknown: (() => void) | undefined;
+  readonly #isReplay: boolean;
+  /** By the offsets of their records, as the next two. `undefined` until they are named. */
+  #skipped: ReadonlyMap<number, groupsV1.GivenUpRecord> | undefined;
+  readonly #repeated = new Map<number, readonly groupsV1.GivenUpRecord[]>();
+  /** Their records are in process. They are superseded when the cursor passes these. */
+  readonly #begun = new Map<number, readonly groupsV1.GivenUpRecord[]>();
+  /** What the cluster has not saved yet. */
+  #superseded: groupsV1.SupersededLetters = { lettersId: '', recovery: '', ranges: [] };
+  #reportedRanges = 0;
   /** The highest cursor from which the program has sought another offset. */
   #passedOffset = 0;
 
-  constructor({ hasLettersAhead }: groupsV1.AssignedLog) {
-    if (!hasLettersAhead) this.#checksums = new Map();
+  constructor({ hasLettersAhead, isRepeating, cursor, replay }: groupsV1.AssignedLog) {
+    if (!hasLettersAhead) this.#skipped = new Map();
+    this.#isReplay = replay !== undefined;
+    if (isRepeating && !this.#isReplay) this.repeatedFrom = Number(cursor);
   }
 
   /** No handler may start before. */
   get isKnown(): boolean {
-    return this.#checksums !== undefined;
+    return this.knowsSkipped && this.repeatedFrom === undefined;
   }
 
-  found(records: readonly groupsV1.GivenUpRecord[]): void {
-    this.#checksums = new Map(records.map(({ offset, checksum }) => [Number(offset), checksum]));
+  get knowsSkipped(): boolean {
+    return this.#skipped !== undefined;
   }
 
-  /** Whether a record must be skipped. Only a replay gives it to a handler again. */
+  /** @param repeatedFrom as in the request */
+  found({ records, repeated }: groupsV1.FindDeadLettersResponse, repeatedFrom: number | undefined): void {
+    this.#skipped ??= new Map(records.map((letter) => [Number(letter.offset), letter]));
+    if (repeatedFrom === this.repeatedFrom) this.repeatedFrom = undefined;
+    this.#repeated.clear();
+    if (repeated === undefined) return;
+    const { lettersId, recovery } = repeated;
+    if (lettersId !== this.#superseded.lettersId || recovery !== this.#superseded.recovery) {
+      this.#superseded = { lettersId, recovery, ranges: [] };
+      this.#reportedRanges = 0;
+    }
+    for (const letter of repeated.records) {
+      const offset = Number(letter.offset);
+      this.#repeated.set(offset, [...(this.#repeated.get(offset) ?? []), letter]);
+    }
+  }
+
+  /** Whether a record must be skipped. Call this before each record is handled. */
   has(view: RecordView): boolean {
-    const checksum = this.#checksums?.get(view.offset);
-    return checksum !== undefined && !this.isRepeated(view.offset) && checksum === letterChecksumOf(view);
+    const { offset } = view;
+    const repeated = this.#repeated.get(offset);
+    const skipped = this.isRepeated(offset) ? undefined : this.#skipped?.get(offset);
+    if (repeated === undefined && skipped === undefined) return false;
+    const checksum = letterChecksumOf(view);
+    const own = repeated?.filter((letter) => letter.checksum === checksum);
+    if (own !== undefined) this.#begun.set(offset, own);
+    if (skipped?.checksum !== checksum) return false;
+    this.written(offset, skipped.letterOffset);
+    return true;
   }
 
-  soughtFrom(cursor: number): void {
+  /** A record has this letter now, which supersedes only older ones. */
+  written(offset: number, letterOffset: bigint): void {
+    const older = this.#begun.get(offset)?.filter((letter) => letter.letterOffset < letterOffset);
+    if (older !== undefined) this.#begun.set(offset, older);
+  }
+
+  /** Call this when no handler is running. */
+  sought(cursor: number, offset: number): void {
     this.#passedOffset = Math.max(this.#passedOffset, cursor);
+    this.#passed(cursor);
+    this.#begun.clear();
+    if (offset >= cursor || this.#isReplay) return;
+    const { isKnown } = this;
+    this.repeatedFrom = offset;
+    if (isKnown) this.onUnknown?.();
   }
 
-  /** Whether the program has asked for this record again. It may then get another letter. */
+  /** Whether the program has asked for this record again. */
   isRepeated(offset: number): boolean {
     return offset < this.#passedOffset;
+  }
+
+  /** The superseded letters for the next call to the cluster. */
+  report(cursor: number): Pick<groupsV1.HeldLog, 'superseded'> {
+    this.#passed(cursor);
+    const { ranges } = this.#superseded;
+    this.#reportedRanges = ranges.length;
+    return ranges.length === 0 ? {} : { superseded: { ...this.#superseded, ranges: [...ranges] } };
+  }
+
+  /** The cluster has the last report. */
+  saved(): void {
+    this.#superseded.ranges.splice(0, this.#reportedRanges);
+    this.#reportedRanges = 0;
+  }
+
+  #passed(cursor: number): void {
+    for (const [offset, letters] of this.#begun) {
+      if (offset >= cursor) continue;
+      this.#begun.delete(offset);
+      for (const { letterOffset, othersBefore } of letters) {
+        this.#superseded.ranges.push({ firstOffset: letterOffset - othersBefore, nextOffset: letterOffset + 1n });
+      }
+    }
   }
 }

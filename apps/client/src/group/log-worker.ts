@@ -401,18 +401,20 @@ export class LogWorker implements LogWork {
     this.#abandonment = { atMs, timer: clock.after(afterMs, () => this.#abandoned.notify()) };
   }
 
-  report(): Pick<groupsV1.HeldLog, 'slowHandler' | 'recovery' | 'unfinishedOffset'> {
+  report(): Pick<groupsV1.HeldLog, 'slowHandler' | 'recovery' | 'unfinishedOffset' | 'superseded'> {
     const begunOffset = Math.max(this.#processor.begunOffset ?? 0, this.#cursor);
     const { cursor } = this.heldBack ?? this;
     return {
       slowHandler: this.slowHandler ?? this.#processor.heldUpBy?.(),
       recovery: this.#recovery?.report(),
+      ...this.letters.report(cursor),
       ...(this.#isOver && begunOffset > cursor && { unfinishedOffset: BigInt(begunOffset) }),
     };
   }
 
   saved(): void {
     this.#recovery?.saved();
+    this.letters.saved();
     this.#changes.notify();
   }
 
@@ -477,7 +479,7 @@ export class LogWorker implements LogWork {
   #reachSought(): void {
     const offset = this.#unreachedOffset;
     if (offset === undefined || this.#isLost || offset > Math.max(this.#cursor, this.#ahead.endOffset ?? 0)) return;
-    this.letters.soughtFrom(this.#cursor);
+    this.letters.sought(this.#cursor, offset);
     this.#cursor = offset;
     this.#unreachedOffset = undefined;
   }

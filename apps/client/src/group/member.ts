@@ -25,7 +25,7 @@ export interface LogWork {
   /** As `lost`, and `end` waits at most this long for handlers that still run. */
   abandon?(afterMs: number): void;
   /** Further state for the next call. */
-  report?(): Pick<groupsV1.HeldLog, 'slowHandler' | 'recovery' | 'unfinishedOffset'>;
+  report?(): Pick<groupsV1.HeldLog, 'slowHandler' | 'recovery' | 'unfinishedOffset' | 'superseded'>;
   /** The cluster has answered the call with the last `report`. */
   saved?(): void;
 }

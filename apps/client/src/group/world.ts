@@ -18,9 +18,9 @@ export interface GroupWorld {
   /** There are no members at present: ends what `sync` keeps open. */
   rest?(): void;
 
-  appendDeadLetters(request: groupsV1.AppendDeadLettersRequest): Promise<void>;
+  appendDeadLetters(request: groupsV1.AppendDeadLettersRequest): Promise<groupsV1.AppendDeadLettersResponse>;
 
-  /** Only for a log that was assigned with `hasLettersAhead`. */
+  /** Only for a log with `hasLettersAhead` or `isRepeating`, and after a seek back. */
   findDeadLetters?(request: groupsV1.FindDeadLettersRequest): Promise<groupsV1.FindDeadLettersResponse>;
 
   /** Without it, consumers take no replays. */
@@ -56,6 +56,8 @@ export interface OutputLogs {
   readonly logs: readonly { readonly log: string; readonly logId?: string | undefined }[];
   /** Only for a partitioned log. */
   readonly hash?: PartitionHash;
+  /** Only if it is compacted: finds the other partitions than its own that have a key. */
+  readonly findStray?: ((key: Uint8Array, home: number) => Promise<readonly number[]>) | undefined;
 }
 
 /** The input log for which a group has a producer, and its owner. */

@@ -68,6 +68,10 @@ export interface GroupLogDescription {
   readonly takesReplays?: boolean;
   /** Where the unfinished replays end, by the ids of the dead-letter logs. */
   readonly replayEnds?: Readonly<Record<string, number>>;
+  /** Whether a reset has moved the group back, and it has not reached its former cursor yet. */
+  readonly isRepeating?: boolean;
+  /** Offsets of letters whose records were handled again, by the ids of the dead-letter logs. */
+  readonly supersededLetters?: Readonly<Record<string, readonly (readonly [first: number, next: number])[]>>;
   /** What a Kafka client has committed together with the cursor. */
   readonly metadata?: string;
 }

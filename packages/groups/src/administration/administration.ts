@@ -21,6 +21,7 @@ import {
   decodeRoster,
   firstCursor,
   groupKeys,
+  isRepeating,
   parseGroupKey,
   type StoredCursor,
 } from '../state/group-records.js';
@@ -28,6 +29,7 @@ import { emptyRoster } from '../state/kafka-members.js';
 import type { Roster } from '../state/kafka-protocol.js';
 import { cursorGrowth } from '../state/key-limits.js';
 import { leaseMs } from '../state/lease.js';
+import { supersededIn } from '../state/superseded-letters.js';
 import { isResetNeeded, requireUnchanged, within } from './conditions.js';
 import { describedKafkaMembers, kafkaOwnersOf } from './kafka-shares.js';
 
@@ -160,6 +162,7 @@ export class GroupAdministration {
           lettersId,
           endOffset: BigInt(end),
         })),
+        ...reportedRepeats(stored!, this.#with.index),
         slowHandler: slowHandlers.get(log.id),
         deaths: stored && reportedDeaths(stored),
         metadata: stored!.metadata,
@@ -464,4 +467,17 @@ function pageOf(limit: number): number {
 
 function sorted<Item extends { readonly log: IndexedLog }>(items: readonly Item[]): Item[] {
   return [...items].sort((one, other) => (one.log.name < other.log.name ? -1 : 1));
+}
+
+/** A backup stores these, so that a restore neither skips records nor revives their letters. */
+function reportedRepeats(stored: StoredCursor, index: LogIndex): Pick<groupsV1.GroupLog, 'isRepeating' | 'superseded'> {
+  const letters = index.get(stored.superseded?.id ?? '');
+  const superseded = letters && {
+    ...{ lettersId: letters.id, recovery: letters.recovery ?? '' },
+    ranges: supersededIn(letters, stored.superseded).map(([first, next]) => ({
+      firstOffset: BigInt(first),
+      nextOffset: BigInt(next),
+    })),
+  };
+  return { ...(isRepeating(stored) && { isRepeating: true }), ...(superseded && { superseded }) };
 }

@@ -18,14 +18,23 @@ import {
 } from '@commitlog/record';
 import { bufferOf, TaskLimit, untilAborted } from '@commitlog/runtime';
 import type { GroupCoordinator } from '../coordinator.js';
-import type { Owner } from '../members/ownership.js';
+import { type Owner, ownedCursor } from '../members/ownership.js';
 import { lettersIdOf } from '../members/replay-members.js';
 import { invalid, requireGroupName } from '../requests.js';
-import { decodeCursor, decodeLatest, groupKeys, latestOf, parseGroupKey } from '../state/group-records.js';
+import {
+  decodeCursor,
+  decodeLatest,
+  groupKeys,
+  latestOf,
+  lettersAhead,
+  parseGroupKey,
+} from '../state/group-records.js';
+import { isWithin, type LetterRange, supersededIn } from '../state/superseded-letters.js';
 import { type CoordinatorCalls, EarlierCoordinator } from './earlier-coordinator.js';
 import { type CountedLog, LetterCounts } from './letter-counts.js';
 import { readLetters } from './letter-pages.js';
 import { LetterWriter } from './letter-writer.js';
+import { findRepeated } from './repeated-letters.js';
 import { Replay, type ReplayComponents } from './replay.js';
 
 export interface DeadLettersComponents
@@ -50,7 +59,7 @@ export interface PendingLetters {
 /** Letters to count: those of a group in the dead-letter logs of one source, after its cursors. */
 interface Counted {
   readonly group: string;
-  readonly logs: readonly (CountedLog & { readonly cursor: number })[];
+  readonly logs: readonly (CountedLog & { readonly cursor: number; readonly superseded: readonly LetterRange[] })[];
 }
 
 /** How long a description or a scrape waits for counts. The next one continues to count. */
@@ -96,16 +105,21 @@ export class DeadLetters {
     throw new ApiError('UNAVAILABLE', `the dead-letter log "${log}" was deleted during the append: try again`);
   }
 
-  /** Names the records that a new owner must skip, because they have letters. */
+  /** Names the letters of records that an owner must skip, and of those that it repeats. */
   async find(request: groupsV1.FindDeadLettersRequest, caller: Caller): Promise<groupsV1.FindDeadLettersResponse> {
     const { coordinator } = this.#with;
     const source = await coordinator.requireOwnedLog(request, caller.principal);
     coordinator.parts.access.requireOnLog(caller.principal, 'consume', source.name);
     // A member of `<group>.replay` reads the letters directly. The mark is only for a replay.
     if (source.isForDeadLetters) return { records: [] };
-    const writer = await this.#writerOf(request, caller);
-    const letters = await this.#inSession(caller, (session) => writer.find(session));
-    return { records: letters.map(({ offset, checksum }) => ({ offset: BigInt(offset), checksum })) };
+    const isMarked = lettersAhead(await ownedCursor(request, coordinator.parts.rounds)) !== undefined;
+    const writer = isMarked ? await this.#writerOf(request, caller) : undefined;
+    const letters = (await this.#inSession(caller, async (session) => await writer?.find(session))) ?? [];
+    const records = letters.map(({ offset, checksum, letterOffset }) => ({
+      ...{ offset: BigInt(offset), checksum },
+      ...{ letterOffset: BigInt(letterOffset), othersBefore: 0n },
+    }));
+    return { records, repeated: await this.#findRepeated(request, caller) };
   }
 
   /** Reads for the owner of a replay. It needs `consume` only for the source. */
@@ -119,10 +133,11 @@ export class DeadLetters {
     if (letters === undefined) {
       throw invalid('log_id', `expected the id of a replay, got that of the log "${source.name}"`);
     }
-    const end = rounds.current(request.group)?.cursors.get(source.id)?.replayEnds?.[letters.id] ?? 0;
+    const stored = rounds.current(request.group)?.cursors.get(source.id);
+    const end = stored?.replayEnds?.[letters.id] ?? 0;
     const { bytes, next } = await this.#inSession(caller, (session) => readLetters(session, letters, { first, end }));
     return {
-      batches: batchesOf(request.group, bytes),
+      batches: batchesOf(request.group, bytes, supersededIn(letters, stored?.superseded)),
       nextOffset: BigInt(next),
       endOffset: BigInt(Math.max(end, next)),
     };
@@ -161,7 +176,9 @@ export class DeadLetters {
     const { coordinator, store, clock } = this.#with;
     await coordinator.parts.index.loaded();
     const letters = described.logs.map(({ logId }) => coordinator.parts.index.deadLettersOf(logId));
-    const wanted = await Promise.all((omitsLag ? [] : letters).map((logs) => countedOf(group, logs, store)));
+    const wanted = await Promise.all(
+      (omitsLag ? [] : described.logs).map(({ logId }, at) => countedOf({ group, logId }, letters[at]!, store)),
+    );
     const counts = await this.#count(wanted, Math.min(countMsMax, (caller.deadlineMs - clock.wallMs()) / 2));
     const logs = described.logs.map((log, at) => {
       const count = counts[at];
@@ -192,7 +209,8 @@ export class DeadLetters {
         if (key.kind !== 'cursor' || source === undefined) continue;
         const logs = bySource.get(key.log) ?? (await catalog.findDeadLetters(key.log));
         bySource.set(key.log, logs);
-        if (logs.length > 0) wanted.push({ ...(await countedOf(key.group, logs, store)), log: source.name });
+        if (logs.length === 0) continue;
+        wanted.push({ ...(await countedOf({ group: key.group, logId: key.log }, logs, store)), log: source.name });
       }
     }
     const counts = await this.#count(wanted, countMsMax);
@@ -200,6 +218,24 @@ export class DeadLetters {
       .flatMap(({ group, log }, at) => (counts[at] === undefined ? [] : [{ group, log, count: counts[at] }]))
       .sort((one, other) => other.count - one.count)
       .slice(0, reportedMax);
+  }
+
+  async #findRepeated(
+    request: groupsV1.FindDeadLettersRequest,
+    caller: Caller,
+  ): Promise<groupsV1.RepeatedLetters | undefined> {
+    const { coordinator, store, clock, hasSingleLetters } = this.#with;
+    const letters = coordinator.parts.index.deadLettersOf(request.logId).slice(0, 1);
+    if (request.repeatedFrom === undefined || letters.length === 0 || hasSingleLetters?.() === false) return undefined;
+    const repeatedFrom = requireOffset(request.repeatedFrom);
+    const untilMs = (clock.wallMs() + caller.deadlineMs) / 2;
+    const isLate = (): boolean => clock.wallMs() > untilMs;
+    const { cursor, superseded, ...log } = (await countedOf(request, letters, store)).logs[0]!;
+    return await this.#inSession(caller, async (session) => {
+      const { endOffset: end } = await session.bounds({ log: log.name, logId: log.id });
+      const search = { group: request.group, log, first: cursor, end, superseded, repeatedFrom, isLate };
+      return await findRepeated(search, session);
+    });
   }
 
   /** The dead-letter log for the owner of its source. It is created if needed. */
@@ -241,7 +277,8 @@ export class DeadLetters {
       let sum = 0;
       for (const log of logs) {
         const { startOffset, endOffset: end } = await session.bounds({ log: log.name, logId: log.id });
-        sum += await this.#counts.count(group, log, { first: Math.max(startOffset, log.cursor), end }, session);
+        const pending = { first: Math.max(startOffset, log.cursor), end, superseded: log.superseded };
+        sum += await this.#counts.count(group, log, pending, session);
       }
       return sum;
     };
@@ -299,10 +336,16 @@ function onlyOneOf([first, second]: readonly RecordView[]): RecordView {
   throw invalid('batch', 'expected one record together with an offset, got several: use one call for each');
 }
 
-/** Reads the cursors of `<group>.replay` from this node's copy of the store. */
-async function countedOf(group: string, logs: readonly CountedLog[], store: SystemStore): Promise<Counted> {
+/** Reads the cursors of a group and of `<group>.replay` from this node's copy of the store. */
+async function countedOf(
+  { group, logId }: Pick<Owner, 'group' | 'logId'>,
+  logs: readonly CountedLog[],
+  store: SystemStore,
+): Promise<Counted> {
   const replay = replayGroupOf(group);
-  const withCursor = async (log: CountedLog): Promise<Counted['logs'][number]> => {
+  const ofSource = logs.length === 0 ? undefined : await store.get(groupKeys.cursor(group, logId), ownCopy);
+  const withCursor = async (letters: CountedLog): Promise<Counted['logs'][number]> => {
+    const log = { ...letters, superseded: supersededIn(letters, ofSource && decodeCursor(ofSource).superseded) };
     const stored = await store.get(groupKeys.cursor(replay, log.id), ownCopy);
     if (stored === undefined) return { ...log, cursor: 0 };
     const latest = await store.get(groupKeys.latest(replay), ownCopy);
@@ -312,7 +355,8 @@ async function countedOf(group: string, logs: readonly CountedLog[], store: Syst
 }
 
 /** The batches with letters of a group. The errors of other groups are not for its members. */
-function batchesOf(group: string, bytes: Buffer): Buffer {
-  const isOwn = (batch: Buffer): boolean => [...records(batch)].some(({ headers }) => isDeadLetterOf(group, headers));
+function batchesOf(group: string, bytes: Buffer, superseded: readonly LetterRange[]): Buffer {
+  const isOwn = (batch: Buffer): boolean =>
+    [...records(batch)].some(({ offset, headers }) => isDeadLetterOf(group, headers) && !isWithin(superseded, offset));
   return Buffer.concat([...batches(bytes, { isChecked: true, batchBytesMax: batchBytesMaxLargest })].filter(isOwn));
 }

@@ -1,6 +1,7 @@
 import type { Session } from '@commitlog/broker';
 import { isDeadLetterOf } from '@commitlog/record';
 import type { IndexedLog } from '../logs/log-index.js';
+import { type LetterRange, remainingOf } from '../state/superseded-letters.js';
 import { readLetters } from './letter-pages.js';
 
 /** A part of a dead-letter log, and the number of a group's letters in it. */
@@ -12,6 +13,13 @@ interface Span {
 
 /** A dead-letter log. After a recovery, it may have other records at the same offsets. */
 export type CountedLog = Pick<IndexedLog, 'id' | 'name' | 'recovery'>;
+
+/** Where the pending letters of a group are: from `first` to before `end`. */
+export interface PendingRange {
+  readonly first: number;
+  readonly end: number;
+  readonly superseded: readonly LetterRange[];
+}
 
 /** Number of pairs of a group and a log whose counts are remembered. */
 const rememberedMax = 10_000;
@@ -27,33 +35,39 @@ export class LetterCounts {
   readonly #known: Map<string, readonly Span[]> = new Map();
 
   /**
-   * The number of letters from `first` to before `end`. After a failure, the next call continues.
+   * The number of pending letters. After a failure, the next call continues.
    *
    * @throws ApiError
    */
   async count(
     group: string,
     log: CountedLog,
-    { first, end }: { readonly first: number; readonly end: number },
+    { first, end, superseded }: PendingRange,
     session: Pick<Session, 'read'>,
   ): Promise<number> {
     const key = `${group} ${log.id} ${log.recovery}`;
-    const rest = (this.#known.get(key) ?? []).filter((span) => span.first >= first && span.next <= end);
+    const parts = remainingOf([first, end], superseded);
+    const isInPart = (span: Span): boolean => parts.some(([start, next]) => span.first >= start && span.next <= next);
+    const rest = (this.#known.get(key) ?? []).filter(isInPart);
     const spans: Span[] = [];
-    try {
-      for (let offset = first; offset < end; offset = spans.at(-1)!.next) {
+    const countPart = async ([start, partEnd]: LetterRange): Promise<void> => {
+      for (let offset = start; offset < partEnd; offset = spans.at(-1)!.next) {
         if (rest[0]?.first === offset) {
           spans.push(rest.shift()!);
           continue;
         }
-        const { records, next } = await readLetters(session, log, { first: offset, end: rest[0]?.first ?? end });
+        const unknown = { first: offset, end: Math.min(rest[0]?.first ?? end, partEnd) };
+        const { records, next } = await readLetters(session, log, unknown);
         if (next === offset) break;
         const count = records.filter(({ headers }) => isDeadLetterOf(group, headers)).length;
         const last = spans.at(-1);
-        const hasRoom = last !== undefined && next - last.first <= Math.max(spanRecordsMin, (end - first) / 100);
+        const hasRoom = last?.next === offset && next - last.first <= Math.max(spanRecordsMin, (end - first) / 100);
         if (hasRoom) spans[spans.length - 1] = { first: last.first, next, count: last.count + count };
         else spans.push({ first: offset, next, count });
       }
+    };
+    try {
+      for (const part of parts) await countPart(part);
     } finally {
       this.#known.delete(key);
       if (this.#known.size >= rememberedMax) this.#known.delete(this.#known.keys().next().value!);

@@ -1,6 +1,6 @@
 import { ApiError } from '@commitlog/api';
 import type { Session } from '@commitlog/broker';
-import { type RecordView, recordsFrom } from '@commitlog/record';
+import { deadLetterHeaders, type RecordView, recordsFrom } from '@commitlog/record';
 import type { IndexedLog } from '../logs/log-index.js';
 
 export interface LetterPage {
@@ -44,4 +44,16 @@ export async function readLetters(
     if (start > first) return { ...empty, next: Math.min(start, end) };
     throw error;
   }
+}
+
+/**
+ * The offset in a header of a letter.
+ *
+ * @returns `undefined` unless the letter names this group. Any group can write one without a name
+ */
+export function offsetIn({ headers }: RecordView, group: string, name: string): number | undefined {
+  const header = (wanted: string): string | undefined =>
+    headers.findLast(({ key }) => key === wanted)?.value?.toString();
+  const offset = Number(header(name));
+  return header(deadLetterHeaders.group) === group && Number.isSafeInteger(offset) ? offset : undefined;
 }

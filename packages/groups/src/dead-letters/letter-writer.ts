@@ -13,8 +13,9 @@ import { type Owner, ownedCursor } from '../members/ownership.js';
 import { lettersIdOf } from '../members/replay-members.js';
 import type { Rounds } from '../rounds/rounds.js';
 import { lettersAhead } from '../state/group-records.js';
+import { isWithin, supersededIn } from '../state/superseded-letters.js';
 import type { CountedLog } from './letter-counts.js';
-import { readLetters } from './letter-pages.js';
+import { offsetIn, readLetters } from './letter-pages.js';
 
 type LetterSession = Pick<Session, 'openProducer' | 'bounds' | 'read' | 'append'>;
 
@@ -33,7 +34,7 @@ interface Producer {
 }
 
 /** Number of letters that are remembered. Handlers are at most 10,000 records ahead of a cursor. */
-const lettersMax = 20_000;
+export const lettersMax = 20_000;
 
 /**
  * Writes the dead letters of one owner of a log, each exactly once.
@@ -103,13 +104,13 @@ export class LetterWriter {
     // Last, so that the mark covers all letters before `end`, and the log has not moved meanwhile.
     const stored = await ownedCursor(this.#owner, this.#rounds);
     this.#moveTo(stored.cursor);
-    const mark = lettersAhead(stored);
+    const [mark, superseded] = [lettersAhead(stored), supersededIn(this.log, stored.superseded)];
     const markedOffset = mark?.log === this.log.id ? mark.firstOffset : end;
     this.#readOffset = Math.min(Math.max(this.#readOffset, markedOffset), end);
     while (this.#readOffset < end) {
       const { records, next } = await readLetters(session, this.log, { first: this.#readOffset, end });
       if (next === this.#readOffset) break;
-      for (const record of records) this.#noteIfOwn(record);
+      for (const record of records) if (!isWithin(superseded, record.offset)) this.#noteIfOwn(record);
       this.#readOffset = next;
     }
     this.#producer = { producerId, producerEpoch, baseSequence: 0 };
@@ -121,14 +122,10 @@ export class LetterWriter {
   }
 
   #noteIfOwn(record: RecordView): void {
-    const header = (wanted: string): string | undefined =>
-      record.headers.findLast(({ key }) => key === wanted)?.value?.toString();
-    // Any group can write a letter without this header.
-    if (header(deadLetterHeaders.group) !== this.#owner.group) return;
     // The cursor of a replay counts the offsets of the dead-letter log.
     const name = lettersIdOf(this.#owner.logId) === undefined ? deadLetterHeaders.offset : earlierLetterHeader;
-    const offset = Number(header(name));
-    if (!Number.isSafeInteger(offset) || offset < this.#cursor) return;
+    const offset = offsetIn(record, this.#owner.group, name);
+    if (offset === undefined || offset < this.#cursor) return;
     this.#note({ offset, checksum: letterChecksumOf(record), letterOffset: record.offset });
   }
 

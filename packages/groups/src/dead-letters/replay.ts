@@ -7,6 +7,7 @@ import { cursorsIn } from '../administration/group-cursors.js';
 import type { GroupAccess } from '../logs/group-access.js';
 import type { LogIndex } from '../logs/log-index.js';
 import { invalid, requireGroupName } from '../requests.js';
+import { type LetterRange, supersededIn } from '../state/superseded-letters.js';
 import type { EarlierCoordinator } from './earlier-coordinator.js';
 import type { LetterCounts } from './letter-counts.js';
 import { type GroupLetters, SourceReplay, type SourceReplayComponents } from './source-replay.js';
@@ -31,6 +32,7 @@ interface Progress {
   readonly givenEnd: number;
   readonly takesReplays: boolean;
   readonly wasToSource: boolean;
+  readonly superseded: readonly LetterRange[];
 }
 
 /** How long a call appends. Then the caller continues with another one. */
@@ -105,7 +107,9 @@ export class Replay {
       return { ...nothing, warnings: [warning] };
     }
     const skipped = BigInt(Math.max(Math.min(startOffset, end) - progress.givenEnd, 0));
-    const result = isToSource ? await this.#toSource(of, end) : await this.#toGroup(of, progress, startOffset, end);
+    const result = isToSource
+      ? await this.#toSource({ ...of, superseded: progress.superseded }, end)
+      : await this.#toGroup(of, progress, startOffset, end);
     const warnings = isToSource && result.replayed > 0n ? await this.#warningsOf(of, wantsSource) : [];
     if (isOverwriting && result.replayed > 0n) warnings.push(effect);
     return { ...result, isToSource, skipped, warnings };
@@ -117,9 +121,9 @@ export class Replay {
     // A replay to the source may have died between an append and the save of its cursor.
     const isUnsure = before.wasToSource && before.givenEnd === before.cursor;
     if (isUnsure) await new SourceReplay(of, this.#with).run(0, this.#timeMs);
-    const { cursor, givenEnd } = (isUnsure && (await this.#progressOf(of))) || before;
+    const { cursor, givenEnd, superseded } = (isUnsure && (await this.#progressOf(of))) || before;
     const countFrom = (offset: number): Promise<number> =>
-      counts.count(of.group, of.letters, { first: Math.max(offset, start), end }, session);
+      counts.count(of.group, of.letters, { first: Math.max(offset, start), end, superseded }, session);
     const [pending, replayed] = [await countFrom(cursor), await countFrom(givenEnd)];
     // If the store has no room for this group, the caller gets the error, and not the members.
     const name = replayGroupOf(of.group);
@@ -157,6 +161,7 @@ export class Replay {
           ...{ cursor, givenEnd: Math.max(cursor, stored.replayEnds?.[letters.id] ?? 0) },
           takesReplays: (readers.length > 0 ? readers : [stored]).every(({ takesReplays }) => takesReplays),
           wasToSource: outputLog === source.name,
+          superseded: supersededIn(letters, stored.superseded),
         };
       },
     });
@@ -200,7 +205,7 @@ async function progressAt(
     throw error;
   });
   const cursor = stored ?? 0;
-  return { cursor, givenEnd: cursor, takesReplays: false, wasToSource: true };
+  return { cursor, givenEnd: cursor, takesReplays: false, wasToSource: true, superseded: [] };
 }
 
 /** Parses the id of a dead-letter log, and where its replay ends if that has begun. */

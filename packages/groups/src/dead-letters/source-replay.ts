@@ -17,6 +17,7 @@ import { type Clock, type Random, sleep } from '@commitlog/runtime';
 import type { IndexedLog } from '../logs/log-index.js';
 import type { Rounds } from '../rounds/rounds.js';
 import type { MemberReport } from '../state/group.js';
+import { isWithin, type LetterRange } from '../state/superseded-letters.js';
 import type { Assignment, EarlierCoordinator } from './earlier-coordinator.js';
 import { type LetterPage, pageBytesMax, readLetters } from './letter-pages.js';
 
@@ -25,6 +26,8 @@ export interface GroupLetters {
   readonly group: string;
   readonly source: IndexedLog;
   readonly letters: IndexedLog;
+  /** A replay passes these letters. */
+  readonly superseded?: readonly LetterRange[];
 }
 
 export interface SourceReplayComponents {
@@ -152,12 +155,12 @@ export class SourceReplay {
 
   /** The letters of a page that fit into one batch, and where the next one begins. */
   #batchOf(page: LetterPage, epoch: number): { readonly records: readonly RecordInput[]; readonly next: number } {
-    const { group, source, letters } = this.#init;
+    const { group, source, letters, superseded = [] } = this.#init;
     const batch = new BatchBuilder({ gatherBytesMax: pageBytesMax, batchBytesMax: batchBytesMaxLargest });
     const records: RecordInput[] = [];
     let { next } = page;
     for (const { offset, value, key, time, headers } of page.records) {
-      if (!isDeadLetterOf(group, headers)) continue;
+      if (!isDeadLetterOf(group, headers) || isWithin(superseded, offset)) continue;
       const record = { value, key, time, headers: replayedHeaders(headers) };
       if (!batch.add(record)) {
         next = offset;

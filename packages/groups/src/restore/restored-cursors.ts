@@ -23,6 +23,10 @@ export interface GroupToRestore {
   readonly takesReplays?: ReadonlyMap<string, boolean>;
   /** Where the unfinished replays end, by the former id of each dead-letter log. */
   readonly replayEnds?: ReadonlyMap<string, number>;
+  /** Whether the group got the records of each log again, after a reset. */
+  readonly repeats?: ReadonlyMap<string, boolean>;
+  /** The ranges of letters that are no longer pending, by the former id of each dead-letter log. */
+  readonly supersededLetters?: ReadonlyMap<string, readonly (readonly [first: number, next: number])[]>;
   /**
    * For each input, the offsets that an earlier restore has found, by partition. Their results name
    * an id that the input no longer has.

@@ -5,6 +5,7 @@ import {
   encodeCursor,
   encodeGroup,
   groupKeys,
+  isRepeating,
   parseGroupKey,
 } from '../state/group-records.js';
 import { type GroupToRestore, type Input, RestoredCursors } from './restored-cursors.js';
@@ -51,6 +52,7 @@ export function groupsIn(entries: readonly KeyValue[]): readonly GroupToRestore[
     outputs: Map<string, string>;
     metadata: Map<string, string>;
     takesReplays: Map<string, boolean>;
+    repeats: Map<string, boolean>;
     restoredResults: Map<string, Readonly<Record<number, number>>>;
   };
   const groups = new Map<string, GroupToRestore & ByLog>();
@@ -71,6 +73,7 @@ export function groupsIn(entries: readonly KeyValue[]): readonly GroupToRestore[
         outputs: new Map(),
         takesReplays: new Map(),
         replayEnds: new Map(),
+        repeats: new Map(),
         restoredResults: new Map(),
       });
     }
@@ -78,6 +81,7 @@ export function groupsIn(entries: readonly KeyValue[]): readonly GroupToRestore[
     if (found === undefined) continue;
     groups.get(name)?.cursors.set(found.log, found.stored.cursor);
     groups.get(name)?.resetEpochs.set(found.log, found.stored.resetEpoch);
+    if (isRepeating(found.stored)) groups.get(name)?.repeats.set(found.log, true);
     if (found.stored.metadata) groups.get(name)?.metadata.set(found.log, found.stored.metadata);
     if (found.stored.takesReplays) groups.get(name)?.takesReplays.set(found.log, true);
     for (const [log, end] of Object.entries(found.stored.replayEnds ?? {})) groups.get(name)?.replayEnds.set(log, end);

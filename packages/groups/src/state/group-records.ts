@@ -1,6 +1,7 @@
 import type { KeyValue } from '@commitlog/kv';
 import * as z from 'zod';
 import type { Profile, Roster, Share } from './kafka-protocol.js';
+import type { SupersededLetters } from './superseded-letters.js';
 
 /** Keys in the store of the system group. */
 export const groupKeys = {
@@ -75,6 +76,9 @@ export interface StoredCursor {
   readonly replayEnds?: Readonly<Record<string, number>> | undefined;
   /** Counts only until the cursor has passed it: use {@link lettersAhead}. */
   readonly letters?: LetterMark | undefined;
+  /** Resets have moved the cursor back from this offset: use {@link isRepeating}. */
+  readonly repeatsUntil?: number | undefined;
+  readonly superseded?: SupersededLetters | undefined;
   /** Present from the loss of an owner until a later one has recovered: see `crashes.ts`. */
   readonly crashes?: StoredCrashes | undefined;
   /** What a Kafka client has committed together with this offset. */
@@ -168,6 +172,11 @@ export function lettersAhead({ letters, cursor }: StoredCursor): LetterMark | un
   return letters !== undefined && letters.untilOffset > cursor ? letters : undefined;
 }
 
+/** Whether the group gets records again, which may have pending letters. */
+export function isRepeating({ repeatsUntil = 0, cursor }: StoredCursor): boolean {
+  return cursor < repeatsUntil;
+}
+
 // Unknown fields are kept, because a later release may have written them.
 const subscriptionRecord = z.looseObject({
   subject: z.string(),
@@ -200,6 +209,10 @@ const cursorRecord = z.looseObject({
   takesReplays: z.boolean().optional(),
   replayEnds: z.record(z.string(), z.number()).optional(),
   letters: z.object({ log: z.string(), firstOffset: z.number(), untilOffset: z.number() }).optional(),
+  repeatsUntil: z.number().optional(),
+  superseded: z
+    .object({ id: z.string(), recovery: z.string().optional(), ranges: z.array(z.tuple([z.number(), z.number()])) })
+    .optional(),
   crashes: crashesRecord.optional(),
   metadata: z.string().optional(),
 });

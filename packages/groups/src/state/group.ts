@@ -15,6 +15,7 @@ import {
 import { KafkaMembers } from './kafka-members.js';
 import type { Commit, Roster } from './kafka-protocol.js';
 import { type Contact, expiryOf, leaseMs, type MemberConnection } from './lease.js';
+import { type SupersededLetters, withSuperseded } from './superseded-letters.js';
 
 /** After this time without a request, in ms, a member may be dead. */
 const silentMs = 1500;
@@ -59,6 +60,7 @@ export interface HeldReport {
   readonly isReleased: boolean;
   readonly unfinishedOffset?: number | undefined;
   readonly recovery?: RecoveryReport | undefined;
+  readonly superseded?: SupersededLetters | undefined;
   /** Only for display. */
   readonly slowHandler?: groupsV1.SlowHandler | undefined;
 }
@@ -290,7 +292,10 @@ export class Group {
    * @param revision above the request's `unchanged_since`, and at most the revision of this write
    */
   reset(log: string, cursor: number, revision: number): void {
-    this.#cursors.reset(log, resetCursor(this.cursors.get(log) ?? firstCursor(this.record), cursor), revision);
+    const stored = this.cursors.get(log) ?? firstCursor(this.record);
+    const reached = Math.max(stored.cursor, stored.letters?.untilOffset ?? 0, stored.repeatsUntil ?? 0);
+    const repeatsUntil = cursor < reached ? reached : undefined;
+    this.#cursors.reset(log, { ...resetCursor(stored, cursor), repeatsUntil }, revision);
     this.#checked.add(log);
     this.#keep();
   }
@@ -386,7 +391,7 @@ export class Group {
   }
 
   #hearOf(
-    { log, epoch, cursor = 0, skipped, isReleased, recovery, unfinishedOffset = 0 }: HeldReport,
+    { log, epoch, cursor = 0, skipped, isReleased, recovery, superseded, unfinishedOffset = 0 }: HeldReport,
     member: Member,
   ): void {
     const stored = this.cursors.get(log);
@@ -396,6 +401,7 @@ export class Group {
       this.#cursors.change(log, { ...stored, cursor, skipped });
       this.#checked.add(log);
     }
+    if (isOrphan) this.#supersede(log, superseded);
     // After its lease has ended, a member keeps a log until another one gets it.
     if (stored?.owner !== member.id || stored.epoch !== epoch) return;
     if (!member.logs.has(log)) {
@@ -410,6 +416,7 @@ export class Group {
         skipped: Math.max(skipped, stored.skipped),
       });
     }
+    this.#supersede(log, superseded);
     if (recovery !== undefined) {
       const next = recovering(this.cursors.get(log)!, recovery);
       if (next !== this.cursors.get(log)) this.#cursors.change(log, next);
@@ -418,6 +425,12 @@ export class Group {
       this.#cursors.change(log, { ...this.cursors.get(log)!, unfinishedOffset });
     }
     if (isReleased) this.#release(log, member);
+  }
+
+  #supersede(log: string, letters: SupersededLetters | undefined): void {
+    if (letters === undefined) return;
+    const stored = this.cursors.get(log)!;
+    this.#cursors.change(log, { ...stored, superseded: withSuperseded(stored.superseded, letters) });
   }
 
   #release(log: string, member: Member): void {

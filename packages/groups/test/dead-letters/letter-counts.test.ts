@@ -2,6 +2,7 @@ import type { Session } from '@commitlog/broker';
 import { deadLetterHeaders, encodeBatch, stampBatch } from '@commitlog/record';
 import { expect, it } from 'vitest';
 import { LetterCounts } from '../../src/dead-letters/letter-counts.js';
+import type { LetterRange } from '../../src/state/superseded-letters.js';
 
 it('counts the letters of one group in any range, and reads only what it has not counted', async () => {
   let reads = 0;
@@ -17,9 +18,17 @@ it('counts the letters of one group in any range, and reads only what it has not
     yield { bytes, nextOffset: baseOffset + 300, endOffset: 6000 };
   };
   const counts = new LetterCounts();
-  const counted = async (first: number, end: number, recovery?: string): Promise<number[]> => {
+  const counted = async (
+    first: number,
+    end: number,
+    recovery?: string,
+    superseded: LetterRange[] = [],
+  ): Promise<number[]> => {
     reads = 0;
-    return [await counts.count('bill', { id: 'a', name: 'a.dead', recovery }, { first, end }, { read }), reads];
+    return [
+      await counts.count('bill', { id: 'a', name: 'a.dead', recovery }, { first, end, superseded }, { read }),
+      reads,
+    ];
   };
   expect(await counted(0, 3000)).toEqual([1000, 10]);
   expect(await counted(0, 3000)).toEqual([1000, 0]);
@@ -27,4 +36,7 @@ it('counts the letters of one group in any range, and reads only what it has not
   expect(await counted(601, 3001)).toEqual([800, 1]);
   expect(await counted(0, 3001)).toEqual([1001, 3]);
   expect(await counted(0, 3000, 'recovered')).toEqual([1000, 10]);
+  expect(await counted(0, 3000, 'recovered', [[300, 600]])).toEqual([900, 2]);
+  expect(await counted(0, 3000, 'recovered', [[300, 600]])).toEqual([900, 0]);
+  expect(await counted(0, 3000, 'recovered')).toEqual([1000, 1]);
 });

@@ -30,3 +30,9 @@ it('marks the cursor of a replay, but not that of another reader of the letters'
 it('does not continue a replay whose progress is unknown', () => {
   expect(restored().of(bill, 'in', 20).replayEnds).toBeUndefined();
 });
+
+it('skips no record after a reset, and supersedes no letter after the restored ones', () => {
+  const supersededLetters = new Map([['dead', [[3, 9] as const]]]);
+  const reset = { ...bill, repeats: new Map([['in', true]]), supersededLetters };
+  expect(restored().of(reset, 'in', 20)).toEqual({ repeatsUntil: 20, superseded: { id: 'new', ranges: [[3, 4]] } });
+});

@@ -1,0 +1,48 @@
+/*
+ * After a reset or a seek, a group handles records again that have pending dead letters. Such a
+ * letter is superseded once its record is processed, or has a newer letter. Only the member knows
+ * that: a cursor also passes records that a seek, a reset, a trim or compaction has skipped.
+ */
+
+/** Offsets of a dead-letter log, from `first` to before `next`. */
+export type LetterRange = readonly [first: number, next: number];
+
+/** A dead-letter log. After a recovery, it may have other letters at the same offsets. */
+interface LetterLog {
+  readonly id: string;
+  readonly recovery?: string | undefined;
+}
+
+export interface SupersededLetters extends LetterLog {
+  readonly ranges: readonly LetterRange[];
+}
+
+/** Beyond this number, the oldest ranges are dropped, so their letters may be pending again. */
+const rangesMax = 100;
+
+/** The ranges that apply to a log. Stored ones are in order, and do not touch. */
+export function supersededIn(log: LetterLog, superseded: SupersededLetters | undefined): readonly LetterRange[] {
+  return superseded?.id === log.id && superseded.recovery === log.recovery ? superseded.ranges : [];
+}
+
+export function isWithin(ranges: readonly LetterRange[], offset: number): boolean {
+  return ranges.some(([first, next]) => first <= offset && offset < next);
+}
+
+export function withSuperseded(stored: SupersededLetters | undefined, added: SupersededLetters): SupersededLetters {
+  const ranges: [first: number, next: number][] = [];
+  for (const [first, next] of [...supersededIn(added, stored), ...added.ranges].sort(([a], [b]) => a - b)) {
+    const last = ranges.at(-1);
+    if (last !== undefined && first <= last[1]) last[1] = Math.max(last[1], next);
+    else if (first < next) ranges.push([first, next]);
+  }
+  return { ...added, ranges: ranges.slice(-rangesMax) };
+}
+
+/** The parts of a range that are not superseded. */
+export function remainingOf([first, end]: LetterRange, superseded: readonly LetterRange[]): readonly LetterRange[] {
+  const starts = [first, ...superseded.map(([, next]) => Math.max(first, next))];
+  return starts
+    .map((start, at): LetterRange => [start, Math.min(end, superseded[at]?.[0] ?? end)])
+    .filter(([start, next]) => start < next);
+}
