@@ -46,7 +46,9 @@ export class Callers {
       const firstOffset = offset + 1;
       offset += entry.count;
       if (!this.#end(entry)) continue;
-      entry.resolve(entry.wantsFirstOffset ? { firstOffset, offset, term, timeMs } : { offset, term, timeMs });
+      const { resolve, partition } = entry;
+      if (partition !== undefined) resolve({ offset, term, timeMs, partition });
+      else resolve(entry.wantsFirstOffset ? { firstOffset, offset, term, timeMs } : { offset, term, timeMs });
     }
   }
 

@@ -12,18 +12,21 @@ import {
 import { BufferPool } from '@commitlog/runtime';
 import type { Context } from '@opentelemetry/api';
 import type { CommitlogError } from '../errors.js';
+import type { InPartition } from '../public/reading.js';
 import type { Appended, AppendedBatch } from '../public/record.js';
 
 /** One append and its caller. All its records are in the same batch. */
 export interface PendingAppend {
   /** The caller's promise. */
   readonly promise: Promise<Appended>;
-  readonly resolve: (appended: Appended | AppendedBatch) => void;
+  readonly resolve: (appended: Appended | AppendedBatch | (Appended & InPartition)) => void;
   readonly reject: (error: CommitlogError) => void;
   /** Number of records, at least 1. */
   readonly count: number;
   /** Whether the caller also gets the offset of the first record. */
   readonly wantsFirstOffset: boolean;
+  /** The number of the partition, if the caller also gets that. */
+  readonly partition: number | undefined;
   /** Start time by the monotonic clock. */
   readonly sinceMs: number;
   /** Unsubscribes from the signal that can cancel the append. */
@@ -36,7 +39,12 @@ export interface PendingAppend {
   trace: Context | undefined;
 }
 
-export function pendingAppend(count: number, wantsFirstOffset: boolean, sinceMs: number): PendingAppend {
+export function pendingAppend(
+  count: number,
+  wantsFirstOffset: boolean,
+  partition: number | undefined,
+  sinceMs: number,
+): PendingAppend {
   let resolve!: PendingAppend['resolve'];
   let reject!: PendingAppend['reject'];
   const promise = new Promise<Appended>((resolved, rejected) => {
@@ -49,6 +57,7 @@ export function pendingAppend(count: number, wantsFirstOffset: boolean, sinceMs:
     reject,
     count,
     wantsFirstOffset,
+    partition,
     sinceMs,
     unlink: undefined,
     isOver: false,

@@ -85,6 +85,10 @@ export class Sender {
   readonly #openers: Openers;
   readonly #limitRefresh: LimitRefresh;
   readonly #resume = (): void => this.#pump();
+  readonly #duePump = (): void => {
+    this.#isPumpDue = false;
+    this.#pump();
+  };
 
   constructor(settings: SenderSettings, components: SenderComponents) {
     this.#settings = settings;
@@ -141,9 +145,11 @@ export class Sender {
 
   /**
    * Appends a record after all earlier ones. Do not change its bytes until the promise settles.
+   *
+   * @param partition is added to the result, which saves a second promise for each record
    */
-  append(record: RecordInput, expectedOffset?: number, signal?: AbortSignal): Promise<Appended> {
-    return this.#append([record], false, expectedOffset, signal);
+  append(record: RecordInput, expectedOffset?: number, signal?: AbortSignal, partition?: number): Promise<Appended> {
+    return this.#append([record], false, expectedOffset, signal, partition);
   }
 
   /** Appends one or more records in the same batch, like {@link append}. */
@@ -301,6 +307,7 @@ export class Sender {
     wantsFirstOffset: boolean,
     expectedOffset?: number,
     signal?: AbortSignal,
+    partition?: number,
   ): Promise<Appended> {
     const refusal = this.#admission.refusalOf(signal);
     if (refusal !== undefined) {
@@ -309,7 +316,7 @@ export class Sender {
       else this.#callers.remember(refusal);
       return rejected(refusal);
     }
-    const entry = pendingAppend(records.length, wantsFirstOffset, this.#with.clock.monotonicMs());
+    const entry = pendingAppend(records.length, wantsFirstOffset, partition, this.#with.clock.monotonicMs());
     this.#callers.add(entry, signal);
     this.#unsent.add({ entry, records: this.#with.observer?.appending?.(entry, records) ?? records, expectedOffset });
     this.#schedulePump();
@@ -326,10 +333,7 @@ export class Sender {
   #schedulePump(): void {
     if (this.#isPumpDue || this.#unsent.batches.length === 0) return;
     this.#isPumpDue = true;
-    this.#with.defer(() => {
-      this.#isPumpDue = false;
-      this.#pump();
-    });
+    this.#with.defer(this.#duePump);
   }
 
   /**

@@ -22,7 +22,7 @@ import type { Groups } from '../public/groups.js';
 import type { Logs, PartitionedLogSettings } from '../public/logs.js';
 import { optionsCheck, requireSignal } from '../public/options.js';
 import type { Producer, ProducerSettings } from '../public/producer.js';
-import type { ReadFrom, Reading, ReadOptions } from '../public/reading.js';
+import type { InPartition, ReadFrom, Reading, ReadOptions } from '../public/reading.js';
 import {
   type AppendBatchOptions,
   type Appended,
@@ -79,6 +79,11 @@ export class LogHandle<T> implements Commitlog<T> {
   }
 
   append(value: T, options: AppendOptions = {}): Promise<Appended> {
+    return this.#append(value, options);
+  }
+
+  /** @param partition is added to the result */
+  #append(value: T, options: AppendOptions, partition?: number): Promise<Appended> {
     try {
       requireAppendOptions(options);
       const { expectedOffset, signal } = options;
@@ -89,7 +94,7 @@ export class LogHandle<T> implements Commitlog<T> {
         hasRecordOptions(options) ? options : undefined,
         components.clock.wallMs(),
       );
-      return appends.append(record, expectedOffset, signal);
+      return appends.append(record, expectedOffset, signal, partition);
     } catch (error) {
       return rejected(error);
     }
@@ -274,6 +279,8 @@ export class LogHandle<T> implements Commitlog<T> {
         directories,
         strays,
         client: this.#scope.first,
+        append: (partition, value, options) =>
+          handles[partition]!.#append(value, options, partition) as Promise<Appended & InPartition>,
         prepare: (partition, value, options) => handles[partition]!.#prepare(value, options),
       },
     );

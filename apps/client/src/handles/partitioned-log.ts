@@ -35,6 +35,7 @@ export interface PartitionsComponents<T> {
   /** Only for a compacted log. */
   readonly strays: StrayDeletions | undefined;
   readonly client: Pick<LogScope, 'keyOrder' | 'finishBeforeClose' | 'components'>;
+  readonly append: (partition: number, value: T, options: KeyedAppendOptions) => Promise<Appended & InPartition>;
   /** Encodes a record for a later append, because the program may change the value meanwhile. */
   readonly prepare: (partition: number, value: T, options: KeyedAppendOptions) => () => Promise<Appended>;
 }
@@ -49,11 +50,12 @@ export class Partitions<T> implements PartitionedLog<T> {
   readonly #directories: PartitionsComponents<T>['directories'];
   readonly #strays: StrayDeletions | undefined;
   readonly #client: PartitionsComponents<T>['client'];
+  readonly #append: PartitionsComponents<T>['append'];
   readonly #prepare: PartitionsComponents<T>['prepare'];
 
   constructor(
     { name, hash, ids }: PartitionsInit,
-    { logs, directories, strays, client, prepare }: PartitionsComponents<T>,
+    { logs, directories, strays, client, append, prepare }: PartitionsComponents<T>,
   ) {
     this.name = name;
     this.hash = hash;
@@ -63,6 +65,7 @@ export class Partitions<T> implements PartitionedLog<T> {
     this.#directories = directories;
     this.#strays = strays;
     this.#client = client;
+    this.#append = append;
     this.#prepare = prepare;
   }
 
@@ -71,27 +74,36 @@ export class Partitions<T> implements PartitionedLog<T> {
   }
 
   append(value: T, options: KeyedAppendOptions): Promise<Appended & InPartition> {
-    return this.#route(options?.key, (log, partition) => {
-      const { key, signal } = options;
-      if (!this.#client.keyOrder.mustWait(this.name, key)) return log.append(value, options);
-      return this.#inOrder({ key, signal, isDeletion: false }, this.#prepare(partition, value, options));
-    });
+    try {
+      const key = options?.key;
+      const partition = this.#numberOf(key);
+      if (!this.#client.keyOrder.mustWait(this.name, key)) return this.#append(partition, value, options);
+      const write = this.#prepare(partition, value, options);
+      return withPartition(partition, this.#inOrder({ key, signal: options.signal, isDeletion: false }, write));
+    } catch (error) {
+      return rejected(error);
+    }
   }
 
   delete(key: Uint8Array | string, options: DeleteOptions = {}): Promise<Appended & InPartition> {
-    return this.#route(key, (log, partition) => {
+    try {
+      const partition = this.#numberOf(key);
+      const log = this.partitions[partition]!;
       const strays = this.#strays;
-      if (strays === undefined) return log.delete(key, options);
+      if (strays === undefined) return withPartition(partition, log.delete(key, options));
       requireOptions(options);
       requireSignal(options.signal);
       const record = { ...options, key: typeof key === 'string' ? key : Uint8Array.from(key) };
-      return this.#inOrder({ key, signal: options.signal, isDeletion: true }, async () => {
+      const deleted = this.#inOrder({ key, signal: options.signal, isDeletion: true }, async () => {
         const appended = await log.delete(record.key, record);
         const { warning } = await strays.delete(record, partition);
         if (warning !== undefined) this.#client.components.warn?.(warning);
         return appended;
       });
-    });
+      return withPartition(partition, deleted);
+    } catch (error) {
+      return rejected(error);
+    }
   }
 
   async deleteStray(options: KeyedAppendOptions, append?: AppendStray): Promise<DeletedStrays> {
@@ -100,26 +112,6 @@ export class Partitions<T> implements PartitionedLog<T> {
 
   #inOrder(what: Omit<KeyedWrite, 'log'>, write: () => Promise<Appended>): Promise<Appended> {
     return this.#client.finishBeforeClose(this.#client.keyOrder.run({ ...what, log: this.name }, write));
-  }
-
-  #route(
-    key: Uint8Array | string,
-    append: (log: Commitlog<T>, partition: number) => Promise<Appended>,
-  ): Promise<Appended & InPartition> {
-    try {
-      const partition = this.#numberOf(key);
-      const appended: Promise<Appended & InPartition> = append(this.partitions[partition]!, partition).then(
-        ({ offset, term, timeMs }) => ({ offset, term, timeMs, partition }),
-        (error: unknown) => {
-          // Avoid an unhandled rejection when no caller awaits this promise.
-          appended.catch(() => {});
-          throw error;
-        },
-      );
-      return appended;
-    } catch (error) {
-      return rejected(error);
-    }
   }
 
   read(options: PartitionedReadOptions = {}): PartitionedReading<T> {
@@ -167,4 +159,11 @@ export class Partitions<T> implements PartitionedLog<T> {
     if (Array.isArray(offsets) && offsets.length <= count && offsets.every(isValid)) return;
     throw invalidCall(`offsets: expected a list of up to ${count} offsets, by partition, got ${inspect(offsets)}`);
   }
+}
+
+function withPartition(partition: number, write: Promise<Appended>): Promise<Appended & InPartition> {
+  const written = write.then((appended) => ({ ...appended, partition }));
+  // Avoid an unhandled rejection when no caller awaits this promise.
+  written.catch(() => {});
+  return written;
 }
