@@ -5,6 +5,14 @@ test('selects a partition by the CRC-32 of zlib', () => {
   expect(partitionOf('123456789', { count: 1000, hash: 'crc32' })).toBe(0xcbf4_3926 % 1000);
 });
 
+test.each(['', 'k', '\0\x7f', 'k\x80', 'thé', '茶', '🍵', '\ud83c', 'k'.repeat(48), 'k'.repeat(49)])(
+  'selects the same partition for the text %j as for its bytes',
+  (key) => {
+    const partitioning = { count: 2 ** 32, hash: 'crc32' } as const;
+    expect(partitionOf(key, partitioning)).toBe(partitionOf(Buffer.from(key), partitioning));
+  },
+);
+
 test.each([
   ['21', -973_932_308],
   ['foobar', -790_332_482],

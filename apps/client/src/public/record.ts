@@ -205,8 +205,23 @@ export function headersOf(input: HeadersInput): RecordHeader[] {
 
 /** Encodes text as UTF-8, and returns other values unchanged. */
 function bytesOf<B>(value: B | string): B | Uint8Array {
-  // Not `TextEncoder`, which allocates an `ArrayBuffer` for each key.
-  return typeof value === 'string' ? Buffer.from(value) : value;
+  return typeof value === 'string' ? utf8Of(value) : value;
+}
+
+/** Up to this length, a loop is faster than a call of Node.js. */
+const loopLengthMax = 32;
+
+/** Not by `TextEncoder`, which allocates an `ArrayBuffer` for each key. */
+function utf8Of(text: string): Uint8Array {
+  if (text.length > loopLengthMax) return Buffer.from(text);
+  const bytes = Buffer.allocUnsafe(text.length);
+  for (let at = 0; at < text.length; at += 1) {
+    const code = text.charCodeAt(at);
+    // Only ASCII has one byte for each character.
+    if (code >= 0x80) return Buffer.from(text);
+    bytes[at] = code;
+  }
+  return bytes;
 }
 
 function isList(input: HeadersInput): input is Extract<HeadersInput, readonly unknown[]> {

@@ -39,6 +39,18 @@ test('opens by its name, with its hash and content type', async () => {
   await expect(typed.append('tea', { key: 'abc' })).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
 });
 
+test('stores text keys as UTF-8, and acknowledges each record with its place', async () => {
+  const log = await client.partitioned('texts', 3);
+  const texts = ['', 'k', 'k\x7f', 'k\x80', 'thé', '🍵', 'k'.repeat(32), 'k'.repeat(33)];
+  const appended = await Promise.all(texts.map((key) => log.append(key, { key })));
+  const records = await all(log.read());
+  for (const [at, text] of texts.entries()) {
+    const { key, offset, term, timeMs, partition } = records.find(({ value }) => value === text)!;
+    expect(key).toEqual(Buffer.from(text));
+    expect(appended[at]).toStrictEqual({ offset, term, timeMs, partition });
+  }
+});
+
 test('a read continues at offsets, and at a cursor', async () => {
   const first = await all(sales.read({ limit: 2, cursor: 'export' }));
   const offsets: number[] = [];
