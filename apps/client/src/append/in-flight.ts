@@ -9,6 +9,11 @@ const inFlightMax = 8;
  * more records.
  */
 const concurrentBytesMin = 64 * 1024;
+/**
+ * A partition multiplies that size by the number of partitions, up to this factor. The others keep
+ * the servers busy meanwhile, and larger batches cost less per record.
+ */
+const partitionFactorMax = 4;
 
 /**
  * The batches that have a sequence and no outcome yet. A batch stays in flight when its stream ends
@@ -55,7 +60,8 @@ export class InFlight {
   maySend(batch: PendingBatch, producer: ProducerIdentity, isUrgent: boolean): boolean {
     if (this.isEmpty) return true;
     if (batch.isConditional || this.#batches[0]!.isConditional) return false;
-    const isFull = batch.byteLength >= concurrentBytesMin || this.#unsent.batches.length > 1;
+    const factor = Math.min(this.#with.wire.partitionCount ?? 1, partitionFactorMax);
+    const isFull = batch.byteLength >= factor * concurrentBytesMin || this.#unsent.batches.length > 1;
     return (isFull || isUrgent) && this.#batches.length < Math.min(inFlightMax, producer.inFlightMax);
   }
 

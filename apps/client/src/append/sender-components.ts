@@ -32,6 +32,8 @@ export interface Wire {
   delays?(request: 'open' | 'send', resume: () => void): boolean;
   /** The largest batch that the cluster accepts, in bytes. Known once the producer is open. */
   readonly batchBytesMax: number;
+  /** If the log is a partition: the number of all partitions. */
+  readonly partitionCount?: number | undefined;
   /** Why requests may be waiting, although none has failed. */
   readonly trouble?: ApiError | undefined;
   /** Updates `batchBytesMax`, if it can change. Then calls `onOver`, also without a response. */

@@ -93,6 +93,10 @@ export class ProducerWire implements Wire {
     return this.#with.directory.batchBytesMax;
   }
 
+  get partitionCount(): number | undefined {
+    return this.#partitioning?.count;
+  }
+
   get trouble(): ApiError | undefined {
     if (this.#delayed !== undefined)
       return new ApiError('UNAVAILABLE', 'earlier requests of this client are unanswered');

@@ -15,6 +15,7 @@ interface Sent {
 class ScriptedWire implements Wire {
   batchBytesMax = 2 ** 20;
   refreshLimit?: (onOver: () => void) => void;
+  partitionCount: number | undefined;
   opens = 0;
   resets = 0;
   readonly sent: Sent[] = [];

@@ -44,6 +44,23 @@ test('sends a refused batch again without its cancelled record', async () => {
   expect(others).toEqual([{ offset: 4 }, { offset: 5 }]);
 });
 
+test.each([
+  { partitions: undefined, counts: [1, 1, 1, 1, 1] },
+  { partitions: 1, counts: [1, 1, 1, 1, 1] },
+  { partitions: 2, counts: [1, 2, 2] },
+  { partitions: 100, counts: [1, 4] },
+])('with $partitions partitions, batches in flight have $counts records', async ({ partitions, counts }) => {
+  const { sender, wire, clock, opened } = openSender();
+  wire.partitionCount = partitions;
+  void sender.open();
+  opened();
+  for (const name of 'abcde') {
+    outcomeOf(sender.append({ value: big(name) }));
+    await clock.pass(0);
+  }
+  expect(wire.sent.map(({ count }) => count)).toEqual(counts);
+});
+
 test('repeats the same batches after the memory of an earlier one was reused', async () => {
   const { sender, wire, clock, opened } = openSender();
   const append = async (name: string): Promise<void> => {
