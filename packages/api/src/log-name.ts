@@ -5,9 +5,9 @@ export const defaultLog = 'default';
 
 /** Maximum length of a name. */
 const charactersMax = 512;
-/** One part of a name, as long as the name of a Kafka topic. Parts are separated by `/`. */
-const partPattern = /^\w[\w.-]{0,248}$/;
-/** The same before the feature `kafka`. */
+/** Parts that are separated by `/`, each as long as the name of a Kafka topic. */
+const namePattern = /^\w[\w.-]{0,248}(?:\/\w[\w.-]{0,248})*$/;
+/** One part of a name before the feature `kafka`. */
 const classicPartPattern = /^[A-Za-z0-9][\w.-]{0,127}$/;
 
 /**
@@ -16,7 +16,7 @@ const classicPartPattern = /^[A-Za-z0-9][\w.-]{0,127}$/;
  */
 export function isLogName(name: string): boolean {
   if (name.length > charactersMax || name.includes('..')) return false;
-  return name.split('/').every((part) => partPattern.test(part));
+  return namePattern.test(name);
 }
 
 /** Whether nodes and clients from before the feature `kafka` accept this name of a log, too. */
