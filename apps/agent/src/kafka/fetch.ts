@@ -40,6 +40,9 @@ interface Wanted extends Pick<PartitionRequest, 'partition' | 'partitionMaxBytes
 
 interface Known {
   readonly reader: PartitionReader;
+  /** A new topic may have an old name, and a topic's settings may change. */
+  readonly topicId: string;
+  readonly usesLogAppendTime: boolean;
   /** The number of the last request that has used it. */
   lastRequest: number;
   /** The number of the last request whose answer was filled from it first. */
@@ -73,7 +76,7 @@ class Fetcher {
   readonly #client: KafkaClient;
   readonly #with: FetchComponents;
   readonly #readAhead: ReadAhead;
-  /** By topic id and partition. */
+  /** By the name of the log. */
   readonly #readers = new Map<string, Known>();
   #requests = 0;
   /** Wakes the request that waits. */
@@ -103,7 +106,7 @@ class Fetcher {
     const byTopic = request.topics.map(({ partitions }, at) =>
       partitions.map((each) => this.#wanted(found.get(names[at]!)!, each)),
     );
-    const all = byTopic.flat();
+    const all = byTopic.length === 1 ? byTopic[0]! : byTopic.flat();
     this.#readAhead.isAwaited = true;
     await this.#untilReady(all, request);
     this.#fill(all, Math.min(request.maxBytes, Math.max(context.answerBytesMax(), answerBytesMin)));
@@ -126,18 +129,18 @@ class Fetcher {
         throw new KafkaError('OFFSET_OUT_OF_RANGE', `expected an offset from 0 to 2^53 − 1, found ${offset}`);
       }
       const { usesLogAppendTime } = recordRulesOf(topic.settings);
-      const key = `${topic.id}/${partition}/${usesLogAppendTime}`;
-      let known = this.#readers.get(key);
+      let known = this.#readers.get(log);
       if (known?.lastRequest === this.#requests) throw new KafkaError('INVALID_REQUEST', `"${log}" is named twice`);
-      if (known?.reader.offset !== offset) {
+      const isSame = known?.topicId === topic.id && known.usesLogAppendTime === usesLogAppendTime;
+      if (!isSame || known?.reader.offset !== offset) {
         const { broker, watches, memory } = this.#with;
         if (known === undefined) memory.addFixed(readerBytes);
         known?.reader.close();
         const heldBytesMax = Math.min(Math.max(partitionMaxBytes, 1), partitionBytesMax);
         const components = { broker, watches, caller: this.#client.caller, owner: this.#readAhead };
         const reader = new PartitionReader({ log, offset, heldBytesMax, usesLogAppendTime }, components);
-        known = { reader, lastRequest: 0, lastFirst: known?.lastFirst ?? 0 };
-        this.#readers.set(key, known);
+        known = { reader, topicId: topic.id, usesLogAppendTime, lastRequest: 0, lastFirst: known?.lastFirst ?? 0 };
+        this.#readers.set(log, known);
       }
       known.lastRequest = this.#requests;
       return { partition, partitionMaxBytes, log, source: known };
@@ -149,7 +152,8 @@ class Fetcher {
   /** Waits for enough records, an error, or the end of the request's time. */
   async #untilReady(wanted: readonly Wanted[], { minBytes, maxWaitMs }: RequestOf<'Fetch'>): Promise<void> {
     const { clock } = this.#with;
-    const readers = wanted.flatMap(({ source }) => (source instanceof KafkaError ? [] : source.reader));
+    const readers: PartitionReader[] = [];
+    for (const { source } of wanted) if (!(source instanceof KafkaError)) readers.push(source.reader);
     const waitMs = readers.length < wanted.length || minBytes <= 0 ? 0 : Math.min(maxWaitMs, waitMsMax);
     const beganMs = clock.monotonicMs();
     this.#readAhead.want(readers);

@@ -30,6 +30,17 @@ export class Pace {
     this.#signal.throwIfAborted();
   }
 
+  /**
+   * Counts an item without a promise, for a loop that stays synchronous between its pauses.
+   *
+   * @returns `false` if the loop must await {@link next} instead
+   */
+  tryNext(): boolean {
+    if ((this.#items + 1) % this.#itemsMax === 0 || this.#signal.aborted) return false;
+    this.#items += 1;
+    return true;
+  }
+
   /** Works on an item together with others. */
   run<Result>(work: () => Promise<Result>): Promise<Result> {
     return this.#limit.run(() => this.next().then(work));

@@ -265,10 +265,11 @@ export class PartitionReader {
     this.state = state;
     const { heldBytes } = this;
     const usedBytes = heldBytes + this.#held.length * bufferBytes + this.#readBytes();
-    const growth = [heldBytes - this.#counted.heldBytes, usedBytes - this.#counted.usedBytes] as const;
+    const heldGrowth = heldBytes - this.#counted.heldBytes;
+    const usedGrowth = usedBytes - this.#counted.usedBytes;
     this.#counted.heldBytes = heldBytes;
     this.#counted.usedBytes = usedBytes;
-    this.#with.owner.onChange(this, ...growth);
+    this.#with.owner.onChange(this, heldGrowth, usedGrowth);
   }
 
   /** A read keeps its last slice, and loads the next one in advance. */
@@ -281,5 +282,5 @@ export class PartitionReader {
 
 /** The base offset of a batch of Kafka, plus the offset delta of its last record, plus 1. */
 function offsetAfter(batch: Buffer): number {
-  return Number(batch.readBigInt64BE(0)) + batch.readInt32BE(23) + 1;
+  return batch.readUInt32BE(0) * 2 ** 32 + batch.readUInt32BE(4) + batch.readInt32BE(23) + 1;
 }

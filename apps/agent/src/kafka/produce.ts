@@ -27,22 +27,24 @@ export interface ProduceComponents {
 
 type PartitionRequest = RequestOf<'Produce'>['topicData'][number]['partitionData'][number];
 type TopicAnswer = NonNullable<ResponseOf<'Produce'>['responses']>[number];
-type Outcome = Omit<NonNullable<TopicAnswer['partitionResponses']>[number], 'index'>;
+type PartitionAnswer = NonNullable<TopicAnswer['partitionResponses']>[number];
 
-/** The appends of a request for one topic, which have their place in the order of the session. */
+/** The appends of a request, which have their place in the order of the session. */
 interface Queued {
-  readonly name: string;
-  readonly batches: readonly QueuedBatch[];
+  readonly topics: readonly { readonly name: string; readonly batches: readonly QueuedBatch[] }[];
+  /** Resolves when every batch has its answer. */
+  readonly settled: Promise<unknown>;
 }
 
 interface QueuedBatch {
   readonly index: number;
+  /** Names its topic and index, even if they do not exist. */
   readonly partition: string;
-  /** Resolves when `outcome` is set. */
-  settled: Promise<void>;
-  outcome?: Outcome;
-  /** Ends its wait in the session. */
-  giveUp?: () => void;
+  /** Set once the session has the batch. */
+  log: string | undefined;
+  /** Set until the batch has failed. */
+  admitted: Admitted | undefined;
+  answer: PartitionAnswer | undefined;
 }
 
 /** Bounds for the timeout of a request. Some clients send 0 or −1. */
@@ -78,77 +80,80 @@ class Appends {
     // The lookup of a topic may wait, and later requests must not overtake this one.
     const queued = this.#queued.then(() => this.#queue(request, context));
     // As in Kafka, the timeout begins when the earlier requests are answered.
-    const answered = Promise.all([queued, this.#answered]).then(([topics]) => this.#answer(topics, request.timeoutMs));
+    const answered = Promise.all([queued, this.#answered]).then(([own]) => this.#answer(own, request.timeoutMs));
     this.#queued = queued;
     this.#answered = answered;
     return answered;
   }
 
-  async #answer(topics: readonly Queued[], wantedMs: number): Promise<ResponseOf<'Produce'>> {
-    const batches = topics.flatMap((topic) => topic.batches);
+  async #answer({ topics, settled }: Queued, wantedMs: number): Promise<ResponseOf<'Produce'>> {
     await new Promise<unknown>((resolve, reject) => {
       const waitMs = Math.min(Math.max(wantedMs, timeoutMs.min), timeoutMs.max);
       const timer = this.#with.clock.after(waitMs, () => resolve(undefined));
-      Promise.all(batches.map(({ settled }) => settled))
-        .finally(() => timer.cancel())
-        .then(resolve, reject);
+      settled.finally(() => timer.cancel()).then(resolve, reject);
     });
-    for (const { partition, outcome, giveUp } of batches) {
-      // The client will send the batch again, so the node should not append it, too.
-      if (outcome === undefined) giveUp?.();
-      if (outcome?.baseOffset === undefined) this.#failures.told(partition);
-    }
-    const responses = topics.map((topic) => ({
-      name: topic.name,
-      partitionResponses: topic.batches.map(({ index, outcome = timedOut.fields }) => ({ index, ...outcome })),
+    const responses = topics.map(({ name, batches }) => ({
+      name,
+      partitionResponses: batches.map((batch) => this.#answerOf(batch)),
     }));
     return { responses };
   }
 
-  async #queue({ topicData }: RequestOf<'Produce'>, context: RequestContext): Promise<readonly Queued[]> {
-    const topics = await this.#client.topics.findEach(topicData.map(({ name }) => name));
-    const pace = new Pace({ clock: this.#with.clock, signal: this.#client.caller.signal });
-    const queued: Queued[] = [];
-    for (const { name, partitionData } of topicData) {
-      const batches: QueuedBatch[] = [];
-      for (const { index, records } of partitionData) {
-        await pace.next();
-        const batch: QueuedBatch = { index, partition: `${name}/${index}`, settled: Promise.resolve() };
-        batch.settled = this.#append(batch, topics.get(name)!, records, context).then((outcome) => {
-          batch.outcome = outcome;
-        });
-        // Avoid an unhandled rejection during a pause: `produce` throws a defect.
-        batch.settled.catch(() => {});
-        batches.push(batch);
-      }
-      // After a timeout, the batches may still be in memory.
-      context.countUntil?.(Promise.allSettled(batches.map(({ settled }) => settled)));
-      queued.push({ name, batches });
+  #answerOf(batch: QueuedBatch): PartitionAnswer {
+    const { index, partition, log, answer } = batch;
+    if (answer === undefined && log !== undefined) {
+      // The client will send the batch again, so the node should not append it, too.
+      fail(batch, timedOut);
+      this.#client.session.giveUpAppends(log);
     }
-    return queued;
+    if (answer?.baseOffset === undefined) this.#failures.told(partition);
+    return answer ?? { index, ...timedOut.fields };
   }
 
-  /** Passes the batch to the session before it returns. */
+  /** The batches reach the session in one synchronous loop, so that it can send them together. */
+  async #queue({ topicData }: RequestOf<'Produce'>, context: RequestContext): Promise<Queued> {
+    const found = await this.#client.topics.findEach(topicData.map(({ name }) => name));
+    const pace = new Pace({ clock: this.#with.clock, signal: this.#client.caller.signal });
+    const appends = new RunningAppends();
+    // After a timeout, the batches may still be in memory.
+    context.countUntil?.(appends.ended);
+    const topics: Queued['topics'][number][] = [];
+    try {
+      for (const { name, partitionData } of topicData) {
+        const topic = found.get(name)!;
+        const logs = topic instanceof KafkaError ? [] : topic.logs;
+        const batches: QueuedBatch[] = [];
+        for (const { index, records } of partitionData) {
+          if (!pace.tryNext()) await pace.next();
+          // A new string would be hashed again for each batch.
+          const partition = logs.length > 1 && index in logs ? logs[index]! : `${name}/${index}`;
+          const batch: QueuedBatch = { index, partition, log: undefined, admitted: undefined, answer: undefined };
+          appends.add(this.#append(batch, topic, records, context));
+          batches.push(batch);
+        }
+        topics.push({ name, batches });
+      }
+    } finally {
+      appends.end();
+    }
+    return { topics, settled: appends.settled };
+  }
+
+  /** Passes the batch to the session before it returns. Sets its answer. */
   async #append(
     queued: QueuedBatch,
     topic: Topic | KafkaError,
     records: PartitionRequest['records'],
     { quota }: RequestContext,
-  ): Promise<Outcome> {
+  ): Promise<void> {
     const { session } = this.#client;
+    const { index } = queued;
     const observe = this.#with.observeAppend();
     const number = sequenceNumberOf(records);
-    let log = '';
-    let admitted: Admitted | undefined;
-    const failed = (error: KafkaError): void => {
-      admitted?.failed(error);
-      // After a timeout the client has been told, and may already have sent the batch again.
-      admitted = undefined;
-    };
     try {
-      admitted = this.#failures.admit(queued.partition, number);
+      queued.admitted = this.#failures.admit(queued.partition, number);
       if (topic instanceof KafkaError) throw topic;
-      log = logOf(topic, queued.index);
+      const log = logOf(topic, index);
       // Before the conversion, which may decompress.
       session.require('produce', log);
       const { batchBytesMax = Number.POSITIVE_INFINITY, usesLogAppendTime } = recordRulesOf(topic.settings);
@@ -157,22 +162,62 @@ class Appends {
         throw new KafkaError('MESSAGE_TOO_LARGE', message);
       }
       const batch = fromKafkaBatch(records, { batchBytesMax: this.#with.batchBytesMax(), quota });
-      queued.giveUp = () => {
-        failed(timedOut);
-        session.giveUpAppends(log);
-      };
-      const options = number && { registersProducer: true, needsPrevious: admitted.needsPrevious };
+      queued.log = log;
+      const options = number && { registersProducer: true, needsPrevious: queued.admitted.needsPrevious };
       const { baseOffset, appendTime } = await session.append({ log }, batch, options);
       observe();
-      return { baseOffset, ...(usesLogAppendTime && { logAppendTimeMs: appendTime }) };
+      queued.answer = usesLogAppendTime ? { index, baseOffset, logAppendTimeMs: appendTime } : { index, baseOffset };
     } catch (cause) {
       const error = kafkaErrorOf(cause);
-      failed(error);
+      fail(queued, error);
       observe(error);
-      if (error.code !== 'UNKNOWN_PRODUCER_ID') return error.fields;
       // Java's producer starts again only if it learns the start of the log.
-      const info = await session.logs.info({ log }).catch(() => undefined);
-      return { ...error.fields, logStartOffset: info?.startOffset };
+      const log = error.code === 'UNKNOWN_PRODUCER_ID' ? queued.log : undefined;
+      const info = log === undefined ? undefined : await session.logs.info({ log }).catch(() => undefined);
+      queued.answer = { index, ...error.fields, logStartOffset: info?.startOffset };
     }
   }
+}
+
+function fail(batch: QueuedBatch, error: KafkaError): void {
+  batch.admitted?.failed(error);
+  // After a timeout the client has been told, and may already have sent the batch again.
+  batch.admitted = undefined;
+}
+
+/** Waits for the appends of one request, with the same two promises for all of them. */
+class RunningAppends {
+  /** Resolves after `end` and the last append. */
+  readonly ended: Promise<void>;
+  /** The same, but it rejects at the first defect. */
+  readonly settled: Promise<void>;
+  /** Includes the loop that adds them. */
+  #count = 1;
+  #onEnded!: () => void;
+  #onDefect!: (error: unknown) => void;
+
+  constructor() {
+    this.ended = new Promise((resolve) => {
+      this.#onEnded = resolve;
+    });
+    this.settled = new Promise((resolve, reject) => {
+      void this.ended.then(resolve);
+      this.#onDefect = (error) => {
+        reject(error);
+        this.end();
+      };
+    });
+    // Avoid an unhandled rejection while earlier requests wait: `produce` throws a defect.
+    this.settled.catch(() => {});
+  }
+
+  add(append: Promise<void>): void {
+    this.#count += 1;
+    append.then(this.end, this.#onDefect);
+  }
+
+  readonly end = (): void => {
+    this.#count -= 1;
+    if (this.#count === 0) this.#onEnded();
+  };
 }
