@@ -6,6 +6,7 @@ import { Application, groupName, inputPrefix } from './application.js';
 import { Coordinators } from './coordinators.js';
 import { CursorView } from './cursor-view.js';
 import { History } from './history.js';
+import { placeOf } from './log-model.js';
 import { Logs } from './logs.js';
 import { checkOutput, outputOf } from './output.js';
 import { drawPlan, type Plan, randomOf } from './plan.js';
@@ -146,6 +147,17 @@ class GroupRun {
     if (happens(0.02) && plan.use === 'run') this.#reset();
     if (happens(0.1) && plan.partitions > 0) this.#logs.compact(random.pick(this.#inputs));
     if (random.chance(0.1)) this.#replay();
+    if (plan.use === 'run' && plan.hangOffset === undefined) this.#repeatLetter();
+  }
+
+  /** An operator moves the group back to a record with a pending letter. */
+  #repeatLetter(): void {
+    for (const { id, name } of this.#inputs) {
+      const record = this.history.letters.pendingOf(id).at(-1);
+      if (record === undefined || !this.#world.random.chance(0.05)) continue;
+      const to = { $case: 'offset', value: BigInt(placeOf(record).offset) } as const;
+      void this.#coordinators.reset({ group: groupName, logs: [name], to, isDryRun: false });
+    }
   }
 
   /** An operator replays the pending dead letters. */

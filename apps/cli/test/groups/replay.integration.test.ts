@@ -103,7 +103,7 @@ const pendingOf = async ({ groups }: Commitlog<string>) => (await groups.describ
 /** Replays the pending letters, and returns their values. */
 async function replayed(client: Commitlog<string>): Promise<string[]> {
   const values: string[] = [];
-  await client.groups.replay('bill');
+  for await (const _ of client.groups.replay('bill'));
   const consumer = client.consumer({ group: 'bill', logs: 'orders' });
   void consumer.run(({ value }) => void values.push(value));
   await expect.poll(() => pendingOf(client), patience).toBe(0);
@@ -134,7 +134,7 @@ it('a letter stays pending if a trim, a reset or a seek skips its record', async
   const { client } = await withLetters();
   await client.groups.reset('bill', { to: 'start' });
   await client.logs.trim('orders', { before: 1 });
-  await client.groups.reset('bill', { to: 2 });
+  await client.groups.reset('bill', { to: { offset: 2 } });
   const values: string[] = [];
   const on = { assigned: () => queueMicrotask(() => consumer.seek('orders', 3)) };
   const consumer: Consumer<string> = client.consumer({ group: 'bill', logs: 'orders', on });
@@ -146,9 +146,9 @@ it('a letter stays pending if a trim, a reset or a seek skips its record', async
 
 it('a restore keeps a reset, and the letters that an earlier one has superseded', async () => {
   const { dir, client, run } = await withLetters();
-  await client.groups.reset('bill', { to: 3 });
+  await client.groups.reset('bill', { to: { offset: 3 } });
   await consume(client, []);
-  await client.groups.reset('bill', { to: 1 });
+  await client.groups.reset('bill', { to: { offset: 1 } });
   expect(await run('backup', 'backup')).toMatchObject({ status: 0 });
   expect(await run('restore', 'backup', 'n2', '--node-id', 'n2')).toMatchObject({ status: 0, err: '' });
   const restored = (await start(dir, 'n2')).client;
