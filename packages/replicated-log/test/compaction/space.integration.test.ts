@@ -1,5 +1,6 @@
 import { encodeBatch } from '@commitlog/record';
 import { afterEach, expect, test } from 'vitest';
+import { checkedCompaction } from '../../src/compaction/compactor.js';
 import { storedExtent } from '../../src/copies/stored-log.js';
 import { CompactionPace, CompactionSpace, type ReplicatedLogSettings } from '../../src/index.js';
 import { Reserve } from '../../src/storage/reserve.js';
@@ -208,6 +209,17 @@ test('an automatic run spares only records that are young', async () => {
   await logs.write('a=1', 'a=2');
   await logs.pass(1000);
   expect(await logs.served()).toMatch(/^10:k0=.* 20:a=1 21:a=2$/);
+});
+
+test('by default, only a request or a shortage compacts the newest records', async () => {
+  const { headMs, headBytes } = checkedCompaction();
+  await start({ retention: { checkMs: 1000 }, compaction: { newBytesMin: 8000, headMs, headBytes } });
+  for (let count = 0; count < 8; count += 1) await logs.write(...round(10));
+  await logs.pass(290_000);
+  expect(logs.runs).toEqual([]);
+  leave(60_000);
+  await logs.until('a run ends', () => logs.runs.length === 1);
+  expect(withoutOffsets(await logs.served())).toHaveLength(10);
 });
 
 test('without steps, an automatic run spares no record', async () => {
