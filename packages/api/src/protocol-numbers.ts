@@ -68,6 +68,8 @@ export const protocolNumbers = {
   strayKeys: 15,
   /** Cursors that note the dead letters ahead of them, so that each is written once. */
   singleLetters: 15,
+  /** Leader epochs for Kafka's clients. */
+  leaderEpochs: 15,
 } as const;
 
 /** The protocol numbers that this release knows, both included. */

@@ -36,6 +36,7 @@ const offered: Readonly<Record<string, Versions>> = {
   DeleteTopics: [1, 6],
   DeleteRecords: [0, 2],
   InitProducerId: [0, 4],
+  OffsetForLeaderEpoch: [2, 4],
   DescribeAcls: [1, 3],
   DescribeConfigs: [1, 4],
   AlterConfigs: [0, 1],

@@ -27,4 +27,10 @@ export {
   type SequenceNumber,
   sequenceNumberOf,
 } from './records/from-kafka.js';
-export { gapMarkerAt, type KafkaBatches, type ToKafkaOptions, toKafkaBatches } from './records/to-kafka.js';
+export {
+  gapMarkerAt,
+  type KafkaBatches,
+  setLeaderEpoch,
+  type ToKafkaOptions,
+  toKafkaBatches,
+} from './records/to-kafka.js';

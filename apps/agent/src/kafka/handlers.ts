@@ -6,6 +6,7 @@ import { type FetchComponents, fetchHandlers } from './fetch.js';
 import { groupAdministrationHandlers } from './group-administration.js';
 import { groupMemberHandlers } from './group-members.js';
 import { groupOffsetHandlers } from './group-offsets.js';
+import { epochHandlers } from './leader-epochs.js';
 import { listOffsetsHandlers } from './list-offsets.js';
 import { type MetadataComponents, metadataHandlers } from './metadata.js';
 import { type ProduceComponents, produceHandlers } from './produce.js';
@@ -22,7 +23,7 @@ export function handlersOf(client: KafkaClient, components: HandlersComponents):
   return {
     ...metadataHandlers(client, components),
     ...produceHandlers(client, components),
-    ...fetchHandlers(client, components),
+    ...epochHandlers(client, components, () => fetchHandlers(client, components)),
     ...listOffsetsHandlers(client, components),
     ...groupMemberHandlers(client, components),
     ...groupOffsetHandlers(client, components),

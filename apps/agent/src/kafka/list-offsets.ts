@@ -4,6 +4,7 @@ import { errorCodes, type Handlers, KafkaError } from '@commitlog/kafka';
 import { appendTimeOf, baseOffsetOf } from '@commitlog/record';
 import type { KafkaClient } from './client.js';
 import { readErrorOf } from './errors.js';
+import { type EpochComponents, leaderEpochOf } from './leader-epochs.js';
 import { Pace } from './pace.js';
 import { type TopicRequestComponents, withDeadline } from './topic-requests.js';
 import { logOf, type Topic } from './topics.js';
@@ -25,18 +26,22 @@ const searchesMax = 64;
  * Finds offsets. Leaders confirm them: Kafka Connect reads its state up to the latest offset, and
  * would miss a part with an outdated one.
  */
-export function listOffsetsHandlers(client: KafkaClient, components: TopicRequestComponents): Handlers {
+export function listOffsetsHandlers(
+  client: KafkaClient,
+  components: TopicRequestComponents & EpochComponents,
+): Handlers {
   return {
     ListOffsets: ({ topics: wanted }) =>
       withDeadline(client, waitMsMax, components, async (session, signal) => {
         const names = wanted.map(({ name }) => name);
         const topics = await client.topics.findEach(names, { isCurrent: true });
+        const leaderEpoch = await leaderEpochOf(components);
         const pace = new Pace({ clock: components.clock, signal }, searchesMax);
         const answers = wanted.map(async ({ name, partitions }) => {
           const positions = partitions.map(async ({ partitionIndex, timestamp }) => {
             try {
               const search = () => positionOf(topics.get(name)!, partitionIndex, timestamp, session);
-              return { partitionIndex, ...(await pace.run(search)) };
+              return { partitionIndex, leaderEpoch, ...(await pace.run(search)) };
             } catch (error) {
               return { partitionIndex, errorCode: errorCodes[readErrorOf(error).code] };
             }

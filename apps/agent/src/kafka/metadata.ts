@@ -4,6 +4,7 @@ import type { Clock } from '@commitlog/runtime';
 import type { ClusterNode } from '../assembly/cluster-node.js';
 import type { KafkaClient } from './client.js';
 import { kafkaErrorOf } from './errors.js';
+import { leaderEpochOf } from './leader-epochs.js';
 import { Pace } from './pace.js';
 import { partitionOf } from './partition-leader.js';
 import type { Topic } from './topics.js';
@@ -13,7 +14,7 @@ export interface MetadataComponents {
   readonly self: string;
   readonly clusterId: string;
   readonly clock: Clock;
-  readonly node: Pick<ClusterNode, 'isMissing'>;
+  readonly node: Pick<ClusterNode, 'isMissing' | 'features' | 'system'>;
   /** Whether the first use of a name creates its log. */
   readonly createsLogs: boolean;
   /** Waits briefly. @throws KafkaError if this node should not tell clients about the cluster */
@@ -26,10 +27,7 @@ type TopicAnswer = NonNullable<ResponseOf<'Metadata'>['topics']>[number];
 /** A topic, or the answer that refuses it. */
 type Found = { readonly topic: Topic } | { readonly topic?: undefined; readonly refusal: TopicAnswer };
 
-/**
- * Tells clients the brokers, the topics and their leaders. Every leader epoch is −1: a node without
- * a replica knows no term. Groups learn of a recovery in another way: see `rewindCursors`.
- */
+/** Tells clients the brokers, the topics and their leaders. */
 export function metadataHandlers(client: KafkaClient, components: MetadataComponents): Handlers {
   const { self, clusterId, clock, createsLogs, untilInformed } = components;
   const { caller, session, topics } = client;
@@ -72,9 +70,11 @@ export function metadataHandlers(client: KafkaClient, components: MetadataCompon
       idOf: (node: string) => client.brokers.idOf(node),
       isMissing: (node: string) => components.node.isMissing(node),
     };
-    const partitions = locations.map((location, index) =>
-      partitionOf(index, location instanceof ApiError ? undefined : location, nodes),
-    );
+    const leaderEpoch = await leaderEpochOf(components);
+    const partitions = locations.map((location, index) => ({
+      ...partitionOf(index, location instanceof ApiError ? undefined : location, nodes),
+      leaderEpoch,
+    }));
     return { name: topic.name, topicId: topic.id, partitions };
   };
 

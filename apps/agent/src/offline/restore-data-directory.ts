@@ -111,13 +111,10 @@ export async function restoreDataDirectory(
     }
     if (written === undefined) return undefined;
     const { content, restored } = written;
-    const hasSystem = content.length > 0;
-    if (hasSystem) {
-      const store = { id: systemId, node: nodeId, dir: directory.systemPath, cluster: clusterId, storageId };
-      await restoreStore({ ...store, content }, components);
-    }
+    const store = { id: systemId, node: nodeId, dir: directory.systemPath, cluster: clusterId, storageId };
+    await restoreStore({ ...store, content }, components);
     // Last, so that a node refuses to start on an incomplete directory.
-    await directory.save({ ...identity, ...(hasSystem && { hasSystem }) });
+    await directory.save({ ...identity, hasSystem: true });
     return restored;
   } finally {
     await directory.close();

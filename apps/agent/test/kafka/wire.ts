@@ -42,9 +42,13 @@ export async function wireTo(address: string, options: ConnectionOptions = {}) {
       return { errorCode, offset: Number(baseOffset), start: Number(logStartOffset) };
     },
     /** @param offsets by partition */
-    async fetch(topic: string, offsets: number[], { waitMs = 30_000, minBytes = 1, maxBytes = 2 ** 26 } = {}) {
+    async fetch(
+      topic: string,
+      offsets: number[],
+      { waitMs = 30_000, minBytes = 1, maxBytes = 2 ** 26, epoch = -1 } = {},
+    ) {
       const partitions = offsets.map((offset, partition) => ({
-        ...{ partition, fetchOffset: BigInt(offset), currentLeaderEpoch: -1, lastFetchedEpoch: -1 },
+        ...{ partition, fetchOffset: BigInt(offset), currentLeaderEpoch: epoch, lastFetchedEpoch: -1 },
         partitionMaxBytes: 2 ** 20,
       }));
       const topics = [{ topicId: topic, partitions }];
@@ -54,6 +58,7 @@ export async function wireTo(address: string, options: ConnectionOptions = {}) {
       return responses[0]!.partitions.map(({ errorCode, highWatermark, lastStableOffset, records }) => ({
         ...{ errorCode, end: Number(highWatermark), stable: Number(lastStableOffset) },
         values: (records ?? []).flatMap((batch) => batch.records.map(({ value }) => `${value}`)),
+        ...(epoch >= 0 && { epochs: (records ?? []).map(({ partitionLeaderEpoch }) => partitionLeaderEpoch) }),
       }));
     },
     async offsetAt(name: string, time: number) {

@@ -9,6 +9,7 @@ import {
   lettersAhead,
   resetCursor,
 } from '../state/group-records.js';
+import { beginEpoch } from './log-epochs.js';
 
 interface RewindComponents {
   readonly store: SystemStore;
@@ -37,10 +38,12 @@ export async function cursorsAhead(ends: Ends, components: RewindComponents): Pr
  *
  * Kafka's clients read a cursor only when they get its partition, so their groups lose all members,
  * which then join again. `OFFSET_OUT_OF_RANGE` would by default make them skip to the log's end.
+ * Consumers without a group get a new epoch.
  *
  * @throws an error if a cursor has changed meanwhile: call this again
  */
 export async function rewindCursors(ends: Ends, components: RewindComponents): Promise<void> {
+  await beginEpoch([...ends], components);
   for await (const page of cursorPages(ends, components)) {
     const puts = page.map(({ key, log, stored }) => {
       const value = encodeCursor(resetCursor(stored, Math.min(stored.cursor, ends.get(log)!), lettersAhead(stored)));

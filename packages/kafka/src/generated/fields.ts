@@ -505,6 +505,32 @@ export const apis: Readonly<Record<keyof WireRequests, Api>> = {
       { name: "producerEpoch", type: "int16" },
     ],
   },
+  OffsetForLeaderEpoch: {
+    key: 23, versions: [2,4], flexibleFrom: 4,
+    request: [
+      { name: "replicaId", versions: [3,4], default: -2, type: "int32" },
+      { name: "topics", isArray: true, type: [
+        { name: "topic", type: "string" },
+        { name: "partitions", isArray: true, type: [
+          { name: "partition", type: "int32" },
+          { name: "currentLeaderEpoch", default: -1, type: "int32" },
+          { name: "leaderEpoch", type: "int32" },
+        ] },
+      ] },
+    ],
+    response: [
+      { name: "throttleTimeMs", type: "int32" },
+      { name: "topics", isArray: true, type: [
+        { name: "topic", type: "string" },
+        { name: "partitions", isArray: true, type: [
+          { name: "errorCode", type: "int16" },
+          { name: "partition", type: "int32" },
+          { name: "leaderEpoch", default: -1, type: "int32" },
+          { name: "endOffset", default: -1, type: "int64" },
+        ] },
+      ] },
+    ],
+  },
   DescribeAcls: {
     key: 29, versions: [1,3], flexibleFrom: 2,
     request: [

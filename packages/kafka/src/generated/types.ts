@@ -246,6 +246,19 @@ export interface WireRequests {
     /** Versions 3 to 4. Default -1. */
     readonly producerEpoch: number;
   };
+  OffsetForLeaderEpoch: {
+    /** Versions 3 to 4. Default -2. */
+    readonly replicaId: number;
+    readonly topics: readonly {
+      readonly topic: string;
+      readonly partitions: readonly {
+        readonly partition: number;
+        /** Default -1. */
+        readonly currentLeaderEpoch: number;
+        readonly leaderEpoch: number;
+      }[];
+    }[];
+  };
   DescribeAcls: {
     readonly resourceTypeFilter: number;
     readonly resourceNameFilter: string | null;
@@ -634,6 +647,20 @@ export interface WireResponses {
     /** Default -1. */
     readonly producerId?: number | undefined;
     readonly producerEpoch?: number | undefined;
+  };
+  OffsetForLeaderEpoch: {
+    readonly throttleTimeMs?: number | undefined;
+    readonly topics?: readonly {
+      readonly topic?: string | undefined;
+      readonly partitions?: readonly {
+        readonly errorCode?: number | undefined;
+        readonly partition?: number | undefined;
+        /** Default -1. */
+        readonly leaderEpoch?: number | undefined;
+        /** Default -1. */
+        readonly endOffset?: number | undefined;
+      }[] | undefined;
+    }[] | undefined;
   };
   DescribeAcls: {
     readonly throttleTimeMs?: number | undefined;

@@ -146,3 +146,8 @@ function removeOwnHeaders(copy: Buffer, walk: RecordWalk, isMarked: boolean): nu
   }
   return move(copy, writeVarint(copy, walk.valueAt + walk.valueLength, count), walk.headersAt, end);
 }
+
+/** Changes a batch of Kafka in place. Its checksum does not cover this field. */
+export function setLeaderEpoch(batch: Uint8Array, epoch: number): void {
+  new DataView(batch.buffer, batch.byteOffset, batch.byteLength).setInt32(fieldAt.leaderEpoch, epoch);
+}

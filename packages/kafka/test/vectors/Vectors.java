@@ -16,7 +16,8 @@ class Vectors {
   /** Pairs of a request key and its newest offered version. */
   static final int[] NEWEST = {
     0, 9, 1, 13, 2, 6, 3, 12, 8, 8, 9, 8, 10, 4, 11, 7, 12, 4, 13, 4, 14, 5, 15, 5, 16, 4, 17, 1,
-    18, 3, 19, 7, 20, 6, 21, 2, 22, 4, 29, 3, 32, 4, 33, 1, 36, 2, 42, 2, 44, 1, 47, 0
+    18, 3, 19, 7, 20, 6, 21, 2, 22, 4, 23, 4, 29, 3, 32, 4, 33, 1, 36, 2, 42, 2, 44, 1,
+    47, 0
   };
 
   public static void main(String[] args) {
