@@ -70,7 +70,7 @@ export interface Step<Answer> {
   /** Whether it comes from a Kafka client, whose groups expire. Default: false. */
   readonly isKafka?: boolean;
   /** Names a caller that may wait for each answer; see {@link SequentialCallers}. */
-  readonly caller?: string;
+  readonly caller?: string | undefined;
   /** The values that it adds, or only their sizes. Without room for them, the step fails. */
   readonly growth?: (find: FindGroup) => Growth | readonly number[] | undefined;
   /**
