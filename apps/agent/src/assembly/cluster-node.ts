@@ -153,8 +153,8 @@ export class ClusterNode implements ClientServices {
     this.inspectionService = {
       ...inspector,
       // The field is a double, which may be NaN.
-      claimSpace: async ({ node, bytes, isLeftOut }) => ({
-        disk: await parts.space.answer(node, Math.max(bytes || 0, 0), isLeftOut),
+      claimSpace: async ({ node, bytes, leftOutOf }) => ({
+        disk: await parts.space.answer(node, Math.max(bytes || 0, 0), leftOutOf),
       }),
     };
     this.membershipService = local.membershipService;

@@ -16,11 +16,11 @@ const principal = { kind: 'client', subject: 'compaction' } as const;
 /** Claims disk space for this node's compactions on other nodes, over gRPC. */
 export function claimSender(self: string, components: ClaimSenderComponents): CompactionSpaceComponents['ask'] {
   const { forwarding, features, isUp } = components;
-  const ask: CompactionSpaceComponents['ask'] = async (node, bytes, isLeftOut) => {
+  const ask: CompactionSpaceComponents['ask'] = async (node, bytes, leftOutOf) => {
     const { channel, settings, release } = forwarding.open(node, { ...ofThisNode, principal });
     if (features.has('spaceClaims')) {
       const client = channel.client(inspectionV1.InspectionServiceDefinition);
-      return (await client.claimSpace({ node: self, bytes, isLeftOut }, { timeoutMs }).finally(release)).disk;
+      return (await client.claimSpace({ node: self, bytes, leftOutOf }, { timeoutMs }).finally(release)).disk;
     }
     const client = channel.client(adminV1.AdminServiceDefinition);
     const { diskFreeBytes } = await client.getClusterStatus({}, { ...settings, timeoutMs }).finally(release);

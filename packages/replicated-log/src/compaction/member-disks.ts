@@ -1,6 +1,6 @@
 import type { Log } from '@commitlog/log';
 import { membersOf, nodeOf, type RaftGroup } from '@commitlog/raft';
-import type { Clock } from '@commitlog/runtime';
+import type { Clock, Timer } from '@commitlog/runtime';
 import { ReplicatedLogError } from '../errors.js';
 import { servedBytes } from '../state/history.js';
 import type { LogState } from '../state/log-state.js';
@@ -15,7 +15,7 @@ export interface MemberDisksSettings {
 export interface MemberDisksComponents extends Pick<SpaceUser, 'measure' | 'onShortage'> {
   readonly log: Pick<Log, 'segments'>;
   readonly state: Pick<LogState, 'start' | 'history' | 'hasLeftovers'>;
-  readonly group: Pick<RaftGroup, 'isLeader' | 'status'>;
+  readonly group: Pick<RaftGroup, 'id' | 'isLeader' | 'status'>;
   readonly space: CompactionSpace;
   readonly clock: Clock;
 }
@@ -43,8 +43,8 @@ const newShareMin = 1 / 32;
 const minorityShareMin = 1 / 4;
 /** Nodes that know no steps make no claims, so their runs need a margin. */
 const unclaimedSpareBytes = 64 * 1024 * 1024;
-/** A member that was left out of a run has this time to fetch the snapshot that frees its disk. */
-const leftOutMs = 3000;
+/** How often a run checks that it can still do without the members that it has left out. */
+const recallCheckMs = 100;
 
 /** The rules for the space of one compacted log, on the disks of all of its members. */
 export class MemberDisks {
@@ -57,8 +57,9 @@ export class MemberDisks {
   #claimedBytes = 0;
   /** The nodes that the present run goes on without. */
   #leftOut: readonly string[] = [];
-  /** On a follower: it takes no entries until then. */
-  #outUntilMs = Number.NEGATIVE_INFINITY;
+  #recallTimer: Timer | undefined;
+  /** On a follower: it has refused a copy, and takes no entries. */
+  #isOut = false;
 
   constructor(settings: MemberDisksSettings, components: MemberDisksComponents) {
     const { space, measure, onShortage } = components;
@@ -108,12 +109,16 @@ export class MemberDisks {
    * @param hasCopy whether it is about to store a kept entry
    */
   staysOut(hasCopy: boolean): boolean {
-    const { space, group, clock } = this.#with;
-    const nowMs = clock.monotonicMs();
-    if (!hasCopy && nowMs >= this.#outUntilMs) return false;
+    if (!hasCopy && !this.#isOut) return false;
+    const { space, group } = this.#with;
     const { leader } = group.status;
-    if (leader !== null && space.isLeftOutBy(nodeOf(leader))) this.#outUntilMs = nowMs + leftOutMs;
-    return nowMs < this.#outUntilMs && !group.isLeader;
+    this.#isOut = leader !== null && space.isLeftOutBy(nodeOf(leader), group.id);
+    return this.#isOut;
+  }
+
+  /** Whether the present run goes on without a follower. */
+  get hasLeftOut(): boolean {
+    return this.#leftOut.length > 0;
   }
 
   /**
@@ -121,18 +126,12 @@ export class MemberDisks {
    * out of the run, if the others are a quorum that can do without them.
    */
   async canTake(bytes: number): Promise<boolean> {
-    const { group, space } = this.#with;
-    const { self, members, configuration } = group.status;
     const isOut = (node: string): boolean =>
-      this.#leftOut.includes(node) || bytes > shares.alone * space.diskOf(node).freeBytes;
+      this.#leftOut.includes(node) || bytes > shares.alone * this.#with.space.diskOf(node).freeBytes;
     const out = this.#peers.filter(isOut);
-    const able = members.filter(({ isCaughtUp, isFull }) => isCaughtUp && !isFull).map(({ member }) => member);
-    const { voters, outgoing } = configuration.configuration;
-    const rest = voters.filter(
-      (voter) => voter === self || (able.includes(voter) && !this.#isSilent(voter) && !out.includes(nodeOf(voter))),
-    );
-    if (out.length > this.#leftOut.length && outgoing.length === 0 && 2 * rest.length > voters.length) {
+    if (out.length > this.#leftOut.length && this.#hasQuorumWithout(out, { mustKeepUp: true })) {
       this.#leftOut = out;
+      this.#recallWhenNeeded();
       await this.#claim(this.#claimedBytes);
     }
     return this.#holdsForQuorum((disk) => bytes <= disk.freeBytes + (this.#mayBorrow ? disk.reserveBytes : 0));
@@ -160,6 +159,7 @@ export class MemberDisks {
   /** Call this at the end of a run. */
   release(): void {
     this.#leftOut = [];
+    this.#recallTimer?.cancel();
     this.#with.space.release(this.#user);
   }
 
@@ -178,7 +178,27 @@ export class MemberDisks {
 
   #claim(bytes: number): Promise<void> {
     this.#claimedBytes = bytes;
-    return this.#with.space.claim(this.#user, { peers: this.#peers, bytes, leftOut: this.#leftOut });
+    const { space, group } = this.#with;
+    return space.claim(this.#user, { group: group.id, peers: this.#peers, bytes, leftOut: this.#leftOut });
+  }
+
+  #hasQuorumWithout(out: readonly string[], { mustKeepUp }: { readonly mustKeepUp: boolean }): boolean {
+    const { self, members, configuration } = this.#with.group.status;
+    const { voters, outgoing } = configuration.configuration;
+    const able = members.filter(({ isCaughtUp, isFull }) => !isFull && (isCaughtUp || !mustKeepUp));
+    const isAble = (voter: string): boolean => able.some(({ member }) => member === voter) && !this.#isSilent(voter);
+    const rest = voters.filter((voter) => voter === self || (isAble(voter) && !out.includes(nodeOf(voter))));
+    return outgoing.length === 0 && 2 * rest.length > voters.length;
+  }
+
+  /** If another member fails, appends need those that were left out. */
+  #recallWhenNeeded(): void {
+    this.#recallTimer?.cancel();
+    this.#recallTimer = this.#with.clock.after(recallCheckMs, () => {
+      if (this.#hasQuorumWithout(this.#leftOut, { mustKeepUp: false })) return this.#recallWhenNeeded();
+      this.#leftOut = [];
+      void this.#claim(this.#claimedBytes);
+    });
   }
 
   #choose(sizes: readonly number[]): Claim {

@@ -45,7 +45,7 @@ export interface RunComponents {
   readonly pace: CompactionPace;
   /** The time from which ages are counted. */
   readonly nowMs: () => number;
-  readonly disks: Pick<MemberDisks, 'claim' | 'release' | 'canTake' | 'isCritical'>;
+  readonly disks: Pick<MemberDisks, 'claim' | 'release' | 'canTake' | 'isCritical' | 'hasLeftOut'>;
   readonly isPolicyUnchanged: () => boolean;
   /** Ends the run. */
   readonly signal: AbortSignal;
@@ -60,6 +60,8 @@ const commitTimeoutMs = 30_000;
 /** How long a step waits for other runs, and for members to free the space of an earlier step. */
 const patienceMs = { busy: 600_000, full: 2000 } as const;
 const claimPauseMs = 100;
+/** A member that was left out has this time to fetch the snapshot that frees its disk. */
+const leftOutMs = 3000;
 
 /**
  * One compaction, on the leader. It covers only entries that are applied when it is created, so
@@ -144,6 +146,8 @@ export class Run {
         this.phase = 'copying';
         await this.#switch(step.end, await this.#copy(step));
       }
+      // The run is complete, even if this pause is interrupted.
+      if (this.#with.disks.hasLeftOut) await this.#wait(leftOutMs).catch(() => {});
       return true;
     } catch (error) {
       // A trim or a new leader explains the error.

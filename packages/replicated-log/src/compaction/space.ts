@@ -24,7 +24,7 @@ export interface CompactionSpaceComponents {
    *
    * @returns `undefined` without an answer. A node may tell only its free space
    */
-  readonly ask: (node: string, claimBytes: number, isLeftOut: boolean) => Promise<Partial<DiskSpace> | undefined>;
+  readonly ask: (node: string, claimBytes: number, leftOutOf?: string) => Promise<Partial<DiskSpace> | undefined>;
 }
 
 /** What one replica adds to its disk. */
@@ -43,6 +43,8 @@ export interface SpaceUser {
 
 /** What a run asks of the nodes of the other members. */
 interface RunClaim {
+  /** The id of the log's Raft group. */
+  readonly group: string;
   readonly peers: readonly string[];
   readonly bytes: number;
   /** Those peers whose members must not store the copy. */
@@ -51,7 +53,7 @@ interface RunClaim {
 
 interface Lease {
   readonly bytes: number;
-  readonly isLeftOut: boolean;
+  readonly leftOutOf: string | undefined;
   readonly untilMs: number;
 }
 
@@ -109,17 +111,17 @@ export class CompactionSpace {
    * Replaces the claim of a node on this disk, and measures the disk.
    *
    * @param claimBytes 0 ends the claim
-   * @param isLeftOut whether that node's run does not fit here, and goes on without this node
+   * @param leftOutOf the Raft group of that node's run, if the run goes on without this node
    * @returns `undefined` if this node has no compacted log, or cannot measure its disk
    */
-  answer(node: string, claimBytes: number, isLeftOut = false): Promise<DiskSpace | undefined> {
-    return this.#answer(node, claimBytes, isLeftOut);
+  answer(node: string, claimBytes: number, leftOutOf?: string): Promise<DiskSpace | undefined> {
+    return this.#answer(node, claimBytes, leftOutOf);
   }
 
   /** @internal */
-  isLeftOutBy(node: string): boolean {
+  isLeftOutBy(node: string, group: string): boolean {
     const lease = this.#leases.get(node);
-    return lease?.isLeftOut === true && lease.untilMs > this.#with.clock.monotonicMs();
+    return lease?.leftOutOf === group && lease.untilMs > this.#with.clock.monotonicMs();
   }
 
   /** @internal */
@@ -200,12 +202,12 @@ export class CompactionSpace {
   }
 
   async #measure(node: string | undefined): Promise<void> {
-    const { peers = [], bytes = 0, leftOut = [] } = this.#claim ?? {};
+    const { group, peers = [], bytes = 0, leftOut = [] } = this.#claim ?? {};
     const isLeftOut = node !== undefined && leftOut.includes(node);
     const asked =
       node === undefined
-        ? this.#answer(node, bytes, false)
-        : this.#with.ask(node, peers.includes(node) && !isLeftOut ? bytes : 0, isLeftOut);
+        ? this.#answer(node, bytes)
+        : this.#with.ask(node, peers.includes(node) && !isLeftOut ? bytes : 0, isLeftOut ? group : undefined);
     const disk = { ...unknownDisk, ...(await asked) };
     this.#disks.set(node, disk);
     // A full disk cannot get fuller.
@@ -214,9 +216,9 @@ export class CompactionSpace {
     if (isShort(disk)) for (const user of this.#usages.keys()) user.onShortage();
   }
 
-  async #answer(node: string | undefined, claimBytes: number, isLeftOut: boolean): Promise<DiskSpace | undefined> {
+  async #answer(node: string | undefined, claimBytes: number, leftOutOf?: string): Promise<DiskSpace | undefined> {
     const nowMs = this.#with.clock.monotonicMs();
-    this.#leases.set(node, { bytes: claimBytes, isLeftOut, untilMs: nowMs + leaseMs });
+    this.#leases.set(node, { bytes: claimBytes, leftOutOf, untilMs: nowMs + leaseMs });
     let claimedBytes = 0;
     for (const [other, { bytes, untilMs }] of this.#leases) {
       if (untilMs <= nowMs) this.#leases.delete(other);

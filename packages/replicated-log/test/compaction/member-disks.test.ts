@@ -1,8 +1,10 @@
+import { SimulatedClock } from '@commitlog/simulation';
 import { expect, test, vi } from 'vitest';
 import { MemberDisks, type MemberDisksComponents } from '../../src/compaction/member-disks.js';
-import type { DiskSpace } from '../../src/compaction/space.js';
+import { CompactionSpace, type DiskSpace } from '../../src/compaction/space.js';
 
 const claim = vi.fn<(user: unknown, claim: object) => Promise<void>>(async () => {});
+const clock = new SimulatedClock();
 const mib = 2 ** 20;
 const ample: DiskSpace = {
   ...{ freeBytes: 10_000 * mib, reserveBytes: mib, claimedBytes: 0 },
@@ -12,13 +14,11 @@ const ample: DiskSpace = {
 /** `a` leads a log with a history of 1000 MiB. */
 function disksOf(disks: Readonly<Record<string, Partial<DiskSpace>>>, hasLeftovers = false, ofB = {}): MemberDisks {
   const healthy = { isCaughtUp: true, steadyMs: 1000 };
-  const members = [
-    { member: 'b@1', ...healthy, ...ofB },
-    { member: 'c@1', ...healthy },
-  ];
+  const members = [Object.assign(ofB, { member: 'b@1', ...healthy, ...ofB }), { member: 'c@1', ...healthy }];
   const configuration = { voters: ['a@1', 'b@1', 'c@1'], outgoing: [], learners: [] };
   const diskOf = (node = 'a'): DiskSpace => ({ ...ample, ...disks[node] });
   const components: unknown = {
+    clock,
     log: { segments: [] },
     state: { hasLeftovers, history: { firstOffset: 0, parts: [[1, 1, 0, 1, 1000 * mib]] } },
     group: { isLeader: true, status: { self: 'a@1', members, configuration: { configuration } } },
@@ -61,6 +61,26 @@ test.each([
   await disks.claim([0], true);
   expect(await disks.canTake(16 * mib)).toBe(true);
   expect(claim.mock.lastCall?.[1]).toMatchObject({ leftOut });
+});
+
+test('a follower that was left out is taken back when the other one fails', async () => {
+  const b = { isLost: false };
+  const disks = disksOf({ c: { freeBytes: 20 * mib } }, false, b);
+  await disks.claim([0], true);
+  await disks.canTake(16 * mib);
+  clock.advance(1000);
+  expect(claim.mock.lastCall?.[1]).toMatchObject({ leftOut: ['c'] });
+  b.isLost = true;
+  clock.advance(100);
+  expect(claim.mock.lastCall?.[1]).toMatchObject({ leftOut: [] });
+});
+
+test('a node is left out of one log only, and only until the claim changes', async () => {
+  const space = new CompactionSpace({ clock, ask: async () => undefined });
+  await space.answer('a', 0, 'orders');
+  expect([space.isLeftOutBy('a', 'orders'), space.isLeftOutBy('a', 'prices')]).toEqual([true, false]);
+  await space.answer('a', 0);
+  expect(space.isLeftOutBy('a', 'orders')).toBe(false);
 });
 
 test('one full follower starts a run only for a quarter of the history', () => {

@@ -16,8 +16,8 @@ async function start(settings: Partial<ReplicatedLogSettings> = {}, bytesPerSeco
   logs = new KeyedLogs('space', { ...settings, compaction }, new CompactionPace({ bytesPerSecond }));
   spaces = [];
   for (const [at, self] of ['a', 'b', 'c'].entries()) {
-    const ask = async (node: string, bytes: number, isLeftOut: boolean) =>
-      await spaces['abc'.indexOf(node)]?.answer(self, bytes, isLeftOut);
+    const ask = async (node: string, bytes: number, leftOutOf?: string) =>
+      await spaces['abc'.indexOf(node)]?.answer(self, bytes, leftOutOf);
     spaces.push(new CompactionSpace({ clock: logs.clock, ask }));
     logs.compaction = { ...logs.compaction!, space: spaces[at]!, hasSteps: () => true };
     logs.reserve = new Reserve('/', logs.disks[at]!.files, { bytes: 2 ** 19 });

@@ -77,8 +77,8 @@ export interface ClaimSpaceRequest {
   node: string;
   /** 0 only measures. */
   bytes: number;
-  /** The copy does not fit on the called node, whose member must not store it during the run. */
-  isLeftOut: boolean;
+  /** A Raft group whose copy does not fit on the called node. Its member there must not store it. */
+  leftOutOf?: string | undefined;
 }
 
 export interface ClaimSpaceResponse {
@@ -669,7 +669,7 @@ export const LogEnd: MessageFns<LogEnd> = {
 };
 
 function createBaseClaimSpaceRequest(): ClaimSpaceRequest {
-  return { node: "", bytes: 0, isLeftOut: false };
+  return { node: "", bytes: 0, leftOutOf: undefined };
 }
 
 export const ClaimSpaceRequest: MessageFns<ClaimSpaceRequest> = {
@@ -680,8 +680,8 @@ export const ClaimSpaceRequest: MessageFns<ClaimSpaceRequest> = {
     if (message.bytes !== 0) {
       writer.uint32(17).double(message.bytes);
     }
-    if (message.isLeftOut !== false) {
-      writer.uint32(24).bool(message.isLeftOut);
+    if (message.leftOutOf !== undefined) {
+      writer.uint32(26).string(message.leftOutOf);
     }
     return writer;
   },
@@ -716,11 +716,11 @@ export const ClaimSpaceRequest: MessageFns<ClaimSpaceRequest> = {
             continue;
           }
           case 3: {
-            if (tag !== 24) {
+            if (tag !== 26) {
               break;
             }
 
-            message.isLeftOut = reader.bool();
+            message.leftOutOf = reader.string();
             continue;
           }
         }
@@ -742,7 +742,7 @@ export const ClaimSpaceRequest: MessageFns<ClaimSpaceRequest> = {
     const message = createBaseClaimSpaceRequest();
     message.node = object.node ?? "";
     message.bytes = object.bytes ?? 0;
-    message.isLeftOut = object.isLeftOut ?? false;
+    message.leftOutOf = object.leftOutOf ?? undefined;
     return message;
   },
 };
