@@ -112,8 +112,7 @@ export class ConnectedWorld implements GroupWorld {
     if (found.partitioned?.compaction === undefined) return { hash: found.hash, logs };
     const strays = new StrayDeletions({ name, logs: logs.map(({ log }) => log) }, this.#scope);
     const findStray = async (key: Uint8Array, home: number): Promise<readonly number[]> => {
-      const partitions: number[] = [];
-      const { warning } = await strays.delete({ key }, home, async (partition) => void partitions.push(partition));
+      const { found: partitions, warning } = await strays.find(key, home);
       if (warning !== undefined) this.#scope.components.warn?.(warning);
       return partitions;
     };

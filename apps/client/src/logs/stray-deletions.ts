@@ -34,6 +34,8 @@ interface Deletion {
   /** The partition that the hash of the key selects. */
   readonly home: number;
   readonly calls: Call[];
+  /** The other partitions that have a value of the key. */
+  readonly found: number[];
   warning?: CommitlogError;
 }
 
@@ -68,11 +70,22 @@ export class StrayDeletions {
    * @param through appends with the caller's own producer, which may be fenced
    */
   async delete(record: AppendOptions, home: number, through?: AppendStray): Promise<DeletedStrays> {
+    const { call, deletion } = await this.#join(record, home, through);
+    return { tombstones: call.appended, warning: deletion.warning };
+  }
+
+  /** Only searches, for a caller that appends the tombstones itself. Never mix it with `delete`. */
+  async find(key: Uint8Array, home: number): Promise<Pick<Deletion, 'found' | 'warning'>> {
+    return (await this.#join({ key }, home, async () => {})).deletion;
+  }
+
+  /** Resolves when the next round has ended. */
+  async #join(record: AppendOptions, home: number, through?: AppendStray): Promise<{ call: Call; deletion: Deletion }> {
     const { signal } = record;
     const tombstone = tombstoneOf(record, this.#client.components.clock.wallMs());
     const key = Buffer.from(tombstone.key!).toString('latin1');
     const round = this.#roundFor(key);
-    const deletion: Deletion = round.deletions.get(key) ?? { key: tombstone.key!, home, calls: [] };
+    const deletion: Deletion = round.deletions.get(key) ?? { key: tombstone.key!, home, calls: [], found: [] };
     const options = { key: tombstone.key, headers: tombstone.headers, producerTimeMs: tombstone.time };
     const append = (at: number) =>
       through?.(at, options) ?? this.#client.of(this.#init.logs[at]!).appends.append(tombstone, undefined, signal);
@@ -83,7 +96,7 @@ export class StrayDeletions {
     await untilAborted(round.done, signal).catch((error: unknown) => {
       throw signal?.aborted ? aborted(signal, { outcome: 'unknown' }) : error;
     });
-    return { tombstones: call.appended, warning: deletion.warning };
+    return { call, deletion };
   }
 
   #roundFor(key: string): Round {
@@ -126,6 +139,7 @@ export class StrayDeletions {
       for (const deletion of deletions) deletion.warning = warning;
       return [];
     });
+    for (const { found } of strays) found.push(partition);
     await Promise.all(strays.map((stray) => this.#append(partition, stray)));
   }
 
