@@ -123,6 +123,17 @@ it('after a reset, a record has one pending letter, and none if it is processed'
   expect(await replayed(client)).toEqual(['0', '2']);
 });
 
+it('a reset of the replay makes superseded letters pending again', async () => {
+  const { client, run } = await withLetters();
+  await client.groups.reset('bill', { to: { offset: 1 } });
+  await consume(client, []);
+  expect(await pendingOf(client)).toBe(1);
+  expect(await run('group', 'reset', 'bill.replay', '--log', 'orders.dead', '--to', 'start')).toMatchObject({
+    status: 0,
+  });
+  expect(await replayed(client)).toEqual(['0', '1', '2', '3']);
+});
+
 it('a seek back supersedes letters, also for a replay to the source', async () => {
   const { client, run } = await withLetters();
   expect(await consume(client, ['2'], { to: 1, values: 3 })).toEqual(['1', '2', '3']);

@@ -232,6 +232,8 @@ export class GroupAdministration {
           return () => undefined;
         },
       });
+      const back = moves.filter(({ stored, offset }) => to === 'start' || offset < (stored?.cursor ?? 0));
+      await this.#reviveLetters(name, back);
     }
     return {
       logs: moves.map(({ log, stored, offset }) => ({
@@ -265,6 +267,19 @@ export class GroupAdministration {
         }
         found.delete();
         return () => ({});
+      },
+    });
+  }
+
+  /** When `billing.replay` goes back, the superseded letters of `billing` are pending again, too. */
+  async #reviveLetters(name: string, moves: readonly { log: { id: string }; offset: number }[]): Promise<void> {
+    const owner = name.replace(/\.replay$/, '');
+    if (owner === name || moves.length === 0) return;
+    await this.#with.rounds.run({
+      ...{ groups: [owner], isCreating: false },
+      change: (find) => {
+        for (const { log, offset } of moves) find(owner)?.reviveLetters(log.id, offset);
+        return () => undefined;
       },
     });
   }

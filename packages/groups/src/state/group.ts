@@ -15,7 +15,7 @@ import {
 import { KafkaMembers } from './kafka-members.js';
 import type { Commit, Roster } from './kafka-protocol.js';
 import { type Contact, expiryOf, leaseMs, type MemberConnection } from './lease.js';
-import { type SupersededLetters, withSuperseded } from './superseded-letters.js';
+import { type SupersededLetters, supersededBefore, withSuperseded } from './superseded-letters.js';
 
 /** After this time without a request, in ms, a member may be dead. */
 const silentMs = 1500;
@@ -298,6 +298,14 @@ export class Group {
     this.#cursors.reset(log, { ...resetCursor(stored, cursor), repeatsUntil }, revision);
     this.#checked.add(log);
     this.#keep();
+  }
+
+  /** Makes the superseded letters of a dead-letter log pending again, from an offset on. */
+  reviveLetters(lettersId: string, offset: number): void {
+    for (const [log, stored] of this.cursors) {
+      if (stored.superseded?.id !== lettersId) continue;
+      this.#cursors.change(log, { ...stored, superseded: supersededBefore(stored.superseded, offset) });
+    }
   }
 
   /** Stores the offset of a Kafka client. Call {@link releaseAll} first. */

@@ -39,6 +39,12 @@ export function withSuperseded(stored: SupersededLetters | undefined, added: Sup
   return { ...added, ranges: ranges.slice(-rangesMax) };
 }
 
+/** Makes the letters from an offset on pending again. */
+export function supersededBefore(stored: SupersededLetters, offset: number): SupersededLetters {
+  const before = stored.ranges.filter(([first]) => first < offset);
+  return { ...stored, ranges: before.map(([first, next]) => [first, Math.min(next, offset)]) };
+}
+
 /** The parts of a range that are not superseded. */
 export function remainingOf([first, end]: LetterRange, superseded: readonly LetterRange[]): readonly LetterRange[] {
   const starts = [first, ...superseded.map(([, next]) => Math.max(first, next))];
