@@ -271,7 +271,7 @@ export class GroupAdministration {
     });
   }
 
-  /** When `billing.replay` goes back, the superseded letters of `billing` are pending again, too. */
+  /** When `billing.replay` goes back, the superseded letters of `billing` are pending again. */
   async #reviveLetters(name: string, moves: readonly { log: { id: string }; offset: number }[]): Promise<void> {
     const owner = name.replace(/\.replay$/, '');
     if (owner === name || moves.length === 0) return;

@@ -79,7 +79,7 @@ export interface CompactorComponents
   extends Omit<RunComponents, 'log' | 'group' | 'pace' | 'disks' | 'signal' | 'isPolicyUnchanged'> {
   readonly log: RunComponents['log'] & ScheduleComponents['log'];
   readonly measure: SpaceUser['measure'];
-  readonly group: RunComponents['group'] & Pick<RaftGroup, 'leader' | 'appliedIndex'>;
+  readonly group: RunComponents['group'] & Pick<RaftGroup, 'id' | 'leader' | 'appliedIndex'>;
   readonly node: CompactionComponents | undefined;
   /** Waits until everything that is committed now is applied here. */
   readonly confirm: () => Promise<void>;
