@@ -14,7 +14,7 @@ export interface MemberDisksSettings {
 
 export interface MemberDisksComponents extends Pick<SpaceUser, 'measure' | 'onShortage'> {
   readonly log: Pick<Log, 'segments'>;
-  readonly state: Pick<LogState, 'start' | 'history' | 'hasLeftovers'>;
+  readonly state: Pick<LogState, 'start' | 'history' | 'hasLeftovers' | 'copiedBytes'>;
   readonly group: Pick<RaftGroup, 'id' | 'isLeader' | 'status'>;
   readonly space: CompactionSpace;
   readonly clock: Clock;
@@ -58,6 +58,8 @@ export class MemberDisks {
   /** The nodes that the present run goes on without. */
   #leftOut: readonly string[] = [];
   #recallTimer: Timer | undefined;
+  /** The present run has taken them back, and so must end. */
+  #hasRecalled = false;
   /** On a follower: it has refused a copy, and takes no entries. */
   #isOut = false;
 
@@ -126,9 +128,8 @@ export class MemberDisks {
    * out of the run, if the others are a quorum that can do without them.
    */
   async canTake(bytes: number): Promise<boolean> {
-    const isOut = (node: string): boolean =>
-      this.#leftOut.includes(node) || bytes > shares.alone * this.#with.space.diskOf(node).freeBytes;
-    const out = this.#peers.filter(isOut);
+    if (this.#hasRecalled) return false;
+    const out = this.#peers.filter((node) => this.#leftOut.includes(node) || !this.#fitsOn(node, bytes));
     if (out.length > this.#leftOut.length && this.#hasQuorumWithout(out, { mustKeepUp: true })) {
       this.#leftOut = out;
       this.#recallWhenNeeded();
@@ -159,6 +160,7 @@ export class MemberDisks {
   /** Call this at the end of a run. */
   release(): void {
     this.#leftOut = [];
+    this.#hasRecalled = false;
     this.#recallTimer?.cancel();
     this.#with.space.release(this.#user);
   }
@@ -191,12 +193,22 @@ export class MemberDisks {
     return outgoing.length === 0 && 2 * rest.length > voters.length;
   }
 
-  /** If another member fails, appends need those that were left out. */
+  #fitsOn(node: string, bytes: number): boolean {
+    return bytes <= shares.alone * this.#with.space.diskOf(node).freeBytes;
+  }
+
+  /**
+   * If another member fails, appends need those that were left out. These must first store the copy
+   * so far. If it does not fit, it would only take the space of their other logs.
+   */
   #recallWhenNeeded(): void {
     this.#recallTimer?.cancel();
     this.#recallTimer = this.#with.clock.after(recallCheckMs, () => {
-      if (this.#hasQuorumWithout(this.#leftOut, { mustKeepUp: false })) return this.#recallWhenNeeded();
+      const isNeeded = !this.#hasQuorumWithout(this.#leftOut, { mustKeepUp: false });
+      const fits = this.#leftOut.some((node) => this.#fitsOn(node, this.#with.state.copiedBytes));
+      if (!isNeeded || !fits) return this.#recallWhenNeeded();
       this.#leftOut = [];
+      this.#hasRecalled = true;
       void this.#claim(this.#claimedBytes);
     });
   }

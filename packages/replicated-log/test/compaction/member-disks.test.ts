@@ -12,7 +12,12 @@ const ample: DiskSpace = {
 };
 
 /** `a` leads a log with a history of 1000 MiB. */
-function disksOf(disks: Readonly<Record<string, Partial<DiskSpace>>>, hasLeftovers = false, ofB = {}): MemberDisks {
+function disksOf(
+  disks: Readonly<Record<string, Partial<DiskSpace>>>,
+  hasLeftovers = false,
+  ofB = {},
+  copiedBytes = 0,
+): MemberDisks {
   const healthy = { isCaughtUp: true, steadyMs: 1000 };
   const members = [Object.assign(ofB, { member: 'b@1', ...healthy, ...ofB }), { member: 'c@1', ...healthy }];
   const configuration = { voters: ['a@1', 'b@1', 'c@1'], outgoing: [], learners: [] };
@@ -20,7 +25,7 @@ function disksOf(disks: Readonly<Record<string, Partial<DiskSpace>>>, hasLeftove
   const components: unknown = {
     clock,
     log: { segments: [] },
-    state: { hasLeftovers, history: { firstOffset: 0, parts: [[1, 1, 0, 1, 1000 * mib]] } },
+    state: { hasLeftovers, copiedBytes, history: { firstOffset: 0, parts: [[1, 1, 0, 1, 1000 * mib]] } },
     group: { isLeader: true, status: { self: 'a@1', members, configuration: { configuration } } },
     space: { diskOf, add: () => {}, claim, release: () => {} },
   };
@@ -73,6 +78,18 @@ test('a follower that was left out is taken back when the other one fails', asyn
   b.isLost = true;
   clock.advance(100);
   expect(claim.mock.lastCall?.[1]).toMatchObject({ leftOut: [] });
+  expect(await disks.canTake(mib)).toBe(false);
+});
+
+test('a follower stays out if the copy so far would fill its disk', async () => {
+  const b = { isLost: false };
+  const disks = disksOf({ c: { freeBytes: 20 * mib } }, false, b, 19 * mib);
+  await disks.claim([0], true);
+  await disks.canTake(16 * mib);
+  b.isLost = true;
+  clock.advance(1000);
+  expect(claim.mock.lastCall?.[1]).toMatchObject({ leftOut: ['c'] });
+  disks.release();
 });
 
 test('a node is left out of one log only, and only until the claim changes', async () => {
