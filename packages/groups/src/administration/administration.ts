@@ -232,7 +232,8 @@ export class GroupAdministration {
           return () => undefined;
         },
       });
-      const back = moves.filter(({ stored, offset }) => to === 'start' || offset < (stored?.cursor ?? 0));
+      // Also at the same offset: the first attempt of this call may have ended here.
+      const back = moves.filter(({ stored, offset }) => to === 'start' || offset <= (stored?.cursor ?? 0));
       await this.#reviveLetters(name, back);
     }
     return {
