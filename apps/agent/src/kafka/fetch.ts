@@ -25,6 +25,8 @@ export interface FetchComponents {
   readonly watches: EndWatches;
   /** Ends the connection. */
   readonly onDefect: (error: unknown) => void;
+  /** @throws KafkaError if a partition has another leader epoch than the client has sent */
+  readonly requireEpoch?: (sent: number) => void;
 }
 
 type PartitionRequest = RequestOf<'Fetch'>['topics'][number]['partitions'][number];
@@ -125,6 +127,7 @@ class Fetcher {
       if (topic instanceof KafkaError) throw topic;
       const log = logOf(topic, partition);
       this.#client.session.require('consume', log);
+      this.#with.requireEpoch?.(request.currentLeaderEpoch);
       if (!Number.isSafeInteger(offset) || offset < 0) {
         throw new KafkaError('OFFSET_OUT_OF_RANGE', `expected an offset from 0 to 2^53 − 1, found ${offset}`);
       }

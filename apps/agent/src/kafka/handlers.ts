@@ -23,7 +23,7 @@ export function handlersOf(client: KafkaClient, components: HandlersComponents):
   return {
     ...metadataHandlers(client, components),
     ...produceHandlers(client, components),
-    ...epochHandlers(client, components, () => fetchHandlers(client, components)),
+    ...epochHandlers(client, components, (requireEpoch) => fetchHandlers(client, { ...components, requireEpoch })),
     ...listOffsetsHandlers(client, components),
     ...groupMemberHandlers(client, components),
     ...groupOffsetHandlers(client, components),

@@ -35,15 +35,18 @@ export async function leaderEpochOf({ node: { features, system } }: EpochCompone
 }
 
 /** @param newFetch makes a handler without readers. The others may hold records that are lost */
-export function epochHandlers(client: KafkaClient, components: EpochComponents, newFetch: () => Handlers): Handlers {
+export function epochHandlers(
+  client: KafkaClient,
+  components: EpochComponents,
+  newFetch: (requireEpoch: (sent: number) => void) => Handlers,
+): Handlers {
   let current: { readonly epoch: number; readonly handlers: Handlers } | undefined;
 
   const endOf = async (topic: Topic | KafkaError, request: EpochRequest): Promise<number> => {
     if (topic instanceof KafkaError) throw topic;
     const name = logOf(topic, request.partition);
     client.session.require('consume', name);
-    const refusal = refusalOf(request.currentLeaderEpoch, await leaderEpochOf(components));
-    if (refusal !== undefined) throw new KafkaError(refusal, `found the epoch ${request.currentLeaderEpoch}`);
+    requireEpoch(request.currentLeaderEpoch, await leaderEpochOf(components));
     const log = await client.session.names.resolve(name, 'known');
     if (log === undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `there is no log "${name}"`);
     return (await endOfEpoch(log.id, request.leaderEpoch, components.node.system.store)) ?? notEnded;
@@ -52,16 +55,15 @@ export function epochHandlers(client: KafkaClient, components: EpochComponents, 
   return {
     async Fetch(request, context) {
       const epoch = await leaderEpochOf(components);
-      const refused = refusedFetch(request, epoch);
-      if (refused !== undefined) return refused;
-      if (current?.epoch !== epoch) current = { epoch, handlers: newFetch() };
+      if (current?.epoch !== epoch) current = { epoch, handlers: newFetch((sent) => requireEpoch(sent, epoch)) };
       const response = await current.handlers.Fetch!(request, context);
       if (epoch === noEpoch || !request.topics.some(({ partitions }) => partitions.some(hasEpoch))) return response;
       for (const { partitions = [] } of response.responses ?? []) {
         for (const { records } of partitions) for (const batch of [records ?? []].flat()) setLeaderEpoch(batch, epoch);
       }
       // The request may have waited through a recovery.
-      return refusedFetch(request, await leaderEpochOf(components)) ?? response;
+      const latest = await leaderEpochOf(components);
+      return latest === epoch ? response : withoutRecords(request, latest);
     },
 
     async OffsetForLeaderEpoch({ topics }) {
@@ -94,12 +96,12 @@ function refusalOf(sent: number, epoch: number): 'FENCED_LEADER_EPOCH' | 'UNKNOW
   return sent < epoch ? 'FENCED_LEADER_EPOCH' : 'UNKNOWN_LEADER_EPOCH';
 }
 
-/** If a partition has another epoch, the others get no records this time. */
-function refusedFetch({ topics }: RequestOf<'Fetch'>, epoch: number): ResponseOf<'Fetch'> | undefined {
-  const isRefused = topics.some(({ partitions }) =>
-    partitions.some((each) => refusalOf(each.currentLeaderEpoch, epoch)),
-  );
-  if (!isRefused) return undefined;
+function requireEpoch(sent: number, epoch: number): void {
+  const refusal = refusalOf(sent, epoch);
+  if (refusal !== undefined) throw new KafkaError(refusal, `expected the leader epoch ${epoch}, found ${sent}`);
+}
+
+function withoutRecords({ topics }: RequestOf<'Fetch'>, epoch: number): ResponseOf<'Fetch'> {
   const responses = topics.map(({ topic, topicId, partitions }) => ({
     ...{ topic, topicId },
     partitions: partitions.map(({ partition: partitionIndex, currentLeaderEpoch }) => {

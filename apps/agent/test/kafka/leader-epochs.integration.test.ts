@@ -53,6 +53,20 @@ it('tells a consumer of the former cluster where a restored log went back', asyn
   expect(await endOf('default', 0, epoch)).toBeGreaterThanOrEqual(2);
 });
 
+it('a topic that the backup lacked has none of the records of the former cluster', async () => {
+  const { wire, epochOf, endOf } = await restored();
+  await wire.produce('orders', 0, ['new']);
+  expect(await endOf('orders', 0, 0)).toBe(0);
+  expect(await endOf('orders', 0, await epochOf('orders'))).toBeGreaterThanOrEqual(1);
+});
+
+it('an old epoch of one partition keeps no records from the others', async () => {
+  const { wire, epochOf } = await restored();
+  await wire.produce('orders', 1, ['new']);
+  const answers = await wire.fetch('orders', [0, 0], { epoch: [0, await epochOf('orders')] });
+  expect(answers).toMatchObject([{ errorCode: errorCodes.FENCED_LEADER_EPOCH }, { values: ['new'] }]);
+});
+
 it('a recovery ends the epoch only of its partitions, at the lowest of their ends', async () => {
   const { agent, wire, epochOf, endOf } = await restored();
   for (const partition of [0, 1]) await wire.produce('orders', partition, ['a', 'b', 'c']);

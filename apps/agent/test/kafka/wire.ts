@@ -45,10 +45,15 @@ export async function wireTo(address: string, options: ConnectionOptions = {}) {
     async fetch(
       topic: string,
       offsets: number[],
-      { waitMs = 30_000, minBytes = 1, maxBytes = 2 ** 26, epoch = -1 } = {},
+      { waitMs = 30_000, minBytes = 1, maxBytes = 2 ** 26, epoch = -1 as number | number[] } = {},
     ) {
       const partitions = offsets.map((offset, partition) => ({
-        ...{ partition, fetchOffset: BigInt(offset), currentLeaderEpoch: epoch, lastFetchedEpoch: -1 },
+        ...{
+          partition,
+          fetchOffset: BigInt(offset),
+          currentLeaderEpoch: Array.isArray(epoch) ? epoch[partition]! : epoch,
+          lastFetchedEpoch: -1,
+        },
         partitionMaxBytes: 2 ** 20,
       }));
       const topics = [{ topicId: topic, partitions }];
@@ -58,7 +63,7 @@ export async function wireTo(address: string, options: ConnectionOptions = {}) {
       return responses[0]!.partitions.map(({ errorCode, highWatermark, lastStableOffset, records }) => ({
         ...{ errorCode, end: Number(highWatermark), stable: Number(lastStableOffset) },
         values: (records ?? []).flatMap((batch) => batch.records.map(({ value }) => `${value}`)),
-        ...(epoch >= 0 && { epochs: (records ?? []).map(({ partitionLeaderEpoch }) => partitionLeaderEpoch) }),
+        ...(epoch !== -1 && { epochs: (records ?? []).map(({ partitionLeaderEpoch }) => partitionLeaderEpoch) }),
       }));
     },
     async offsetAt(name: string, time: number) {

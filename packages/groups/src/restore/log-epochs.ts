@@ -10,6 +10,8 @@ import type { Clock } from '@commitlog/runtime';
 
 const keys = {
   epoch: 'epoch',
+  /** The epoch that the restore of this cluster has begun. */
+  restored: 'epoch-restored',
   ends: (log: string): string => `epoch-ends/${log}/`,
 };
 
@@ -21,8 +23,17 @@ const pageKeys = 500;
 /** Pairs of the id of a log and its end offset. */
 type Ends = readonly (readonly [log: string, endOffset: number])[];
 
-/** The keys of an epoch in which these logs went back. */
-export function epochContent(ends: Ends, nowMs: number, before = 0): (readonly [key: string, value: Uint8Array])[] {
+type Content = (readonly [key: string, value: Uint8Array])[];
+
+/** The keys of a restored cluster, which has only these logs. */
+export function restoredEpochContent(ends: Ends, nowMs: number): Content {
+  const content = epochContent(ends, nowMs);
+  const [, epoch] = content.at(-1)!;
+  return [...content, [keys.restored, epoch]];
+}
+
+/** The keys of an epoch in which these logs went back. The last one is the epoch itself. */
+function epochContent(ends: Ends, nowMs: number, before = 0): Content {
   // A wrong clock must not use up the 31 bits that Kafka's protocol has.
   const epoch = Math.max(before + 1, Math.min(Math.floor((nowMs - firstMs) / 1000), 2_000_000_000));
   return [
@@ -56,10 +67,13 @@ export async function currentEpoch(store: Pick<SystemStore, 'get'>): Promise<num
 export async function endOfEpoch(
   log: string,
   epoch: number,
-  store: Pick<SystemStore, 'range'>,
+  store: Pick<SystemStore, 'get' | 'range'>,
 ): Promise<number | undefined> {
   const prefix = keys.ends(log);
   const { entries } = await store.range({ prefix, ...ownCopy });
+  const restored = numberIn(await store.get(keys.restored, ownCopy));
+  // The backup lacked this log, so it has none of the records from before the restore.
+  if (epoch < restored && !entries.some(({ key }) => key === `${prefix}${restored}`)) return 0;
   const ends = entries.filter(({ key }) => Number(key.slice(prefix.length)) > epoch).map(numberIn);
   return ends.length === 0 ? undefined : Math.min(...ends);
 }

@@ -8,7 +8,7 @@ import {
   isRepeating,
   parseGroupKey,
 } from '../state/group-records.js';
-import { epochContent } from './log-epochs.js';
+import { restoredEpochContent } from './log-epochs.js';
 import { type GroupToRestore, type Input, RestoredCursors } from './restored-cursors.js';
 import { RestoredLetters } from './restored-letters.js';
 
@@ -36,7 +36,7 @@ export class RestoredGroups {
   /** The keys for the new store. Call this after all logs were added. */
   *content(nowMs: number): Generator<readonly [key: string, value: Uint8Array], void, undefined> {
     const ends = Array.from(this.#inputs.values(), ({ newId, nextOffset }) => [newId, nextOffset] as const);
-    yield* epochContent(ends, nowMs);
+    yield* restoredEpochContent(ends, nowMs);
     for (const group of this.#groups) {
       const { name, createdMs, subscriptions, expires } = group;
       const record = { createdMs, subscriptions, isRestored: true, ...(expires && { kafkaUsedMs: nowMs }) };
