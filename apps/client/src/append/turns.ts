@@ -1,6 +1,7 @@
 import type { Clock, Timer } from '@commitlog/runtime';
 import { AnswerTime } from '../cluster/answer-time.js';
 import { type RoundMember, Rounds } from './rounds.js';
+import { RestartingTimeouts, type Timeouts } from './timeouts.js';
 
 /** A request that has begun. */
 export interface Turn {
@@ -194,6 +195,11 @@ const leadersMax = 1024;
 export class ClientTurns {
   /** For producers. The first one of a log makes the nodes create its replicas. */
   readonly opens: Turns;
+  /**
+   * The nodes create replicas in order. An opening that gave up its place just before its turn
+   * would make room for another one that does the same, and none would succeed.
+   */
+  readonly openTimeouts: Timeouts;
   readonly #clock: Clock;
   readonly #appends = new Map<string | undefined, Turns>();
   readonly #rounds = new Rounds(() => this.#appends.values());
@@ -201,6 +207,7 @@ export class ClientTurns {
   constructor(clock: Clock) {
     this.#clock = clock;
     this.opens = new Turns(ofOpens, clock);
+    this.openTimeouts = new RestartingTimeouts(clock);
   }
 
   /** When an answer of the slowest server is overdue. Close to 0 while all are quick. */

@@ -127,11 +127,13 @@ export class ProducerWire implements Wire {
     const request = { log, name, attempt: this.#with.nextAttempt(), ...ofGroup };
     const attempt = { abort: new AbortController() };
     this.#attempt = attempt;
-    this.#unanswered = [this.#with.clock.monotonicMs()];
+    const { client, directory, turns, clock } = this.#with;
+    const sinceMs = clock.monotonicMs();
+    this.#unanswered = [sinceMs];
     this.#hasLeaderChanged = false;
     this.#watchStall();
-    const settings = { signal: attempt.abort.signal, timeoutMs: deadlineMs };
-    const { client, directory, turns, clock } = this.#with;
+    const dueMs = (): number => turns.openTimeouts.dueMsOf(sinceMs, deadlineMs);
+    const settings = { signal: attempt.abort.signal, timeoutMs: deadlineMs, dueMs };
     // A lazy client has asked no server about the cluster yet.
     const known = directory.term === 0 ? turns.opens.awaitLookup(directory.refresh()) : undefined;
     const opened = client.openProducer(request, settings).then((response) => {
@@ -143,7 +145,8 @@ export class ProducerWire implements Wire {
     Promise.all([opened, known]).then(
       ([{ producerId, epoch, inFlightMax, lastOffset, logId }]) => {
         if (this.#attempt === attempt) {
-          turns.opens.answerTime.note(clock.monotonicMs() - this.#unanswered[0]!);
+          turns.opens.answerTime.note(clock.monotonicMs() - sinceMs);
+          turns.openTimeouts.acknowledged(sinceMs);
           this.#endTurn(true);
         }
         if (!this.#over(attempt)) return;

@@ -22,6 +22,8 @@ export interface LogCalls {
 interface OpenSettings {
   readonly signal: AbortSignal;
   readonly timeoutMs: number;
+  /** On a shared call, the timeout lasts at least until then, by the monotonic clock. */
+  readonly dueMs?: () => number;
 }
 
 interface ReadSettings {
@@ -106,7 +108,7 @@ export class SharedCalls {
   async #openProducer(
     servers: LogServers,
     request: logV1.OpenProducerRequest,
-    { timeoutMs, signal }: OpenSettings,
+    { timeoutMs, signal, dueMs = () => 0 }: OpenSettings,
   ): Promise<logV1.OpenProducerResponse> {
     // Before the first append, the servers choose the leader. The first of two lookups may have
     // begun for a read.
@@ -119,7 +121,13 @@ export class SharedCalls {
       return await this.#with.log.openProducer(request, { signal, timeoutMs, ...to(server) }).finally(release);
     }
     const late = new AbortController();
-    const timer = this.#with.clock.after(timeoutMs, () => late.abort());
+    const { clock } = this.#with;
+    const check = (): void => {
+      const leftMs = dueMs() - clock.monotonicMs();
+      if (leftMs > 0) timer = clock.after(leftMs, check);
+      else late.abort();
+    };
+    let timer = clock.after(timeoutMs, check);
     try {
       return await this.#appendsTo(server).openProducer(request, AbortSignal.any([signal, late.signal]));
     } catch (error) {

@@ -61,6 +61,26 @@ function senderOf(
   return { sender, wire };
 }
 
+test('the timeout of an opening starts again when an earlier one succeeds', async () => {
+  const clock = new VirtualClock();
+  const turns = new ClientTurns(clock);
+  const openings: { readonly dueMs: () => number; readonly answer: () => void }[] = [];
+  const client = {
+    openProducer: (_: unknown, { dueMs }: { dueMs: () => number }) =>
+      new Promise((resolve) => {
+        openings.push({ dueMs, answer: () => resolve({ producerId: 1n, epoch: 0, inFlightMax: 5 }) });
+      }),
+  };
+  const senders = [senderOf(client, clock, { turns }), senderOf(client, clock, { turns })];
+  for (const { sender } of senders) sender.open().catch(() => {});
+  const firstDueMs = openings[1]!.dueMs();
+  await clock.pass(600);
+  openings[0]!.answer();
+  await clock.pass(1);
+  expect(openings[1]!.dueMs()).toBeGreaterThanOrEqual(firstDueMs + 600);
+  for (const { wire } of senders) wire.close();
+});
+
 test('an append that the server refuses after an idle time is known not to be in the log', async () => {
   const clock = new VirtualClock();
   let streams = 0;

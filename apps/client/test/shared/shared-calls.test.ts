@@ -169,6 +169,19 @@ test('a producer that the server does not open in time is given up, and the call
   expect(shared.isCancelled).toBe(true);
 });
 
+test('an opening keeps its place for as long as its due time moves', async () => {
+  const { clock, client, shared } = given();
+  let dueMs = clock.monotonicMs() + 800;
+  const settings = { ...how(500), dueMs: () => dueMs };
+  const opening = client.openProducer({ log: 'one', name: 'till' }, settings).catch((error) => error);
+  await clock.pass(700);
+  dueMs += 400;
+  await clock.pass(400);
+  expect(shared.isCancelled).toBe(false);
+  await clock.pass(200);
+  expect(await opening).toMatchObject({ code: 'DEADLINE_EXCEEDED' });
+});
+
 test('a refused call does not say that nothing was appended, because of the other logs', async () => {
   const { shared, client } = given();
   const stream = client.append(how());
