@@ -1,12 +1,12 @@
 import type { Clock, Timer } from '@commitlog/runtime';
 import type { CommitlogError } from '../errors.js';
-import type { Timeouts } from './timeouts.js';
+import { type Timeouts, whenDue } from './timeouts.js';
 
 interface Opener {
   readonly resolve: () => void;
   readonly reject: (error: CommitlogError) => void;
   readonly sinceMs: number;
-  deadline: Timer;
+  readonly deadline: Timer;
 }
 
 /** The callers that wait until a producer is open. Their timeouts follow the rule for appends. */
@@ -29,15 +29,12 @@ export class Openers {
     const clock = this.#clock;
     const sinceMs = clock.monotonicMs();
     return new Promise((resolve, reject) => {
-      const check = (): void => {
-        const leftMs = this.#timeouts.dueMsOf(sinceMs, deadlineMs) - clock.monotonicMs();
-        if (leftMs > 0) opener.deadline = clock.after(leftMs, check);
-        else {
-          this.#waiting.delete(opener);
-          reject(tooLate());
-        }
-      };
-      const opener = { resolve, reject, sinceMs, deadline: clock.after(deadlineMs, check) };
+      const dueMs = (): number => this.#timeouts.dueMsOf(sinceMs, deadlineMs);
+      const deadline = whenDue(clock, deadlineMs, dueMs, () => {
+        this.#waiting.delete(opener);
+        reject(tooLate());
+      });
+      const opener = { resolve, reject, sinceMs, deadline };
       this.#waiting.add(opener);
     });
   }

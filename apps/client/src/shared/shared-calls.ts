@@ -1,5 +1,6 @@
 import { ApiError, type logV1, type manyLogsV1, type ServiceClient } from '@commitlog/api/client';
 import { type Clock, untilAborted } from '@commitlog/runtime';
+import { whenDue } from '../append/timeouts.js';
 import { serverKey } from '../cluster/balancer.js';
 import type { Directory } from '../cluster/directory.js';
 import { EarlierServers } from '../earlier-releases.js';
@@ -121,13 +122,7 @@ export class SharedCalls {
       return await this.#with.log.openProducer(request, { signal, timeoutMs, ...to(server) }).finally(release);
     }
     const late = new AbortController();
-    const { clock } = this.#with;
-    const check = (): void => {
-      const leftMs = dueMs() - clock.monotonicMs();
-      if (leftMs > 0) timer = clock.after(leftMs, check);
-      else late.abort();
-    };
-    let timer = clock.after(timeoutMs, check);
+    const timer = whenDue(this.#with.clock, timeoutMs, dueMs, () => late.abort());
     try {
       return await this.#appendsTo(server).openProducer(request, AbortSignal.any([signal, late.signal]));
     } catch (error) {
