@@ -40,6 +40,11 @@ export interface DeparturesComponents {
 
 /** A log with more parts costs about as much memory as a group of its own. */
 const partsMax = 256;
+/**
+ * The partitions of a log share the size of a small log, up to this number. They grow at the same
+ * time, so the last ones to move would be large, and spread over much of the group's log.
+ */
+const sharersMax = 8;
 /** Number of logs that move out of a group at the same time. */
 const movingMax = 4;
 /** Their size, unless one moves alone. Copies that compete keep their logs frozen for longer. */
@@ -157,7 +162,8 @@ export class Departures {
 
   #mustMove(log: CatalogLog): boolean {
     const { bytes = 0, parts = 0 } = this.#with.log.carriedSize(log.id) ?? {};
-    return !canShare(log) || bytes > this.#init.smallBytesMax || parts > partsMax;
+    const sharers = Math.min(log.partition?.count ?? 1, sharersMax);
+    return !canShare(log) || bytes * sharers > this.#init.smallBytesMax || parts > partsMax;
   }
 
   async #step(id: string): Promise<void> {

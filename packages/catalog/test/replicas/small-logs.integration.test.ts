@@ -90,6 +90,23 @@ it('gives a log with another number of replicas a group of its own', async () =>
   expect(await nodes.valuesOf(moved)).toEqual(['kept']);
 });
 
+it.each([
+  [1, 1],
+  [4, 4],
+  [12, 8],
+])('moves one of %i partitions at the size of a small log divided by %i', async (count, divisor) => {
+  nodes = await LogNodes.open('partitions', 'abc', 8000);
+  const { system } = nodes;
+  const { logs } = await system.result(system.catalog.partitioned.open('orders', { count, settings: {} }));
+  const { log } = await system.result(system.catalog.activate(logs[0]!.id));
+  const values = ['fits'.padEnd(8000 / divisor - 200), 'does not fit'.padEnd(200)];
+  await nodes.append(log, values[0]!);
+  await system.pass(2000);
+  expect((await nodes.entryOf(log)).carrier).toBeDefined();
+  await nodes.append(log, values[1]!);
+  expect(await nodes.valuesOf(await untilMoved(log))).toEqual(values);
+});
+
 it('does not put a new log in a shared group that has no quorum', async () => {
   nodes = await LogNodes.open('stopped', 'abcde', smallBytesMax);
   await nodes.append(await createSmall('old'), 'first');
