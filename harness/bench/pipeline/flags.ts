@@ -1,16 +1,7 @@
 import { integerFlag } from '../../../scripts/flags.mjs';
 import { anyText, type FlagValues, integer, parsed, someOf } from '../../../scripts/kit/flags.js';
 
-const systemNames = [
-  'commitlog',
-  'commitlogByKafka',
-  'baseline',
-  'kafka',
-  'ownGroups',
-  'ownGroupsByKafka',
-  'carriers',
-  'carriersByKafka',
-] as const;
+const systemNames = ['commitlog', 'commitlogByKafka', 'baseline', 'kafka', 'ownGroups', 'ownGroupsByKafka'] as const;
 export type SystemName = (typeof systemNames)[number];
 
 export interface Case {

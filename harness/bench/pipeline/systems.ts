@@ -7,7 +7,6 @@ import { javaClientCommand, prepareKafka, startKafka } from '../../tools/kafka.j
 import { Driver } from '../comparison/driver.js';
 import type { System } from '../comparison/system.js';
 import type { SystemName } from './flags.js';
-import { copyDirectory, copyWithoutDepartures } from './without-departures.js';
 
 /** Servers, and a driver with the commands of sdk-driver.ts. */
 export interface PipelineSystem extends System<Driver> {
@@ -33,10 +32,6 @@ export function systemOf(name: SystemName, baseline: string | undefined): Pipeli
       return inOwnGroups();
     case 'ownGroupsByKafka':
       return byKafka(inOwnGroups());
-    case 'carriers':
-      return inCarriers();
-    case 'carriersByKafka':
-      return byKafka(inCarriers());
     case 'kafka':
       return {
         hasMoves: false,
@@ -75,15 +70,6 @@ function commitlogOf(checkout: string): PipelineSystem {
 function inOwnGroups(): PipelineSystem {
   const commitlog = commitlogOf(root);
   return { ...commitlog, hasMoves: false, nodes: { ...commitlog.nodes, flags: ['--small-log-max-bytes', '0'] } };
-}
-
-/** No partition leaves its carrier. */
-function inCarriers(): PipelineSystem {
-  return {
-    ...commitlogOf(copyDirectory),
-    hasMoves: false,
-    prepare: () => copyWithoutDepartures(root).then(() => undefined),
-  };
 }
 
 /** The same nodes with their listener for Kafka's clients, and the driver that Kafka gets. */
