@@ -1,7 +1,7 @@
 import type { SystemStore } from '@commitlog/cluster';
 import { encodeLog, encodeReplica, keys, memberOf, readEntry, readReplica } from './catalog-records.js';
 import type { CatalogReplica } from './catalog-types.js';
-import { transact } from './transact.js';
+import { type Plan, transact } from './transact.js';
 
 /** The disk of a replica whose data was deleted. It is no storage id, so no node has it. */
 const noDisk = 'none';
@@ -64,8 +64,8 @@ export class ReplicaRegister {
    * that group serves it instead of the carrier's. It has no effect if the log has other founders.
    */
   async setMoved(leader: CatalogReplica): Promise<void> {
-    await transact(this.#store, async () => {
-      const stored = await readEntry(this.#store, leader.log, { isCurrent: true });
+    await this.#transact(async (isCurrent) => {
+      const stored = await readEntry(this.#store, leader.log, { isCurrent });
       if (stored === undefined) return { result: undefined };
       const { carrier, founders = [], ...log } = stored.log;
       if (carrier === undefined || log.state === 'purged' || !founders.includes(memberOf(leader))) {
@@ -107,14 +107,8 @@ export class ReplicaRegister {
     which: CatalogReplica,
     change: (found: CatalogReplica) => CatalogReplica | undefined,
   ): Promise<CatalogReplica | undefined> {
-    // A transaction checks what it changes, so this node's copy is enough at first. Only the
-    // current state shows that there is nothing to change.
-    let isCurrent = false;
-    return await transact(this.#store, async () => {
-      const known = await readReplica(this.#store, which, { isCurrent });
-      const isEnough = isCurrent || (known !== undefined && change(known.replica) !== known.replica);
-      const stored = isEnough ? known : await readReplica(this.#store, which);
-      isCurrent = true;
+    return await this.#transact(async (isCurrent) => {
+      const stored = await readReplica(this.#store, which, { isCurrent });
       if (stored === undefined) return { result: undefined };
       const result = change(stored.replica);
       if (result === stored.replica) return { result };
@@ -124,6 +118,19 @@ export class ReplicaRegister {
           ? ({ kind: 'delete', key } as const)
           : ({ kind: 'put', key, value: encodeReplica(result) } as const);
       return { result, transaction: { if: [{ key, modRevision: stored.revision }], do: [operation] } };
+    });
+  }
+
+  /**
+   * A transaction checks what it changes, so this node's copy is enough at first. Only the current
+   * state shows that there is nothing to change.
+   */
+  #transact<Result>(plan: (isCurrent: boolean) => Promise<Plan<Result>>): Promise<Result> {
+    let isFirst = true;
+    return transact(this.#store, async () => {
+      const known = isFirst ? await plan(false) : undefined;
+      isFirst = false;
+      return known?.transaction === undefined ? await plan(true) : known;
     });
   }
 }

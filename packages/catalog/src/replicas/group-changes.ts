@@ -88,7 +88,9 @@ export class GroupChanges {
     // Read the configuration first. If another leader changes it while the catalog is read, this
     // one is deposed, and a change that expects the old configuration is refused.
     const { term, configuration: before } = log.member.status;
-    const entry = await currentEntry();
+    const known = this.#with.entry();
+    // Appends wait for the end of a move, and `setMoved` checks the catalog itself.
+    const entry = known.log.carrier === undefined ? await currentEntry() : known;
     // Another leader could have made a newer configuration, with a replica that this one lacks.
     await log.confirm();
     const { status, isLeader } = log.member;
