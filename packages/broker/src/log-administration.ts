@@ -123,6 +123,11 @@ export class LogAdministration {
             onCreate: () => permissions.requireAll('admin', all),
           });
         }),
+      createForAppend: (log, wanted) =>
+        withName(log, (name) => {
+          permissions.requireAll('produce', { name, count: wanted.count });
+          return partitioned.open(name, { ...wanted, isExclusive: true }, { signal });
+        }),
       adopt: (log, wanted) =>
         withName(log, (name) => {
           permissions.requireAll('admin', { name, count: wanted.count });

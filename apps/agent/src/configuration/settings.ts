@@ -1,3 +1,4 @@
+import { partitionsMax } from '@commitlog/api';
 import type { Address } from '@commitlog/runtime';
 import type * as z from 'zod';
 import {
@@ -45,6 +46,8 @@ interface Settings {
   readonly 'kafka.advertise': Setting<Address>;
   readonly 'kafka.external-listen': Setting<Address>;
   readonly 'kafka.external-advertise': Setting<Address>;
+  readonly 'kafka.auto-create': Defaulted<boolean>;
+  readonly 'kafka.partitions': Defaulted<number>;
   readonly bootstrap: Defaulted<boolean>;
   readonly join: Defaulted<readonly Address[]>;
   readonly insecure: Defaulted<boolean>;
@@ -147,6 +150,16 @@ export const settings: Settings = {
   'kafka.external-advertise': {
     kind: address,
     what: "address or name that Kafka's clients outside connect to; by default that of kafka.external-listen, or the host of external.advertise",
+  },
+  'kafka.auto-create': {
+    kind: boolean,
+    what: "create a topic that does not exist when one of Kafka's clients first uses it; the same on all nodes",
+    default: 'false',
+  },
+  'kafka.partitions': {
+    kind: wholeNumber(1, partitionsMax),
+    what: "number of partitions of a new topic, unless Kafka's client chooses it; the same on all nodes",
+    default: '1',
   },
   bootstrap: {
     kind: boolean,

@@ -3,6 +3,7 @@ import type { Logger } from '@commitlog/runtime';
 import type { ClusterNode } from '../assembly/cluster-node.js';
 import type { KafkaClient } from './client.js';
 import { type FetchComponents, fetchHandlers } from './fetch.js';
+import type { TopicCreation } from './first-use.js';
 import { groupAdministrationHandlers } from './group-administration.js';
 import { groupMemberHandlers } from './group-members.js';
 import { groupOffsetHandlers } from './group-offsets.js';
@@ -16,6 +17,7 @@ import { topicConfigsHandlers } from './topic-configs.js';
 export interface HandlersComponents extends MetadataComponents, ProduceComponents, FetchComponents {
   readonly node: ClusterNode;
   readonly logger: Logger;
+  readonly creation: TopicCreation;
 }
 
 /** The handlers of all requests, for one client. */

@@ -15,6 +15,7 @@ import { connectedCaller, type Identity } from '../security/grants.js';
 import { type AuthenticationComponents, auditedMethod, authenticationOf } from './authentication.js';
 import { Brokers, brokerTags } from './brokers.js';
 import { EndWatches } from './end-watches.js';
+import { FirstUse, type TopicCreation } from './first-use.js';
 import { type HandlersComponents, handlersOf } from './handlers.js';
 import { registerKafkaMetrics } from './metrics.js';
 import { ReadMemory } from './read-memory.js';
@@ -74,10 +75,11 @@ export class KafkaListener {
     this.#with = components;
     this.#wakeup = new Wakeup({ clock });
     const memory = new ReadMemory(readMemoryBytes);
+    const creation = creationOf(configuration);
     this.#shared = {
       ...{ node, self, clusterId, clock, random, logger, broker: node.broker, batchBytesMax: node.batchBytesMax },
       ...{ memory, watches: new EndWatches({ broker: node.broker, memory }) },
-      createsLogs: configuration['auto-create'],
+      ...{ creation, firstUse: new FirstUse(creation, { clock, logger }) },
       untilInformed: (signal) => this.#untilInformed(signal),
       observeAppend: registerKafkaMetrics(metrics.registry, { clock, connections: () => this.#connections.size }),
     };
@@ -220,6 +222,12 @@ export class KafkaListener {
       for (const connection of [...this.#connections]) connection.closeIfStalled();
     });
   }
+}
+
+function creationOf(configuration: Configuration): TopicCreation {
+  const otherwise = configuration['auto-create'] ? 'plain' : 'nothing';
+  const atFirstUse = configuration['kafka.auto-create'] ? 'partitioned' : otherwise;
+  return { atFirstUse, partitions: configuration['kafka.partitions'] };
 }
 
 function isSocketError(error: unknown): boolean {

@@ -1,9 +1,10 @@
 import { ApiError } from '@commitlog/api';
-import { errorCodes, type Handlers, KafkaError, type RequestOf, type ResponseOf } from '@commitlog/kafka';
+import { errorCodes, type Handlers, type RequestOf, type ResponseOf } from '@commitlog/kafka';
 import type { Clock } from '@commitlog/runtime';
 import type { ClusterNode } from '../assembly/cluster-node.js';
 import type { KafkaClient } from './client.js';
 import { kafkaErrorOf } from './errors.js';
+import type { FirstUse } from './first-use.js';
 import { leaderEpochOf } from './leader-epochs.js';
 import { Pace } from './pace.js';
 import { partitionOf } from './partition-leader.js';
@@ -15,8 +16,7 @@ export interface MetadataComponents {
   readonly clusterId: string;
   readonly clock: Clock;
   readonly node: Pick<ClusterNode, 'isMissing' | 'features' | 'system'>;
-  /** Whether the first use of a name creates its log. */
-  readonly createsLogs: boolean;
+  readonly firstUse: FirstUse;
   /** Waits briefly. @throws KafkaError if this node should not tell clients about the cluster */
   readonly untilInformed: (signal: AbortSignal) => Promise<void>;
 }
@@ -29,20 +29,13 @@ type Found = { readonly topic: Topic } | { readonly topic?: undefined; readonly 
 
 /** Tells clients the brokers, the topics and their leaders. */
 export function metadataHandlers(client: KafkaClient, components: MetadataComponents): Handlers {
-  const { self, clusterId, clock, createsLogs, untilInformed } = components;
+  const { self, clusterId, clock, firstUse, untilInformed } = components;
   const { caller, session, topics } = client;
   const pace = new Pace({ clock, signal: caller.signal });
 
   const find = async ({ name, topicId }: WantedTopic, mayCreate: boolean): Promise<Topic> => {
     if (!name) return await topics.findById(topicId);
-    try {
-      return await topics.find(name);
-    } catch (error) {
-      const isMissing = error instanceof KafkaError && error.code === 'UNKNOWN_TOPIC_OR_PARTITION';
-      if (!isMissing || !mayCreate || !session.permissions.may('produce', name)) throw error;
-      await session.locate([name], { isForAppend: true });
-      return await topics.find(name);
-    }
+    return await (mayCreate ? firstUse.findOrCreate(name, client) : topics.find(name));
   };
 
   const findAll = async ({ topics: wanted, allowAutoTopicCreation }: RequestOf<'Metadata'>): Promise<Found[]> => {
@@ -52,7 +45,7 @@ export function metadataHandlers(client: KafkaClient, components: MetadataCompon
     for (const each of new Map(wanted.map((topic) => [topic.name || `/${topic.topicId}`, topic])).values()) {
       await pace.next();
       try {
-        found.push({ topic: await find(each, createsLogs && allowAutoTopicCreation) });
+        found.push({ topic: await find(each, allowAutoTopicCreation) });
       } catch (error) {
         // The catalog has no leader. Each further topic would wait for one, too.
         if (error instanceof ApiError) throw error;

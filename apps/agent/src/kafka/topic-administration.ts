@@ -64,7 +64,7 @@ async function create(
 ): Promise<CreatedTopic> {
   const { name } = wanted;
   requireTopicName(name);
-  const count = partitionsOf(wanted);
+  const count = partitionsOf(wanted, components.creation.partitions);
   logs.partitioned.require('admin', { name, count });
   const settings = { replicas: replicasOf(wanted), ...settingsOf(checkedConfigs(wanted.configs)) };
   // The creation decides between racing callers.
@@ -99,13 +99,13 @@ async function trim(topic: Topic | KafkaError, index: number, offset: number, se
   return await session.logs.trim({ log }, offset === unset ? 'end' : offset);
 }
 
-function partitionsOf({ numPartitions, assignments }: NewTopic): number {
+function partitionsOf({ numPartitions, assignments }: NewTopic, fallback: number): number {
   if (assignments.length > 0) {
     const message =
       'the cluster chooses the nodes of each partition: give a number of partitions instead of assignments';
     throw new KafkaError('INVALID_REPLICA_ASSIGNMENT', message);
   }
-  if (numPartitions === unset) return 1;
+  if (numPartitions === unset) return fallback;
   if (numPartitions >= 1 && numPartitions <= partitionsMax) return numPartitions;
   throw new KafkaError('INVALID_PARTITIONS', `expected 1 to ${partitionsMax} partitions, found ${numPartitions}`);
 }

@@ -3,6 +3,7 @@ import type { LogSettings, Session } from '@commitlog/broker';
 import { defaultSettings } from '@commitlog/broker/internal';
 import { type Handlers, KafkaError, type RequestOf } from '@commitlog/kafka';
 import type { KafkaClient } from './client.js';
+import type { TopicCreation } from './first-use.js';
 import { checkedValue, configTypes, shown, type TopicConfig, topicConfigs } from './topic-config-table.js';
 import { outcomesOf, type TopicRequestComponents } from './topic-requests.js';
 import {
@@ -18,8 +19,7 @@ import type { Topic } from './topics.js';
 export interface TopicConfigsComponents extends TopicRequestComponents {
   /** The size of the largest batch that the cluster accepts now. */
   readonly batchBytesMax: () => number;
-  /** Whether the first use of a name creates its log. */
-  readonly createsLogs: boolean;
+  readonly creation: TopicCreation;
 }
 
 /** A setting in a response. */
@@ -121,7 +121,7 @@ function brokerEntries(
     throw new KafkaError('INVALID_REQUEST', `expected the id of a broker (${ids.join(', ')}), found ${shown(id)}`);
   }
   const values: readonly (readonly [string, TopicConfig['type'], unknown])[] = [
-    ['auto.create.topics.enable', 'boolean', components.createsLogs],
+    ['auto.create.topics.enable', 'boolean', components.creation.atFirstUse !== 'nothing'],
     ['broker.id', 'int', id],
     ['default.replication.factor', 'int', defaultSettings.replicas],
     ['delete.topic.enable', 'boolean', true],
@@ -132,7 +132,7 @@ function brokerEntries(
     ['message.max.bytes', 'int', components.batchBytesMax()],
     ['min.insync.replicas', 'int', 1],
     ['node.id', 'int', id],
-    ['num.partitions', 'int', 1],
+    ['num.partitions', 'int', components.creation.partitions],
   ];
   return values.map(([name, type, value]) => {
     return { name, value: String(value), configSource: sources.broker, configType: configTypes[type], readOnly: true };

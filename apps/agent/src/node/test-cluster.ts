@@ -13,7 +13,10 @@ export interface TestClusterInit {
   readonly nodes?: number;
   /** Settings of all nodes, in addition to those that make them a cluster in this process. */
   readonly settings?: AgentSettings;
-  /** Whether the nodes also listen for Kafka's clients, at `kafkaBrokers`. Default false. */
+  /**
+   * Whether the nodes also listen for Kafka's clients, at `kafkaBrokers`. Default false. The first
+   * use of a topic creates it: the settings `kafka.auto-create` and `kafka.partitions` change that.
+   */
   readonly kafka?: boolean;
   /** Receives the logs of all nodes. By default they are discarded. */
   readonly logger?: Logger;
@@ -97,7 +100,7 @@ export async function createTestCluster({
         'voter.stable-for': '100 ms',
         // All nodes use one disk, so another leader would not be faster.
         'raft.disk-timeout': '1 min',
-        ...(kafka && { 'kafka.listen': `127.0.0.1:${kafkaPorts.get(node)}` }),
+        ...(kafka && { 'kafka.listen': `127.0.0.1:${kafkaPorts.get(node)}`, 'kafka.auto-create': true }),
         ...how,
         ...settings,
         ...own,

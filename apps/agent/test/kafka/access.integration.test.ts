@@ -46,6 +46,7 @@ beforeAll(async () => {
       ...{ 'tls.ca': path('ca/ca.crt'), 'tls.cert': path('n1.crt'), 'tls.key': path('n1.key') },
       ...{ 'tls.crl': path('ca/ca.crl'), 'acl.policy': path('policy.csv'), 'http.token-keys': path('tokens') },
       ...{ listen: any, 'admin-addr': any, 'kafka.listen': any, 'data-dir': path('n1'), bootstrap: true },
+      ...{ 'kafka.auto-create': true, 'kafka.partitions': 2 },
     },
     { logger: { debug() {}, info: note, warn: note, error() {} } },
   );
@@ -144,6 +145,18 @@ it('allows a token only what it includes', async () => {
   expect(await wire.produce('orders', 1, ['x'])).toMatchObject({ errorCode: 0 });
   expect(await wire.fetch('orders', [0])).toMatchObject([denied]);
   expect(await wire.produce('secret', 0, ['x'])).toMatchObject(denied);
+});
+
+it('creates a topic only for a client that may produce to all its partitions', async () => {
+  await createLogs();
+  const codeFor = async (logs: string[], action: string) => {
+    const wire = await wireTo(agent.kafkaAddress!, withToken(await tokenFor({ logs, actions: [action] })));
+    return (await wire.metadata(['fresh'], true)).topics[0]!.errorCode;
+  };
+  expect(await codeFor(['orders'], 'produce')).toBe(denied.errorCode);
+  expect(await codeFor(['fresh/*'], 'consume')).toBe(errorCodes.UNKNOWN_TOPIC_OR_PARTITION);
+  expect(await codeFor(['fresh/0'], 'produce')).toBe(errorCodes.UNKNOWN_TOPIC_OR_PARTITION);
+  expect(await codeFor(['fresh/*'], 'produce')).toBe(0);
 });
 
 it('says why it refuses a password that is no token', async () => {

@@ -13,7 +13,7 @@ let cluster: TestCluster;
 let agents: Agent[];
 
 beforeAll(async () => {
-  const settings = { 'http.addr': '127.0.0.1:0', 'auto-create': true };
+  const settings = { 'http.addr': '127.0.0.1:0' };
   cluster = await createTestCluster({ kafka: true, settings });
   agents = [...cluster.agents.values()];
 });
@@ -40,14 +40,6 @@ it('lists logs as topics, with the same brokers on every node', async () => {
     const counts = Object.fromEntries(topics.map(({ name, partitions }) => [name, partitions.length]));
     expect(counts).toEqual({ default: 1, plain: 1, wide: 120, zebra: 1 });
   }
-});
-
-it('creates a topic at its first use only if the client allows that', async () => {
-  const wire = await wireTo(cluster.kafkaBrokers[1]!);
-  const codesOf = async (mayCreate: boolean) =>
-    (await wire.metadata(['fresh', 'a b'], mayCreate)).topics.map(({ errorCode }) => errorCode);
-  expect(await codesOf(false)).toEqual([errorCodes.UNKNOWN_TOPIC_OR_PARTITION, errorCodes.INVALID_TOPIC_EXCEPTION]);
-  await vi.waitFor(async () => expect(await codesOf(true)).toEqual([0, errorCodes.INVALID_TOPIC_EXCEPTION]), 60_000);
 });
 
 it('keeps the order of pipelined batches, also through a node without a replica', async () => {

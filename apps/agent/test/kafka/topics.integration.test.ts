@@ -14,7 +14,7 @@ import { wireTo } from './wire.js';
 
 let cluster: TestCluster;
 beforeAll(async () => {
-  cluster = await createTestCluster({ kafka: true });
+  cluster = await createTestCluster({ kafka: true, settings: { 'kafka.auto-create': false } });
 });
 afterAll(() => cluster.stop());
 
@@ -60,7 +60,8 @@ function handlersOn(name: string, mayUse: (log: string, actions?: readonly strin
     clock: nodeClock,
   });
   const client = { caller, topics, session, host: '', brokers: {} as Brokers };
-  const components = { broker: node.broker, clock: nodeClock, batchBytesMax: () => 1000, createsLogs: false };
+  const creation = { atFirstUse: 'nothing', partitions: 1 } as const;
+  const components = { broker: node.broker, clock: nodeClock, batchBytesMax: () => 1000, creation };
   const handlers = { ...topicAdministrationHandlers(client, components), ...topicConfigsHandlers(client, components) };
   return async (api: keyof typeof handlers, request: object) =>
     (await handlers[api]!({ timeoutMs: 60_000, ...request } as never, {} as never)) as unknown as Answer;

@@ -1,6 +1,7 @@
 import type { Agent, AgentSettings, Logger } from '@commitlog/agent';
+import { partitionsMax } from '@commitlog/api';
 import { hasErrorCode } from '@commitlog/runtime';
-import type { Command } from 'commander';
+import { type Command, InvalidArgumentError } from 'commander';
 import { offerContext } from '../contexts/context-file.js';
 import { CommandError } from '../errors.js';
 import type { Invocation } from '../invocation.js';
@@ -16,6 +17,8 @@ const kafkaPortDefault = 9092;
 interface DevOptions {
   readonly dataDir: string;
   readonly port: number;
+  readonly kafkaAutoCreate: boolean;
+  readonly kafkaPartitions: number;
 }
 
 export function devCommand(parent: Command, invocation: Invocation): void {
@@ -24,6 +27,8 @@ export function devCommand(parent: Command, invocation: Invocation): void {
     .description('run one server without certificates, for development on this machine')
     .option('--data-dir <dir>', 'directory for the data, which is kept', nonEmpty, 'commitlog-dev')
     .option('--port <number>', 'port of the server', portNumber, portDefault)
+    .option('--no-kafka-auto-create', "do not create a topic when one of Kafka's clients first uses it")
+    .option('--kafka-partitions <number>', 'number of partitions of a new topic', partitionCount, 1)
     .addHelpText(
       'after',
       `
@@ -40,7 +45,8 @@ Examples:
     .action((options: DevOptions) => dev(options, invocation));
 }
 
-async function dev({ dataDir, port }: DevOptions, { world, pathOf, print }: Invocation): Promise<void> {
+async function dev(options: DevOptions, { world, pathOf, print }: Invocation): Promise<void> {
+  const { dataDir, port, kafkaAutoCreate, kafkaPartitions } = options;
   const signal = world.interruption();
   const dir = pathOf(dataDir);
   const settings: AgentSettings = {
@@ -52,6 +58,8 @@ async function dev({ dataDir, port }: DevOptions, { world, pathOf, print }: Invo
     insecure: true,
     'target-voters': 1,
     'gossip.profile': 'local',
+    'kafka.auto-create': kafkaAutoCreate,
+    'kafka.partitions': kafkaPartitions,
   };
   // Loaded on demand, because it contains a whole server.
   const { createAgent } = await import('@commitlog/agent');
@@ -93,6 +101,11 @@ async function dev({ dataDir, port }: DevOptions, { world, pathOf, print }: Invo
     await agent.stop();
   }
   if (failure.signal.aborted) throw failed((failure.signal.reason as Error).message);
+}
+
+function partitionCount(text: string): number {
+  if (/^\d+$/.test(text) && Number(text) >= 1 && Number(text) <= partitionsMax) return Number(text);
+  throw new InvalidArgumentError(`Expected a number from 1 to ${partitionsMax}.`);
 }
 
 interface Served {

@@ -76,6 +76,7 @@ it('says when another program uses the port', async () => {
 
 it.each([
   [['--port', '70000'], 'Expected a port from 1 to 65535'],
+  [['--kafka-partitions', '1025'], 'Expected a number from 1 to 1024'],
   [['--data-dir', '', '--port', '70000'], 'Is a variable not set?'],
 ])('refuses dev %j', async (args, message) => {
   const { dir } = await scratch();

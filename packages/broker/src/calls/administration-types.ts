@@ -46,6 +46,8 @@ export interface PartitionedAdministration {
   require(action: Action, log: Pick<PartitionedLog, 'name' | 'count'>): void;
   /** Opens the partitions with any permission, or creates them with `admin`. */
   open(log: string, wanted: WantedPartitions, naming?: Naming): Promise<OpenedPartitions>;
+  /** Creates the log at its first use, with `produce`. @throws ApiError `LOG_EXISTS` */
+  createForAppend(log: string, wanted: Pick<WantedPartitions, 'count' | 'hash'>): Promise<OpenedPartitions>;
   /** Makes existing logs a partitioned log. */
   adopt(log: string, wanted: Pick<WantedPartitions, 'count' | 'hash'>): Promise<PartitionedLog>;
   describe(log: string): Promise<PartitionedEntry & { readonly revision: bigint }>;
