@@ -89,7 +89,7 @@ export class KafkaProducer {
     if (typeof answer === 'string') return false;
     if (answer instanceof ReplicatedLogError) {
       if (answer.code === 'log-closed') history.closed(answer.end!);
-      if (answer.code === 'unknown-producer' && mayBeUnknown) {
+      if (['unknown-producer', 'sequence-gap'].includes(answer.code) && mayBeUnknown) {
         sometimes.reached('a Kafka batch came before the first of its epoch');
       } else if (['unknown-producer', 'fenced', 'sequence-stale', 'invalid'].includes(answer.code)) {
         world.violated('exactly once', `${name} was told ${String(answer)}`);

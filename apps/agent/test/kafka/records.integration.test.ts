@@ -53,11 +53,14 @@ it('keeps the order of pipelined batches, also through a node without a replica'
   expect(values.slice(0, read!.values.length)).toEqual(read!.values);
 });
 
-it('stores a repeated batch once, and refuses one after a gap', async () => {
-  const wire = await wireTo((await singleLog('once')).leader);
+it('stores a repeated batch once, and refuses one after a gap, also in a new epoch', async () => {
+  const { leader } = await singleLog('once');
+  const wire = await wireTo(leader);
   const send = (sequence: number, id = producerId) => wire.produce('once', 0, ['a', 'b'], { id, sequence });
   expect([await send(0), await send(2), await send(0)].map(({ offset }) => offset)).toEqual([1, 3, 1]);
-  expect(await send(6)).toMatchObject({ errorCode: errorCodes.OUT_OF_ORDER_SEQUENCE_NUMBER, offset: -1 });
+  const newEpoch = (await wireTo(leader)).produce('once', 0, ['c'], { id: producerId, epoch: 1, sequence: 4 });
+  const gap = { errorCode: errorCodes.OUT_OF_ORDER_SEQUENCE_NUMBER, offset: -1 };
+  expect(await Promise.all([send(6), newEpoch])).toMatchObject([gap, gap]);
   expect(await wire.offsetAt('once', -1)).toEqual({ errorCode: 0, offset: 5 });
 });
 

@@ -12,6 +12,7 @@ import { onTestFinished } from 'vitest';
 interface Numbering {
   readonly id: number;
   readonly sequence: number;
+  readonly epoch?: number;
 }
 
 /** Single requests to one node, without the retries and routing of a client. */
@@ -35,7 +36,7 @@ export async function wireTo(address: string, options: ConnectionOptions = {}) {
         ...(key && { key: Buffer.from(key) }),
       }));
       const sequences = new NumericMap().set(`${topic}:${partition}`, numbering?.sequence ?? 0);
-      const batch = { producerId: BigInt(numbering?.id ?? -1), producerEpoch: 0, sequences };
+      const batch = { producerId: BigInt(numbering?.id ?? -1), producerEpoch: numbering?.epoch ?? 0, sequences };
       const response = await answer(produceV9.api.async(connection, -1, 60_000, messages, batch));
       const { responses } = response as produceV9.ProduceResponse;
       const { errorCode, baseOffset, logStartOffset } = responses[0]!.partitionResponses[0]!;

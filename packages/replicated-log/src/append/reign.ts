@@ -207,6 +207,10 @@ export class Reign {
     const isNew = known === undefined || (known.subject === subject && epoch > known.epoch);
     const isFirst = sequence === 0 || (beginsAnywhere && known === undefined);
     if (isNew && isFirst) return { kind: 'propose', registration: { id, epoch, subject, name: '' } };
+    if (isNew && known !== undefined) {
+      const error = refusal({ id, epoch, sequence }, { kind: 'gap', expected: 0 });
+      return { kind: 'refuse', error, after: this.#tail };
+    }
     // A registration may be committed without the batch that follows it.
     const isUnused = known?.epoch === epoch && known.subject === subject && known.batches.lastOffset === undefined;
     if (isUnused && beginsAnywhere) return { kind: 'propose' };

@@ -40,8 +40,8 @@ export interface AppendOptions {
   /**
    * The batch's producer was not opened. It has an id from `randomProducerId`, and raises its epoch
    * itself, as Kafka's idempotent producers do. The log registers the id or a higher epoch with the
-   * batch that has sequence 0, and refuses others with `unknown-producer`. After 2^31 − 1, the
-   * sequences begin again with 0. Default: false.
+   * batch that has sequence 0, and refuses others with `unknown-producer`, or `sequence-gap` if it
+   * knows the id. After 2^31 − 1, the sequences begin again with 0. Default: false.
    */
   readonly registersProducer?: boolean | undefined;
   /**

@@ -51,7 +51,7 @@ describe.each([
       send(log, 'late', { sequence: 2 }),
       send(log, 'a'),
     );
-    expect(answers).toEqual(['unknown-producer', 'at 0', 'unknown-producer', 'at 1', 'at 2', 'fenced', 'fenced']);
+    expect(answers).toEqual(['unknown-producer', 'at 0', 'sequence-gap', 'at 1', 'at 2', 'fenced', 'fenced']);
     await logs.stop();
   });
 
@@ -65,7 +65,7 @@ describe.each([
         .then(({ baseOffset }) => `at ${baseOffset}`)
         .catch(({ code }) => code);
     const answers = await all(anywhere('a', 0, 57), anywhere('gap', 0, 59), anywhere('epoch', 1, 58));
-    expect(answers).toEqual(['at 0', 'sequence-gap', 'unknown-producer']);
+    expect(answers).toEqual(['at 0', 'sequence-gap', 'sequence-gap']);
     await logs.settle();
     await logs.cutPower(await logs.leader());
     const next = logOf(await logs.leading());
