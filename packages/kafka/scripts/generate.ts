@@ -21,7 +21,7 @@ const offered: Readonly<Record<string, Versions>> = {
   Fetch: [4, 13],
   ListOffsets: [1, 6],
   Metadata: [0, 12],
-  OffsetCommit: [2, 8],
+  OffsetCommit: [1, 8],
   OffsetFetch: [1, 8],
   FindCoordinator: [0, 4],
   JoinGroup: [0, 7],
@@ -32,18 +32,30 @@ const offered: Readonly<Record<string, Versions>> = {
   ListGroups: [0, 4],
   SaslHandshake: [0, 1],
   ApiVersions: [0, 3],
-  CreateTopics: [2, 7],
-  DeleteTopics: [1, 6],
+  CreateTopics: [0, 7],
+  DeleteTopics: [0, 6],
   DeleteRecords: [0, 2],
   InitProducerId: [0, 4],
   OffsetForLeaderEpoch: [2, 4],
   DescribeAcls: [1, 3],
-  DescribeConfigs: [1, 4],
+  DescribeConfigs: [0, 4],
   AlterConfigs: [0, 1],
   SaslAuthenticate: [0, 2],
   DeleteGroups: [0, 2],
   IncrementalAlterConfigs: [0, 1],
   OffsetDelete: [0, 0],
+};
+
+/**
+ * Requests whose old versions clients still send, although Kafka 4 has removed them. The fields that
+ * only those versions had are listed by the name of the field that they follow.
+ */
+const restored: Readonly<Record<string, Readonly<Record<string, FieldDefinition>>>> = {
+  Produce: {},
+  CreateTopics: {},
+  DeleteTopics: {},
+  DescribeConfigs: { ReadOnly: { name: 'IsDefault', type: 'bool', versions: '0' } },
+  OffsetCommit: { CommittedOffset: { name: 'CommitTimestamp', type: 'int64', versions: '1', default: -1 } },
 };
 
 /** With Kafka's defaults, an error would have an empty explanation and the offset 0. */
@@ -108,12 +120,11 @@ function generate(): void {
   for (const [name, versions] of Object.entries(offered)) {
     const definition = definitionOf(`${name}Request`);
     const [first, last] = rangeOf(definition.validVersions);
-    // Kafka 4 removed old versions with their fields. Produce 0 to 2 had no fields of their own.
-    if ((versions[0] < first && name !== 'Produce') || versions[1] > last) {
+    if ((versions[0] < first && !(name in restored)) || versions[1] > last) {
       throw new Error(`Kafka ${release} defines ${name} ${definition.validVersions}, not ${versions.join('-')}`);
     }
-    const request = fieldsOf(definition.fields, versions);
-    const response = fieldsOf(definitionOf(`${name}Response`).fields, versions);
+    const request = fieldsOf(withRestored(definition.fields, name), versions);
+    const response = fieldsOf(withRestored(definitionOf(`${name}Response`).fields, name), versions);
     table += `  ${name}: {\n    key: ${definition.apiKey}, versions: [${versions}], flexibleFrom: ${rangeOf(definition.flexibleVersions)[0]},\n`;
     table += `    request: ${tableText(request, '    ')},\n    response: ${tableText(response, '    ')},\n  },\n`;
     requests += `  ${name}: ${typeText(request, 'decoded', '  ')};\n`;
@@ -133,6 +144,13 @@ function generate(): void {
 
 function definitionOf(name: string): Definition {
   return JSON.parse(readFileSync(join(directory, `${name}.json`), 'utf8').replace(/^\s*\/\/.*$/gm, ''));
+}
+
+function withRestored(definitions: readonly FieldDefinition[], api: string): FieldDefinition[] {
+  return definitions.flatMap((field) => [
+    field.fields === undefined ? field : { ...field, fields: withRestored(field.fields, api) },
+    ...[restored[api]?.[field.name] ?? []].flat(),
+  ]);
 }
 
 /** Parses `3`, `3-5`, `3+` and `none`. */

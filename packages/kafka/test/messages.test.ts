@@ -29,9 +29,18 @@ function sampleOf(fields: readonly Field[], version?: number): object {
   );
 }
 
+/** Kafka 4 has removed the earlier versions. */
+const oldestOfJava: Record<string, number> = {
+  Produce: 3,
+  CreateTopics: 2,
+  DeleteTopics: 1,
+  DescribeConfigs: 1,
+  OffsetCommit: 2,
+};
+
 it.each(Object.entries(apis))('agrees with the Java client on every version of %s', (name, api) => {
   const vectors = javaVectors('message').filter(([found]) => found === name);
-  expect(vectors).toHaveLength(api.versions[1] + 1 - (name === 'Produce' ? 3 : api.versions[0]));
+  expect(vectors).toHaveLength(api.versions[1] + 1 - (oldestOfJava[name] ?? api.versions[0]));
   for (const [, text, request, response] of vectors) {
     const version = Number(text);
     const decoded = decodeRequest(hex(request), 100);

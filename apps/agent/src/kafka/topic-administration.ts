@@ -11,6 +11,7 @@ import { checkedConfigs, configsOf, policiesIn, settingsOf } from './topic-setti
 import { logOf, requireTopicName, type Topic } from './topics.js';
 
 type NewTopic = RequestOf<'CreateTopics'>['topics'][number];
+type Numbers = Pick<NewTopic, 'numPartitions' | 'replicationFactor'>;
 type CreatedTopic = NonNullable<ResponseOf<'CreateTopics'>['topics']>[number];
 type TopicToDelete = RequestOf<'DeleteTopics'>['topics'][number];
 
@@ -64,9 +65,10 @@ async function create(
 ): Promise<CreatedTopic> {
   const { name } = wanted;
   requireTopicName(name);
-  const count = partitionsOf(wanted, components.creation.partitions);
+  const numbers = numbersOf(wanted);
+  const count = partitionsOf(numbers, components.creation.partitions);
   logs.partitioned.require('admin', { name, count });
-  const settings = { replicas: replicasOf(wanted), ...settingsOf(checkedConfigs(wanted.configs)) };
+  const settings = { replicas: replicasOf(numbers), ...settingsOf(checkedConfigs(wanted.configs)) };
   // The creation decides between racing callers.
   const exists = (await names.resolve(name, 'current')) !== undefined;
   if (exists) throw new KafkaError('TOPIC_ALREADY_EXISTS', `the topic "${name}" already exists`);
@@ -99,19 +101,35 @@ async function trim(topic: Topic | KafkaError, index: number, offset: number, se
   return await session.logs.trim({ log }, offset === unset ? 'end' : offset);
 }
 
-function partitionsOf({ numPartitions, assignments }: NewTopic, fallback: number): number {
-  if (assignments.length > 0) {
-    const message =
-      'the cluster chooses the nodes of each partition: give a number of partitions instead of assignments';
-    throw new KafkaError('INVALID_REPLICA_ASSIGNMENT', message);
+/** The cluster chooses the nodes of each partition, so assignments give only the two numbers. */
+function numbersOf({ numPartitions, replicationFactor, assignments }: NewTopic): Numbers {
+  if (assignments.length === 0) return { numPartitions, replicationFactor };
+  const found = { numPartitions: assignments.length, replicationFactor: assignments[0]!.brokerIds.length };
+  if (
+    ![unset, found.numPartitions].includes(numPartitions) ||
+    ![unset, found.replicationFactor].includes(replicationFactor)
+  ) {
+    const message = `expected ${unset} as the numbers of partitions and replicas, because the assignments give them`;
+    throw new KafkaError('INVALID_REQUEST', message);
   }
+  const sorted = assignments.toSorted((one, other) => one.partitionIndex - other.partitionIndex);
+  const isValid = ({ partitionIndex, brokerIds }: NewTopic['assignments'][number], at: number): boolean =>
+    partitionIndex === at &&
+    brokerIds.length === found.replicationFactor &&
+    new Set(brokerIds).size === brokerIds.length;
+  if (found.replicationFactor > 0 && sorted.every(isValid)) return found;
+  const message = 'expected one assignment for each partition from 0 on, all with the same number of different brokers';
+  throw new KafkaError('INVALID_REPLICA_ASSIGNMENT', message);
+}
+
+function partitionsOf({ numPartitions }: Numbers, fallback: number): number {
   if (numPartitions === unset) return fallback;
   if (numPartitions >= 1 && numPartitions <= partitionsMax) return numPartitions;
   throw new KafkaError('INVALID_PARTITIONS', `expected 1 to ${partitionsMax} partitions, found ${numPartitions}`);
 }
 
 /** A quorum needs an odd number, so 2 and 4 are rounded up. */
-function replicasOf({ replicationFactor: factor }: NewTopic): LogSettings['replicas'] {
+function replicasOf({ replicationFactor: factor }: Numbers): LogSettings['replicas'] {
   if (factor === unset) return defaultSettings.replicas;
   const replicas = ([1, 3, 5] as const).find((each) => each >= factor);
   if (replicas !== undefined && factor >= 1) return replicas;

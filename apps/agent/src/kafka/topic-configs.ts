@@ -74,7 +74,8 @@ export function topicConfigsHandlers(client: KafkaClient, components: TopicConfi
         // Some clients send an empty list for "all".
         const keys = new Set(resource.configurationKeys);
         const entries = (await entriesOf(resource)).filter(({ name }) => keys.size === 0 || keys.has(name));
-        return { configs: includeSynonyms ? entries.map(withSynonym) : entries };
+        const configs = entries.map((entry) => ({ ...entry, isDefault: entry.configSource === sources.default }));
+        return { configs: includeSynonyms ? configs.map(withSynonym) : configs };
       });
       return { results };
     },

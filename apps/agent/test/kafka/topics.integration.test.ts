@@ -70,8 +70,16 @@ function handlersOn(name: string, mayUse: (log: string, actions?: readonly strin
 const newTopic = (name: string, more = {}) => {
   return { name, numPartitions: -1, replicationFactor: -1, assignments: [], configs: [], ...more };
 };
+const assigned = (...all: number[][]) => all.map((brokerIds, partitionIndex) => ({ partitionIndex, brokerIds }));
 const codesOf = (answers: Outcome[]) =>
   answers.map(({ errorCode = 0 }) => Object.entries(errorCodes).find(([, code]) => code === errorCode)![0]);
+
+it('takes the numbers of partitions and replicas from assignments', async () => {
+  const replicaAssignment = [1, 0].map((partition) => ({ partition, replicas: [partition + 1] }));
+  expect(await create('assigned', {}, { replicaAssignment })).toBe(true);
+  const { partitioned } = await session().logs.partitioned.describe('assigned');
+  expect(partitioned).toMatchObject({ count: 2, settings: { replicas: 1 } });
+});
 
 it('creates a partitioned log with the hash and the settings of Kafka', async () => {
   const name = `_${'x'.repeat(248)}`;
@@ -108,7 +116,11 @@ it.each([false, true])('refuses each bad topic of a request by itself (validateO
     [newTopic('many', { numPartitions: 1025 }), 'INVALID_PARTITIONS'],
     [newTopic('zero', { replicationFactor: 0 }), 'INVALID_REPLICATION_FACTOR'],
     [newTopic('six', { replicationFactor: 6 }), 'INVALID_REPLICATION_FACTOR'],
-    [newTopic('placed', { assignments: [{ partitionIndex: 0, brokerIds: [1] }] }), 'INVALID_REPLICA_ASSIGNMENT'],
+    [newTopic('skipped', { assignments: [{ partitionIndex: 1, brokerIds: [1] }] }), 'INVALID_REPLICA_ASSIGNMENT'],
+    [newTopic('uneven', { assignments: assigned([1], [1, 2]) }), 'INVALID_REPLICA_ASSIGNMENT'],
+    [newTopic('doubled', { assignments: assigned([1, 1]) }), 'INVALID_REPLICA_ASSIGNMENT'],
+    [newTopic('nowhere', { assignments: assigned([]) }), 'INVALID_REPLICA_ASSIGNMENT'],
+    [newTopic('both', { numPartitions: 2, assignments: assigned([1]) }), 'INVALID_REQUEST'],
     [newTopic('unknown', { configs: entriesOf({ colour: 'red' }) }), 'INVALID_CONFIG'],
     [newTopic(good), 'NONE'],
   ] as const;

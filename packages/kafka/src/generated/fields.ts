@@ -159,7 +159,7 @@ export const apis: Readonly<Record<keyof WireRequests, Api>> = {
     ],
   },
   OffsetCommit: {
-    key: 8, versions: [2,8], flexibleFrom: 8,
+    key: 8, versions: [1,8], flexibleFrom: 8,
     request: [
       { name: "groupId", type: "string" },
       { name: "generationIdOrMemberEpoch", default: -1, type: "int32" },
@@ -171,6 +171,7 @@ export const apis: Readonly<Record<keyof WireRequests, Api>> = {
         { name: "partitions", isArray: true, type: [
           { name: "partitionIndex", type: "int32" },
           { name: "committedOffset", default: -1, type: "int64" },
+          { name: "commitTimestamp", versions: [1,1], default: -1, type: "int64" },
           { name: "committedLeaderEpoch", versions: [6,8], default: -1, type: "int32" },
           { name: "committedMetadata", nullableFrom: 0, type: "string" },
         ] },
@@ -409,7 +410,7 @@ export const apis: Readonly<Record<keyof WireRequests, Api>> = {
     ],
   },
   CreateTopics: {
-    key: 19, versions: [2,7], flexibleFrom: 5,
+    key: 19, versions: [0,7], flexibleFrom: 5,
     request: [
       { name: "topics", isArray: true, type: [
         { name: "name", type: "string" },
@@ -425,15 +426,15 @@ export const apis: Readonly<Record<keyof WireRequests, Api>> = {
         ] },
       ] },
       { name: "timeoutMs", default: 60000, type: "int32" },
-      { name: "validateOnly", default: false, type: "bool" },
+      { name: "validateOnly", versions: [1,7], default: false, type: "bool" },
     ],
     response: [
-      { name: "throttleTimeMs", type: "int32" },
+      { name: "throttleTimeMs", versions: [2,7], type: "int32" },
       { name: "topics", isArray: true, type: [
         { name: "name", type: "string" },
         { name: "topicId", versions: [7,7], type: "uuid" },
         { name: "errorCode", type: "int16" },
-        { name: "errorMessage", nullableFrom: 0, default: null, type: "string" },
+        { name: "errorMessage", versions: [1,7], nullableFrom: 0, default: null, type: "string" },
         { name: "numPartitions", versions: [5,7], default: -1, type: "int32" },
         { name: "replicationFactor", versions: [5,7], default: -1, type: "int16" },
         { name: "configs", isArray: true, versions: [5,7], nullableFrom: 5, type: [
@@ -447,17 +448,17 @@ export const apis: Readonly<Record<keyof WireRequests, Api>> = {
     ],
   },
   DeleteTopics: {
-    key: 20, versions: [1,6], flexibleFrom: 4,
+    key: 20, versions: [0,6], flexibleFrom: 4,
     request: [
       { name: "topics", isArray: true, versions: [6,6], type: [
         { name: "name", nullableFrom: 6, default: null, type: "string" },
         { name: "topicId", type: "uuid" },
       ] },
-      { name: "topicNames", isArray: true, versions: [1,5], type: "string" },
+      { name: "topicNames", isArray: true, versions: [0,5], type: "string" },
       { name: "timeoutMs", type: "int32" },
     ],
     response: [
-      { name: "throttleTimeMs", type: "int32" },
+      { name: "throttleTimeMs", versions: [1,6], type: "int32" },
       { name: "responses", isArray: true, type: [
         { name: "name", nullableFrom: 6, type: "string" },
         { name: "topicId", versions: [6,6], type: "uuid" },
@@ -560,14 +561,14 @@ export const apis: Readonly<Record<keyof WireRequests, Api>> = {
     ],
   },
   DescribeConfigs: {
-    key: 32, versions: [1,4], flexibleFrom: 4,
+    key: 32, versions: [0,4], flexibleFrom: 4,
     request: [
       { name: "resources", isArray: true, type: [
         { name: "resourceType", type: "int8" },
         { name: "resourceName", type: "string" },
         { name: "configurationKeys", isArray: true, nullableFrom: 0, type: "string" },
       ] },
-      { name: "includeSynonyms", default: false, type: "bool" },
+      { name: "includeSynonyms", versions: [1,4], default: false, type: "bool" },
       { name: "includeDocumentation", versions: [3,4], default: false, type: "bool" },
     ],
     response: [
@@ -581,9 +582,10 @@ export const apis: Readonly<Record<keyof WireRequests, Api>> = {
           { name: "name", type: "string" },
           { name: "value", nullableFrom: 0, type: "string" },
           { name: "readOnly", type: "bool" },
-          { name: "configSource", default: -1, type: "int8" },
+          { name: "isDefault", versions: [0,0], type: "bool" },
+          { name: "configSource", versions: [1,4], default: -1, type: "int8" },
           { name: "isSensitive", type: "bool" },
-          { name: "synonyms", isArray: true, type: [
+          { name: "synonyms", isArray: true, versions: [1,4], type: [
             { name: "name", type: "string" },
             { name: "value", nullableFrom: 0, type: "string" },
             { name: "source", type: "int8" },

@@ -100,6 +100,8 @@ export interface WireRequests {
         readonly partitionIndex: number;
         /** Default -1. */
         readonly committedOffset: number;
+        /** Versions 1 to 1. Default -1. */
+        readonly commitTimestamp: number;
         /** Versions 6 to 8. Default -1. */
         readonly committedLeaderEpoch: number;
         readonly committedMetadata: string | null;
@@ -214,7 +216,7 @@ export interface WireRequests {
     }[];
     /** Default 60000. */
     readonly timeoutMs: number;
-    /** Default false. */
+    /** Versions 1 to 7. Default false. */
     readonly validateOnly: boolean;
   };
   DeleteTopics: {
@@ -224,7 +226,7 @@ export interface WireRequests {
       readonly name: string | null;
       readonly topicId: string;
     }[];
-    /** Versions 1 to 5. */
+    /** Versions 0 to 5. */
     readonly topicNames: readonly string[];
     readonly timeoutMs: number;
   };
@@ -275,7 +277,7 @@ export interface WireRequests {
       readonly resourceName: string;
       readonly configurationKeys: readonly string[] | null;
     }[];
-    /** Default false. */
+    /** Versions 1 to 4. Default false. */
     readonly includeSynonyms: boolean;
     /** Versions 3 to 4. Default false. */
     readonly includeDocumentation: boolean;
@@ -595,13 +597,14 @@ export interface WireResponses {
     readonly throttleTimeMs?: number | undefined;
   };
   CreateTopics: {
+    /** Versions 2 to 7. */
     readonly throttleTimeMs?: number | undefined;
     readonly topics?: readonly {
       readonly name?: string | undefined;
       /** Versions 7 to 7. */
       readonly topicId?: string | undefined;
       readonly errorCode?: number | undefined;
-      /** Default null. */
+      /** Versions 1 to 7. Default null. */
       readonly errorMessage?: string | null | undefined;
       /** Versions 5 to 7. Default -1. */
       readonly numPartitions?: number | undefined;
@@ -619,6 +622,7 @@ export interface WireResponses {
     }[] | undefined;
   };
   DeleteTopics: {
+    /** Versions 1 to 6. */
     readonly throttleTimeMs?: number | undefined;
     readonly responses?: readonly {
       readonly name?: string | null | undefined;
@@ -692,9 +696,12 @@ export interface WireResponses {
         readonly name?: string | undefined;
         readonly value?: string | null | undefined;
         readonly readOnly?: boolean | undefined;
-        /** Default -1. */
+        /** Versions 0 to 0. */
+        readonly isDefault?: boolean | undefined;
+        /** Versions 1 to 4. Default -1. */
         readonly configSource?: number | undefined;
         readonly isSensitive?: boolean | undefined;
+        /** Versions 1 to 4. */
         readonly synonyms?: readonly {
           readonly name?: string | undefined;
           readonly value?: string | null | undefined;
