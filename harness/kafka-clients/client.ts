@@ -13,6 +13,7 @@
 import assert from 'node:assert/strict';
 import { runCommand } from '../cluster/command-line.js';
 import type { Properties } from '../cluster/kafka-access.js';
+import { checkMonitoring } from './monitoring.js';
 import type { Program } from './program.js';
 import { committedOffsets, createTopic, partitionOf } from './topics.js';
 import type { Trial } from './trial.js';
@@ -37,6 +38,7 @@ export async function checkClient(client: Client, trial: Trial): Promise<void> {
   const token = (await runCommand(trial.target.cluster, ['token', 'create', ...allow])).trim();
   const access = trial.target.access[client.dialect ?? 'librdkafka'];
   await checkRebalances(await Topic.create(trial.name, client, trial), access.certificate, access.token(token));
+  if (client.dialect === 'java') await checkMonitoring(client.command, trial);
   if (!client.takesAnySetting) return;
   const topic = await Topic.create(`${trial.name}-static`, client, trial);
   await checkTransactionRefused(topic, access.certificate);

@@ -5,9 +5,13 @@ import java.io.InputStreamReader;
 import java.time.Duration;
 import java.util.*;
 import java.util.concurrent.*;
+import org.apache.kafka.clients.admin.*;
 import org.apache.kafka.clients.consumer.*;
 import org.apache.kafka.clients.producer.*;
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.quota.ClientQuotaFilter;
 import org.apache.kafka.common.serialization.*;
 import org.apache.kafka.common.utils.AppInfoParser;
 
@@ -19,6 +23,7 @@ public class Client {
     switch (args[0]) {
       case "produce" -> produce(args[1], settings);
       case "consume" -> consume(args[1], settings);
+      case "describe" -> describe(args[1], settings);
       default -> System.out.println(AppInfoParser.getVersion());
     }
   }
@@ -67,6 +72,41 @@ public class Client {
           print("record", record.partition(), record.offset(), record.key(), record.value(), headers);
         }
       }
+    }
+  }
+
+  /** Makes the calls of consoles, for a topic and the group with its name. See ../monitoring.ts. */
+  static void describe(String topic, Properties settings) throws Exception {
+    try (var admin = Admin.create(settings)) {
+      var names = List.of(topic);
+      var cluster = admin.describeCluster(new DescribeClusterOptions().includeAuthorizedOperations(true));
+      var ids = cluster.nodes().get().stream().map(Node::id).toList();
+      print("brokers", ids.size());
+      report("cluster", () -> new TreeSet<>(cluster.authorizedOperations().get()));
+      report("topic", () -> new TreeSet<>(admin.describeTopics(names, new DescribeTopicsOptions().includeAuthorizedOperations(true))
+          .allTopicNames().get().get(topic).authorizedOperations()));
+      report("group", () -> new TreeSet<>(admin.describeConsumerGroups(names, new DescribeConsumerGroupsOptions().includeAuthorizedOperations(true))
+          .all().get().get(topic).authorizedOperations()));
+      var dirs = admin.describeLogDirs(ids).allDescriptions().get().values().stream().flatMap(each -> each.values().stream()).toList();
+      var replicas = dirs.stream().flatMap(dir -> dir.replicaInfos().entrySet().stream()).toList();
+      print("disks", dirs.stream().filter(dir -> dir.totalBytes().isPresent()).count());
+      print("replicas", replicas.stream().filter(each -> each.getKey().topic().equals(topic) && each.getValue().size() > 0).count());
+      print("seesOthers", replicas.stream().anyMatch(each -> !each.getKey().topic().equals(topic)));
+      var first = new TopicPartition(topic, 0);
+      report("reassignments", () -> admin.listPartitionReassignments(Set.of(first)).reassignments().get());
+      report("hasProducers", () -> !admin.describeProducers(List.of(first)).all().get().get(first).activeProducers().isEmpty());
+      report("voters", () -> admin.describeMetadataQuorum().quorumInfo().get().voters().size());
+      report("quotas", () -> admin.describeClientQuotas(ClientQuotaFilter.all()).entities().get());
+      report("features", () -> admin.describeFeatures().featureMetadata().get().finalizedFeatures());
+      report("acls", () -> admin.describeAcls(AclBindingFilter.ANY).values().get());
+    }
+  }
+
+  static void report(String name, Callable<Object> call) throws Exception {
+    try {
+      print(name, call.call());
+    } catch (ExecutionException error) {
+      print(name, error.getCause().getClass().getSimpleName());
     }
   }
 

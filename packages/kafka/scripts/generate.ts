@@ -40,6 +40,12 @@ const offered: Readonly<Record<string, Versions>> = {
   DescribeAcls: [1, 3],
   DescribeConfigs: [0, 4],
   AlterConfigs: [0, 1],
+  DescribeLogDirs: [1, 4],
+  ListPartitionReassignments: [0, 0],
+  DescribeClientQuotas: [0, 1],
+  DescribeQuorum: [0, 1],
+  DescribeCluster: [0, 1],
+  DescribeProducers: [0, 0],
   SaslAuthenticate: [0, 2],
   DeleteGroups: [0, 2],
   IncrementalAlterConfigs: [0, 1],
@@ -47,8 +53,8 @@ const offered: Readonly<Record<string, Versions>> = {
 };
 
 /**
- * Requests whose old versions clients still send, although Kafka 4 has removed them. The fields that
- * only those versions had are listed by the name of the field that they follow.
+ * Requests whose old versions clients still send, although Kafka 4 has removed them. The fields
+ * that only those versions had are listed by the name of the field that they follow.
  */
 const restored: Readonly<Record<string, Readonly<Record<string, FieldDefinition>>>> = {
   Produce: {},
@@ -143,7 +149,13 @@ function generate(): void {
 }
 
 function definitionOf(name: string): Definition {
-  return JSON.parse(readFileSync(join(directory, `${name}.json`), 'utf8').replace(/^\s*\/\/.*$/gm, ''));
+  const text = readFileSync(join(directory, `${name}.json`), 'utf8').replace(/^\s*\/\/.*$/gm, '');
+  const shared: readonly FieldDefinition[] = JSON.parse(text).commonStructs ?? [];
+  // A field names a shared structure only by its type.
+  return JSON.parse(text, (_, value) => {
+    const struct = shared.find((each) => each.name === value?.type?.replace('[]', ''));
+    return struct === undefined ? value : { ...value, fields: struct.fields };
+  });
 }
 
 function withRestored(definitions: readonly FieldDefinition[], api: string): FieldDefinition[] {

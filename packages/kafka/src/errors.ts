@@ -72,6 +72,7 @@ export const errorCodes = {
   INVALID_RECORD: 87,
   THROTTLING_QUOTA_EXCEEDED: 89,
   UNKNOWN_TOPIC_ID: 100,
+  MISMATCHED_ENDPOINT_TYPE: 114,
 } as const;
 
 export type KafkaErrorCode = Exclude<keyof typeof errorCodes, 'NONE'>;

@@ -1,7 +1,17 @@
 /** The first and the last version. */
 export type Versions = readonly [number, number];
 
-export type Primitive = 'bool' | 'int8' | 'int16' | 'int32' | 'int64' | 'uuid' | 'string' | 'bytes' | 'records';
+export type Primitive =
+  | 'bool'
+  | 'int8'
+  | 'int16'
+  | 'int32'
+  | 'int64'
+  | 'float64'
+  | 'uuid'
+  | 'string'
+  | 'bytes'
+  | 'records';
 
 /** A row of the generated field table. */
 export interface Field {

@@ -18,6 +18,7 @@ function sampleOf(fields: readonly Field[], version?: number): object {
       const n = Buffer.from(name.toLowerCase()).reduce((sum, byte) => sum + byte) % 127;
       const numbers = { bool: n % 2 === 1, int8: n, int16: ~n, int32: n << 20, int64: -n * 2 ** 40 - 1 };
       const others = {
+        float64: n / 2,
         uuid: n.toString(16).padStart(32, '0'),
         string: `ä${n}`,
         bytes: Buffer.of(n),

@@ -72,6 +72,7 @@ export type {
   Member,
   OpenedProducer,
   OpenProducerOptions,
+  RecentProducer,
   RequestResult,
   ServedLog,
 } from './serving/served-log.js';

@@ -74,6 +74,8 @@ export class ClusterNode implements ClientServices {
   readonly batchBytesMax: () => number;
   /** Only that of the system group's leader is used. */
   readonly groups: GroupCoordinator;
+  /** @internal */
+  readonly disk: DiskGauge;
   readonly #parts: NodeParts;
   readonly #local: LocalNode<NodeLogs>;
   readonly #nodeGroups: NodeGroups;
@@ -107,6 +109,7 @@ export class ClusterNode implements ClientServices {
     );
     this.groups = this.#nodeGroups.coordinator;
     this.batchBytesMax = () => batchBytesMaxUnder(log.metadata, founding);
+    this.disk = new DiskGauge(configuration['data-dir'], components);
     const ofServices = {
       ...{ broker, clusterId, features, gossip, tokens, clock },
       batchBytesMax: this.batchBytesMax,
@@ -121,7 +124,7 @@ export class ClusterNode implements ClientServices {
         ...{ clusterId, log, nodeId, version, removals, wakeup, gossipKeys, upgrade },
         catchUp: logs.catchUp,
         alarms: local.alarms,
-        disk: new DiskGauge(configuration['data-dir'], components),
+        disk: this.disk,
         statusOf: (node: string, context: CallContext) => this.statusOf(node, context),
         system: () => system.opened,
         logs: namedLogs,

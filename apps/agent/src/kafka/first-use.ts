@@ -48,7 +48,7 @@ export class FirstUse {
     const refusal = this.#refusalOf(name, client);
     if (refusal !== undefined) throw this.#refuse(name, refusal);
     const failure = await this.#create(name, client);
-    // Also after a failure: the topic of a faster client is as good, whatever its kind.
+    // Also after a failure: the topic of a faster client is as good, also as a plain log.
     const created = await client.topics.find(name).catch(ignoreMissing);
     if (created !== undefined) return created;
     if (failure !== undefined && lasting.includes(failure.code)) throw this.#refuse(name, failure.message);

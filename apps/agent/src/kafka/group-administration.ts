@@ -2,6 +2,7 @@ import type { groupsV1 } from '@commitlog/api';
 import type { Permissions } from '@commitlog/broker';
 import { type KafkaCoordinator, metadataOf, type Phase, type Roster } from '@commitlog/groups/internal';
 import { errorCodes, type Handlers, type ResponseOf } from '@commitlog/kafka';
+import { groupOperations } from './authorized-operations.js';
 import type { KafkaClient } from './client.js';
 import { GroupCalls, type GroupComponents } from './group-calls.js';
 
@@ -11,9 +12,6 @@ const states: Readonly<Record<Phase, string>> = {
   assigning: 'CompletingRebalance',
   stable: 'Stable',
 };
-
-/** The bits of Kafka's operations READ, DELETE and DESCRIBE. */
-const operations = { read: 1 << 3, delete: 1 << 6, describe: 1 << 8 } as const;
 
 type Description = NonNullable<ResponseOf<'DescribeGroups'>['groups']>[number];
 
@@ -49,12 +47,7 @@ export function groupAdministrationHandlers(client: KafkaClient, components: Gro
         groupId,
         ...(await calls.run(groupId, 'any', async ({ kafka }) => ({
           ...descriptionOf(await kafka.describe(groupId)),
-          ...(includeAuthorizedOperations && {
-            authorizedOperations:
-              operations.read |
-              operations.describe |
-              (permissions.mayUseGroup('admin', groupId) ? operations.delete : 0),
-          }),
+          ...(includeAuthorizedOperations && { authorizedOperations: groupOperations(groupId, permissions) }),
         }))),
       }));
       return { groups: await Promise.all(described) };

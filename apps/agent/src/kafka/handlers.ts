@@ -10,11 +10,16 @@ import { groupOffsetHandlers } from './group-offsets.js';
 import { epochHandlers } from './leader-epochs.js';
 import { listOffsetsHandlers } from './list-offsets.js';
 import { type MetadataComponents, metadataHandlers } from './metadata.js';
+import { type MonitoringComponents, monitoringHandlers } from './monitoring.js';
 import { type ProduceComponents, produceHandlers } from './produce.js';
 import { topicAdministrationHandlers } from './topic-administration.js';
 import { topicConfigsHandlers } from './topic-configs.js';
 
-export interface HandlersComponents extends MetadataComponents, ProduceComponents, FetchComponents {
+export interface HandlersComponents
+  extends MetadataComponents,
+    MonitoringComponents,
+    ProduceComponents,
+    FetchComponents {
   readonly node: ClusterNode;
   readonly logger: Logger;
   readonly creation: TopicCreation;
@@ -24,6 +29,7 @@ export interface HandlersComponents extends MetadataComponents, ProduceComponent
 export function handlersOf(client: KafkaClient, components: HandlersComponents): Handlers {
   return {
     ...metadataHandlers(client, components),
+    ...monitoringHandlers(client, components),
     ...produceHandlers(client, components),
     ...epochHandlers(client, components, (requireEpoch) => fetchHandlers(client, { ...components, requireEpoch })),
     ...listOffsetsHandlers(client, components),

@@ -79,6 +79,7 @@ export class KafkaListener {
     this.#shared = {
       ...{ node, self, clusterId, clock, random, logger, broker: node.broker, batchBytesMax: node.batchBytesMax },
       ...{ memory, watches: new EndWatches({ broker: node.broker, memory }) },
+      ...{ dataDir: configuration['data-dir'], disk: node.disk },
       ...{ creation, firstUse: new FirstUse(creation, { clock, logger }) },
       untilInformed: (signal) => this.#untilInformed(signal),
       observeAppend: registerKafkaMetrics(metrics.registry, { clock, connections: () => this.#connections.size }),

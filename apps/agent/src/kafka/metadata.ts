@@ -1,7 +1,8 @@
 import { ApiError } from '@commitlog/api';
-import { errorCodes, type Handlers, type RequestOf, type ResponseOf } from '@commitlog/kafka';
+import { errorCodes, type Handlers, KafkaError, type RequestOf, type ResponseOf } from '@commitlog/kafka';
 import type { Clock } from '@commitlog/runtime';
 import type { ClusterNode } from '../assembly/cluster-node.js';
+import { clusterOperations, topicOperations } from './authorized-operations.js';
 import type { KafkaClient } from './client.js';
 import { kafkaErrorOf } from './errors.js';
 import type { FirstUse } from './first-use.js';
@@ -26,6 +27,8 @@ type TopicAnswer = NonNullable<ResponseOf<'Metadata'>['topics']>[number];
 
 /** A topic, or the answer that refuses it. */
 type Found = { readonly topic: Topic } | { readonly topic?: undefined; readonly refusal: TopicAnswer };
+
+const brokerEndpoints = 1;
 
 /** Tells clients the brokers, the topics and their leaders. */
 export function metadataHandlers(client: KafkaClient, components: MetadataComponents): Handlers {
@@ -55,9 +58,9 @@ export function metadataHandlers(client: KafkaClient, components: MetadataCompon
     return found;
   };
 
-  /** @param isNamed an empty log then gets its nodes, so that producers start at its leader */
-  const describe = async (topic: Topic, isNamed: boolean): Promise<TopicAnswer> => {
-    const locations = await session.locateAll(topic, { isForAppend: isNamed });
+  const describe = async (topic: Topic, request: RequestOf<'Metadata'>): Promise<TopicAnswer> => {
+    // An empty log that is named gets its nodes, so that producers start at its leader.
+    const locations = await session.locateAll(topic, { isForAppend: request.topics !== null });
     const nodes = {
       brokers: client.brokers.all(),
       idOf: (node: string) => client.brokers.idOf(node),
@@ -68,7 +71,22 @@ export function metadataHandlers(client: KafkaClient, components: MetadataCompon
       ...partitionOf(index, location instanceof ApiError ? undefined : location, nodes),
       leaderEpoch,
     }));
-    return { name: topic.name, topicId: topic.id, partitions };
+    const topicAuthorizedOperations = request.includeTopicAuthorizedOperations
+      ? topicOperations(topic, session.permissions)
+      : undefined;
+    return { name: topic.name, topicId: topic.id, partitions, topicAuthorizedOperations };
+  };
+
+  const describeCluster = (hasOperations: boolean) => {
+    const brokers = client.brokers.all();
+    const clusterAuthorizedOperations = hasOperations ? clusterOperations(session.permissions) : undefined;
+    // Every node can change topics.
+    return {
+      clusterId,
+      controllerId: brokers.get(self)?.nodeId,
+      brokers: [...brokers.values()],
+      clusterAuthorizedOperations,
+    };
   };
 
   return {
@@ -77,11 +95,21 @@ export function metadataHandlers(client: KafkaClient, components: MetadataCompon
       const answers: TopicAnswer[] = [];
       for (const found of await findAll(request)) {
         await pace.next();
-        answers.push(found.topic === undefined ? found.refusal : await describe(found.topic, request.topics !== null));
+        answers.push(found.topic === undefined ? found.refusal : await describe(found.topic, request));
       }
-      const brokers = client.brokers.all();
-      // Every node can change topics.
-      return { clusterId, controllerId: brokers.get(self)?.nodeId, brokers: [...brokers.values()], topics: answers };
+      return { ...describeCluster(request.includeClusterAuthorizedOperations), topics: answers };
+    },
+
+    async DescribeCluster({ endpointType, includeClusterAuthorizedOperations }, { signal }) {
+      if (endpointType !== brokerEndpoints) {
+        return new KafkaError('MISMATCHED_ENDPOINT_TYPE', 'there are no controllers: use bootstrap.servers').fields;
+      }
+      await untilInformed(signal);
+      const cluster = describeCluster(includeClusterAuthorizedOperations);
+      return {
+        ...cluster,
+        brokers: cluster.brokers.map(({ nodeId, host, port }) => ({ brokerId: nodeId, host, port })),
+      };
     },
   };
 }

@@ -14,8 +14,8 @@ export interface TestClusterInit {
   /** Settings of all servers, as in a configuration file: `{ 'retention.max-age': '7 d' }`. */
   readonly settings?: Readonly<Record<string, string | number | boolean | readonly string[]>>;
   /**
-   * Whether the servers also listen for Kafka's clients, at `kafkaBrokers`. Default false. The first
-   * use of a topic creates it: the settings `kafka.auto-create` and `kafka.partitions` change that.
+   * Whether the servers also listen for Kafka's clients, at `kafkaBrokers`. Default false. The
+   * first use of a topic creates it. See the settings `kafka.auto-create` and `kafka.partitions`.
    */
   readonly kafka?: boolean;
   /** How long the servers may take to start, and to agree on a leader. Default 60,000. */

@@ -619,6 +619,170 @@ export const apis: Readonly<Record<keyof WireRequests, Api>> = {
       ] },
     ],
   },
+  DescribeLogDirs: {
+    key: 35, versions: [1,4], flexibleFrom: 2,
+    request: [
+      { name: "topics", isArray: true, nullableFrom: 0, type: [
+        { name: "topic", type: "string" },
+        { name: "partitions", isArray: true, type: "int32" },
+      ] },
+    ],
+    response: [
+      { name: "throttleTimeMs", type: "int32" },
+      { name: "errorCode", versions: [3,4], type: "int16" },
+      { name: "results", isArray: true, type: [
+        { name: "errorCode", type: "int16" },
+        { name: "logDir", type: "string" },
+        { name: "topics", isArray: true, type: [
+          { name: "name", type: "string" },
+          { name: "partitions", isArray: true, type: [
+            { name: "partitionIndex", type: "int32" },
+            { name: "partitionSize", type: "int64" },
+            { name: "offsetLag", type: "int64" },
+            { name: "isFutureKey", type: "bool" },
+          ] },
+        ] },
+        { name: "totalBytes", versions: [4,4], default: -1, type: "int64" },
+        { name: "usableBytes", versions: [4,4], default: -1, type: "int64" },
+      ] },
+    ],
+  },
+  ListPartitionReassignments: {
+    key: 46, versions: [0,0], flexibleFrom: 0,
+    request: [
+      { name: "timeoutMs", default: 60000, type: "int32" },
+      { name: "topics", isArray: true, nullableFrom: 0, default: null, type: [
+        { name: "name", type: "string" },
+        { name: "partitionIndexes", isArray: true, type: "int32" },
+      ] },
+    ],
+    response: [
+      { name: "throttleTimeMs", type: "int32" },
+      { name: "errorCode", type: "int16" },
+      { name: "errorMessage", nullableFrom: 0, default: null, type: "string" },
+      { name: "topics", isArray: true, type: [
+        { name: "name", type: "string" },
+        { name: "partitions", isArray: true, type: [
+          { name: "partitionIndex", type: "int32" },
+          { name: "replicas", isArray: true, type: "int32" },
+          { name: "addingReplicas", isArray: true, type: "int32" },
+          { name: "removingReplicas", isArray: true, type: "int32" },
+        ] },
+      ] },
+    ],
+  },
+  DescribeClientQuotas: {
+    key: 48, versions: [0,1], flexibleFrom: 1,
+    request: [
+      { name: "components", isArray: true, type: [
+        { name: "entityType", type: "string" },
+        { name: "matchType", type: "int8" },
+        { name: "match", nullableFrom: 0, type: "string" },
+      ] },
+      { name: "strict", type: "bool" },
+    ],
+    response: [
+      { name: "throttleTimeMs", type: "int32" },
+      { name: "errorCode", type: "int16" },
+      { name: "errorMessage", nullableFrom: 0, default: null, type: "string" },
+      { name: "entries", isArray: true, nullableFrom: 0, type: [
+        { name: "entity", isArray: true, type: [
+          { name: "entityType", type: "string" },
+          { name: "entityName", nullableFrom: 0, type: "string" },
+        ] },
+        { name: "values", isArray: true, type: [
+          { name: "key", type: "string" },
+          { name: "value", type: "float64" },
+        ] },
+      ] },
+    ],
+  },
+  DescribeQuorum: {
+    key: 55, versions: [0,1], flexibleFrom: 0,
+    request: [
+      { name: "topics", isArray: true, type: [
+        { name: "topicName", type: "string" },
+        { name: "partitions", isArray: true, type: [
+          { name: "partitionIndex", type: "int32" },
+        ] },
+      ] },
+    ],
+    response: [
+      { name: "errorCode", type: "int16" },
+      { name: "topics", isArray: true, type: [
+        { name: "topicName", type: "string" },
+        { name: "partitions", isArray: true, type: [
+          { name: "partitionIndex", type: "int32" },
+          { name: "errorCode", type: "int16" },
+          { name: "leaderId", type: "int32" },
+          { name: "leaderEpoch", type: "int32" },
+          { name: "highWatermark", default: -1, type: "int64" },
+          { name: "currentVoters", isArray: true, type: [
+            { name: "replicaId", type: "int32" },
+            { name: "logEndOffset", type: "int64" },
+            { name: "lastFetchTimestamp", versions: [1,1], default: -1, type: "int64" },
+            { name: "lastCaughtUpTimestamp", versions: [1,1], default: -1, type: "int64" },
+          ] },
+          { name: "observers", isArray: true, type: [
+            { name: "replicaId", type: "int32" },
+            { name: "logEndOffset", type: "int64" },
+            { name: "lastFetchTimestamp", versions: [1,1], default: -1, type: "int64" },
+            { name: "lastCaughtUpTimestamp", versions: [1,1], default: -1, type: "int64" },
+          ] },
+        ] },
+      ] },
+    ],
+  },
+  DescribeCluster: {
+    key: 60, versions: [0,1], flexibleFrom: 0,
+    request: [
+      { name: "includeClusterAuthorizedOperations", type: "bool" },
+      { name: "endpointType", versions: [1,1], default: 1, type: "int8" },
+    ],
+    response: [
+      { name: "throttleTimeMs", type: "int32" },
+      { name: "errorCode", type: "int16" },
+      { name: "errorMessage", nullableFrom: 0, default: null, type: "string" },
+      { name: "endpointType", versions: [1,1], default: 1, type: "int8" },
+      { name: "clusterId", type: "string" },
+      { name: "controllerId", default: -1, type: "int32" },
+      { name: "brokers", isArray: true, type: [
+        { name: "brokerId", type: "int32" },
+        { name: "host", type: "string" },
+        { name: "port", type: "int32" },
+        { name: "rack", nullableFrom: 0, default: null, type: "string" },
+      ] },
+      { name: "clusterAuthorizedOperations", default: -2147483648, type: "int32" },
+    ],
+  },
+  DescribeProducers: {
+    key: 61, versions: [0,0], flexibleFrom: 0,
+    request: [
+      { name: "topics", isArray: true, type: [
+        { name: "name", type: "string" },
+        { name: "partitionIndexes", isArray: true, type: "int32" },
+      ] },
+    ],
+    response: [
+      { name: "throttleTimeMs", type: "int32" },
+      { name: "topics", isArray: true, type: [
+        { name: "name", type: "string" },
+        { name: "partitions", isArray: true, type: [
+          { name: "partitionIndex", type: "int32" },
+          { name: "errorCode", type: "int16" },
+          { name: "errorMessage", nullableFrom: 0, default: null, type: "string" },
+          { name: "activeProducers", isArray: true, type: [
+            { name: "producerId", type: "int64" },
+            { name: "producerEpoch", type: "int32" },
+            { name: "lastSequence", default: -1, type: "int32" },
+            { name: "lastTimestamp", default: -1, type: "int64" },
+            { name: "coordinatorEpoch", type: "int32" },
+            { name: "currentTxnStartOffset", default: -1, type: "int64" },
+          ] },
+        ] },
+      ] },
+    ],
+  },
   SaslAuthenticate: {
     key: 36, versions: [0,2], flexibleFrom: 2,
     request: [

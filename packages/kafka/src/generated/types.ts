@@ -293,6 +293,48 @@ export interface WireRequests {
     }[];
     readonly validateOnly: boolean;
   };
+  DescribeLogDirs: {
+    readonly topics: readonly {
+      readonly topic: string;
+      readonly partitions: readonly number[];
+    }[] | null;
+  };
+  ListPartitionReassignments: {
+    /** Default 60000. */
+    readonly timeoutMs: number;
+    /** Default null. */
+    readonly topics: readonly {
+      readonly name: string;
+      readonly partitionIndexes: readonly number[];
+    }[] | null;
+  };
+  DescribeClientQuotas: {
+    readonly components: readonly {
+      readonly entityType: string;
+      readonly matchType: number;
+      readonly match: string | null;
+    }[];
+    readonly strict: boolean;
+  };
+  DescribeQuorum: {
+    readonly topics: readonly {
+      readonly topicName: string;
+      readonly partitions: readonly {
+        readonly partitionIndex: number;
+      }[];
+    }[];
+  };
+  DescribeCluster: {
+    readonly includeClusterAuthorizedOperations: boolean;
+    /** Versions 1 to 1. Default 1. */
+    readonly endpointType: number;
+  };
+  DescribeProducers: {
+    readonly topics: readonly {
+      readonly name: string;
+      readonly partitionIndexes: readonly number[];
+    }[];
+  };
   SaslAuthenticate: {
     readonly authBytes: Buffer;
   };
@@ -722,6 +764,132 @@ export interface WireResponses {
       readonly errorMessage?: string | null | undefined;
       readonly resourceType?: number | undefined;
       readonly resourceName?: string | undefined;
+    }[] | undefined;
+  };
+  DescribeLogDirs: {
+    readonly throttleTimeMs?: number | undefined;
+    /** Versions 3 to 4. */
+    readonly errorCode?: number | undefined;
+    readonly results?: readonly {
+      readonly errorCode?: number | undefined;
+      readonly logDir?: string | undefined;
+      readonly topics?: readonly {
+        readonly name?: string | undefined;
+        readonly partitions?: readonly {
+          readonly partitionIndex?: number | undefined;
+          readonly partitionSize?: number | undefined;
+          readonly offsetLag?: number | undefined;
+          readonly isFutureKey?: boolean | undefined;
+        }[] | undefined;
+      }[] | undefined;
+      /** Versions 4 to 4. Default -1. */
+      readonly totalBytes?: number | undefined;
+      /** Versions 4 to 4. Default -1. */
+      readonly usableBytes?: number | undefined;
+    }[] | undefined;
+  };
+  ListPartitionReassignments: {
+    readonly throttleTimeMs?: number | undefined;
+    readonly errorCode?: number | undefined;
+    /** Default null. */
+    readonly errorMessage?: string | null | undefined;
+    readonly topics?: readonly {
+      readonly name?: string | undefined;
+      readonly partitions?: readonly {
+        readonly partitionIndex?: number | undefined;
+        readonly replicas?: readonly number[] | undefined;
+        readonly addingReplicas?: readonly number[] | undefined;
+        readonly removingReplicas?: readonly number[] | undefined;
+      }[] | undefined;
+    }[] | undefined;
+  };
+  DescribeClientQuotas: {
+    readonly throttleTimeMs?: number | undefined;
+    readonly errorCode?: number | undefined;
+    /** Default null. */
+    readonly errorMessage?: string | null | undefined;
+    readonly entries?: readonly {
+      readonly entity?: readonly {
+        readonly entityType?: string | undefined;
+        readonly entityName?: string | null | undefined;
+      }[] | undefined;
+      readonly values?: readonly {
+        readonly key?: string | undefined;
+        readonly value?: number | undefined;
+      }[] | undefined;
+    }[] | null | undefined;
+  };
+  DescribeQuorum: {
+    readonly errorCode?: number | undefined;
+    readonly topics?: readonly {
+      readonly topicName?: string | undefined;
+      readonly partitions?: readonly {
+        readonly partitionIndex?: number | undefined;
+        readonly errorCode?: number | undefined;
+        readonly leaderId?: number | undefined;
+        readonly leaderEpoch?: number | undefined;
+        /** Default -1. */
+        readonly highWatermark?: number | undefined;
+        readonly currentVoters?: readonly {
+          readonly replicaId?: number | undefined;
+          readonly logEndOffset?: number | undefined;
+          /** Versions 1 to 1. Default -1. */
+          readonly lastFetchTimestamp?: number | undefined;
+          /** Versions 1 to 1. Default -1. */
+          readonly lastCaughtUpTimestamp?: number | undefined;
+        }[] | undefined;
+        readonly observers?: readonly {
+          readonly replicaId?: number | undefined;
+          readonly logEndOffset?: number | undefined;
+          /** Versions 1 to 1. Default -1. */
+          readonly lastFetchTimestamp?: number | undefined;
+          /** Versions 1 to 1. Default -1. */
+          readonly lastCaughtUpTimestamp?: number | undefined;
+        }[] | undefined;
+      }[] | undefined;
+    }[] | undefined;
+  };
+  DescribeCluster: {
+    readonly throttleTimeMs?: number | undefined;
+    readonly errorCode?: number | undefined;
+    /** Default null. */
+    readonly errorMessage?: string | null | undefined;
+    /** Versions 1 to 1. Default 1. */
+    readonly endpointType?: number | undefined;
+    readonly clusterId?: string | undefined;
+    /** Default -1. */
+    readonly controllerId?: number | undefined;
+    readonly brokers?: readonly {
+      readonly brokerId?: number | undefined;
+      readonly host?: string | undefined;
+      readonly port?: number | undefined;
+      /** Default null. */
+      readonly rack?: string | null | undefined;
+    }[] | undefined;
+    /** Default -2147483648. */
+    readonly clusterAuthorizedOperations?: number | undefined;
+  };
+  DescribeProducers: {
+    readonly throttleTimeMs?: number | undefined;
+    readonly topics?: readonly {
+      readonly name?: string | undefined;
+      readonly partitions?: readonly {
+        readonly partitionIndex?: number | undefined;
+        readonly errorCode?: number | undefined;
+        /** Default null. */
+        readonly errorMessage?: string | null | undefined;
+        readonly activeProducers?: readonly {
+          readonly producerId?: number | undefined;
+          readonly producerEpoch?: number | undefined;
+          /** Default -1. */
+          readonly lastSequence?: number | undefined;
+          /** Default -1. */
+          readonly lastTimestamp?: number | undefined;
+          readonly coordinatorEpoch?: number | undefined;
+          /** Default -1. */
+          readonly currentTxnStartOffset?: number | undefined;
+        }[] | undefined;
+      }[] | undefined;
     }[] | undefined;
   };
   SaslAuthenticate: {

@@ -14,6 +14,7 @@ const emptyValues = {
   int16: 0,
   int32: 0,
   int64: 0,
+  float64: 0,
   uuid: noTopicId,
   string: '',
   bytes: noBytes,
@@ -54,6 +55,8 @@ function readValue(reader: Reader, { type }: Field, version: number): unknown {
       return reader.int(4);
     case 'int64':
       return reader.int64();
+    case 'float64':
+      return reader.float64();
     case 'uuid':
       return reader.uuid();
     case 'string':
@@ -93,6 +96,7 @@ function writeValue(writer: Writer, { type }: Field, version: number, value: unk
   else if (type === 'int8' || type === 'bool') writer.int(Number(value), 1);
   else if (type === 'string') writer.string(value as string);
   else if (type === 'uuid') writer.uuid(value as string);
+  else if (type === 'float64') writer.float64(value as number);
   else writer.bytes(value as Uint8Array | Uint8Array[]);
 }
 

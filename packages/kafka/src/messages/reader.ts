@@ -26,6 +26,10 @@ export class Reader {
     return readInt64(this.#bytes, this.#take(8));
   }
 
+  float64(): number {
+    return this.#bytes.readDoubleBE(this.#take(8));
+  }
+
   uuid(): string {
     return this.#bytes.toString('hex', this.#take(16), this.#at);
   }

@@ -28,6 +28,11 @@ export class Writer {
     else this.#space.writeIntBE(value, at, bytes);
   }
 
+  float64(value: number): void {
+    const at = this.#take(8);
+    this.#space.writeDoubleBE(value, at);
+  }
+
   uuid(hex: string): void {
     if (!/^[\da-f]{32}$/i.test(hex)) throw new RangeError(`expected an id of 32 hexadecimal digits, got "${hex}"`);
     const at = this.#take(16);

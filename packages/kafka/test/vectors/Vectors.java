@@ -15,6 +15,7 @@ import org.apache.kafka.common.record.*;
 class Vectors {
   /** Pairs of a request key and its newest offered version. */
   static final int[] NEWEST = {
+    35, 4, 46, 0, 48, 1, 55, 1, 60, 1, 61, 0,
     0, 9, 1, 13, 2, 6, 3, 12, 8, 8, 9, 8, 10, 4, 11, 7, 12, 4, 13, 4, 14, 5, 15, 5, 16, 4, 17, 1,
     18, 3, 19, 7, 20, 6, 21, 2, 22, 4, 23, 4, 29, 3, 32, 4, 33, 1, 36, 2, 42, 2, 44, 1,
     47, 0
@@ -76,6 +77,7 @@ class Vectors {
       case "INT16" -> (short) ~n;
       case "INT32" -> n << 20;
       case "INT64" -> ~((long) n << 40);
+      case "FLOAT64" -> n / 2.0;
       case "UUID" -> new Uuid(0, n);
       case "STRING" -> "\u00e4" + n;
       case "BYTES" -> bytes;

@@ -99,6 +99,16 @@ export interface OpenedProducer {
   readonly lastOffset?: number;
 }
 
+/** A producer that a log remembers. The optional members are absent before its first batch. */
+export interface RecentProducer {
+  readonly id: number;
+  readonly epoch: number;
+  /** The sequence of its last record. */
+  readonly lastSequence?: number;
+  /** When that was appended, in ms since 1970. */
+  readonly lastAppendTimeMs?: number;
+}
+
 export interface ServedLogComponents {
   readonly state: LogState;
   readonly group: RaftGroup;
@@ -187,6 +197,16 @@ export class ServedLog {
   /** Describes this member's log in numbers. */
   describe(): LogDescription {
     return this.#with.administration.describe();
+  }
+
+  /** The producers that were seen last, with their newest batch in their present epoch. */
+  recentProducers(limit: number): readonly RecentProducer[] {
+    const { producers } = this.#with.state;
+    return [...producers].slice(Math.max(producers.size - limit, 0)).map(({ id, epoch, batches }) => {
+      const last = [...batches].at(-1);
+      if (last === undefined) return { id, epoch };
+      return { id, epoch, lastSequence: (last.sequence + last.count - 1) % 2 ** 32, lastAppendTimeMs: last.appendTime };
+    });
   }
 
   /**
