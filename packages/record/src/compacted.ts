@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { encodeBatch } from './build.js';
+import { compressBatch, plainOf } from './compression.js';
 import { finishBatch } from './finish.js';
 import { sourceHeader } from './group-headers.js';
 import {
@@ -10,6 +11,7 @@ import {
   headerBytes,
   indexOf,
   isCompressed,
+  nextOffsetOf,
   producerEpochOf,
   termOf,
   typeOf,
@@ -115,6 +117,24 @@ export function stretchOf(plain: Buffer, first: RecordPlace, end: RecordPlace): 
   const producer = keepsRequest ? { producerEpoch: producerEpochOf(plain) } : {};
   finishBatch(stretch, batchTypes.data, end.offset - first.offset, producer);
   return stampedLike(plain, stretch, first.offset);
+}
+
+/**
+ * The records of a stamped data batch from `firstOffset` to before `nextOffset`, as
+ * {@link stretchOf} copies them, and compressed if the batch is. The range must have one of them.
+ *
+ * @returns the batch itself if the range has all of its records
+ */
+export function batchWithin(batch: Buffer, firstOffset: number, nextOffset: number = nextOffsetOf(batch)): Buffer {
+  if (firstOffset <= baseOffsetOf(batch) && nextOffset >= nextOffsetOf(batch)) return batch;
+  const plain = plainOf(batch);
+  const walk = new RecordWalk(plain);
+  const placeOf = (offset: number): RecordPlace => {
+    while (walk.offset + 1 < Math.min(offset, nextOffsetOf(plain))) walk.next();
+    return { at: walk.recordEnd, offset: walk.offset + 1 };
+  };
+  const stretch = stretchOf(plain, placeOf(firstOffset), placeOf(nextOffset));
+  return isCompressed(batch) ? compressBatch(stretch) : stretch;
 }
 
 function stampedLike(original: Buffer, batch: Buffer, baseOffset: number): Buffer {

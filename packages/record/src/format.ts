@@ -4,7 +4,7 @@
  *
  * @packageDocumentation
  */
-export { type RecordPlace, stretchOf, stubOf } from './compacted.js';
+export { batchWithin, type RecordPlace, stretchOf, stubOf } from './compacted.js';
 export { plainOf } from './compression.js';
 export {
   finishBatch,

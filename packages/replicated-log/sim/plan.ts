@@ -12,6 +12,8 @@ export interface Plan extends ClusterPlan {
   readonly producersMax: number;
   /** Number of bytes that retention keeps; 0 keeps everything. */
   readonly retainedBytes: number;
+  /** Whether a user trims the log inside batches. Only with retention. */
+  readonly hasExactTrims: boolean;
   readonly valueBytesMax: number;
   readonly producers: number;
   /** Number of batches that a producer has in flight. */
@@ -67,11 +69,13 @@ function drawUncompacted(seed: string): Plan {
   const members = random.pick([1, 3, 3, 3, 3, 5]);
   const segmentBytes = random.pick([4096, 4096, 16_384]);
   const producersMax = random.pick([2, 1000, 1000]);
+  const retainedBytes = random.pick([0, 0, 16_384]);
   return {
     members,
     segmentBytes,
     producersMax,
-    retainedBytes: random.pick([0, 0, 16_384]),
+    retainedBytes,
+    hasExactTrims: retainedBytes > 0 && randomOf(seed).fork('trims').chance(0.5),
     valueBytesMax: random.pick([40, 400, 400]),
     producers: random.pick([1, 2, 4]),
     window: random.pick([1, 3, 8]),

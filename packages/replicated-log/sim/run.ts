@@ -19,6 +19,7 @@ import { forCallers, Member } from './member.js';
 import { Neighbour } from './neighbour.js';
 import { drawPlan, type Plan, randomOf } from './plan.js';
 import { states } from './states.js';
+import { Trimmer } from './trimmer.js';
 
 export interface RunResult extends SeedResult {
   /** Number of acknowledged batches. */
@@ -49,6 +50,7 @@ class LogRun {
   readonly #cluster: Cluster<Member>;
   readonly #callers: readonly Caller[];
   readonly #decay: Decay;
+  readonly #trimmer: Trimmer;
 
   constructor(world: World<Plan>) {
     const { sometimes } = this;
@@ -61,12 +63,14 @@ class LogRun {
     this.#cluster = new Cluster({ members: this.#members, ...this.#decay.ofCluster }, { world, sometimes });
     const members = this.#members.map(forCallers);
     const components: CallerComponents = { world, history: this.history, sometimes, members };
+    this.#trimmer = new Trimmer(components);
     this.#callers = [
       ...Array.from({ length: plan.producers }, (_, at) => new Producer(`p${at}`, components)),
       ...Array.from({ length: plan.readers }, () => new LogReader(components)),
       new ConditionalAppender('c', components),
       ...(plan.http === 'none' ? [] : [new Requester('h', components)]),
       ...(plan.hasKafka ? [new KafkaProducer(randomProducerId(random), components)] : []),
+      ...(plan.hasExactTrims ? [this.#trimmer] : []),
       ...(plan.isCarried ? [new Neighbour(this.#members, world)] : []),
     ];
   }
@@ -123,6 +127,7 @@ class LogRun {
             await world.wait(200);
           }
         }
+        this.#trimmer.requireStart(node, log!.firstOffset);
         this.history.trimmedTo = Math.max(this.history.trimmedTo, log!.firstOffset);
         done += 1;
       };

@@ -13,7 +13,7 @@ import { Reader } from './read/reader.js';
 import { CarrierCleaner } from './retention/carrier-cleaner.js';
 import { Retention } from './retention/retention.js';
 import { TrimmedSpace } from './retention/trimmed-space.js';
-import { Administration } from './serving/administration.js';
+import { Administration, type TrimOptions } from './serving/administration.js';
 import type { CarriedLog } from './serving/carried-log.js';
 import { type CarriedSize, Carrier } from './serving/carrier.js';
 import { ServedLog } from './serving/served-log.js';
@@ -257,9 +257,9 @@ export class ReplicatedLog extends ServedLog {
    * Moves the log's start, as `ServedLog.trim` describes. Not possible if other logs share the
    * group: retention removes what none of them needs.
    */
-  override async trim(beforeOffset: number): Promise<number> {
+  override async trim(beforeOffset: number, options?: TrimOptions): Promise<number> {
     requireNoCarried(this.#storage);
-    return await super.trim(beforeOffset);
+    return await super.trim(beforeOffset, options);
   }
 
   /** Progress of the search for damage since this member was opened. */

@@ -1,5 +1,6 @@
 import type { RecordsToRestore } from '@commitlog/agent';
 import { appendTimeOf, baseOffsetOf, nextOffsetOf, termOf } from '@commitlog/record';
+import { batchWithin } from '@commitlog/record/format';
 import type { HistoryPart, OffsetRange } from './history-parts.js';
 import { changedError, isDamage, type LogCopy } from './log-copy.js';
 
@@ -201,11 +202,11 @@ async function* batchesOf(runs: readonly Run[]): AsyncGenerator<Buffer, void, un
   for (const { copy, isHistory, firstOffset, nextOffset } of runs) {
     let expected = firstOffset;
     for await (const part of partsOf(copy, isHistory)) {
-      // Only in a history can a run begin within a part.
-      const isNext = isHistory ? part.firstOffset <= expected : part.firstOffset === expected;
-      if (!isNext || part.nextOffset <= expected) continue;
-      yield* part.batches.filter((batch) => nextOffsetOf(batch) > expected && baseOffsetOf(batch) < nextOffset);
-      expected = isHistory ? Math.min(part.nextOffset, nextOffset) : part.nextOffset;
+      if (part.firstOffset > expected || part.nextOffset <= expected) continue;
+      const wanted = part.batches.filter((batch) => nextOffsetOf(batch) > expected && baseOffsetOf(batch) < nextOffset);
+      // A copy may be trimmed inside a batch.
+      for (const batch of wanted) yield batchWithin(batch, expected, nextOffset);
+      expected = Math.min(part.nextOffset, nextOffset);
       if (expected >= nextOffset) break;
     }
     if (expected !== nextOffset) throw changedError(copy.dir);

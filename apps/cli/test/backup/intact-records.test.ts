@@ -1,4 +1,4 @@
-import { baseOffsetOf, encodeBatch, stampBatch, termOf } from '@commitlog/record';
+import { baseOffsetOf, encodeBatch, records as recordsIn, stampBatch, termOf } from '@commitlog/record';
 import { expect, it } from 'vitest';
 import { intactRecords } from '../../src/backup/intact-records.js';
 import type { LogCopy } from '../../src/backup/log-copy.js';
@@ -31,6 +31,22 @@ it.each([
   let found = '';
   for await (const batch of records.batches) found = `${found.padEnd(baseOffsetOf(batch), '_')}${termOf(batch)}`;
   expect([found, records.emptyAt?.nextOffset]).toEqual([expected, expected.length]);
+});
+
+it('begins inside a batch if the copy was trimmed there', async () => {
+  const batch = encodeBatch(['a', 'b', 'c'].map((value) => ({ value: Buffer.from(value) })));
+  stampBatch(batch, { index: 1, term: 1, baseOffset: 0, appendTime: 0 });
+  const batches = {
+    async *[Symbol.asyncIterator]() {
+      yield batch;
+    },
+  };
+  const copy = { ...copyOf('111 1'), firstOffset: 1, batches };
+  const { records, losses } = await intactRecords(copy, [], { keep: 'oldest', signal: new AbortController().signal });
+  const found: string[] = [];
+  for await (const each of records.batches)
+    for (const { offset, value } of recordsIn(each)) found.push(`${offset}${value}`);
+  expect([found, losses]).toEqual([['1b', '2c'], []]);
 });
 
 /** Before `|` is the history: `.` is a removed record, and `_` a damaged one. All have term 1. */

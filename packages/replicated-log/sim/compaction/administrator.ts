@@ -60,11 +60,13 @@ export class Administrator {
       Math.max(0, endOffset - random.below(4)),
     ]);
     model.trimRequested = Math.max(model.trimRequested, before);
-    const answer = await ask(this.#leading(), (log) => log.trim(before));
+    const isExact = random.chance(0.5);
+    const answer = await ask(this.#leading(), (log) => log.trim(before, { isExact }));
     if (answer instanceof ReplicatedLogError && ['out-of-range', 'invalid'].includes(answer.code)) {
       world.violated('typed errors', `a trim before ${before}: ${String(answer.stack)}`);
     }
-    if (typeof answer !== 'number' || answer >= (model.records[before]?.baseOffset ?? before)) return;
+    const least = isExact ? before : (model.records[before]?.baseOffset ?? before);
+    if (typeof answer !== 'number' || answer >= least) return;
     world.violated('a trim takes effect', `after a trim before ${before}, the log begins at ${answer}`);
   }
 }

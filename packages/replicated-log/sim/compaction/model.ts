@@ -199,10 +199,11 @@ export class Model {
     this.#historyEnd = boundary.nextOffset;
   }
 
-  #trim(index: number, start: LogPosition, appendTime: number): void {
+  #trim(index: number, start: LogPosition & { readonly cutOffset?: number }, appendTime: number): void {
     this.#world.trace('trim', { index, start });
-    const { nextOffset } = start;
+    const nextOffset = start.cutOffset ?? start.nextOffset;
     if (nextOffset <= this.firstOffset) return;
+    if (start.cutOffset !== undefined) this.#sometimes.reached('compaction: a trim ended inside a batch');
     const isInHistory = nextOffset <= this.#historyEnd;
     this.#sometimes.reached(isInHistory ? 'compaction: a trim ended inside the history' : 'the log was trimmed');
     if (nextOffset > this.trimRequested) {

@@ -164,6 +164,11 @@ const ofReads: readonly Mutant[] = [
     [reader, 'if (state.history !== history) break;', ''],
     [reader, 'yield { ...slice, compaction };', 'yield { ...slice, compaction: viewOf(state) };'],
   ),
+  planted('cut-records-served', 'a reader gets the trimmed records of the first batch', [
+    reader,
+    'return isUncut ? slice : sliceFrom(firstOffset, slice);',
+    'return slice;',
+  ]),
   planted('stubs-served', 'an ordinary read returns stubs', [reader, 'skipsStubs: !withStubs', 'skipsStubs: false']),
 ];
 

@@ -24,7 +24,7 @@ export interface DataToAppend extends BatchTerms {
 type Wanted =
   | ({ readonly kind: 'data' } & DataToAppend)
   | { readonly kind: 'open'; readonly owner: ProducerOwner }
-  | { readonly kind: 'trim'; readonly start: LogPosition }
+  | { readonly kind: 'trim'; readonly start: LogPosition; readonly cutOffset?: number | undefined }
   /** Computes the new metadata from the current one when the entry is proposed. */
   | { readonly kind: 'metadata'; readonly change: (current: string) => string };
 
@@ -436,7 +436,7 @@ function batchOf(wanted: Wanted, registration: Registration | undefined, state: 
     case 'data':
       return wanted.batch;
     case 'trim':
-      return encodeTrim(wanted.start);
+      return encodeTrim(wanted.start, wanted.cutOffset);
     case 'metadata':
       return encodeMetadata(wanted.change(state.metadata));
     case 'open':

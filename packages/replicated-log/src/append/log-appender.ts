@@ -24,8 +24,8 @@ export class LogAppender {
     return opening!;
   }
 
-  async trim(start: LogPosition): Promise<void> {
-    await this.#appender.append(this.#log, { kind: 'trim', start });
+  async trim(start: LogPosition, cutOffset?: number): Promise<void> {
+    await this.#appender.append(this.#log, { kind: 'trim', start, cutOffset });
   }
 
   /** Changes are made one at a time, because each depends on the applied metadata. */

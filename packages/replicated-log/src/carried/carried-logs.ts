@@ -142,8 +142,8 @@ export class CarriedLogState {
   /** Keeps only the start and the end of the log, and whether it is closed. */
   release(): void {
     this.stage = 'released';
-    const { start, applied, isClosed } = this.state;
-    this.state.resume({ ...stateFrom(applied), start, requests: { producers: [], isClosed } });
+    const { start, cutOffset, applied, isClosed } = this.state;
+    this.state.resume({ ...stateFrom(applied), start, cutOffset, requests: { producers: [], isClosed } });
     this.#parts = [];
     this.#forgetEncoded();
   }

@@ -24,7 +24,8 @@ type Told = Pick<AppendResult, 'baseOffset'> & Partial<Pick<AppendResult, 'term'
 interface Seen {
   readonly index: number;
   readonly nextOffset: number;
-  readonly crc: number;
+  /** Absent if a trim had removed the first records. */
+  readonly crc: number | undefined;
   readonly values: readonly string[];
 }
 
@@ -40,6 +41,11 @@ function contentCrcOf(batch: Buffer): number {
   const copy = Buffer.from(batch);
   stampBatch(copy, { index: 1, term: termOf(batch), baseOffset: baseOffsetOf(batch), appendTime: appendTimeOf(batch) });
   return crc32(copy);
+}
+
+function hasSameContent(one: Seen, other: Seen): boolean {
+  if (one.crc !== undefined && other.crc !== undefined) return one.crc === other.crc;
+  return one.values.join() === other.values.join();
 }
 
 function nameOf(value: string): string {
@@ -66,6 +72,8 @@ export class History {
   acknowledgedEnd = 0;
   /** The highest logical start that a caller was told. */
   trimmedTo = 0;
+  /** The offsets of exact trims. Only there may a reader get the rest of a batch. */
+  readonly cuts: Set<number> = new Set();
 
   /** @param mayMove whether the log may leave a shared group, which raises its indexes by one */
   constructor(world: Observer, { mayMove = false }: { readonly mayMove?: boolean } = {}) {
@@ -169,16 +177,19 @@ export class History {
   }
 
   #readBatch(by: string, batch: Buffer): void {
-    const offset = baseOffsetOf(batch);
+    const values = [...records(batch)].map(({ value }) => value.toString().replace(/ \.*$/, ''));
+    const name = nameOf(values[0]!);
+    const removed = this.cuts.has(baseOffsetOf(batch)) ? Number(values[0]!.slice(name.length + 1)) : 0;
+    const offset = baseOffsetOf(batch) - removed;
     const found: Seen = {
       index: indexOf(batch),
       nextOffset: nextOffsetOf(batch),
-      crc: contentCrcOf(batch),
-      values: [...records(batch)].map(({ value }) => value.toString().replace(/ \.*$/, '')),
+      crc: removed === 0 ? contentCrcOf(batch) : undefined,
+      values: [...Array.from({ length: removed }, (_, at) => `${name}/${at}`), ...values],
     };
     const known = this.#seen.get(offset);
     if (known === undefined) this.#first(by, offset, found, termOf(batch));
-    else if (Math.abs(known.index - found.index) > this.#indexChangeMax || known.crc !== found.crc) {
+    else if (Math.abs(known.index - found.index) > this.#indexChangeMax || !hasSameContent(known, found)) {
       const [ours, theirs] = [JSON.stringify(found), JSON.stringify(known)];
       this.#world.violated('one log', `${by} has ${ours} at offset ${offset}, where ${theirs} was read before`);
     }

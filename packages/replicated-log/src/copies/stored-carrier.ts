@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer';
 import type { LogPosition } from '@commitlog/log';
 import { batchTypes, typeOf } from '@commitlog/record';
+import { batchWithin } from '@commitlog/record/format';
 import type { CarriedLogState } from '../carried/carried-logs.js';
 import type { CarriedPart } from '../carried/carried-part.js';
 import { type CarriedEntry, PartSearch, placedBatch } from '../carried/part-search.js';
@@ -114,7 +115,7 @@ export class StoredCarrier {
   extentOf(id: string): StoredExtent {
     const { log, carried, damaged, knownUntil } = this.#stored;
     const { nextOffset = 0, isClosed = false, isPartial = this.isStateLost, stage = 'open' } = this.logs.get(id) ?? {};
-    const firstOffset = carried.has(id) ? carried.of(id).state.start.nextOffset : 0;
+    const firstOffset = carried.has(id) ? carried.of(id).state.firstOffset : 0;
     const hidden = stage === 'open' && !isClosed ? (knownUntil.get(id) ?? knownUntil.get(undefined)) : undefined;
     return {
       firstOffset,
@@ -145,7 +146,8 @@ export class StoredCarrier {
     }
     const found = this.#readAhead.get(id)!;
     this.#readAhead.delete(id);
-    for (const batch of found) if (typeOf(batch) === batchTypes.data) yield batch;
+    const { firstOffset } = this.extentOf(id);
+    for (const batch of found) if (typeOf(batch) === batchTypes.data) yield batchWithin(batch, firstOffset);
   }
 
   /** A log, and as many of the next ones as fit into `readAheadBytes`. */

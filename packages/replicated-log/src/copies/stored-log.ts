@@ -41,6 +41,7 @@ export interface StoredCopy extends StoredEnd {
 
 /** What is needed to compare the copies of a log. */
 export interface StoredExtent extends Omit<StoredCopy, 'term'> {
+  /** It may be inside the first batch. */
   readonly firstOffset: number;
   /** The entry of the Raft group up to which the log is known. */
   readonly known: Pick<LogPosition, 'term' | 'index'>;
@@ -108,7 +109,8 @@ export async function storedExtent(member: StoredMember, components: LogStorageC
   const { start, tail, damage } = log;
   await log.close();
   const history = storedHistoryOf(state, tail, member.dir);
-  const firstOffset = state.history === undefined ? start.nextOffset : Math.min(state.firstOffset, tail.nextOffset);
+  const served = state.history === undefined ? Math.max(start.nextOffset, state.cutOffset ?? 0) : state.firstOffset;
+  const firstOffset = Math.min(served, tail.nextOffset);
   return {
     ...{ firstOffset, nextOffset: tail.nextOffset, known: tail, last: tail },
     ...{ isClosed: state.requests.isClosed, isPartial, isDamaged: damage.length > 0 },

@@ -14,8 +14,11 @@ import type { SwitchFields } from './switch-batch.js';
 /** The content of a control batch of this package. */
 export type ControlRecord =
   | { readonly kind: 'registration'; readonly registration: Registration }
-  /** Moves the log's logical start to this point, unless it is later already. */
-  | { readonly kind: 'trim'; readonly start: LogPosition }
+  /**
+   * Moves the log's logical start to this point, unless it is later already. `cutOffset` is inside
+   * the next batch, whose earlier records are not served either.
+   */
+  | { readonly kind: 'trim'; readonly start: LogPosition; readonly cutOffset?: number | undefined }
   /** Replaces the metadata of the log's users. */
   | { readonly kind: 'metadata'; readonly metadata: string }
   /** Closes the log. */
@@ -31,8 +34,9 @@ export function encodeRegistration({ id, epoch, subject, name, groupEpoch }: Reg
   return encodeControlBatch(batchTypes.producer, Buffer.from(JSON.stringify({ id, epoch, subject, name, groupEpoch })));
 }
 
-export function encodeTrim({ index, term, nextOffset, appendTime }: LogPosition): Buffer {
-  return encodeControlBatch(batchTypes.trim, Buffer.from(JSON.stringify({ index, term, nextOffset, appendTime })));
+export function encodeTrim({ index, term, nextOffset, appendTime }: LogPosition, cutOffset?: number): Buffer {
+  const body = JSON.stringify({ index, term, nextOffset, appendTime, cutOffset });
+  return encodeControlBatch(batchTypes.trim, Buffer.from(body));
 }
 
 export function encodeMetadata(metadata: string): Buffer {
@@ -47,8 +51,10 @@ export function controlRecordOf(batch: Buffer): ControlRecord | undefined {
   switch (typeOf(batch)) {
     case batchTypes.producer:
       return { kind: 'registration', registration: bodyOf(batch) as Registration };
-    case batchTypes.trim:
-      return { kind: 'trim', start: bodyOf(batch) as LogPosition };
+    case batchTypes.trim: {
+      const { cutOffset, ...start } = bodyOf(batch) as LogPosition & { readonly cutOffset?: number };
+      return { kind: 'trim', start, ...(cutOffset !== undefined && { cutOffset }) };
+    }
     case batchTypes.metadata:
       return { kind: 'metadata', metadata: (bodyOf(batch) as { metadata: string }).metadata };
     case batchTypes.closing:

@@ -1,3 +1,4 @@
+import { Buffer } from 'node:buffer';
 import {
   appendTimeOf,
   baseOffsetOf,
@@ -8,6 +9,7 @@ import {
   nextOffsetOf,
   typeOf,
 } from '@commitlog/record';
+import { batchWithin } from '@commitlog/record/format';
 
 /** A slice of a log without control batches. */
 export interface DataSlice {
@@ -36,6 +38,16 @@ export function endOffsetOf(bytes: Buffer): number {
   let last = 0;
   for (let at = 0; at < bytes.length; at += lengthOf(bytes, at)) last = at;
   return nextOffsetOf(bytes, last);
+}
+
+/** A slice without the records before an offset; `undefined` if it has no others. */
+export function sliceFrom(offset: number, { bytes, firstOffset, nextOffset }: DataSlice): DataSlice | undefined {
+  if (nextOffset <= offset) return undefined;
+  let at = 0;
+  while (nextOffsetOf(bytes, at) <= offset) at += lengthOf(bytes, at);
+  const end = at + lengthOf(bytes, at);
+  const rest = Buffer.concat([batchWithin(bytes.subarray(at, end), offset), bytes.subarray(end)]);
+  return { bytes: rest, firstOffset: Math.max(firstOffset, baseOffsetOf(rest)), nextOffset };
 }
 
 /**

@@ -6,7 +6,7 @@ import { untilAborted } from '@commitlog/runtime';
 import type { ReadableLog } from '../carried/carried-batches.js';
 import { closed, damaged, ReplicatedLogError, requireInteger } from '../errors.js';
 import type { LogState } from '../state/log-state.js';
-import { type DataSlice, dataSlices, endOffsetOf, type Unwanted } from './data-slices.js';
+import { type DataSlice, dataSlices, endOffsetOf, sliceFrom, type Unwanted } from './data-slices.js';
 import { FreshBatches } from './fresh-batches.js';
 import { HistoryReader, offsetBeforeTime, viewOf } from './history-reader.js';
 
@@ -54,6 +54,11 @@ export interface ReadOptions {
    * replaced record whose source header a consumer group still needs. Default: false.
    */
   readonly withStubs?: boolean;
+  /**
+   * Return the first batch whole, with the records that an exact trim has removed from it. Only for
+   * comparing what members store. Default: false.
+   */
+  readonly isUncut?: boolean;
   /** Ends the reading by throwing the signal's reason. */
   readonly signal?: AbortSignal;
 }
@@ -154,7 +159,9 @@ export class Reader {
               this.#requireServed(indexOf(bytes), wanted, beginning);
               const wantedBefore = wanted;
               const view = isCompacted ? { compaction: viewOf(state) } : undefined;
-              for (const slice of dataSlices(bytes, beginning)) {
+              for (const stored of dataSlices(bytes, beginning)) {
+                const slice = this.#served(stored, wanted, options);
+                if (slice === undefined) continue;
                 wanted = slice.nextOffset;
                 isToBeTold = false;
                 const isLast = isClosed && isClosingToBeTold && wanted === endOffset;
@@ -209,9 +216,10 @@ export class Reader {
   async *#ofHistory(
     offset: number,
     { beforeTime }: Unwanted,
-    { maxBytes, withStubs = false, signal }: ReadOptions,
+    options: ReadOptions,
   ): AsyncGenerator<DataSlice, { readonly start: LogPosition; readonly reached: number }, undefined> {
     const { state } = this.#with;
+    const { maxBytes, withStubs = false, signal } = options;
     let [wanted, reached] = [offset, offset];
     while (wanted < state.start.nextOffset) {
       signal?.throwIfAborted();
@@ -222,8 +230,10 @@ export class Reader {
       const step = await this.#history.step(history, unwanted, maxBytes).catch((error: unknown) => {
         throw this.#translated(error, wanted);
       });
-      for (const slice of step?.slices ?? []) {
+      for (const stored of step?.slices ?? []) {
         if (state.history !== history) break;
+        const slice = this.#served(stored, wanted, options);
+        if (slice === undefined) continue;
         [wanted, reached] = [slice.nextOffset, slice.nextOffset];
         yield { ...slice, compaction };
       }
@@ -333,6 +343,17 @@ export class Reader {
 
   #requireOpen(): void {
     if (this.#end !== undefined) throw this.#end;
+  }
+
+  /**
+   * Removes the records before the log's start, which may be inside a batch. Readers take the first
+   * record that they get for the start, so they cannot do that themselves.
+   */
+  #served(slice: DataSlice, wanted: number, { isUncut }: ReadOptions): DataSlice | undefined {
+    const { firstOffset, cutOffset = 0 } = this.#with.state;
+    if (baseOffsetOf(slice.bytes) >= cutOffset) return slice;
+    if (wanted < firstOffset) throw this.#outOfRange(wanted);
+    return isUncut ? slice : sliceFrom(firstOffset, slice);
   }
 
   /** Trimmed batches are not served, even if they are still on disk. */

@@ -28,6 +28,14 @@ export interface LogDescription {
   readonly lastAppendTimeMs: number | undefined;
 }
 
+export interface TrimOptions {
+  /**
+   * Begin at the requested record, also inside a batch. Its earlier records are not served, but
+   * stay on the disks with it. Every member must run a release with this option. Default: false.
+   */
+  readonly isExact?: boolean | undefined;
+}
+
 export interface AdministrationComponents {
   readonly log: ReadableLog;
   readonly state: LogState;
@@ -73,7 +81,7 @@ export class Administration {
     await this.confirm();
   }
 
-  async trim(beforeOffset: number): Promise<number> {
+  async trim(beforeOffset: number, { isExact = false }: TrimOptions = {}): Promise<number> {
     const { appender, state, reportDamage, requireTrimmable } = this.#with;
     if (!Number.isSafeInteger(beforeOffset) || beforeOffset < 0) {
       const message = `beforeOffset: expected a whole number from 0 to 2^53-1, got ${beforeOffset}`;
@@ -95,7 +103,9 @@ export class Administration {
         reportDamage();
         throw damaged(error.damage, error);
       });
-      if (start !== undefined) await appender.trim(start);
+      if (start !== undefined) {
+        await appender.trim(start, isExact && start.nextOffset < beforeOffset ? beforeOffset : undefined);
+      }
       await this.confirm();
     }
     return state.firstOffset;

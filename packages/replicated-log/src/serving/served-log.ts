@@ -16,7 +16,7 @@ import type { DataSlice } from '../read/data-slices.js';
 import { hasLost, lineageOf } from '../read/lineage.js';
 import type { Reader, ReadOptions } from '../read/reader.js';
 import type { LogState } from '../state/log-state.js';
-import type { Administration, LogDescription } from './administration.js';
+import type { Administration, LogDescription, TrimOptions } from './administration.js';
 
 /** The Raft member, without the operations that only the log itself may use. */
 export type Member = Pick<
@@ -256,12 +256,12 @@ export class ServedLog {
    *
    * @param beforeOffset the new start, at most the log's end. If it is before the present start,
    * nothing changes
-   * @returns the resulting start: the first record of the batch that contains `beforeOffset`,
-   * because batches are kept whole
+   * @returns the resulting start. Without `isExact`, that is the first record of the batch that
+   * contains `beforeOffset`
    * @throws ReplicatedLogError as `append` does; `out-of-range` after the end, `damaged`, `invalid`
    */
-  trim(beforeOffset: number): Promise<number> {
-    return this.#with.administration.trim(beforeOffset);
+  trim(beforeOffset: number, options?: TrimOptions): Promise<number> {
+    return this.#with.administration.trim(beforeOffset, options);
   }
 
   /**

@@ -13,6 +13,8 @@ import { type Copies, type History, hasCompaction } from './history.js';
 export interface DerivedState {
   /** The logical start of Raft's log. Earlier batches are not served, except from `history`. */
   readonly start: LogPosition;
+  /** Only after a trim inside a batch: no record before this offset is served. */
+  readonly cutOffset?: number | undefined;
   /** The last committed batch that is known to be in this replica's log. */
   readonly applied: LogPosition;
   /**
@@ -34,13 +36,14 @@ export interface DerivedState {
   readonly copies?: Copies | undefined;
 }
 
-/** Only a compacted log has the second one, which earlier releases refuse. */
-const versions = { plain: 1, compacted: 2 } as const;
+/** A state has the lowest version that fits it. Releases refuse those that they would misread. */
+const versions = { plain: 1, compacted: 2, cut: 3 } as const;
 const points = ['start', 'applied', 'derived'] as const;
 const fields = ['index', 'term', 'nextOffset', 'appendTime'] as const;
 
 export function encodeState({ producers, carried, ...state }: DerivedState): Buffer {
-  const version = hasCompaction(state) ? versions.compacted : versions.plain;
+  const uncut = hasCompaction(state) ? versions.compacted : versions.plain;
+  const version = state.cutOffset === undefined ? uncut : versions.cut;
   const json = Buffer.from(JSON.stringify({ version, ...state, carriedBytes: carried?.length }));
   const length = Buffer.alloc(4);
   length.writeUInt32LE(json.length);
@@ -55,8 +58,8 @@ export function stateFrom(start: LogPosition): DerivedState {
 /** @throws TypeError if the bytes are not such a state, or of a later version */
 export function decodeState(bytes: Buffer): DerivedState {
   const { state, rest } = parsed(bytes);
-  if (state.version !== versions.plain && state.version !== versions.compacted) {
-    throw new TypeError(`expected the derived state of a log in version 1 or 2, found ${String(state.version)}`);
+  if (!Object.values<unknown>(versions).includes(state.version)) {
+    throw new TypeError(`expected the derived state of a log in version 1 to 3, found ${String(state.version)}`);
   }
   for (const point of points) {
     for (const field of fields) {
@@ -68,11 +71,12 @@ export function decodeState(bytes: Buffer): DerivedState {
   if (typeof state.metadata !== 'string') {
     throw new TypeError(`metadata of a log's derived state must be text, found ${String(state.metadata)}`);
   }
-  const { start, applied, derived, metadata, requests, history, copies } = state as unknown as DerivedState;
+  const { start, cutOffset, applied, derived, metadata, requests, history, copies } = state as unknown as DerivedState;
   const { carriedBytes = 0 } = state as { readonly carriedBytes?: number };
   const producersEnd = rest.length - carriedBytes;
   return {
     ...{ start, applied, derived, metadata, producers: rest.subarray(0, producersEnd) },
+    ...(cutOffset !== undefined && { cutOffset }),
     ...(requests && { requests }),
     ...(history && { history }),
     ...(copies && { copies }),

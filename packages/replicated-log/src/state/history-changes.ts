@@ -3,7 +3,7 @@ import type { Buffer } from 'node:buffer';
 import type { LogPosition } from '@commitlog/log';
 import { indexOf, keptHeaderOf } from '@commitlog/record';
 import type { SwitchFields } from '../entries/switch-batch.js';
-import { bytesOf, type Copies, fieldsOf, type Switched } from './history.js';
+import { bytesOf, type Copies, fieldsOf, type History, type Switched } from './history.js';
 
 /** Applies a kept entry. One that does not continue the pending run ends it. */
 export function afterKept(copies: Copies | undefined, entry: Buffer): Copies {
@@ -77,4 +77,9 @@ export function afterTrim({ start, history, copies }: Switched, trim: LogPositio
     },
     copies: copies && trim.index >= copies.lastIndex ? { ...copies, bytes: 0 } : copies,
   };
+}
+
+/** A history that serves no record before an offset, which is not after Raft's start. */
+export function withCut(history: History, offset: number): History {
+  return offset > history.firstOffset ? { ...history, firstOffset: offset } : history;
 }

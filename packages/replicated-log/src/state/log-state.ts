@@ -13,7 +13,7 @@ import { ProducerTable } from '../producers/producer-table.js';
 import { RequestTable } from '../producers/request-table.js';
 import { type DerivedState, decodeState, encodeState } from './derived-state.js';
 import { type Copies, type History, hasCompaction, historyBytesMax, type Switched } from './history.js';
-import { afterKept, afterSwitch, afterTrim } from './history-changes.js';
+import { afterKept, afterSwitch, afterTrim, withCut } from './history-changes.js';
 
 /** Maximum encoded size of the positions of a state, and of the names of its fields. */
 const fixedBytesMax = 512;
@@ -41,6 +41,7 @@ export class LogState {
   #producers: ProducerTable;
   #requests: RequestTable;
   #start: LogPosition = origin;
+  #cutOffset: number | undefined;
   #applied: LogPosition = origin;
   #derived: LogPosition = origin;
   #metadata = '';
@@ -62,7 +63,14 @@ export class LogState {
 
   /** The offset of the first record that is served. In a compacted log it may be in a gap. */
   get firstOffset(): number {
-    return this.#history?.firstOffset ?? this.#start.nextOffset;
+    // A snapshot tells of a cut before the batch has arrived.
+    const cutOffset = Math.min(this.#cutOffset ?? 0, this.#applied.nextOffset);
+    return Math.max(this.#history?.firstOffset ?? this.#start.nextOffset, cutOffset);
+  }
+
+  /** The highest offset inside a batch before which the log was trimmed. That batch stays whole. */
+  get cutOffset(): number | undefined {
+    return this.#cutOffset;
   }
 
   /** The records before `start` in a compacted log, as of the same point as `producers`. */
@@ -137,7 +145,7 @@ export class LogState {
     else if (record.kind === 'carried') this.#carried?.apply(record.record, this.#applied);
     else if (record.kind === 'kept') this.#copies = afterKept(this.#copies, batch);
     else if (record.kind === 'switch') this.#applySwitch(record.fields, batch.length);
-    else this.trimmed(record.start);
+    else this.#applyTrim(record.start, record.cutOffset);
   }
 
   /**
@@ -172,6 +180,7 @@ export class LogState {
   encode(): Buffer {
     return encodeState({
       start: this.#start,
+      cutOffset: this.#cutOffset,
       applied: this.#applied,
       derived: this.#derived,
       metadata: this.#metadata,
@@ -185,6 +194,7 @@ export class LogState {
 
   /** Restores the state that was saved on this disk. */
   resume(saved: DerivedState): void {
+    this.#cutOffset = saved.cutOffset;
     this.#moveTo(saved);
     this.#applied = saved.applied;
     this.#derived = saved.derived;
@@ -214,8 +224,13 @@ export class LogState {
   /** Start and history always change together. */
   #moveTo({ start, history, copies }: Switched): void {
     this.#start = start;
-    this.#history = history;
+    this.#history = history && withCut(history, Math.min(this.#cutOffset ?? 0, start.nextOffset));
     this.#copies = copies;
+  }
+
+  #applyTrim(start: LogPosition, cutOffset: number | undefined): void {
+    if (cutOffset !== undefined) this.#cutOffset = Math.max(this.#cutOffset ?? 0, cutOffset);
+    this.trimmed(start);
   }
 
   #applySwitch(fields: SwitchFields, bytes: number): void {
