@@ -70,6 +70,10 @@ export const protocolNumbers = {
   singleLetters: 15,
   /** Leader epochs for Kafka's clients. */
   leaderEpochs: 15,
+  /** Trims inside a batch. */
+  exactTrims: 15,
+  /** Searches by the time of the records, which a node passes on. */
+  timeSearches: 15,
 } as const;
 
 /** The protocol numbers that this release knows, both included. */

@@ -363,11 +363,15 @@ export interface TrimLogRequest {
   /** The new start, from 0 to the end of the log. A value below the current start changes nothing. */
   beforeOffset: bigint;
   /** Returns LOG_NOT_FOUND if the log with this name has another id. Ignored for `default`. */
-  logId?: string | undefined;
+  logId?:
+    | string
+    | undefined;
+  /** Begin at `before_offset` also if it is inside a batch. Ignored below protocol number 15. */
+  isExact?: boolean | undefined;
 }
 
 export interface TrimLogResponse {
-  /** The actual start. It may be slightly below the requested one, because batches are kept whole. */
+  /** The actual start. Without `is_exact`, that is the first record of a batch. */
   startOffset: bigint;
 }
 
@@ -2491,7 +2495,7 @@ export const GetLogInfoResponse: MessageFns<GetLogInfoResponse> = {
 };
 
 function createBaseTrimLogRequest(): TrimLogRequest {
-  return { log: "", beforeOffset: 0n, logId: undefined };
+  return { log: "", beforeOffset: 0n, logId: undefined, isExact: undefined };
 }
 
 export const TrimLogRequest: MessageFns<TrimLogRequest> = {
@@ -2507,6 +2511,9 @@ export const TrimLogRequest: MessageFns<TrimLogRequest> = {
     }
     if (message.logId !== undefined) {
       writer.uint32(26).string(message.logId);
+    }
+    if (message.isExact !== undefined) {
+      writer.uint32(32).bool(message.isExact);
     }
     return writer;
   },
@@ -2548,6 +2555,14 @@ export const TrimLogRequest: MessageFns<TrimLogRequest> = {
             message.logId = reader.string();
             continue;
           }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.isExact = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2570,6 +2585,7 @@ export const TrimLogRequest: MessageFns<TrimLogRequest> = {
       ? BigInt(object.beforeOffset)
       : 0n;
     message.logId = object.logId ?? undefined;
+    message.isExact = object.isExact ?? undefined;
     return message;
   },
 };

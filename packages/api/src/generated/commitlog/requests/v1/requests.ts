@@ -52,6 +52,26 @@ export interface GetBoundsResponse {
   isClosed: boolean;
 }
 
+export interface FindTimeRequest {
+  log: string;
+  /** As in AppendRequest. */
+  logId?:
+    | string
+    | undefined;
+  /** In ms since 1970. Absent: the highest time in the log. */
+  time?: number | undefined;
+}
+
+export interface FindTimeResponse {
+  /** The first record whose time is not earlier. Absent if there is none. */
+  found?: TimedOffset | undefined;
+}
+
+export interface TimedOffset {
+  offset: number;
+  time: number;
+}
+
 export interface SealRequest {
   logId: string;
   /** The id of the log's carrier, if it has one. */
@@ -550,6 +570,209 @@ export const GetBoundsResponse: MessageFns<GetBoundsResponse> = {
   },
 };
 
+function createBaseFindTimeRequest(): FindTimeRequest {
+  return { log: "", logId: undefined, time: undefined };
+}
+
+export const FindTimeRequest: MessageFns<FindTimeRequest> = {
+  encode(message: FindTimeRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.log !== "") {
+      writer.uint32(10).string(message.log);
+    }
+    if (message.logId !== undefined) {
+      writer.uint32(18).string(message.logId);
+    }
+    if (message.time !== undefined) {
+      writer.uint32(24).int64(message.time);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): FindTimeRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFindTimeRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.log = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.logId = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.time = longToNumber(reader.int64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<FindTimeRequest>, I>>(base?: I): FindTimeRequest {
+    return FindTimeRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<FindTimeRequest>, I>>(object: I): FindTimeRequest {
+    const message = createBaseFindTimeRequest();
+    message.log = object.log ?? "";
+    message.logId = object.logId ?? undefined;
+    message.time = object.time ?? undefined;
+    return message;
+  },
+};
+
+function createBaseFindTimeResponse(): FindTimeResponse {
+  return { found: undefined };
+}
+
+export const FindTimeResponse: MessageFns<FindTimeResponse> = {
+  encode(message: FindTimeResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.found !== undefined) {
+      TimedOffset.encode(message.found, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): FindTimeResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFindTimeResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.found = TimedOffset.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<FindTimeResponse>, I>>(base?: I): FindTimeResponse {
+    return FindTimeResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<FindTimeResponse>, I>>(object: I): FindTimeResponse {
+    const message = createBaseFindTimeResponse();
+    message.found = (object.found !== undefined && object.found !== null)
+      ? TimedOffset.fromPartial(object.found)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseTimedOffset(): TimedOffset {
+  return { offset: 0, time: 0 };
+}
+
+export const TimedOffset: MessageFns<TimedOffset> = {
+  encode(message: TimedOffset, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.offset !== 0) {
+      writer.uint32(8).uint64(message.offset);
+    }
+    if (message.time !== 0) {
+      writer.uint32(16).int64(message.time);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TimedOffset {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTimedOffset();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.offset = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.time = longToNumber(reader.int64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<TimedOffset>, I>>(base?: I): TimedOffset {
+    return TimedOffset.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<TimedOffset>, I>>(object: I): TimedOffset {
+    const message = createBaseTimedOffset();
+    message.offset = object.offset ?? 0;
+    message.time = object.time ?? 0;
+    return message;
+  },
+};
+
 function createBaseSealRequest(): SealRequest {
   return { logId: "", carrier: undefined, group: "", revision: 0, replicaNode: "", timesForwarded: 0 };
 }
@@ -743,6 +966,16 @@ export const RequestServiceDefinition = {
       requestType: GetBoundsRequest as typeof GetBoundsRequest,
       requestStream: false,
       responseType: GetBoundsResponse as typeof GetBoundsResponse,
+      responseStream: false,
+      options: { _unknownFields: { 407290: [new Uint8Array([4, 110, 111, 100, 101]) as Uint8Array] } },
+    },
+    /** Finds a record by its own time. Needs protocol number 15. */
+    findTime: {
+      isAddedLater: true,
+      name: "FindTime",
+      requestType: FindTimeRequest as typeof FindTimeRequest,
+      requestStream: false,
+      responseType: FindTimeResponse as typeof FindTimeResponse,
       responseStream: false,
       options: { _unknownFields: { 407290: [new Uint8Array([4, 110, 111, 100, 101]) as Uint8Array] } },
     },
