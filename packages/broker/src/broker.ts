@@ -4,6 +4,7 @@ import type { Caller } from './calls/call.js';
 import type { SessionOptions } from './calls/permissions.js';
 import { LogReader, type LogReaderComponents } from './reads/log-reader.js';
 import { StrayKeys } from './reads/stray-keys.js';
+import { TimeSearches } from './reads/time-searches.js';
 import { Admission } from './requests/admission.js';
 import { LogRequests } from './requests/log-requests.js';
 import { OpenAttempts } from './requests/open-attempts.js';
@@ -34,6 +35,7 @@ export class Broker {
     const routed = { ...components, router: new LogRouter(components) };
     this.#uses = new StreamUses({ clock: components.clock, report: components.reportUse });
     const admission = new Admission({ ...routed, uses: this.#uses });
+    const reader = new LogReader(routed);
     this.#parts = {
       ...routed,
       admission,
@@ -41,7 +43,8 @@ export class Broker {
       unansweredBytes: { sdk: 0, others: 0 },
       attempts: new OpenAttempts(),
       leaders: new LogLeaders(routed),
-      reader: new LogReader(routed),
+      reader,
+      times: new TimeSearches({ ...routed, reader }),
       strayKeys: new StrayKeys(routed),
       requests: new LogRequests({ ...routed, admission }),
     };

@@ -18,7 +18,16 @@ export { Broker, type BrokerComponents } from './broker.js';
 export type { AppendCall, Appended, AppendOptions, ProducerAnswer, ProducerRequest } from './calls/append-types.js';
 export type { Call, Caller } from './calls/call.js';
 export type { Action, GroupNeed, LogName, Permissions, SessionOptions } from './calls/permissions.js';
-export type { Compacting, LogBounds, LogInfo, LogLocation, ReadOptions, Slice } from './calls/read-types.js';
+export type {
+  Compacting,
+  LogBounds,
+  LogInfo,
+  LogLocation,
+  ReadOptions,
+  Slice,
+  TimedOffset,
+  WantedTime,
+} from './calls/read-types.js';
 export type { LogAdministration } from './log-administration.js';
 export { MissingStream, type Streams } from './requests/streams.js';
 export { withAddress } from './routing/errors.js';

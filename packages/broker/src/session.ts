@@ -3,7 +3,16 @@ import type { RequestResult } from '@commitlog/replicated-log';
 import type { AppendCall, Appended, AppendOptions, ProducerAnswer, ProducerRequest } from './calls/append-types.js';
 import type { Call, Caller } from './calls/call.js';
 import { type Action, type LogName, namesIn, Permissions, type SessionOptions } from './calls/permissions.js';
-import type { FoundStrayKeys, LogBounds, LogLocation, ReadOptions, Slice, StrayKeySearch } from './calls/read-types.js';
+import type {
+  FoundStrayKeys,
+  LogBounds,
+  LogLocation,
+  ReadOptions,
+  Slice,
+  StrayKeySearch,
+  TimedOffset,
+  WantedTime,
+} from './calls/read-types.js';
 import { LogAdministration } from './log-administration.js';
 import { Appends, type AppendsComponents } from './requests/appends.js';
 import { Streams, type StreamsComponents } from './requests/streams.js';
@@ -17,6 +26,7 @@ export type SessionComponents = AppendsComponents &
   StreamsComponents & {
     readonly leaders: LogLeaders;
     readonly strayKeys: { find(log: string, search: StrayKeySearch, caller: Caller): Promise<FoundStrayKeys> };
+    readonly times: { find(call: Call, time: WantedTime, caller: Caller): Promise<TimedOffset | undefined> };
   };
 
 /**
@@ -145,6 +155,16 @@ export class Session {
   read(call: Call, options: ReadOptions): AsyncIterable<Slice> {
     const log = this.permissions.require('consume', call.log);
     return this.#with.reader.read({ ...call, log }, withoutAliases(options), this.#caller);
+  }
+
+  /**
+   * Finds the first record whose own time is not earlier, among all acknowledged ones that the log
+   * stores itself. A batch without times counts with its append time. A node's first search of a
+   * large log is slow. If the caller gives up, the node continues it, so that a later call is fast.
+   */
+  async findTime(call: Call, time: WantedTime): Promise<TimedOffset | undefined> {
+    const log = this.permissions.require('consume', call.log);
+    return await this.#with.times.find({ ...call, log }, time, this.#caller);
   }
 
   /** Searches a partition for keys whose hash selects another one, so that they can be deleted. */

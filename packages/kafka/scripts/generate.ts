@@ -19,7 +19,7 @@ const checksum = '00247122a572c3d3ae4eb60a50192a5811bc0181f51923d13018600f892e82
 const offered: Readonly<Record<string, Versions>> = {
   Produce: [0, 9],
   Fetch: [4, 13],
-  ListOffsets: [1, 6],
+  ListOffsets: [1, 7],
   Metadata: [0, 12],
   OffsetCommit: [1, 8],
   OffsetFetch: [1, 8],

@@ -24,6 +24,9 @@ export function requestService(
       await Promise.all(pending);
     },
     getBounds: ({ log, logId }, context) => broker.session(checkedElsewhere(context, log)).bounds({ log, logId }),
+    findTime: async ({ log, logId, time }, context) => ({
+      found: await broker.session(checkedElsewhere(context, log)).findTime({ log, logId }, time ?? 'highest'),
+    }),
     seal: async (request) => ({ isSealed: await seals.deliver(request) }),
   };
 }

@@ -1,5 +1,5 @@
 import { ApiError } from '@commitlog/api';
-import type { Session } from '@commitlog/broker';
+import type { ReadOptions, Session } from '@commitlog/broker';
 import { errorCodes, type Handlers, KafkaError } from '@commitlog/kafka';
 import { appendTimeOf, baseOffsetOf } from '@commitlog/record';
 import type { KafkaClient } from './client.js';
@@ -7,6 +7,7 @@ import { readErrorOf } from './errors.js';
 import { type EpochComponents, leaderEpochOf } from './leader-epochs.js';
 import { Pace } from './pace.js';
 import { type TopicRequestComponents, withDeadline } from './topic-requests.js';
+import { recordRulesOf } from './topic-settings.js';
 import { logOf, type Topic } from './topics.js';
 
 /** Empty if no record is that new. */
@@ -18,6 +19,7 @@ interface Position {
 /** The values of `timestamp` that are no times. */
 const latest = -1;
 const earliest = -2;
+const highest = -3;
 /** Clients wait for 30 s, and should learn before that of the partitions that have a leader. */
 const waitMsMax = 10_000;
 const searchesMax = 64;
@@ -60,10 +62,21 @@ async function positionOf(topic: Topic | KafkaError, index: number, time: number
     const { startOffset, endOffset } = await session.bounds({ log });
     return { offset: time === latest ? endOffset : startOffset };
   }
-  if (time < 0) throw new ApiError('INVALID_REQUEST', `expected a time, ${latest} or ${earliest}, found ${time}`);
-  // The only index of times is that of the appends.
-  const options = { from: { time }, linearizable: true, scope: 'stored', maxBytes: 1 } as const;
-  for await (const { bytes } of session.read({ log }, options)) {
+  if (time < highest || !Number.isSafeInteger(time)) {
+    throw new ApiError('INVALID_REQUEST', `expected a time, ${latest}, ${earliest} or ${highest}, found ${time}`);
+  }
+  if (recordRulesOf(topic.settings).usesLogAppendTime) {
+    const appendTime = time === highest ? (await firstBatchOf(log, { last: 1 }, session)).timestamp : time;
+    return appendTime === undefined ? {} : await firstBatchOf(log, { time: appendTime }, session);
+  }
+  const found = await session.findTime({ log }, time === highest ? 'highest' : time);
+  // In Kafka, a record without a time has −1, and no search finds it.
+  return found === undefined || found.time < 0 ? {} : { offset: found.offset, timestamp: found.time };
+}
+
+/** The offset and the append time of the first batch that a read returns. */
+async function firstBatchOf(log: string, from: ReadOptions['from'], session: Session): Promise<Position> {
+  for await (const { bytes } of session.read({ log }, { from, linearizable: true, scope: 'stored', maxBytes: 1 })) {
     if (bytes.length > 0) return { offset: baseOffsetOf(bytes), timestamp: appendTimeOf(bytes) };
   }
   return {};

@@ -2,7 +2,7 @@ import {
   Connection,
   type ConnectionOptions,
   fetchV12,
-  listOffsetsV6,
+  listOffsetsV7,
   metadataV12,
   NumericMap,
   produceV9,
@@ -69,9 +69,9 @@ export async function wireTo(address: string, options: ConnectionOptions = {}) {
     },
     async offsetAt(name: string, time: number) {
       const partitions = [{ partitionIndex: 0, currentLeaderEpoch: -1, timestamp: BigInt(time) }];
-      const { topics } = await answer(listOffsetsV6.api.async(connection, -1, 0, [{ name, partitions }]));
-      const { errorCode, offset } = topics[0]!.partitions[0]!;
-      return { errorCode, offset: Number(offset) };
+      const { topics } = await answer(listOffsetsV7.api.async(connection, -1, 0, [{ name, partitions }]));
+      const { errorCode, offset, timestamp } = topics[0]!.partitions[0]!;
+      return { errorCode, offset: Number(offset), ...(timestamp >= 0n && { time: Number(timestamp) }) };
     },
   };
 }

@@ -77,6 +77,15 @@ export interface LogBounds {
   readonly isClosed: boolean;
 }
 
+/** A time in ms since 1970, or the highest time that a record of the log has. */
+export type WantedTime = number | 'highest';
+
+/** A record's offset, and the time that its producer gave it, in ms since 1970. */
+export interface TimedOffset {
+  readonly offset: number;
+  readonly time: number;
+}
+
 /** Where a log is, as far as the answering node knows. */
 export interface LogLocation {
   /** The ids of the nodes that store it. */

@@ -15,6 +15,8 @@ import type {
   ReadOptions,
   Slices,
   StrayKeySearch,
+  TimedOffset,
+  WantedTime,
 } from '../calls/read-types.js';
 
 /** One call to the broker of another node, by the RPCs of clients. */
@@ -79,6 +81,11 @@ export class LogPeer {
 
   bounds({ log, logId }: Call): Promise<LogBounds> {
     return this.#channel.client(requestsV1.RequestServiceDefinition).getBounds({ log, logId }, this.#settings);
+  }
+
+  async findTime({ log, logId }: Call, time: WantedTime): Promise<TimedOffset | undefined> {
+    const request = { log, logId, time: time === 'highest' ? undefined : time };
+    return (await this.#channel.client(requestsV1.RequestServiceDefinition).findTime(request, this.#settings)).found;
   }
 
   async leaderOf(log: string, termMin: number | undefined): Promise<LogLocation> {

@@ -91,21 +91,21 @@ export const apis: Readonly<Record<keyof WireRequests, Api>> = {
     ],
   },
   ListOffsets: {
-    key: 2, versions: [1,6], flexibleFrom: 6,
+    key: 2, versions: [1,7], flexibleFrom: 6,
     request: [
       { name: "replicaId", type: "int32" },
-      { name: "isolationLevel", versions: [2,6], type: "int8" },
+      { name: "isolationLevel", versions: [2,7], type: "int8" },
       { name: "topics", isArray: true, type: [
         { name: "name", type: "string" },
         { name: "partitions", isArray: true, type: [
           { name: "partitionIndex", type: "int32" },
-          { name: "currentLeaderEpoch", versions: [4,6], default: -1, type: "int32" },
+          { name: "currentLeaderEpoch", versions: [4,7], default: -1, type: "int32" },
           { name: "timestamp", type: "int64" },
         ] },
       ] },
     ],
     response: [
-      { name: "throttleTimeMs", versions: [2,6], type: "int32" },
+      { name: "throttleTimeMs", versions: [2,7], type: "int32" },
       { name: "topics", isArray: true, type: [
         { name: "name", type: "string" },
         { name: "partitions", isArray: true, type: [
@@ -113,7 +113,7 @@ export const apis: Readonly<Record<keyof WireRequests, Api>> = {
           { name: "errorCode", type: "int16" },
           { name: "timestamp", default: -1, type: "int64" },
           { name: "offset", default: -1, type: "int64" },
-          { name: "leaderEpoch", versions: [4,6], default: -1, type: "int32" },
+          { name: "leaderEpoch", versions: [4,7], default: -1, type: "int32" },
         ] },
       ] },
     ],

@@ -60,13 +60,13 @@ export interface WireRequests {
   };
   ListOffsets: {
     readonly replicaId: number;
-    /** Versions 2 to 6. */
+    /** Versions 2 to 7. */
     readonly isolationLevel: number;
     readonly topics: readonly {
       readonly name: string;
       readonly partitions: readonly {
         readonly partitionIndex: number;
-        /** Versions 4 to 6. Default -1. */
+        /** Versions 4 to 7. Default -1. */
         readonly currentLeaderEpoch: number;
         readonly timestamp: number;
       }[];
@@ -421,7 +421,7 @@ export interface WireResponses {
     }[] | undefined;
   };
   ListOffsets: {
-    /** Versions 2 to 6. */
+    /** Versions 2 to 7. */
     readonly throttleTimeMs?: number | undefined;
     readonly topics?: readonly {
       readonly name?: string | undefined;
@@ -432,7 +432,7 @@ export interface WireResponses {
         readonly timestamp?: number | undefined;
         /** Default -1. */
         readonly offset?: number | undefined;
-        /** Versions 4 to 6. Default -1. */
+        /** Versions 4 to 7. Default -1. */
         readonly leaderEpoch?: number | undefined;
       }[] | undefined;
     }[] | undefined;

@@ -1,0 +1,170 @@
+import type { Features } from '@commitlog/api/peer';
+import { appendTimeOf, batchBytesMaxLargest, batches } from '@commitlog/record';
+import { plainOf, RecordWalk } from '@commitlog/record/format';
+import type { ServedLog } from '@commitlog/replicated-log';
+import { type Clock, hasErrorCode, sleep, untilAborted } from '@commitlog/runtime';
+import type { Call, Caller } from '../calls/call.js';
+import type { Slice, TimedOffset, WantedTime } from '../calls/read-types.js';
+import { withApiErrors } from '../routing/errors.js';
+import type { LogRouter } from '../routing/log-router.js';
+import type { LogReader } from './log-reader.js';
+import { type TimeRange, TimeRanges } from './time-ranges.js';
+
+export interface TimeSearchesComponents {
+  readonly router: Pick<LogRouter, 'read'>;
+  readonly reader: Pick<LogReader, 'read'>;
+  readonly features: Features;
+  readonly clock: Clock;
+}
+
+/** A log of 100 GB has ranges of 32 MiB, which need about 300 kB of memory together. */
+const rangeLimits = { rangesMax: 4096, rangeBytesMin: 1024 * 1024 } as const;
+const sliceBytes = 256 * 1024;
+/** A scan lets other work run after this time. Slices may come from memory, or be compressed. */
+const workMsMax = 5;
+
+/** The records to scan, and where to end early. */
+interface Scan {
+  readonly firstOffset: number;
+  readonly nextOffset: number;
+  /** Ends at the first record with this time or a later one. Default: none. */
+  readonly time?: number;
+  /** Ends after the batch that reaches this size. Default: none. */
+  readonly bytesMax?: number;
+}
+
+/** The records that a scan has passed, and the first of them with their highest time. */
+interface Scanned extends TimeRange {
+  readonly highest: TimedOffset | undefined;
+}
+
+/**
+ * Finds records by their own times. No batch header has these, and appends do not pay for an index.
+ * Instead, a search notes the highest time of each range that it reads, and later ones skip ranges.
+ */
+export class TimeSearches {
+  readonly #with: TimeSearchesComponents;
+  /** Committed records never change. A recovered log has a new replica. */
+  readonly #ranges = new WeakMap<ServedLog, TimeRanges>();
+  /** The replicas of which one search continues without its caller. */
+  readonly #continued = new Set<ServedLog>();
+  /** All searches of the node take turns. That limits their load, and protects the ranges. */
+  #lastStep: Promise<unknown> = Promise.resolve();
+
+  constructor(components: TimeSearchesComponents) {
+    this.#with = components;
+  }
+
+  async find(call: Call, time: WantedTime, caller: Caller): Promise<TimedOffset | undefined> {
+    const { router, reader, features } = this.#with;
+    let { logId } = call;
+    // The reader decides whether the caller may see this log.
+    for await (const slice of reader.read(call, { from: 'end', scope: 'stored' }, caller)) {
+      logId ??= slice.logId;
+      break;
+    }
+    const found = { log: call.log, logId };
+    return await router.read<TimedOffset | undefined>(call.log, caller, {
+      logId,
+      here: (replica) => untilAborted(withApiErrors(this.#search(replica, time, caller.signal)), caller.signal),
+      there: (peer) =>
+        features.has('timeSearches')
+          ? peer.findTime(found, time)
+          : this.#searchAll(peer.read(found, { from: 'start', linearizable: true, acceptsGaps: true }), time),
+      empty: () => undefined,
+    });
+  }
+
+  /** During an upgrade, another node can only send its records. */
+  async #searchAll(slices: AsyncIterable<Slice>, wanted: WantedTime): Promise<TimedOffset | undefined> {
+    const all = { firstOffset: 0, nextOffset: Number.POSITIVE_INFINITY };
+    if (wanted === 'highest') return (await this.#scan(slices, all)).highest;
+    const { highest, highestTime } = await this.#scan(slices, { ...all, time: wanted });
+    return highestTime >= wanted ? highest : undefined;
+  }
+
+  async #search(replica: ServedLog, time: WantedTime, signal: AbortSignal): Promise<TimedOffset | undefined> {
+    await replica.confirm();
+    const { endOffset } = replica;
+    let isContinued = false;
+    try {
+      for (;;) {
+        const step = this.#lastStep.then(() => this.#step(replica, time, endOffset));
+        // Its own search gets the error.
+        this.#lastStep = step.catch(() => {});
+        const result = await step;
+        if (result !== 'again') return result;
+        if (isContinued || !signal.aborted) continue;
+        if (this.#continued.has(replica)) return undefined;
+        this.#continued.add(replica);
+        isContinued = true;
+      }
+    } finally {
+      if (isContinued) this.#continued.delete(replica);
+    }
+  }
+
+  /** Searches the first range that may have the record, or else reads on towards `endOffset`. */
+  async #step(replica: ServedLog, wanted: WantedTime, endOffset: number): Promise<TimedOffset | undefined | 'again'> {
+    const ranges = this.#ranges.get(replica) ?? new TimeRanges(rangeLimits);
+    this.#ranges.set(replica, ranges);
+    const start = replica.firstOffset;
+    ranges.dropBefore(start);
+    const isComplete = ranges.nextOffset >= endOffset;
+    const highestTime = isComplete ? Math.max(ranges.highestTime, Number.MIN_SAFE_INTEGER) : Number.POSITIVE_INFINITY;
+    const time = wanted === 'highest' ? highestTime : wanted;
+    const range = ranges.firstReaching(time);
+    if (range === undefined && isComplete) return undefined;
+    const scan: Scan = range
+      ? { firstOffset: Math.max(range.firstOffset, start), nextOffset: range.nextOffset, time }
+      : { firstOffset: ranges.nextOffset, nextOffset: endOffset, bytesMax: rangeLimits.rangeBytesMin };
+    try {
+      const slices = replica.read({ from: { offset: scan.firstOffset }, maxBytes: sliceBytes });
+      const { highest, ...scanned } = await this.#scan(slices, scan);
+      if (range === undefined) ranges.add(scanned);
+      else if (scanned.highestTime >= time) return highest;
+      else range.highestTime = scanned.highestTime;
+    } catch (error) {
+      const isOvertaken = hasErrorCode(error, 'out-of-range') && replica.firstOffset > scan.firstOffset;
+      if (!isOvertaken) throw error;
+    }
+    return 'again';
+  }
+
+  async #scan(slices: AsyncIterable<Pick<Slice, 'bytes'>>, scan: Scan): Promise<Scanned> {
+    const { firstOffset, nextOffset, time = Number.POSITIVE_INFINITY, bytesMax = Number.POSITIVE_INFINITY } = scan;
+    const { clock } = this.#with;
+    let [highestTime, highestOffset, bytes] = [Number.NEGATIVE_INFINITY, -1, 0];
+    const scannedTo = (end: number): Scanned => {
+      const highest = highestOffset < 0 ? undefined : { offset: highestOffset, time: highestTime };
+      return { firstOffset, nextOffset: Math.min(end, nextOffset), bytes, highestTime, highest };
+    };
+    let restedMs = clock.monotonicMs();
+    for await (const slice of slices) {
+      for (const batch of batches(slice.bytes, { isChecked: true, batchBytesMax: batchBytesMaxLargest })) {
+        const plain = plainOf(batch);
+        const walk = new RecordWalk(plain);
+        const appendTime = hasOwnTimes(plain) ? undefined : appendTimeOf(plain);
+        bytes += plain.length;
+        while (highestTime < time && walk.next() && walk.offset < nextOffset) {
+          const found = appendTime ?? walk.time;
+          if (walk.offset < firstOffset || found <= highestTime) continue;
+          highestTime = found;
+          highestOffset = walk.offset;
+        }
+        if (highestTime >= time || walk.offset + 1 >= nextOffset || bytes >= bytesMax)
+          return scannedTo(walk.offset + 1);
+        if (clock.monotonicMs() - restedMs < workMsMax) continue;
+        await sleep(0, clock);
+        restedMs = clock.monotonicMs();
+      }
+    }
+    return scannedTo(nextOffset);
+  }
+}
+
+/** Records that were appended without a time, over HTTP for example, are stored with the time 0. */
+function hasOwnTimes(plain: Buffer): boolean {
+  for (const walk = new RecordWalk(plain); walk.next(); ) if (walk.time !== 0) return true;
+  return false;
+}

@@ -1,0 +1,103 @@
+import { featuresOf, protocolNumbers } from '@commitlog/api/peer';
+import { compressBatch, encodeBatch, stampBatch } from '@commitlog/record';
+import { ReplicatedLogError } from '@commitlog/replicated-log';
+import { SimulatedClock } from '@commitlog/simulation';
+import { expect, it } from 'vitest';
+import type { WantedTime } from '../../src/index.js';
+import { TimeSearches, type TimeSearchesComponents } from '../../src/reads/time-searches.js';
+import { caller } from '../test-broker.js';
+
+/** Two batches fill a range. */
+const value = Buffer.alloc(270_000);
+
+/** A replica with a batch for each two of these times. */
+function logOf(times: number[], { isOnOlderNode = false } = {}) {
+  const replica = {
+    firstOffset: 0,
+    readBatches: 0,
+    /** The base offsets of batches that compaction has removed. */
+    removed: new Set<number>(),
+    onBatch: (): void => {},
+    get endOffset() {
+      return times.length;
+    },
+    confirm: async () => {},
+    async *read({ from: { offset } }: { from: { offset: number } }) {
+      for (let baseOffset = offset - (offset % 2); baseOffset < times.length; baseOffset += 2) {
+        replica.onBatch();
+        if (Math.max(offset, baseOffset) < replica.firstOffset) throw new ReplicatedLogError('out-of-range', 'trimmed');
+        if (replica.removed.has(baseOffset)) continue;
+        const bytes = compressBatch(
+          encodeBatch(times.slice(baseOffset, baseOffset + 2).map((time) => ({ value, time }))),
+        );
+        stampBatch(bytes, { index: baseOffset + 1, term: 1, baseOffset, appendTime: 0 });
+        replica.readBatches += 1;
+        yield { bytes };
+      }
+    },
+  };
+  const peer = { read: () => replica.read({ from: { offset: 0 } }) };
+  const searches = new TimeSearches({
+    clock: new SimulatedClock(),
+    features: featuresOf(() => protocolNumbers.timeSearches - Number(isOnOlderNode)),
+    reader: { async *read() {} },
+    router: {
+      read: (_log: string, _caller: unknown, { here, there }: Record<string, (given: unknown) => unknown>) =>
+        isOnOlderNode ? there!(peer) : here!(replica),
+    },
+  } as unknown as TimeSearchesComponents);
+  const find = (time: WantedTime, signal = caller.signal) => searches.find({ log: 'tea' }, time, { ...caller, signal });
+  return { replica, find };
+}
+
+const ascending = (length: number): number[] => Array.from({ length }, (_, at) => at);
+
+it.each([false, true])('finds the first record among unordered times; older node: %s', async (isOnOlderNode) => {
+  const times = [5, -1, 3, 9, 2, 2, 0, 7, 11, 4, 11, 1];
+  const { find } = logOf(times, { isOnOlderNode });
+  const wanted = [10, 0, 6, 12, 5, 9, 11];
+  const expected = wanted.map((time) => {
+    const offset = times.findIndex((each) => each >= time);
+    return offset < 0 ? undefined : { offset, time: times[offset] };
+  });
+  expect(await Promise.all(wanted.map((time) => find(time)))).toEqual(expected);
+  expect(await find('highest')).toEqual({ offset: 8, time: 11 });
+});
+
+it('reads only one range and the new records in a later search', async () => {
+  const times = ascending(40);
+  const { find, replica } = logOf(times);
+  await find('highest');
+  replica.readBatches = 0;
+  expect([await find(31), await find(99), replica.readBatches]).toEqual([{ offset: 31, time: 31 }, undefined, 2]);
+  times.push(7, 99);
+  expect([await find(99), replica.readBatches]).toEqual([{ offset: 41, time: 99 }, 4]);
+});
+
+it('does not find records that were removed after an earlier search', async () => {
+  const { find, replica } = logOf([90, 1, 2, 3, 80, 5, 6, 7, 8, 70, 9, 10]);
+  expect(await find('highest')).toEqual({ offset: 0, time: 90 });
+  replica.firstOffset = 1;
+  expect([await find(50), await find(0)]).toMatchObject([{ offset: 4 }, { offset: 1 }]);
+  replica.removed.add(4);
+  expect([await find('highest'), await find(75)]).toEqual([{ offset: 9, time: 70 }, undefined]);
+  replica.firstOffset = 12;
+  expect([await find('highest'), await find(0)]).toEqual([undefined, undefined]);
+});
+
+it('continues at the new start if a trim overtakes it', async () => {
+  const { find, replica } = logOf(ascending(12));
+  replica.onBatch = () => {
+    if (replica.readBatches === 1) replica.firstOffset = 7;
+  };
+  expect(await find(3)).toEqual({ offset: 7, time: 7 });
+});
+
+it('reads on after its callers have given up', async () => {
+  const { find, replica } = logOf(ascending(40));
+  const givenUp = new AbortController();
+  replica.onBatch = () => givenUp.abort(new Error('too slow'));
+  await Promise.all([1, 2].map(() => expect(find(99, givenUp.signal)).rejects.toThrow('too slow')));
+  await expect.poll(() => replica.readBatches).toBe(20);
+  expect([await find(99), replica.readBatches]).toEqual([undefined, 20]);
+});
