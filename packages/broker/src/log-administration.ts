@@ -12,6 +12,7 @@ import {
   type LogSettings,
 } from '@commitlog/catalog';
 import { startOf } from '@commitlog/catalog/internal';
+import type { TrimOptions } from '@commitlog/replicated-log';
 import type {
   Condition,
   Deletion,
@@ -236,19 +237,21 @@ export class LogAdministration {
    * Removes the oldest records of a log, through the node that leads it.
    *
    * @param to offset of the first record to keep, or the present end
+   * @param options `isExact` is ignored until all nodes know it
    * @returns offset of the first record that is left
    * @throws ApiError `OFFSET_OUT_OF_RANGE` if the log ends before this offset; `LOG_NOT_FOUND`
    */
-  async trim(call: Omit<Call, 'entry'>, to: number | 'end'): Promise<number> {
+  async trim(call: Omit<Call, 'entry'>, to: number | 'end', options: TrimOptions = {}): Promise<number> {
     const log = this.#permissions.require('admin', call.log);
     const before = to === 'end' ? (await this.#with.reader.bounds(log, this.#caller, call)).endOffset : to;
+    const isExact = options.isExact && this.#with.features.has('exactTrims');
     return await this.#with.router.lead(log, this.#caller, {
       ...call,
       here: (replica) => {
         this.#caller.signal.throwIfAborted();
-        return withApiErrors(replica.trim(before));
+        return withApiErrors(replica.trim(before, { isExact }));
       },
-      there: (peer) => peer.trim({ ...call, log }, before),
+      there: (peer) => peer.trim({ ...call, log }, before, { isExact }),
       empty: (found) => {
         const start = startOf(found);
         if (before > start) throw offsetOutOfRange(before, { start, end: start });

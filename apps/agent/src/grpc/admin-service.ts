@@ -156,7 +156,7 @@ export class AdminService extends MemberService implements CompleteHandlers<Defi
     const { logs } = this.#with.broker.session(context);
     const call = callOf(request.log, request.logId);
     const before = requireInteger('before_offset', request.beforeOffset);
-    const trim = () => logs.trim(call, before);
+    const trim = () => logs.trim(call, before, { isExact: request.isExact });
     return {
       startOffset: BigInt(await (call.elsewhere === 'redirect' ? this.asLeader(trim) : this.translated(trim))),
     };

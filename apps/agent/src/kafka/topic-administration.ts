@@ -92,13 +92,12 @@ async function remove(
   return { name: topic.name, topicId: topic.id };
 }
 
-/** A log keeps batches whole, so its start may stay below the requested offset. */
 async function trim(topic: Topic | KafkaError, index: number, offset: number, session: Session): Promise<number> {
   if (topic instanceof KafkaError) throw topic;
   const log = logOf(topic, index);
   session.require('admin', log);
   requireTrimmable(topic, offset);
-  return await session.logs.trim({ log }, offset === unset ? 'end' : offset);
+  return await session.logs.trim({ log }, offset === unset ? 'end' : offset, { isExact: true });
 }
 
 /** The cluster chooses the nodes of each partition, so assignments give only the two numbers. */

@@ -1,7 +1,7 @@
 import { adminV1, logsV1, logV1, type ServiceClient } from '@commitlog/api';
 import { requestsV1 } from '@commitlog/api/peer';
 import type { ForwardedCall } from '@commitlog/cluster';
-import type { CompactionStatus, ReadFrom } from '@commitlog/replicated-log';
+import type { CompactionStatus, ReadFrom, TrimOptions } from '@commitlog/replicated-log';
 import { bufferOf } from '@commitlog/runtime';
 import type { ProducerAnswer, ProducerRequest } from '../calls/append-types.js';
 import type { Call } from '../calls/call.js';
@@ -111,8 +111,8 @@ export class LogPeer {
   }
 
   /** @returns offset of the first record that is left */
-  async trim({ log, logId }: Call, before: number): Promise<number> {
-    const request = { log, logId, beforeOffset: BigInt(before) };
+  async trim({ log, logId }: Call, before: number, { isExact }: TrimOptions): Promise<number> {
+    const request = { log, logId, beforeOffset: BigInt(before), isExact };
     return Number((await this.#admin.trimLog(request, this.#settings)).startOffset);
   }
 
