@@ -79,6 +79,7 @@ export type {
 export type { ReplicatedLogComponents, ReplicatedLogSettings } from './settings.js';
 export { type DerivedState, decodeState, encodeState, stateFrom } from './state/derived-state.js';
 export type { LogState } from './state/log-state.js';
+export { type TimeRange, TimeRanges } from './state/time-ranges.js';
 export { storedConfiguration } from './storage/configurations.js';
 export { memberIdBytesMax } from './storage/founding.js';
 export { logMachine } from './storage/log-machine.js';

@@ -1,14 +1,13 @@
 import type { Features } from '@commitlog/api/peer';
 import { appendTimeOf, batchBytesMaxLargest, batches } from '@commitlog/record';
 import { plainOf, RecordWalk } from '@commitlog/record/format';
-import type { ServedLog } from '@commitlog/replicated-log';
+import { type ServedLog, type TimeRange, TimeRanges } from '@commitlog/replicated-log';
 import { type Clock, hasErrorCode, sleep, untilAborted } from '@commitlog/runtime';
 import type { Call, Caller } from '../calls/call.js';
 import type { Slice, TimedOffset, WantedTime } from '../calls/read-types.js';
 import { withApiErrors } from '../routing/errors.js';
 import type { LogRouter } from '../routing/log-router.js';
 import type { LogReader } from './log-reader.js';
-import { type TimeRange, TimeRanges } from './time-ranges.js';
 
 export interface TimeSearchesComponents {
   readonly router: Pick<LogRouter, 'read'>;
@@ -39,8 +38,8 @@ interface Scanned extends TimeRange {
 }
 
 /**
- * Finds records by their own times. No batch header has these, and appends do not pay for an index.
- * Instead, a search notes the highest time of each range that it reads, and later ones skip ranges.
+ * Finds records by their own times. A search skips the ranges whose highest time is too early. It
+ * takes them from the replica, reads those that the replica lacks, and keeps both for later ones.
  */
 export class TimeSearches {
   readonly #with: TimeSearchesComponents;
@@ -104,7 +103,7 @@ export class TimeSearches {
     }
   }
 
-  /** Searches the first range that may have the record, or else reads on towards `endOffset`. */
+  /** Searches the first range that may have the record, or else learns the next range. */
   async #step(replica: ServedLog, wanted: WantedTime, endOffset: number): Promise<TimedOffset | undefined | 'again'> {
     const ranges = this.#ranges.get(replica) ?? new TimeRanges(rangeLimits);
     this.#ranges.set(replica, ranges);
@@ -115,6 +114,7 @@ export class TimeSearches {
     const time = wanted === 'highest' ? highestTime : wanted;
     const range = ranges.firstReaching(time);
     if (range === undefined && isComplete) return undefined;
+    if (range === undefined && addIndexed(ranges, replica, endOffset)) return 'again';
     const scan: Scan = range
       ? { firstOffset: Math.max(range.firstOffset, start), nextOffset: range.nextOffset, time }
       : { firstOffset: ranges.nextOffset, nextOffset: endOffset, bytesMax: rangeLimits.rangeBytesMin };
@@ -161,6 +161,17 @@ export class TimeSearches {
     }
     return scannedTo(nextOffset);
   }
+}
+
+/** @returns false if the replica does not know the next range */
+function addIndexed(ranges: TimeRanges, replica: ServedLog, endOffset: number): boolean {
+  const { nextOffset: firstOffset } = ranges;
+  const indexed = replica.timeRangeAt(firstOffset);
+  if (indexed === undefined) return false;
+  const nextOffset = Math.min(indexed.nextOffset, endOffset);
+  const share = (nextOffset - firstOffset) / (indexed.nextOffset - indexed.firstOffset);
+  ranges.add({ firstOffset, nextOffset, bytes: share * indexed.bytes, highestTime: indexed.highestTime });
+  return true;
 }
 
 /** Records that were appended without a time, over HTTP for example, are stored with the time 0. */

@@ -11,7 +11,7 @@ import { caller } from '../test-broker.js';
 const value = Buffer.alloc(270_000);
 
 /** A replica with a batch for each two of these times. */
-function logOf(times: number[], { isOnOlderNode = false } = {}) {
+function logOf(times: number[], { isOnOlderNode = false, indexedFrom = Number.POSITIVE_INFINITY } = {}) {
   const replica = {
     firstOffset: 0,
     readBatches: 0,
@@ -22,6 +22,13 @@ function logOf(times: number[], { isOnOlderNode = false } = {}) {
       return times.length;
     },
     confirm: async () => {},
+    timeRangeAt(offset: number) {
+      const firstOffset = offset - (offset % 4);
+      const highestTime = Math.max(...times.slice(firstOffset, firstOffset + 4));
+      return offset < indexedFrom
+        ? undefined
+        : { firstOffset, nextOffset: firstOffset + 4, bytes: 2 ** 22, highestTime };
+    },
     async *read({ from: { offset } }: { from: { offset: number } }) {
       for (let baseOffset = offset - (offset % 2); baseOffset < times.length; baseOffset += 2) {
         replica.onBatch();
@@ -72,6 +79,15 @@ it('reads only one range and the new records in a later search', async () => {
   expect([await find(31), await find(99), replica.readBatches]).toEqual([{ offset: 31, time: 31 }, undefined, 2]);
   times.push(7, 99);
   expect([await find(99), replica.readBatches]).toEqual([{ offset: 41, time: 99 }, 4]);
+});
+
+it('reads only one range in its first search, and what the replica has not indexed', async () => {
+  const times = ascending(38);
+  const { find, replica } = logOf(times, { indexedFrom: 4 });
+  expect([await find(31), replica.readBatches]).toEqual([{ offset: 31, time: 31 }, 4]);
+  expect(await find(38)).toBeUndefined();
+  times.push(7, 99);
+  expect([await find(38), await find('highest')]).toEqual([0, 1].map(() => ({ offset: 39, time: 99 })));
 });
 
 it('does not find records that were removed after an earlier search', async () => {

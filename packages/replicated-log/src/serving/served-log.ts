@@ -16,6 +16,7 @@ import type { DataSlice } from '../read/data-slices.js';
 import { hasLost, lineageOf } from '../read/lineage.js';
 import type { Reader, ReadOptions } from '../read/reader.js';
 import type { LogState } from '../state/log-state.js';
+import type { TimeRange } from '../state/time-ranges.js';
 import type { Administration, LogDescription, TrimOptions } from './administration.js';
 
 /** The Raft member, without the operations that only the log itself may use. */
@@ -147,6 +148,16 @@ export class ServedLog {
   /** The offset after the last record that this member knows to be committed. */
   get endOffset(): number {
     return this.#with.state.applied.nextOffset;
+  }
+
+  /**
+   * A range with this offset, and a time that none of its records exceeds. A batch whose times are
+   * all 0 counts with its append time. The range may reach beyond the log's start and end.
+   *
+   * @returns `undefined` if only a read can tell: near compressed batches, and for older records
+   */
+  timeRangeAt(offset: number): Readonly<TimeRange> | undefined {
+    return this.#with.state.times.rangeAt(offset);
   }
 
   /**

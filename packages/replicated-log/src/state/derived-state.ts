@@ -2,6 +2,7 @@ import { Buffer } from 'node:buffer';
 import type { LogPosition } from '@commitlog/log';
 import type { SavedRequests } from '../producers/request-table.js';
 import { type Copies, type History, hasCompaction } from './history.js';
+import type { SavedTimes } from './time-index.js';
 
 /*
  * The state that is derived from a log, as bytes: a u32 length, the JSON with that length, the
@@ -34,6 +35,8 @@ export interface DerivedState {
   readonly history?: History | undefined;
   /** Only after such a compaction has begun. */
   readonly copies?: Copies | undefined;
+  /** Only in a large log. Earlier releases ignore it. */
+  readonly times?: SavedTimes | undefined;
 }
 
 /** A state has the lowest version that fits it. Releases refuse those that they would misread. */
@@ -71,7 +74,8 @@ export function decodeState(bytes: Buffer): DerivedState {
   if (typeof state.metadata !== 'string') {
     throw new TypeError(`metadata of a log's derived state must be text, found ${String(state.metadata)}`);
   }
-  const { start, cutOffset, applied, derived, metadata, requests, history, copies } = state as unknown as DerivedState;
+  const saved = state as unknown as DerivedState;
+  const { start, cutOffset, applied, derived, metadata, requests, history, copies, times } = saved;
   const { carriedBytes = 0 } = state as { readonly carriedBytes?: number };
   const producersEnd = rest.length - carriedBytes;
   return {
@@ -80,6 +84,7 @@ export function decodeState(bytes: Buffer): DerivedState {
     ...(requests && { requests }),
     ...(history && { history }),
     ...(copies && { copies }),
+    ...(times && { times }),
     ...(carriedBytes > 0 && { carried: rest.subarray(producersEnd) }),
   };
 }

@@ -14,6 +14,7 @@ import { RequestTable } from '../producers/request-table.js';
 import { type DerivedState, decodeState, encodeState } from './derived-state.js';
 import { type Copies, type History, hasCompaction, historyBytesMax, type Switched } from './history.js';
 import { afterKept, afterSwitch, afterTrim, withCut } from './history-changes.js';
+import { TimeIndex } from './time-index.js';
 
 /** Maximum encoded size of the positions of a state, and of the names of its fields. */
 const fixedBytesMax = 512;
@@ -47,6 +48,7 @@ export class LogState {
   #metadata = '';
   #history: History | undefined;
   #copies: Copies | undefined;
+  #times: TimeIndex = new TimeIndex();
 
   /** @param carried by default, batches of carried logs are ignored */
   constructor(producersMax?: number, carried?: CarriedState) {
@@ -116,6 +118,11 @@ export class LogState {
     return this.#requests;
   }
 
+  /** As of the same point as `producers`. */
+  get times(): Pick<TimeIndex, 'rangeAt'> {
+    return this.#times;
+  }
+
   /** Whether the log was closed. Then `applied` is its final end, except for control batches. */
   get isClosed(): boolean {
     return this.#requests.isClosed && this.#applied.index >= this.#derived.index;
@@ -174,7 +181,7 @@ export class LogState {
   get encodedBytesMax(): number {
     const tableBytes = this.#producers.encodedBytesMax + this.#requests.encodedBytesMax;
     const listBytes = (this.#carried?.encodedBytesMax ?? 0) + historyBytesMax(this.#switched);
-    return fixedBytesMax + jsonBytesOf(this.#metadata) + tableBytes + listBytes;
+    return fixedBytesMax + jsonBytesOf(this.#metadata) + tableBytes + listBytes + this.#times.encodedBytesMax;
   }
 
   encode(): Buffer {
@@ -189,12 +196,14 @@ export class LogState {
       carried: this.#carried?.encode(),
       history: this.#history,
       copies: this.#copies,
+      times: this.#times.saved,
     });
   }
 
   /** Restores the state that was saved on this disk. */
   resume(saved: DerivedState): void {
     this.#cutOffset = saved.cutOffset;
+    this.#times = new TimeIndex(saved.times);
     this.#moveTo(saved);
     this.#applied = saved.applied;
     this.#derived = saved.derived;
@@ -226,6 +235,7 @@ export class LogState {
     this.#start = start;
     this.#history = history && withCut(history, Math.min(this.#cutOffset ?? 0, start.nextOffset));
     this.#copies = copies;
+    this.#times.dropBefore(history?.firstOffset ?? start.nextOffset);
   }
 
   #applyTrim(start: LogPosition, cutOffset: number | undefined): void {
@@ -238,6 +248,7 @@ export class LogState {
   }
 
   #applyData(batch: Buffer): void {
+    this.#times.add(batch, this.#applied);
     if (hasRequest(batch)) {
       const change = changeOf(batch);
       if (change !== undefined) this.#requests.apply(change);

@@ -2,16 +2,16 @@
 export interface TimeRange {
   readonly firstOffset: number;
   readonly nextOffset: number;
-  /** Their size without compression. */
+  /** Their size. */
   readonly bytes: number;
   /** None of them has a later time. Trims and compaction may have removed the one that had it. */
   highestTime: number;
 }
 
 /**
- * The highest time in each range of a log, as far as the log was read. Times may be in any order,
- * so only this tells which ranges a search can skip. The ranges grow with the log, so that their
- * number is limited.
+ * The highest time in each of the consecutive ranges of a log. Times may be in any order, so only
+ * this tells which ranges a search can skip. The ranges grow with the log, so that their number is
+ * limited.
  */
 export class TimeRanges {
   readonly #rangesMax: number;
@@ -23,6 +23,11 @@ export class TimeRanges {
   constructor({ rangesMax, rangeBytesMin }: { readonly rangesMax: number; readonly rangeBytesMin: number }) {
     this.#rangesMax = rangesMax;
     this.#rangeBytes = rangeBytesMin;
+  }
+
+  /** In the order of the log. */
+  get all(): readonly TimeRange[] {
+    return this.#ranges;
   }
 
   /** The first offset whose record is still unknown. */

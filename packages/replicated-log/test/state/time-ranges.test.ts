@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { TimeRanges } from '../../src/reads/time-ranges.js';
+import { TimeRanges } from '../../src/state/time-ranges.js';
 
 it('merges ranges to stay within its limit, and keeps their highest times', () => {
   const ranges = new TimeRanges({ rangesMax: 4, rangeBytesMin: 1 });
