@@ -212,9 +212,11 @@ export class ReplicatedLog extends ServedLog {
 
   /**
    * The size of a log that shares this log's Raft group; `undefined` if nothing was appended to it.
+   *
+   * @param sinceMs `bytes` leaves out the parts that ended before this time. Default: none
    */
-  carriedSize(id: string): CarriedSize | undefined {
-    return this.#carrier.sizeOf(id);
+  carriedSize(id: string, sinceMs: number = Number.NEGATIVE_INFINITY): CarriedSize | undefined {
+    return this.#carrier.sizeOf(id, sinceMs);
   }
 
   /**

@@ -40,10 +40,9 @@ export interface DeparturesComponents {
 
 /** A log with more parts costs about as much memory as a group of its own. */
 const partsMax = 256;
-/**
- * The partitions of a log share the size of a small log, up to this number. They grow at the same
- * time, so the last ones to move would be large, and spread over much of the group's log.
- */
+/** A partition is busy if it gets its share of `smallBytesMax` within this time. */
+const busyMs = 60_000;
+/** With more partitions, that share does not shrink further. */
 const sharersMax = 8;
 /** Number of logs that move out of a group at the same time. */
 const movingMax = 4;
@@ -162,8 +161,17 @@ export class Departures {
 
   #mustMove(log: CatalogLog): boolean {
     const { bytes = 0, parts = 0 } = this.#with.log.carriedSize(log.id) ?? {};
-    const sharers = Math.min(log.partition?.count ?? 1, sharersMax);
-    return !canShare(log) || bytes * sharers > this.#init.smallBytesMax || parts > partsMax;
+    return !canShare(log) || bytes > this.#init.smallBytesMax || parts > partsMax || this.#isBusyPartition(log);
+  }
+
+  /**
+   * The partitions of a log grow at the same time. If they left at the full size, the last ones
+   * would be much larger, and spread over much of the group's log.
+   */
+  #isBusyPartition({ id, partition }: CatalogLog): boolean {
+    if (partition === undefined) return false;
+    const { bytes = 0 } = this.#with.log.carriedSize(id, this.#with.clock.wallMs() - busyMs) ?? {};
+    return bytes * Math.min(partition.count, sharersMax) > this.#init.smallBytesMax;
   }
 
   async #step(id: string): Promise<void> {

@@ -59,11 +59,11 @@ export class Carrier {
     return log;
   }
 
-  sizeOf(id: string): CarriedSize | undefined {
+  sizeOf(id: string, sinceMs: number): CarriedSize | undefined {
     const { carried } = this.#with;
     if (!carried.has(id) || carried.of(id).isNew) return undefined;
     const { state, parts } = carried.of(id);
-    const bytes = parts.reduce((sum, part) => sum + part.bytes, 0);
+    const bytes = parts.reduce((sum, part) => (part.end.appendTime >= sinceMs ? sum + part.bytes : sum), 0);
     return { endOffset: state.applied.nextOffset, bytes, parts: parts.length };
   }
 
