@@ -43,6 +43,6 @@ export async function checkMonitoring(command: readonly string[], trial: Trial):
     topic: '[WRITE, DESCRIBE, DESCRIBE_CONFIGS]',
     group: '[READ, DESCRIBE]',
     ...{ disks: '0', seesOthers: 'false' },
-    ...{ hasProducers: 'TopicAuthorizationException', voters: 'ClusterAuthorizationException' },
+    ...{ hasProducers: 'TopicAuthorizationException', voters: '3' },
   });
 }

@@ -40,7 +40,7 @@ const offered: Readonly<Record<string, Versions>> = {
   DescribeAcls: [1, 3],
   DescribeConfigs: [0, 4],
   AlterConfigs: [0, 1],
-  DescribeLogDirs: [1, 4],
+  DescribeLogDirs: [0, 4],
   ListPartitionReassignments: [0, 0],
   DescribeClientQuotas: [0, 1],
   DescribeQuorum: [0, 1],
@@ -60,6 +60,7 @@ const restored: Readonly<Record<string, Readonly<Record<string, FieldDefinition>
   Produce: {},
   CreateTopics: {},
   DeleteTopics: {},
+  DescribeLogDirs: {},
   DescribeConfigs: { ReadOnly: { name: 'IsDefault', type: 'bool', versions: '0' } },
   OffsetCommit: { CommittedOffset: { name: 'CommitTimestamp', type: 'int64', versions: '1', default: -1 } },
 };

@@ -35,6 +35,7 @@ const oldestOfJava: Record<string, number> = {
   Produce: 3,
   CreateTopics: 2,
   DeleteTopics: 1,
+  DescribeLogDirs: 1,
   DescribeConfigs: 1,
   OffsetCommit: 2,
 };

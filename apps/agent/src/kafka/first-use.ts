@@ -1,6 +1,6 @@
 import { ApiError, type ApiErrorCode } from '@commitlog/api';
 import { KafkaError } from '@commitlog/kafka';
-import type { Clock, Logger } from '@commitlog/runtime';
+import { type Clock, type Logger, sleep } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
 import type { Topic } from './topics.js';
 
@@ -17,9 +17,14 @@ type Client = Pick<KafkaClient, 'session' | 'topics'>;
 /** Tools would take a topic with one of these names for Kafka's own, and parse its records. */
 const internalTopics = ['__consumer_offsets', '__transaction_state', '__share_group_state', '__cluster_metadata'];
 /** After these errors of a creation, the client should simply ask again. */
-const passing: readonly ApiErrorCode[] = ['UNAVAILABLE', 'OUTCOME_UNKNOWN', 'DELETION_PENDING'];
+const passing: readonly ApiErrorCode[] = ['UNAVAILABLE', 'OUTCOME_UNKNOWN'];
 /** These need an operator, unless another client has just created the topic. */
 const lasting: readonly ApiErrorCode[] = ['LOG_EXISTS', 'RESOURCE_EXHAUSTED', 'INVALID_REQUEST', 'FAILED_PRECONDITION'];
+/** How long a request waits for all its new topics. Its connection serves nothing meanwhile. */
+const waitMsMax = 4000;
+/** A creation waits for the pending deletion of its name, so it is repeated only this often. */
+const pendingMs = 30_000;
+const deadSuffix = '.dead';
 /** Maximum number of refused names that a node remembers. Then it pauses, and forgets them. */
 const refusedMax = 1000;
 const pauseMs = 3_600_000;
@@ -33,6 +38,8 @@ export class FirstUse {
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #refused = new Set<string>();
+  /** The names whose deletion was pending at the last attempt. */
+  readonly #pending = new Map<string, { readonly why: string; readonly untilMs: number }>();
   #pausesUntilMs = 0;
 
   constructor(creation: TopicCreation, { clock, logger }: { readonly clock: Clock; readonly logger: Logger }) {
@@ -41,45 +48,81 @@ export class FirstUse {
     this.#logger = logger;
   }
 
-  /** @throws KafkaError if there is no such topic afterwards; ApiError without a catalog */
-  async findOrCreate(name: string, client: Client): Promise<Topic> {
+  /**
+   * @param requestedMs when the request arrived, by the monotonic clock
+   * @throws KafkaError if there is no such topic afterwards; ApiError without a catalog
+   */
+  async findOrCreate(name: string, client: Client, requestedMs: number): Promise<Topic> {
     const known = await client.topics.find(name).catch(ignoreMissing);
     if (known !== undefined) return known;
-    const refusal = this.#refusalOf(name, client);
+    const refusal = await this.#refusalOf(name, client);
     if (refusal !== undefined) throw this.#refuse(name, refusal);
-    const failure = await this.#create(name, client);
+    const leftMs = requestedMs + waitMsMax - this.#clock.monotonicMs();
+    const failure = leftMs > 0 ? await this.#within(leftMs, this.#create(name, client)) : undefined;
     // Also after a failure: the topic of a faster client is as good, also as a plain log.
     const created = await client.topics.find(name).catch(ignoreMissing);
     if (created !== undefined) return created;
-    if (failure !== undefined && lasting.includes(failure.code)) throw this.#refuse(name, failure.message);
+    if (failure !== undefined) throw this.#refuse(name, failure);
     throw new KafkaError('LEADER_NOT_AVAILABLE', `the topic "${name}" is being created or deleted`);
   }
 
   /** Why this client cannot create the topic, with the remedy. */
-  #refusalOf(name: string, { session }: Client): string | undefined {
+  async #refusalOf(name: string, client: Client): Promise<string | undefined> {
     const { atFirstUse, partitions } = this.#creation;
-    const command = `create it with \`commitlog log create ${name} --partitions ${partitions} --hash murmur2\``;
     if (internalTopics.includes(name)) return "Commitlog does not have Kafka's internal topics";
-    if (atFirstUse === 'nothing') return `${command}, or turn on the setting kafka.auto-create`;
+    const create = `create it with \`commitlog log create ${name} --partitions ${partitions} --hash murmur2\``;
     const count = atFirstUse === 'partitioned' ? partitions : undefined;
-    if (session.permissions.may('produce', { name, count })) return undefined;
-    return `${command}, or allow the client to produce to "${count === undefined ? name : `${name}/*`}"`;
+    const mayProduce = client.session.permissions.may('produce', { name, count });
+    if (atFirstUse === 'nothing' || !mayProduce) {
+      if (await wasDeleted(name, client))
+        return `it was deleted, and \`commitlog log undelete ${name}\` brings it back`;
+      if (atFirstUse === 'nothing') return `${create}, or turn on the setting kafka.auto-create`;
+      return `${create}, or allow the client to produce to "${count === undefined ? name : `${name}/*`}"`;
+    }
+    if (count !== undefined && (await isForDeadLetters(name, client))) {
+      return `its name is kept for dead letters, and the first one creates it. For a topic of your own, ${create}`;
+    }
+    const nowMs = this.#clock.monotonicMs();
+    for (const [each, { untilMs }] of this.#pending) if (untilMs <= nowMs) this.#pending.delete(each);
+    return this.#pending.get(name)?.why;
   }
 
-  /** @returns the error, if it concerns only this topic */
-  async #create(name: string, { session }: Client): Promise<ApiError | undefined> {
+  /** @returns why the topic cannot be created, if that needs an operator */
+  async #create(name: string, client: Client): Promise<string | undefined> {
     const { atFirstUse, partitions: count } = this.#creation;
+    const { session } = client;
+    const replaces = await wasDeleted(name, client);
     try {
-      if (atFirstUse === 'partitioned') {
+      if (atFirstUse === 'partitioned')
         await session.logs.partitioned.createForAppend(name, { count, hash: 'murmur2' });
-        return undefined;
+      else {
+        const [location] = await session.locate([name], { isForAppend: true });
+        if (location instanceof ApiError) return lasting.includes(location.code) ? location.message : undefined;
       }
-      const [location] = await session.locate([name], { isForAppend: true });
-      return location instanceof ApiError ? location : undefined;
     } catch (error) {
-      if (error instanceof ApiError && [...passing, ...lasting].includes(error.code)) return error;
-      throw error;
+      return this.#failureOf(name, error);
     }
+    if (!replaces) return undefined;
+    const remedy = `\`commitlog log undelete ${name} --as NAME\` brings back the one that was deleted last`;
+    this.#logger.warn({ topic: name }, `a Kafka client has created the deleted topic "${name}" again: ${remedy}`);
+    return undefined;
+  }
+
+  /** @throws the error, unless it concerns only this topic */
+  #failureOf(name: string, error: unknown): string | undefined {
+    if (!(error instanceof ApiError)) throw error;
+    if (error.code === 'DELETION_PENDING') {
+      this.#pending.set(name, { why: error.message, untilMs: this.#clock.monotonicMs() + pendingMs });
+    } else if (passing.includes(error.code)) return undefined;
+    else if (!lasting.includes(error.code)) throw error;
+    return error.message;
+  }
+
+  /** Work that takes longer continues, and its result is dropped. */
+  async #within<T>(ms: number, work: Promise<T>): Promise<T | undefined> {
+    const ended = new AbortController();
+    const late = sleep(ms, this.#clock, ended.signal).then(() => undefined);
+    return await Promise.race([work, late]).finally(() => ended.abort());
   }
 
   #refuse(name: string, why: string): KafkaError {
@@ -95,6 +138,17 @@ export class FirstUse {
     }
     return new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic "${name}"`);
   }
+}
+
+async function wasDeleted(name: string, { session }: Client): Promise<boolean> {
+  return (await session.logs.partitioned.find(name, { hasDeleted: true }))?.deletedMs !== undefined;
+}
+
+/** Whether the dead letters of a topic that the client may use would get this name. */
+async function isForDeadLetters(name: string, { topics }: Client): Promise<boolean> {
+  if (!name.endsWith(deadSuffix)) return false;
+  const source = name.slice(0, -deadSuffix.length);
+  return !((await topics.findEach([source])).get(source) instanceof KafkaError);
 }
 
 function ignoreMissing(error: unknown): undefined {

@@ -36,19 +36,19 @@ export function metadataHandlers(client: KafkaClient, components: MetadataCompon
   const { caller, session, topics } = client;
   const pace = new Pace({ clock, signal: caller.signal });
 
-  const find = async ({ name, topicId }: WantedTopic, mayCreate: boolean): Promise<Topic> => {
-    if (!name) return await topics.findById(topicId);
-    return await (mayCreate ? firstUse.findOrCreate(name, client) : topics.find(name));
-  };
-
   const findAll = async ({ topics: wanted, allowAutoTopicCreation }: RequestOf<'Metadata'>): Promise<Found[]> => {
+    const requestedMs = clock.monotonicMs();
+    const find = ({ name, topicId }: WantedTopic): Promise<Topic> => {
+      if (!name) return topics.findById(topicId);
+      return allowAutoTopicCreation ? firstUse.findOrCreate(name, client, requestedMs) : topics.find(name);
+    };
     if (wanted === null) return (await topics.all()).map((topic) => ({ topic }));
     const found: Found[] = [];
     // Each topic counts once, so that a small request cannot cause a huge answer.
     for (const each of new Map(wanted.map((topic) => [topic.name || `/${topic.topicId}`, topic])).values()) {
       await pace.next();
       try {
-        found.push({ topic: await find(each, allowAutoTopicCreation) });
+        found.push({ topic: await find(each) });
       } catch (error) {
         // The catalog has no leader. Each further topic would wait for one, too.
         if (error instanceof ApiError) throw error;

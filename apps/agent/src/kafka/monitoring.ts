@@ -1,4 +1,3 @@
-import { ApiError } from '@commitlog/api';
 import type { CatalogEntry } from '@commitlog/catalog';
 import { errorCodes, type Handlers, KafkaError, type ResponseOf } from '@commitlog/kafka';
 import { nodeOf } from '@commitlog/raft';
@@ -37,8 +36,13 @@ export function monitoringHandlers(client: KafkaClient, components: MonitoringCo
     async DescribeLogDirs(request) {
       const wanted = request.topics?.map(({ topic, partitions }) => ({ name: topic, partitionIndexes: partitions }));
       const topics = await describeEach(wanted ?? null, client, clock, ({ log, replicas }) => {
-        const isHere = replicas.some((each) => each.node === self && ['wanted', 'leaving'].includes(each.state));
-        return isHere ? { partitionSize: node.logs.replicas.openReplicaOf(log)?.describe().bytes ?? 0 } : undefined;
+        const own = replicas.find((each) => each.node === self && isStored(each));
+        if (own === undefined) return undefined;
+        const open = node.logs.replicas.openReplicaOf(log);
+        // The size of a replica that exists but is not open is unknown.
+        return open === undefined && own.disk !== undefined
+          ? undefined
+          : { partitionSize: open?.describe().bytes ?? 0 };
       });
       // As in the status of the cluster, only its administrators learn about the machine.
       if (!session.permissions.may('admin', '*')) return { results: [{ logDir: 'data-dir', topics }] };
@@ -66,15 +70,10 @@ export function monitoringHandlers(client: KafkaClient, components: MonitoringCo
       return { topics: await Promise.all(topics) };
     },
 
-    DescribeQuorum() {
-      try {
-        session.permissions.requireClusterAdmin();
-      } catch (error) {
-        if (!(error instanceof ApiError)) throw error;
-        return { errorCode: errorCodes.CLUSTER_AUTHORIZATION_FAILED };
-      }
-      return { topics: [{ topicName: '__cluster_metadata', partitions: [quorumOf(client, components)] }] };
-    },
+    // Every client learns the nodes and their leader anyway, and consoles give up after a denial.
+    DescribeQuorum: () => ({
+      topics: [{ topicName: '__cluster_metadata', partitions: [quorumOf(client, components)] }],
+    }),
 
     // No client has a quota.
     DescribeClientQuotas: () => ({ entries: [] }),
@@ -114,12 +113,16 @@ function indexesOf(wanted: NonNullable<Wanted>): ReadonlyMap<string, ReadonlySet
 
 /** The cluster moves replicas by itself. @returns `undefined` unless one is joining or leaving */
 function reassignmentOf({ replicas }: CatalogEntry, brokers: KafkaClient['brokers']) {
-  const stored = replicas.filter(({ state }) => state === 'wanted' || state === 'leaving');
+  const stored = replicas.filter(isStored);
   const adding = stored.filter(({ state, isJoining }) => state === 'wanted' && isJoining);
   const removing = stored.filter(({ state }) => state === 'leaving');
   if (adding.length + removing.length === 0) return undefined;
   const idsOf = (some: typeof stored): number[] => some.flatMap(({ node }) => brokers.idOf(node) || []);
   return { replicas: idsOf(stored), addingReplicas: idsOf(adding), removingReplicas: idsOf(removing) };
+}
+
+function isStored({ state }: CatalogEntry['replicas'][number]): boolean {
+  return state === 'wanted' || state === 'leaving';
 }
 
 async function producersOf(

@@ -57,6 +57,7 @@ it('creates a deleted topic again, and keeps the deleted one', async () => {
   const created = await use('again');
   expect(created.errorCode).toBe(0);
   expect(created.topicId).not.toBe(topicId);
+  expect(warningsAbout('again')).toEqual([expect.stringContaining('log undelete again --as')]);
   expect((await session().logs.partitioned.undelete('again', 'former')).id).toBe(topicId.replaceAll('-', ''));
 });
 
@@ -64,6 +65,21 @@ it('leaves ordinary logs with the names of the partitions alone, and logs why', 
   for (const index of [0, 1, 2]) await session().logs.create(`old/${index}`);
   expect(await use('old')).toMatchObject({ errorCode: unknown });
   expect(warningsAbout('old')).toEqual([expect.stringContaining('commitlog log adopt old')]);
+});
+
+it('keeps the name for the dead letters of a topic', async () => {
+  await use('shipments');
+  expect(await use('shipments.dead')).toMatchObject({ errorCode: unknown });
+  expect(warningsAbout('shipments.dead')).toEqual([expect.stringContaining('kept for dead letters')]);
+  expect(await use('walking.dead')).toMatchObject({ errorCode: 0 });
+});
+
+it('advises to undelete a deleted topic, instead of creating it', async () => {
+  const single = await nodeWith({ 'kafka.auto-create': false });
+  await session(single).logs.partitioned.open('mistake', { count: 2, settings: {} });
+  await session(single).logs.partitioned.delete('mistake');
+  expect(await use('mistake', single)).toMatchObject({ errorCode: unknown });
+  expect(warningsAbout('mistake')).toEqual([expect.stringContaining('log undelete mistake`')]);
 });
 
 it('creates a plain log with only auto-create', async () => {

@@ -64,11 +64,10 @@ it('lists the producers of the partitions that the client may read', async () =>
   expect(await ask('DescribeProducers', { topics })).toMatchObject({ topics: [{ partitions }] });
 });
 
-it('describes the quorum only to an administrator', async () => {
+it('describes the quorum to every client', async () => {
   const quorum = { leaderId: 1, currentVoters: [{ replicaId: 1 }], observers: [] };
-  expect(await (await handlersFor()).ask('DescribeQuorum')).toMatchObject({ topics: [{ partitions: [quorum] }] });
-  const denied = { errorCode: errorCodes.CLUSTER_AUTHORIZATION_FAILED };
-  expect(await (await handlersFor(onlyFirst)).ask('DescribeQuorum')).toEqual(denied);
+  const { ask } = await handlersFor(onlyFirst);
+  expect(await ask('DescribeQuorum')).toMatchObject({ topics: [{ partitions: [quorum] }] });
 });
 
 it('lists the replicas that join and leave', async () => {

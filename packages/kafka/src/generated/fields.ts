@@ -620,7 +620,7 @@ export const apis: Readonly<Record<keyof WireRequests, Api>> = {
     ],
   },
   DescribeLogDirs: {
-    key: 35, versions: [1,4], flexibleFrom: 2,
+    key: 35, versions: [0,4], flexibleFrom: 2,
     request: [
       { name: "topics", isArray: true, nullableFrom: 0, type: [
         { name: "topic", type: "string" },
