@@ -62,7 +62,9 @@ async function positionOf(topic: Topic | KafkaError, index: number, time: number
     const { startOffset, endOffset } = await session.bounds({ log });
     return { offset: time === latest ? endOffset : startOffset };
   }
-  if (time < highest || !Number.isSafeInteger(time)) {
+  // No record has such a time.
+  if (time > Number.MAX_SAFE_INTEGER) return {};
+  if (time < highest) {
     throw new ApiError('INVALID_REQUEST', `expected a time, ${latest}, ${earliest} or ${highest}, found ${time}`);
   }
   if (recordRulesOf(topic.settings).usesLogAppendTime) {

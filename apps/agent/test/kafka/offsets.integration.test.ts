@@ -44,6 +44,7 @@ it('finds records by their own times, through every node', async () => {
       none,
       { errorCode: 0, offset: 4, time: 40 },
     ]);
+    expect(await wire.offsetAt('times', 2 ** 62)).toEqual(none);
     for (const topic of ['untimed', 'unused']) {
       expect([await wire.offsetAt(topic, 0), await wire.offsetAt(topic, highest)]).toEqual([none, none]);
     }

@@ -13,7 +13,7 @@ export interface Timeouts {
  */
 export const fixedTimeouts: Timeouts = { acknowledged() {}, dueMsOf: (sinceMs, timeoutMs) => sinceMs + timeoutMs };
 
-/** Calls `late` after `timeoutMs`, or later if `dueMs` has moved on by then. */
+/** Calls `late` after `timeoutMs`, or at `dueMs` if that is later. It may move meanwhile. */
 export function whenDue(clock: Clock, timeoutMs: number, dueMs: () => number, late: () => void): Timer {
   const check = (): void => {
     const leftMs = dueMs() - clock.monotonicMs();

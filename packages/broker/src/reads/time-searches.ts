@@ -1,5 +1,5 @@
 import type { Features } from '@commitlog/api/peer';
-import { appendTimeOf, batchBytesMaxLargest, batches } from '@commitlog/record';
+import { appendTimeOf, batchBytesMaxLargest, batches, producerIdOf } from '@commitlog/record';
 import { plainOf, RecordWalk } from '@commitlog/record/format';
 import { type ServedLog, type TimeRange, TimeRanges } from '@commitlog/replicated-log';
 import { type Clock, hasErrorCode, sleep, untilAborted } from '@commitlog/runtime';
@@ -103,18 +103,18 @@ export class TimeSearches {
     }
   }
 
-  /** Searches the first range that may have the record, or else learns the next range. */
+  /** Searches the first range that may have the record, or else reads on towards `endOffset`. */
   async #step(replica: ServedLog, wanted: WantedTime, endOffset: number): Promise<TimedOffset | undefined | 'again'> {
     const ranges = this.#ranges.get(replica) ?? new TimeRanges(rangeLimits);
     this.#ranges.set(replica, ranges);
     const start = replica.firstOffset;
     ranges.dropBefore(start);
+    addIndexed(ranges, replica, endOffset);
     const isComplete = ranges.nextOffset >= endOffset;
     const highestTime = isComplete ? Math.max(ranges.highestTime, Number.MIN_SAFE_INTEGER) : Number.POSITIVE_INFINITY;
     const time = wanted === 'highest' ? highestTime : wanted;
     const range = ranges.firstReaching(time);
     if (range === undefined && isComplete) return undefined;
-    if (range === undefined && addIndexed(ranges, replica, endOffset)) return 'again';
     const scan: Scan = range
       ? { firstOffset: Math.max(range.firstOffset, start), nextOffset: range.nextOffset, time }
       : { firstOffset: ranges.nextOffset, nextOffset: endOffset, bytesMax: rangeLimits.rangeBytesMin };
@@ -163,19 +163,21 @@ export class TimeSearches {
   }
 }
 
-/** @returns false if the replica does not know the next range */
-function addIndexed(ranges: TimeRanges, replica: ServedLog, endOffset: number): boolean {
-  const { nextOffset: firstOffset } = ranges;
-  const indexed = replica.timeRangeAt(firstOffset);
-  if (indexed === undefined) return false;
-  const nextOffset = Math.min(indexed.nextOffset, endOffset);
-  const share = (nextOffset - firstOffset) / (indexed.nextOffset - indexed.firstOffset);
-  ranges.add({ firstOffset, nextOffset, bytes: share * indexed.bytes, highestTime: indexed.highestTime });
-  return true;
+/** Adds the next ranges, as far as the replica knows them without a read. */
+function addIndexed(ranges: TimeRanges, replica: ServedLog, endOffset: number): void {
+  while (ranges.nextOffset < endOffset) {
+    const { nextOffset: firstOffset } = ranges;
+    const indexed = replica.timeRangeAt(firstOffset);
+    if (indexed === undefined) return;
+    const nextOffset = Math.min(indexed.nextOffset, endOffset);
+    const share = (nextOffset - firstOffset) / (indexed.nextOffset - indexed.firstOffset);
+    ranges.add({ firstOffset, nextOffset, bytes: share * indexed.bytes, highestTime: indexed.highestTime });
+  }
 }
 
-/** Records that were appended without a time, over HTTP for example, are stored with the time 0. */
+/** Records that were appended over HTTP, for example, have no producer and the time 0. */
 function hasOwnTimes(plain: Buffer): boolean {
+  if (producerIdOf(plain) !== 0) return true;
   for (const walk = new RecordWalk(plain); walk.next(); ) if (walk.time !== 0) return true;
   return false;
 }

@@ -9,9 +9,13 @@ import { caller } from '../test-broker.js';
 
 /** Two batches fill a range. */
 const value = Buffer.alloc(270_000);
+const appendTime = 7000;
 
 /** A replica with a batch for each two of these times. */
-function logOf(times: number[], { isOnOlderNode = false, indexedFrom = Number.POSITIVE_INFINITY } = {}) {
+function logOf(
+  times: number[],
+  { isOnOlderNode = false, indexedFrom = Number.POSITIVE_INFINITY, producerId = 0 } = {},
+) {
   const replica = {
     firstOffset: 0,
     readBatches: 0,
@@ -35,9 +39,12 @@ function logOf(times: number[], { isOnOlderNode = false, indexedFrom = Number.PO
         if (Math.max(offset, baseOffset) < replica.firstOffset) throw new ReplicatedLogError('out-of-range', 'trimmed');
         if (replica.removed.has(baseOffset)) continue;
         const bytes = compressBatch(
-          encodeBatch(times.slice(baseOffset, baseOffset + 2).map((time) => ({ value, time }))),
+          encodeBatch(
+            times.slice(baseOffset, baseOffset + 2).map((time) => ({ value, time })),
+            { producerId },
+          ),
         );
-        stampBatch(bytes, { index: baseOffset + 1, term: 1, baseOffset, appendTime: 0 });
+        stampBatch(bytes, { index: baseOffset + 1, term: 1, baseOffset, appendTime });
         replica.readBatches += 1;
         yield { bytes };
       }
@@ -88,6 +95,14 @@ it('reads only one range in its first search, and what the replica has not index
   expect(await find(38)).toBeUndefined();
   times.push(7, 99);
   expect([await find(38), await find('highest')]).toEqual([0, 1].map(() => ({ offset: 39, time: 99 })));
+});
+
+it('takes the time 0 for that of the append only without a producer', async () => {
+  const found = (producerId: number) => logOf([0, 0, 5, 6], { producerId }).find(5);
+  expect([await found(0), await found(7)]).toEqual([
+    { offset: 0, time: appendTime },
+    { offset: 2, time: 5 },
+  ]);
 });
 
 it('does not find records that were removed after an earlier search', async () => {

@@ -33,7 +33,9 @@ export async function moveLog(
   const storage = await LogStorage.open(settings, components);
   try {
     const configuration = { voters, outgoing: [], learners: [] };
-    await beginAfter(storage, start, configuration, { ...state, start, applied: start, derived: end });
+    // All founders need the same snapshot, and their indexes of times may differ.
+    const beginning = { ...state, start, applied: start, derived: end, times: undefined };
+    await beginAfter(storage, start, configuration, beginning);
     let group: Buffer[] = [];
     let groupBytes = 0;
     const flush = async (): Promise<void> => {

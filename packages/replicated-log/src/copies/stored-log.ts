@@ -109,7 +109,9 @@ export async function storedExtent(member: StoredMember, components: LogStorageC
   const { start, tail, damage } = log;
   await log.close();
   const history = storedHistoryOf(state, tail, member.dir);
-  const served = state.history === undefined ? Math.max(start.nextOffset, state.cutOffset ?? 0) : state.firstOffset;
+  // The files follow a trim later than the state does.
+  const onDisk = state.history === undefined ? Math.max(start.nextOffset, state.cutOffset ?? 0) : 0;
+  const served = Math.max(onDisk, state.firstOffset);
   const firstOffset = Math.min(served, tail.nextOffset);
   return {
     ...{ firstOffset, nextOffset: tail.nextOffset, known: tail, last: tail },

@@ -151,8 +151,8 @@ export class ServedLog {
   }
 
   /**
-   * A range with this offset, and a time that none of its records exceeds. A batch whose times are
-   * all 0 counts with its append time. The range may reach beyond the log's start and end.
+   * A range with this offset, and a time that none of its records exceeds. The time 0 counts as
+   * that of the append. The range may reach beyond the log's start and end.
    *
    * @returns `undefined` if only a read can tell: near compressed batches, and for older records
    */

@@ -59,12 +59,14 @@ function highestTimeOf(batch: Buffer, appendTime: number): number {
   if (isCompressed(batch)) return unknown;
   let highest = Number.MIN_SAFE_INTEGER;
   try {
-    for (const walk = new RecordWalk(batch); walk.next(); ) highest = Math.max(highest, walk.time);
+    for (const walk = new RecordWalk(batch); walk.next(); ) {
+      // A record without a time has 0, and may be found by the time of its append.
+      highest = Math.max(highest, walk.time === 0 ? Math.max(0, appendTime) : walk.time);
+    }
   } catch (error) {
     // The reader of such a batch reports it. It must not stop the log.
     if (error instanceof BatchError || error instanceof RangeError) return unknown;
     throw error;
   }
-  // Records without a time have 0, and are found by the time of their append.
-  return highest === 0 ? Math.max(0, appendTime) : highest;
+  return highest;
 }

@@ -31,7 +31,7 @@ it('keeps the highest time of each range across a restart, until a trim', () => 
   const state = new LogState();
   apply(state, [9, 3]);
   const afterFirst = state.applied;
-  apply(state, [0, 0]);
+  apply(state, [4, 0]);
   apply(state, [5]);
   expect(state.encodedBytesMax).toBeGreaterThanOrEqual(state.encode().length);
   const again = restarted(state);
