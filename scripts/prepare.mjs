@@ -38,12 +38,14 @@ const files = {
 /** Statements for the bundle. They explain why an unsupported Node.js cannot load it. */
 const refuseNode = `throw new Error('commitlog: expected Node.js ${engines.node}, found ' + process.versions.node + ': upgrade Node.js');`;
 const requireNode = `if (!process.getBuiltinModule) ${refuseNode}`;
+const refuseLoader = `throw new Error('commitlog: this loader cannot require an ES module: use import, and run Jest with NODE_OPTIONS=--experimental-vm-modules');`;
 
-/** Node.js can require an ES module that has no top-level `await`. */
+/** Node.js can require an ES module that has no top-level `await`. Jest turns that feature off. */
 const commonJsOf = (/** @type {string} */ name) => `try {
   module.exports = require('./${name}.js');
 } catch (error) {
   if (error.code !== 'ERR_REQUIRE_ESM' || process.features.require_module) throw error;
+  if (process.features.require_module === false) ${refuseLoader}
   ${refuseNode}
 }
 `;

@@ -343,7 +343,9 @@ export class Agent {
   async #loadKafka(): Promise<(node: ClusterNode, metrics: Metrics) => KafkaListener> {
     const { loadKafkaSockets, clock, random, logger } = this.#with;
     if (loadKafkaSockets === undefined) throw new AgentError('settings', 'kafka.listen needs loadKafkaSockets');
-    const [{ KafkaListener }, sockets] = await Promise.all([import('./kafka/listener.js'), loadKafkaSockets()]);
+    // One after the other: Jest cannot load two modules at once that import the same third one.
+    const { KafkaListener } = await import('./kafka/listener.js');
+    const sockets = await loadKafkaSockets();
     const { security, tokens, tls } = this.#security!;
     const connectionsMax = this.#shares.kafkaConnectionsMax;
     const components = { sockets, security, tokens, tls, clock, random, logger, connectionsMax };

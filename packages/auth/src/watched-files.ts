@@ -1,4 +1,4 @@
-import { type Clock, type Files, sleep, type Timer } from '@commitlog/runtime';
+import { type Clock, type Files, isError, sleep, type Timer } from '@commitlog/runtime';
 import { AuthError, wordsOf } from './errors.js';
 import { readSmallFile, type SmallFile } from './small-file.js';
 
@@ -166,7 +166,7 @@ export class WatchedFiles {
   }
 
   async #applyWhole(look: Look): Promise<void> {
-    const problem = look.find((found) => found instanceof Error);
+    const problem = look.find(isError);
     if (problem !== undefined) throw problem;
     await this.#components.apply(look as readonly Buffer[]);
   }
@@ -210,6 +210,6 @@ function isSame(one: Look, other: Look | undefined): boolean {
   return one.every((found, at) => {
     const before = other?.[at];
     if (Buffer.isBuffer(found) && Buffer.isBuffer(before)) return found.equals(before);
-    return found instanceof Error && before instanceof Error && found.message === before.message;
+    return isError(found) && isError(before) && found.message === before.message;
   });
 }

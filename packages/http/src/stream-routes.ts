@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import type { Clock } from '@commitlog/runtime';
+import { type Clock, isError } from '@commitlog/runtime';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { StreamAction, Visitor } from './access.js';
 import { BodyMemory, readBody, requireUnencoded } from './body.js';
@@ -89,7 +89,7 @@ export class StreamRoutes {
       const partitions = isMissing ? await this.#knownPartitions(call) : undefined;
       if (partitions !== undefined) throw needsPartition(call.name, partitions);
       // A store may wrap the reason for which its work was cancelled.
-      throw error instanceof Error && error.cause === clientGone ? clientGone : error;
+      throw isError(error) && error.cause === clientGone ? clientGone : error;
     }
     if (response === undefined) return reply;
     if (this.#isStopped && request.raw.httpVersionMajor === 1) reply.header('connection', 'close');

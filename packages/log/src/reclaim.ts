@@ -1,4 +1,4 @@
-import type { OpenFile } from '@commitlog/runtime';
+import { isError, type OpenFile } from '@commitlog/runtime';
 
 /**
  * Frees space that the log no longer uses. A failure is harmless, because the next start tries
@@ -6,7 +6,7 @@ import type { OpenFile } from '@commitlog/runtime';
  */
 export async function reclaim(space: () => Promise<void>): Promise<void> {
   await space().catch((error: unknown) => {
-    if (!(error instanceof Error && 'code' in error)) throw error;
+    if (!(isError(error) && 'code' in error)) throw error;
   });
 }
 

@@ -1,3 +1,5 @@
+import { isError } from './is-error.js';
+
 /**
  * The disk, for programs that must survive a power cut. Written data is durable only after a sync.
  * This applies to names (`syncDirectory`) as well as to bytes (`sync`).
@@ -198,7 +200,7 @@ export class LockedError extends Error {
 
 /** Whether `error` is a file-system error with one of these POSIX names. */
 export function hasErrorCode(error: unknown, ...codes: readonly string[]): boolean {
-  return error instanceof Error && 'code' in error && codes.includes(String(error.code));
+  return isError(error) && 'code' in error && codes.includes(String(error.code));
 }
 
 /** Opens a file for `read`, and closes it afterwards. Returns `undefined` if there is no file. */

@@ -22,6 +22,7 @@ export {
   readIfThere,
   removeIfThere,
 } from './files.js';
+export { isError } from './is-error.js';
 export type { Logger } from './logger.js';
 export { defaultContentType, isJson, mediaTypeOf } from './media-type.js';
 export type { Address, ByteStream, DatagramSocket, Datagrams, StreamListener, Streams } from './network.js';

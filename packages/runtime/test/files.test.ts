@@ -1,3 +1,4 @@
+import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';
 import { hasErrorCode, LockedError } from '../src/index.js';
 
@@ -8,6 +9,11 @@ test('recognizes errors by their code, and rejects other values', () => {
   expect(hasErrorCode(new Error('ENOSPC'), 'ENOSPC')).toBe(false);
   expect(hasErrorCode({ code: 'ENOSPC' }, 'ENOSPC')).toBe(false);
   expect(hasErrorCode(undefined, 'ENOSPC')).toBe(false);
+});
+
+test('recognizes the code of an error from another realm, as under Jest', () => {
+  const missing: unknown = runInNewContext("Object.assign(new Error('missing'), { code: 'ENOENT' })");
+  expect(hasErrorCode(missing, 'ENOENT')).toBe(true);
 });
 
 test('the error of a refused lock names the directory, its owner and the remedy', () => {

@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import { connect, type PeerCertificate } from 'node:tls';
+import { isError } from '@commitlog/runtime';
 
 /** What does not fit between the TLS settings of a client and a server. */
 export type TlsHandshakeErrorCode =
@@ -48,7 +49,7 @@ export function tlsRequired(cause: unknown): TlsHandshakeError {
 /** Explains why a TLS connection was not established. Returns other errors unchanged. */
 export function explained(error: unknown): unknown {
   // grpc-js rejects with a string when the connection ends after the TLS handshake.
-  if (!(error instanceof Error)) {
+  if (!isError(error)) {
     return new Error(
       `the server closed the connection after the TLS handshake, perhaps because it does not accept the client's certificate (${error})`,
     );

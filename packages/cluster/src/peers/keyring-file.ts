@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { ApiError } from '@commitlog/api';
 import { WatchedFiles } from '@commitlog/auth/server';
 import { Keyring, keyBytes, MembershipError } from '@commitlog/membership';
-import { type Clock, decodeText, exposureOf, type Files, hasErrorCode, replaceFile } from '@commitlog/runtime';
+import { type Clock, decodeText, exposureOf, type Files, hasErrorCode, isError, replaceFile } from '@commitlog/runtime';
 import { AgentError } from '../errors.js';
 
 /** Maximum size of a keyring file, far more than a rotation needs. */
@@ -200,8 +200,7 @@ function asRefusal(error: unknown, path: string): unknown {
     const message = `this node cannot write its keyring file ${path}. Change the file at its source, such as a Kubernetes Secret: nodes notice the new content. Make one change at a time, and wait until \`commitlog keyring list\` shows it on every node: add the new key as the last line, then make it the first line, then remove the old key`;
     return new ApiError('FAILED_PRECONDITION', message, { cause: error });
   }
-  const isFile =
-    error instanceof Error && 'code' in error && typeof error.code === 'string' && /^E[A-Z]+$/.test(error.code);
+  const isFile = isError(error) && 'code' in error && typeof error.code === 'string' && /^E[A-Z]+$/.test(error.code);
   const isOurs = error instanceof AgentError || error instanceof MembershipError;
   if (!isFile && !isOurs) return error;
   const message = `the keyring file was not changed: ${error.message}`;

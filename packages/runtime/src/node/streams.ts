@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { createConnection, createServer, type Socket } from 'node:net';
+import { isError } from '../is-error.js';
 import type { Address, ByteStream, Streams } from '../network.js';
 import { untilAborted } from '../until-aborted.js';
 
@@ -33,7 +34,7 @@ export const nodeStreams: Streams = {
       await untilAborted(once(socket, 'connect', { signal: AbortSignal.timeout(waitMs) }), signal);
     } catch (error) {
       socket.on('error', () => {}).destroy();
-      if (signal?.aborted || !(error instanceof Error) || error.name !== 'AbortError') throw error;
+      if (signal?.aborted || !isError(error) || error.name !== 'AbortError') throw error;
       const late = new Error(`no connection to ${remote.host}:${remote.port} within ${timeoutMs} ms`, { cause: error });
       throw Object.assign(late, { code: 'ETIMEDOUT' });
     }
