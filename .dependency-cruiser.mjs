@@ -170,7 +170,8 @@ export const forbidden = [
     name: 'found',
     comment:
       'not found, or not in the package.json of the package that imports it; of another package, only its exports are found',
-    from: {},
+    // That program runs in a project of its own.
+    from: { pathNot: '^harness/kafka-clients/programs/nestjs-quickstart\\.mts$' },
     to: { couldNotResolve: true },
   },
   {

@@ -30,6 +30,7 @@ const tools = {
   'kube-controller-manager': { install: kubernetes, path: 'bin/kube-controller-manager' },
   kubectl: { install: kubernetes, path: 'bin/kubectl' },
   mmdebstrap: { install: debianPackage('mmdebstrap') },
+  pg_createcluster: { install: debianPackage('postgresql') },
   prometheus: { install: unpackedPackage('prometheus'), path: 'usr/bin/prometheus' },
   promtool: { install: unpackedPackage('prometheus'), path: 'usr/bin/promtool' },
   setfacl: { install: debianPackage('acl') },

@@ -1,15 +1,17 @@
 /**
- * Installs Kafka's clients and tools, and runs them against three nodes.
+ * Installs programs that use Kafka, and runs them: clients and tools against three secure nodes,
+ * and stacks against `commitlog dev`.
  *
  *     pnpm test:kafka [--json] [NAME…]
  *
  * With --json, the last line of standard output is
- * `{ "clients": { "kcat": { "ok", "version" }, … }, "tools": { "cli": …, … } }`. A program that
- * cannot be installed is not `ok`. The exit status is 0 if all are `ok`. The output of the programs
- * and the nodes is kept in `.results/kafka`.
+ * `{ "clients": { "kcat": { "ok", "version" }, … }, "tools": { "cli": …, … }, "stacks": … }`. A
+ * program that cannot be installed is not `ok`. The exit status is 0 if all are `ok`. The output of
+ * the programs and the nodes is kept in `.results/kafka`.
  *
- * The name `franzGoTests` runs the tests of franz-go, which the default run leaves out. They also
- * connect to fixed ports such as 9092, so they get a network of their own, which needs root.
+ * The default run leaves out the `suites`, which are the tests of other projects: `franzGoTests`,
+ * `librdkafkaTests` and `librdkafkaTestsOnKafka`. They also connect to fixed ports such as 9092, so
+ * they get a network of their own, which needs root.
  */
 
 import { execFileSync } from 'node:child_process';
@@ -18,11 +20,12 @@ import { join } from 'node:path';
 import { operands, readFlags } from '../../scripts/kit/flags.js';
 import { exitOnInterrupt } from '../cluster/interrupt.js';
 import { isIsolated, rerunIsolated, whyNotIsolated } from '../cluster/isolation.js';
-import { ProcessCluster } from '../cluster/process-cluster.js';
 import { clients } from './clients.js';
 import { franzGoTests } from './franz-go-tests.js';
 import { pathOf } from './installers.js';
-import { targetOf } from './target.js';
+import { librdkafkaPartitions, librdkafkaTests, librdkafkaTestsOnKafka } from './librdkafka-tests.js';
+import { stacks } from './stacks/stacks.js';
+import { launchDev, launchKafka, launchSecureCluster, type Server } from './target.js';
 import { checkCli } from './tools/cli.js';
 import { checkConnect } from './tools/connect.js';
 import { checkMirrorMaker } from './tools/mirror-maker.js';
@@ -41,46 +44,61 @@ const tools = {
   mirrorMaker: tool(checkMirrorMaker),
   streams: tool(checkStreams),
 };
-const sections: Readonly<Record<string, Readonly<Record<string, Installer>>>> = {
-  clients,
-  tools,
-  suites: { franzGoTests },
-};
 const logDir = pathOf('../.results/kafka');
 
-const known = Object.values(sections).flatMap(Object.keys);
+const suites = { franzGoTests, librdkafkaTests, librdkafkaTestsOnKafka };
+const sections = { clients, tools, stacks, suites };
+const installers = Object.values(sections).flatMap((section) => Object.entries<() => Promise<unknown>>(section));
+const known = installers.map(([name]) => name);
 const { names, json } = readFlags('pnpm test:kafka', { names: operands('[NAME…]', known) });
-const chosen = names.length > 0 ? names : Object.keys({ ...clients, ...tools });
+const chosen = names.length > 0 ? names : known.filter((name) => !(name in suites));
 
 if (isIsolated) execFileSync('ip', ['link', 'set', 'lo', 'up']);
-else if (chosen.includes('franzGoTests')) {
+else if (chosen.some((name) => name in suites)) {
   const problem = await whyNotIsolated();
   if (problem !== undefined) {
-    console.error(`the tests of franz-go need a network of their own: ${problem}`);
+    console.error(`the tests of other projects need a network of their own: ${problem}`);
     process.exit(2);
   }
   // The isolated run reaches no registry.
-  const installers = Object.values(sections).flatMap((section) => Object.entries(section));
   for (const [name, install] of installers) if (chosen.includes(name)) await install();
   process.exit(await rerunIsolated());
 }
 
 exitOnInterrupt();
 await mkdir(logDir, { recursive: true });
-const results: Record<string, Record<string, Result>> = { clients: {}, tools: {} };
-const cluster = await ProcessCluster.launch({ hasKafka: true, hasTokens: true });
-const target = await targetOf(cluster);
-for (const [section, installers] of Object.entries(sections)) {
-  for (const [name, install] of Object.entries(installers)) {
-    if (chosen.includes(name)) results[section] = { ...results[section], [name]: await run(name, install) };
-  }
+const results = new Map<string, Result>();
+await runAgainst('secure', launchSecureCluster, { ...clients, ...tools, franzGoTests });
+await runAgainst('dev', launchDev, stacks);
+await runAgainst('librdkafka', () => launchDev(['--kafka-partitions', `${librdkafkaPartitions}`]), { librdkafkaTests });
+await runAgainst('kafka', () => launchKafka({ 'num.partitions': librdkafkaPartitions }), { librdkafkaTestsOnKafka });
+if (json) {
+  const resultsOf = (section: object) => Object.fromEntries([...results].filter(([name]) => name in section));
+  const bySection = Object.entries(sections).map(([name, section]) => [name, resultsOf(section)]);
+  console.log(JSON.stringify(Object.fromEntries(bySection)));
 }
-for (const node of cluster.nodes) await copyFile(cluster.logPath(node), join(logDir, `${node.name}.log`));
-await cluster.stop();
-if (json) console.log(JSON.stringify(results));
-process.exit(Object.values(results).every((section) => Object.values(section).every(({ ok }) => ok)) ? 0 : 1);
+process.exit([...results.values()].every(({ ok }) => ok) ? 0 : 1);
 
-async function run(name: string, install: Installer): Promise<Result> {
+/**
+ * Starts a server for the chosen ones of these programs, and runs them.
+ *
+ * @param label begins the names of the nodes' log files
+ */
+async function runAgainst<T extends Server>(
+  label: string,
+  launch: () => Promise<T>,
+  programs: Readonly<Record<string, Installer<T>>>,
+): Promise<void> {
+  const wanted = Object.entries(programs).filter(([name]) => chosen.includes(name));
+  if (wanted.length === 0) return;
+  const target = await launch();
+  for (const [name, install] of wanted) results.set(name, await run(name, install, target));
+  const { cluster } = target;
+  for (const node of cluster.nodes) await copyFile(cluster.logPath(node), join(logDir, `${label}-${node.name}.log`));
+  await cluster.stop();
+}
+
+async function run<T extends Server>(name: string, install: Installer<T>, target: T): Promise<Result> {
   const trial = new Trial({ name, logPath: join(logDir, `${name}.log`) }, target);
   let version: string | null = null;
   try {
@@ -88,7 +106,7 @@ async function run(name: string, install: Installer): Promise<Result> {
     const startedMs = performance.now();
     version = (await trial.run(program.version)).split(' ')[0]!;
     await program.check(trial);
-    cluster.checkRunning();
+    target.cluster.checkRunning();
     console.log(`passed ${name} ${version}, ${Math.round((performance.now() - startedMs) / 1000)} s`);
     return { ok: true, version };
   } catch (error) {

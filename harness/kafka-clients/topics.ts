@@ -7,15 +7,15 @@ import { runCommand } from '../cluster/command-line.js';
 import { whileConnected } from '../cluster/kafka-access.js';
 import { within } from '../cluster/waiting.js';
 import { waitMsMax } from './program.js';
-import type { Target } from './target.js';
+import type { Server } from './target.js';
 
 const createPartitioner = kafkajs.Partitioners.DefaultPartitioner;
 
-export async function administer<T>({ kafka }: Target, work: (admin: kafkajs.Admin) => Promise<T>): Promise<T> {
+export async function administer<T>({ kafka }: Server, work: (admin: kafkajs.Admin) => Promise<T>): Promise<T> {
   return await whileConnected(kafka.admin(), work);
 }
 
-export async function createTopic(target: Target, topic: string, numPartitions: number): Promise<void> {
+export async function createTopic(target: Server, topic: string, numPartitions: number): Promise<void> {
   const topics = [{ topic, numPartitions, replicationFactor: target.cluster.nodes.length }];
   await administer(target, (admin) => admin.createTopics({ topics, timeout: 30_000 }));
 }
@@ -26,13 +26,13 @@ export function partitionOf(key: string, partitions: number): number {
   return createPartitioner()({ topic: '', partitionMetadata, message: { key, value: null } });
 }
 
-export async function send({ kafka }: Target, topic: string, messages: kafkajs.Message[]): Promise<void> {
+export async function send({ kafka }: Server, topic: string, messages: kafkajs.Message[]): Promise<void> {
   const producer = kafka.producer({ createPartitioner, idempotent: true });
   await whileConnected(producer, () => producer.send({ topic, messages }));
 }
 
 /** The records that a topic has now, for each partition. */
-export async function recordsOf(target: Target, topic: string): Promise<kafkajs.KafkaMessage[][]> {
+export async function recordsOf(target: Server, topic: string): Promise<kafkajs.KafkaMessage[][]> {
   const bounds = await administer(target, (admin) => admin.fetchTopicOffsets(topic));
   const records = bounds.map((): kafkajs.KafkaMessage[] => []);
   const isComplete = (): boolean =>
@@ -65,7 +65,7 @@ function nextOffsetOf(records: readonly kafkajs.KafkaMessage[], start: string): 
  *
  * @returns the number of records before and after
  */
-export async function compact(target: Target, topic: string): Promise<{ before: number; after: number }> {
+export async function compact(target: Server, topic: string): Promise<{ before: number; after: number }> {
   const before = await recordsOf(target, topic);
   await runCommand(target.cluster, ['log', 'compact', topic]);
   const after = await recordsOf(target, topic);
@@ -77,7 +77,7 @@ export async function compact(target: Target, topic: string): Promise<{ before: 
 }
 
 /** The committed offset for each partition; −1 if there is none. */
-export async function committedOffsets(target: Target, groupId: string, topic: string): Promise<number[]> {
+export async function committedOffsets(target: Server, groupId: string, topic: string): Promise<number[]> {
   const [found] = await administer(target, (admin) => admin.fetchOffsets({ groupId, topics: [topic] }));
   return found!.partitions.toSorted((a, b) => a.partition - b.partition).map(({ offset }) => Number(offset));
 }

@@ -3,29 +3,29 @@ import { join } from 'node:path';
 import { type Properties, writeProperties } from '../cluster/kafka-access.js';
 import { eventually } from '../cluster/waiting.js';
 import { Program, waitMsMax } from './program.js';
-import type { Target } from './target.js';
+import type { Server, Target } from './target.js';
 
 /**
  * Installs a program, and returns its version and its check.
  *
  * @throws Error if it cannot be installed
  */
-export type Installer = () => Promise<{
+export type Installer<T extends Server = Target> = () => Promise<{
   /** A command that prints the version. */
   readonly version: readonly string[];
   /** @throws Error if the program does not work with the cluster */
-  check(trial: Trial): Promise<void>;
+  check(trial: Trial<T>): Promise<void>;
 }>;
 
 /** One run of a check, with its files and processes. */
-export class Trial {
+export class Trial<T extends Server = Target> {
   readonly name: string;
-  readonly target: Target;
+  readonly target: T;
   readonly dir: string;
   readonly logPath: string;
   readonly #programs: Program[] = [];
 
-  constructor({ name, logPath }: { name: string; logPath: string }, target: Target) {
+  constructor({ name, logPath }: { name: string; logPath: string }, target: T) {
     this.name = name;
     this.target = target;
     this.logPath = logPath;

@@ -3,6 +3,7 @@ import { appendFile, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { freePorts } from '@commitlog/runtime/node';
 import { javaCommand } from '../installers.js';
+import type { Server } from '../target.js';
 import { compact, createTopic, recordsOf } from '../topics.js';
 import type { Trial } from '../trial.js';
 import { prefixed } from './tool.js';
@@ -38,11 +39,7 @@ export async function checkConnect(trial: Trial, classPath: string): Promise<voi
   const assertCopied = async (): Promise<void> =>
     assert.equal(await readFile(copy, 'utf8'), await readFile(source, 'utf8'));
   const addConnector = (name: string, config: object): Promise<void> =>
-    trial.eventually(async () => {
-      const request = { method: 'PUT', headers: { 'content-type': 'application/json' }, body: JSON.stringify(config) };
-      const response = await fetch(`${url}/connectors/${encodeURIComponent(name)}/config`, request);
-      assert(response.ok, await response.text());
-    });
+    putConnector(trial, `${url}/connectors/${encodeURIComponent(name)}`, config);
 
   await createTopic(trial.target, 'lines', 1);
   await addLines('before');
@@ -68,4 +65,13 @@ export async function checkConnect(trial: Trial, classPath: string): Promise<voi
   await trial.eventually(assertCopied);
   await second.terminate();
   await assertCopied();
+}
+
+/** Creates or changes the connector with this URL, as soon as its worker answers. */
+export async function putConnector(trial: Trial<Server>, url: string, config: object): Promise<void> {
+  const request = { method: 'PUT', headers: { 'content-type': 'application/json' }, body: JSON.stringify(config) };
+  await trial.eventually(async () => {
+    const response = await fetch(`${url}/config`, request);
+    assert(response.ok, await response.text());
+  });
 }

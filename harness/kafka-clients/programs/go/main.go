@@ -1,4 +1,5 @@
 // The clients for Go. The first argument is the module of one, and ../../client.ts describes the rest.
+// For kafka-go, the second argument is `version` or the broker.
 package main
 
 import (
@@ -33,6 +34,10 @@ func main() {
 				fmt.Println(strings.TrimPrefix(dependency.Version, "v"))
 			}
 		}
+		return
+	}
+	if module == "kafka-go" {
+		kafkaGoQuickstart(os.Args[2])
 		return
 	}
 	topic, given := os.Args[3], settings{}
