@@ -110,7 +110,7 @@ const noReleaseBreaks = ({ releases }) =>
   releases.length === released.length &&
   releases.every((/** @type {{ breaks: string[] }} */ each) => each.breaks.length === 0);
 
-/** Without `npxGit` and `packages`, which build again, and `commands`, which takes minutes. */
+/** Without the slow ones: `npxGit`, `packages`, `commands` and `testRunners`. */
 const installChecks = ['tarballNpm', 'tarballPnpm', 'gitNpm', 'esbuild', 'vite', 'typesStrict', 'commonjs', 'links'];
 
 /** @type {Verdict} */

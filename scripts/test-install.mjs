@@ -1,8 +1,8 @@
 /**
  * `pnpm test:install [--json] [NAME …]`: installs the package `commitlog` outside of this
  * repository, as the README describes, and uses it: most checks append a record to a cluster of
- * three servers and read it back. `links` and `commands` check the installed manual, and `packages`
- * installs single packages. Files that are not committed count, too.
+ * three servers and read it back. `links`, `commands` and `testRunners` check the installed manual,
+ * and `packages` installs single packages. Files that are not committed count, too.
  *
  * With --json the last line of standard output has `{ ok, seconds, megabytes }` for each check: how
  * long it took to install, bundle, compile or check, and the size of the installed packages with
@@ -17,6 +17,7 @@ import { build as vite } from 'vite';
 import { checkCommands, checkLinks } from './install/manual.mjs';
 import { makeFolder, once, run, tarball, top } from './install/projects.mjs';
 import { checkSinglePackages } from './install/single-packages.mjs';
+import { checkTestRunners } from './install/test-runners.mjs';
 import { root } from './workspace.mjs';
 
 /** The limit for the package with its dependencies, as `du` counts it. */
@@ -210,6 +211,7 @@ const checks = {
       return installed;
     }),
   commands: () => uses(checkCommands),
+  testRunners: () => uses(checkTestRunners),
   packages: () => uses(checkSinglePackages),
 };
 
