@@ -21,15 +21,15 @@ const offered: Readonly<Record<string, Versions>> = {
   Fetch: [4, 13],
   ListOffsets: [1, 7],
   Metadata: [0, 12],
-  OffsetCommit: [1, 8],
-  OffsetFetch: [1, 8],
+  OffsetCommit: [1, 9],
+  OffsetFetch: [1, 9],
   FindCoordinator: [0, 4],
   JoinGroup: [0, 7],
   Heartbeat: [0, 4],
   LeaveGroup: [0, 4],
   SyncGroup: [0, 5],
   DescribeGroups: [0, 5],
-  ListGroups: [0, 4],
+  ListGroups: [0, 5],
   SaslHandshake: [0, 1],
   ApiVersions: [0, 3],
   CreateTopics: [0, 7],
@@ -50,6 +50,8 @@ const offered: Readonly<Record<string, Versions>> = {
   DeleteGroups: [0, 2],
   IncrementalAlterConfigs: [0, 1],
   OffsetDelete: [0, 0],
+  ConsumerGroupHeartbeat: [0, 1],
+  ConsumerGroupDescribe: [0, 1],
 };
 
 /**
@@ -149,14 +151,15 @@ function generate(): void {
   writeFileSync(new URL('../src/generated/types.ts', import.meta.url), credit + types);
 }
 
+/** Puts the fields of shared structures where these are used. */
 function definitionOf(name: string): Definition {
   const text = readFileSync(join(directory, `${name}.json`), 'utf8').replace(/^\s*\/\/.*$/gm, '');
-  const shared: readonly FieldDefinition[] = JSON.parse(text).commonStructs ?? [];
-  // A field names a shared structure only by its type.
-  return JSON.parse(text, (_, value) => {
-    const struct = shared.find((each) => each.name === value?.type?.replace('[]', ''));
-    return struct === undefined ? value : { ...value, fields: struct.fields };
-  });
+  const { commonStructs = [], ...definition }: Definition & { commonStructs?: FieldDefinition[] } = JSON.parse(text);
+  const resolved = (field: FieldDefinition): FieldDefinition => {
+    const fields = field.fields ?? commonStructs.find((struct) => struct.name === field.type.replace('[]', ''))?.fields;
+    return fields === undefined ? field : { ...field, fields: fields.map(resolved) };
+  };
+  return { ...definition, fields: definition.fields.map(resolved) };
 }
 
 function withRestored(definitions: readonly FieldDefinition[], api: string): FieldDefinition[] {

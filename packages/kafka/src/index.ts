@@ -17,7 +17,12 @@ export { type DuplexStream, type StreamParts, serveStream } from './connection/s
 export { errorCodes, KafkaError, type KafkaErrorCode } from './errors.js';
 export type { Assignment, Subscription } from './generated/types.js';
 export type { Limits } from './limits.js';
-export { decodeAssignment, decodeSubscription } from './messages/consumer-protocol.js';
+export {
+  decodeAssignment,
+  decodeSubscription,
+  encodeAssignment,
+  encodeSubscription,
+} from './messages/consumer-protocol.js';
 export { noTopicId } from './messages/interpreter.js';
 export { type Crc32c, useCrc32c } from './records/crc32c.js';
 export {

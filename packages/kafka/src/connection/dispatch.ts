@@ -70,7 +70,10 @@ const adapters: { readonly [Name in HandlerName]?: Adapter<Name> } = {
   },
   async OffsetFetch({ groupId, topics, groups, requireStable }, context, handle) {
     if (context.version >= 8) return await handle({ groups, requireStable }, context);
-    const response = await handle({ groups: [{ groupId, topics }], requireStable }, context);
+    const response = await handle(
+      { groups: [{ groupId, memberId: null, memberEpoch: -1, topics }], requireStable },
+      context,
+    );
     const group = response.groups?.[0];
     const errorCode = group?.errorCode;
     if (context.version >= 2 || !errorCode) return { ...response, ...group };

@@ -159,12 +159,12 @@ export const apis: Readonly<Record<keyof WireRequests, Api>> = {
     ],
   },
   OffsetCommit: {
-    key: 8, versions: [1,8], flexibleFrom: 8,
+    key: 8, versions: [1,9], flexibleFrom: 8,
     request: [
       { name: "groupId", type: "string" },
       { name: "generationIdOrMemberEpoch", default: -1, type: "int32" },
       { name: "memberId", type: "string" },
-      { name: "groupInstanceId", versions: [7,8], nullableFrom: 7, default: null, type: "string" },
+      { name: "groupInstanceId", versions: [7,9], nullableFrom: 7, default: null, type: "string" },
       { name: "retentionTimeMs", versions: [2,4], default: -1, type: "int64" },
       { name: "topics", isArray: true, type: [
         { name: "name", type: "string" },
@@ -172,13 +172,13 @@ export const apis: Readonly<Record<keyof WireRequests, Api>> = {
           { name: "partitionIndex", type: "int32" },
           { name: "committedOffset", default: -1, type: "int64" },
           { name: "commitTimestamp", versions: [1,1], default: -1, type: "int64" },
-          { name: "committedLeaderEpoch", versions: [6,8], default: -1, type: "int32" },
+          { name: "committedLeaderEpoch", versions: [6,9], default: -1, type: "int32" },
           { name: "committedMetadata", nullableFrom: 0, type: "string" },
         ] },
       ] },
     ],
     response: [
-      { name: "throttleTimeMs", versions: [3,8], type: "int32" },
+      { name: "throttleTimeMs", versions: [3,9], type: "int32" },
       { name: "topics", isArray: true, type: [
         { name: "name", type: "string" },
         { name: "partitions", isArray: true, type: [
@@ -189,24 +189,26 @@ export const apis: Readonly<Record<keyof WireRequests, Api>> = {
     ],
   },
   OffsetFetch: {
-    key: 9, versions: [1,8], flexibleFrom: 6,
+    key: 9, versions: [1,9], flexibleFrom: 6,
     request: [
       { name: "groupId", versions: [1,7], type: "string" },
       { name: "topics", isArray: true, versions: [1,7], nullableFrom: 2, type: [
         { name: "name", type: "string" },
         { name: "partitionIndexes", isArray: true, type: "int32" },
       ] },
-      { name: "groups", isArray: true, versions: [8,8], type: [
+      { name: "groups", isArray: true, versions: [8,9], type: [
         { name: "groupId", type: "string" },
+        { name: "memberId", versions: [9,9], nullableFrom: 9, default: null, type: "string" },
+        { name: "memberEpoch", versions: [9,9], default: -1, type: "int32" },
         { name: "topics", isArray: true, nullableFrom: 8, type: [
           { name: "name", type: "string" },
           { name: "partitionIndexes", isArray: true, type: "int32" },
         ] },
       ] },
-      { name: "requireStable", versions: [7,8], default: false, type: "bool" },
+      { name: "requireStable", versions: [7,9], default: false, type: "bool" },
     ],
     response: [
-      { name: "throttleTimeMs", versions: [3,8], type: "int32" },
+      { name: "throttleTimeMs", versions: [3,9], type: "int32" },
       { name: "topics", isArray: true, versions: [1,7], type: [
         { name: "name", type: "string" },
         { name: "partitions", isArray: true, type: [
@@ -218,7 +220,7 @@ export const apis: Readonly<Record<keyof WireRequests, Api>> = {
         ] },
       ] },
       { name: "errorCode", versions: [2,7], default: 0, type: "int16" },
-      { name: "groups", isArray: true, versions: [8,8], type: [
+      { name: "groups", isArray: true, versions: [8,9], type: [
         { name: "groupId", type: "string" },
         { name: "topics", isArray: true, type: [
           { name: "name", type: "string" },
@@ -369,17 +371,19 @@ export const apis: Readonly<Record<keyof WireRequests, Api>> = {
     ],
   },
   ListGroups: {
-    key: 16, versions: [0,4], flexibleFrom: 3,
+    key: 16, versions: [0,5], flexibleFrom: 3,
     request: [
-      { name: "statesFilter", isArray: true, versions: [4,4], type: "string" },
+      { name: "statesFilter", isArray: true, versions: [4,5], type: "string" },
+      { name: "typesFilter", isArray: true, versions: [5,5], type: "string" },
     ],
     response: [
-      { name: "throttleTimeMs", versions: [1,4], type: "int32" },
+      { name: "throttleTimeMs", versions: [1,5], type: "int32" },
       { name: "errorCode", type: "int16" },
       { name: "groups", isArray: true, type: [
         { name: "groupId", type: "string" },
         { name: "protocolType", type: "string" },
-        { name: "groupState", versions: [4,4], type: "string" },
+        { name: "groupState", versions: [4,5], type: "string" },
+        { name: "groupType", versions: [5,5], type: "string" },
       ] },
     ],
   },
@@ -852,6 +856,83 @@ export const apis: Readonly<Record<keyof WireRequests, Api>> = {
           { name: "partitionIndex", type: "int32" },
           { name: "errorCode", type: "int16" },
         ] },
+      ] },
+    ],
+  },
+  ConsumerGroupHeartbeat: {
+    key: 68, versions: [0,1], flexibleFrom: 0,
+    request: [
+      { name: "groupId", type: "string" },
+      { name: "memberId", type: "string" },
+      { name: "memberEpoch", type: "int32" },
+      { name: "instanceId", nullableFrom: 0, default: null, type: "string" },
+      { name: "rackId", nullableFrom: 0, default: null, type: "string" },
+      { name: "rebalanceTimeoutMs", default: -1, type: "int32" },
+      { name: "subscribedTopicNames", isArray: true, nullableFrom: 0, default: null, type: "string" },
+      { name: "subscribedTopicRegex", versions: [1,1], nullableFrom: 1, default: null, type: "string" },
+      { name: "serverAssignor", nullableFrom: 0, default: null, type: "string" },
+      { name: "topicPartitions", isArray: true, nullableFrom: 0, default: null, type: [
+        { name: "topicId", type: "uuid" },
+        { name: "partitions", isArray: true, type: "int32" },
+      ] },
+    ],
+    response: [
+      { name: "throttleTimeMs", type: "int32" },
+      { name: "errorCode", type: "int16" },
+      { name: "errorMessage", nullableFrom: 0, default: null, type: "string" },
+      { name: "memberId", nullableFrom: 0, default: null, type: "string" },
+      { name: "memberEpoch", type: "int32" },
+      { name: "heartbeatIntervalMs", type: "int32" },
+      { name: "assignment", nullableFrom: 0, default: null, type: [
+        { name: "topicPartitions", isArray: true, type: [
+          { name: "topicId", type: "uuid" },
+          { name: "partitions", isArray: true, type: "int32" },
+        ] },
+      ] },
+    ],
+  },
+  ConsumerGroupDescribe: {
+    key: 69, versions: [0,1], flexibleFrom: 0,
+    request: [
+      { name: "groupIds", isArray: true, type: "string" },
+      { name: "includeAuthorizedOperations", type: "bool" },
+    ],
+    response: [
+      { name: "throttleTimeMs", type: "int32" },
+      { name: "groups", isArray: true, type: [
+        { name: "errorCode", type: "int16" },
+        { name: "errorMessage", nullableFrom: 0, default: null, type: "string" },
+        { name: "groupId", type: "string" },
+        { name: "groupState", type: "string" },
+        { name: "groupEpoch", type: "int32" },
+        { name: "assignmentEpoch", type: "int32" },
+        { name: "assignorName", type: "string" },
+        { name: "members", isArray: true, type: [
+          { name: "memberId", type: "string" },
+          { name: "instanceId", nullableFrom: 0, default: null, type: "string" },
+          { name: "rackId", nullableFrom: 0, default: null, type: "string" },
+          { name: "memberEpoch", type: "int32" },
+          { name: "clientId", type: "string" },
+          { name: "clientHost", type: "string" },
+          { name: "subscribedTopicNames", isArray: true, type: "string" },
+          { name: "subscribedTopicRegex", nullableFrom: 0, default: null, type: "string" },
+          { name: "assignment", type: [
+            { name: "topicPartitions", isArray: true, type: [
+              { name: "topicId", type: "uuid" },
+              { name: "topicName", type: "string" },
+              { name: "partitions", isArray: true, type: "int32" },
+            ] },
+          ] },
+          { name: "targetAssignment", type: [
+            { name: "topicPartitions", isArray: true, type: [
+              { name: "topicId", type: "uuid" },
+              { name: "topicName", type: "string" },
+              { name: "partitions", isArray: true, type: "int32" },
+            ] },
+          ] },
+          { name: "memberType", versions: [1,1], default: -1, type: "int8" },
+        ] },
+        { name: "authorizedOperations", default: -2147483648, type: "int32" },
       ] },
     ],
   },

@@ -90,7 +90,7 @@ export interface WireRequests {
     /** Default -1. */
     readonly generationIdOrMemberEpoch: number;
     readonly memberId: string;
-    /** Versions 7 to 8. Default null. */
+    /** Versions 7 to 9. Default null. */
     readonly groupInstanceId: string | null;
     /** Versions 2 to 4. Default -1. */
     readonly retentionTimeMs: number;
@@ -102,7 +102,7 @@ export interface WireRequests {
         readonly committedOffset: number;
         /** Versions 1 to 1. Default -1. */
         readonly commitTimestamp: number;
-        /** Versions 6 to 8. Default -1. */
+        /** Versions 6 to 9. Default -1. */
         readonly committedLeaderEpoch: number;
         readonly committedMetadata: string | null;
       }[];
@@ -116,15 +116,19 @@ export interface WireRequests {
       readonly name: string;
       readonly partitionIndexes: readonly number[];
     }[] | null;
-    /** Versions 8 to 8. */
+    /** Versions 8 to 9. */
     readonly groups: readonly {
       readonly groupId: string;
+      /** Versions 9 to 9. Default null. */
+      readonly memberId: string | null;
+      /** Versions 9 to 9. Default -1. */
+      readonly memberEpoch: number;
       readonly topics: readonly {
         readonly name: string;
         readonly partitionIndexes: readonly number[];
       }[] | null;
     }[];
-    /** Versions 7 to 8. Default false. */
+    /** Versions 7 to 9. Default false. */
     readonly requireStable: boolean;
   };
   FindCoordinator: {
@@ -188,8 +192,10 @@ export interface WireRequests {
     readonly includeAuthorizedOperations: boolean;
   };
   ListGroups: {
-    /** Versions 4 to 4. */
+    /** Versions 4 to 5. */
     readonly statesFilter: readonly string[];
+    /** Versions 5 to 5. */
+    readonly typesFilter: readonly string[];
   };
   SaslHandshake: {
     readonly mechanism: string;
@@ -362,6 +368,32 @@ export interface WireRequests {
       }[];
     }[];
   };
+  ConsumerGroupHeartbeat: {
+    readonly groupId: string;
+    readonly memberId: string;
+    readonly memberEpoch: number;
+    /** Default null. */
+    readonly instanceId: string | null;
+    /** Default null. */
+    readonly rackId: string | null;
+    /** Default -1. */
+    readonly rebalanceTimeoutMs: number;
+    /** Default null. */
+    readonly subscribedTopicNames: readonly string[] | null;
+    /** Versions 1 to 1. Default null. */
+    readonly subscribedTopicRegex: string | null;
+    /** Default null. */
+    readonly serverAssignor: string | null;
+    /** Default null. */
+    readonly topicPartitions: readonly {
+      readonly topicId: string;
+      readonly partitions: readonly number[];
+    }[] | null;
+  };
+  ConsumerGroupDescribe: {
+    readonly groupIds: readonly string[];
+    readonly includeAuthorizedOperations: boolean;
+  };
 }
 
 export interface WireResponses {
@@ -476,7 +508,7 @@ export interface WireResponses {
     readonly clusterAuthorizedOperations?: number | undefined;
   };
   OffsetCommit: {
-    /** Versions 3 to 8. */
+    /** Versions 3 to 9. */
     readonly throttleTimeMs?: number | undefined;
     readonly topics?: readonly {
       readonly name?: string | undefined;
@@ -487,7 +519,7 @@ export interface WireResponses {
     }[] | undefined;
   };
   OffsetFetch: {
-    /** Versions 3 to 8. */
+    /** Versions 3 to 9. */
     readonly throttleTimeMs?: number | undefined;
     /** Versions 1 to 7. */
     readonly topics?: readonly {
@@ -504,7 +536,7 @@ export interface WireResponses {
     }[] | undefined;
     /** Versions 2 to 7. Default 0. */
     readonly errorCode?: number | undefined;
-    /** Versions 8 to 8. */
+    /** Versions 8 to 9. */
     readonly groups?: readonly {
       readonly groupId?: string | undefined;
       readonly topics?: readonly {
@@ -614,14 +646,16 @@ export interface WireResponses {
     }[] | undefined;
   };
   ListGroups: {
-    /** Versions 1 to 4. */
+    /** Versions 1 to 5. */
     readonly throttleTimeMs?: number | undefined;
     readonly errorCode?: number | undefined;
     readonly groups?: readonly {
       readonly groupId?: string | undefined;
       readonly protocolType?: string | undefined;
-      /** Versions 4 to 4. */
+      /** Versions 4 to 5. */
       readonly groupState?: string | undefined;
+      /** Versions 5 to 5. */
+      readonly groupType?: string | undefined;
     }[] | undefined;
   };
   SaslHandshake: {
@@ -926,6 +960,67 @@ export interface WireResponses {
         readonly partitionIndex?: number | undefined;
         readonly errorCode?: number | undefined;
       }[] | undefined;
+    }[] | undefined;
+  };
+  ConsumerGroupHeartbeat: {
+    readonly throttleTimeMs?: number | undefined;
+    readonly errorCode?: number | undefined;
+    /** Default null. */
+    readonly errorMessage?: string | null | undefined;
+    /** Default null. */
+    readonly memberId?: string | null | undefined;
+    readonly memberEpoch?: number | undefined;
+    readonly heartbeatIntervalMs?: number | undefined;
+    /** Default null. */
+    readonly assignment?: {
+      readonly topicPartitions?: readonly {
+        readonly topicId?: string | undefined;
+        readonly partitions?: readonly number[] | undefined;
+      }[] | undefined;
+    } | null | undefined;
+  };
+  ConsumerGroupDescribe: {
+    readonly throttleTimeMs?: number | undefined;
+    readonly groups?: readonly {
+      readonly errorCode?: number | undefined;
+      /** Default null. */
+      readonly errorMessage?: string | null | undefined;
+      readonly groupId?: string | undefined;
+      readonly groupState?: string | undefined;
+      readonly groupEpoch?: number | undefined;
+      readonly assignmentEpoch?: number | undefined;
+      readonly assignorName?: string | undefined;
+      readonly members?: readonly {
+        readonly memberId?: string | undefined;
+        /** Default null. */
+        readonly instanceId?: string | null | undefined;
+        /** Default null. */
+        readonly rackId?: string | null | undefined;
+        readonly memberEpoch?: number | undefined;
+        readonly clientId?: string | undefined;
+        readonly clientHost?: string | undefined;
+        readonly subscribedTopicNames?: readonly string[] | undefined;
+        /** Default null. */
+        readonly subscribedTopicRegex?: string | null | undefined;
+        readonly assignment?: {
+          readonly topicPartitions?: readonly {
+            readonly topicId?: string | undefined;
+            readonly topicName?: string | undefined;
+            readonly partitions?: readonly number[] | undefined;
+          }[] | undefined;
+        } | undefined;
+        readonly targetAssignment?: {
+          readonly topicPartitions?: readonly {
+            readonly topicId?: string | undefined;
+            readonly topicName?: string | undefined;
+            readonly partitions?: readonly number[] | undefined;
+          }[] | undefined;
+        } | undefined;
+        /** Versions 1 to 1. Default -1. */
+        readonly memberType?: number | undefined;
+      }[] | undefined;
+      /** Default -2147483648. */
+      readonly authorizedOperations?: number | undefined;
     }[] | undefined;
   };
 }

@@ -4,8 +4,9 @@ import { assignmentFields, subscriptionFields } from '../generated/fields.js';
 import type { Assignment, Subscription } from '../generated/types.js';
 import { defaultLimits } from '../limits.js';
 import type { Field } from '../schema.js';
-import { readStruct } from './interpreter.js';
+import { readStruct, writeStruct } from './interpreter.js';
 import { Reader } from './reader.js';
+import { Writer } from './writer.js';
 
 /** Later versions only add fields at the end. */
 const versionMax = 3;
@@ -18,6 +19,25 @@ export function decodeSubscription(bytes: Uint8Array): Subscription | undefined 
 /** A member's assignment in such a group; undefined if it is empty or invalid. */
 export function decodeAssignment(bytes: Uint8Array): Assignment | undefined {
   return decode(bytes, assignmentFields, 0) as Assignment | undefined;
+}
+
+/** In version 0, which all clients read. */
+export function encodeSubscription(topics: readonly string[]): Buffer {
+  return encode({ topics }, subscriptionFields);
+}
+
+/** In version 0, which all clients read. */
+export function encodeAssignment(assignedPartitions: Assignment['assignedPartitions']): Buffer {
+  // kafkajs cannot read null here.
+  return encode({ assignedPartitions, userData: Buffer.alloc(0) }, assignmentFields);
+}
+
+function encode(struct: object, fields: readonly Field[]): Buffer {
+  const writer = new Writer(false);
+  writer.int(0, 2);
+  writeStruct(writer, fields, 0, struct);
+  // Without the length of a frame.
+  return Buffer.concat(writer.finish()).subarray(4);
 }
 
 function decode(bytes: Uint8Array, fields: readonly Field[], newest: number): unknown {

@@ -43,7 +43,8 @@ function readArray(reader: Reader, field: Field, version: number): unknown[] | n
   return elements;
 }
 
-function readValue(reader: Reader, { type }: Field, version: number): unknown {
+function readValue(reader: Reader, field: Field, version: number): unknown {
+  const { type } = field;
   switch (type) {
     case 'bool':
       return reader.int(1) !== 0;
@@ -69,7 +70,7 @@ function readValue(reader: Reader, { type }: Field, version: number): unknown {
       return view && Buffer.from(view);
     }
     default:
-      return readStruct(reader, type, version);
+      return hasPresenceByte(field, version) && reader.int(1) < 0 ? null : readStruct(reader, type, version);
   }
 }
 
@@ -79,7 +80,10 @@ export function writeStruct(writer: Writer, fields: readonly Field[], version: n
     if (!isIn(field, version)) continue;
     const given = (struct as Record<string, unknown>)[field.name];
     const value = (given === undefined ? defaultOf(field) : given) ?? nullOf(field, version);
-    if (value === null) writer.length(-1, field.type === 'string' && !field.isArray ? 2 : 4);
+    if (hasPresenceByte(field, version)) {
+      writer.int(value === null ? -1 : 1, 1);
+      if (value !== null) writeValue(writer, field, version, value);
+    } else if (value === null) writer.length(-1, field.type === 'string' && !field.isArray ? 2 : 4);
     else if (field.isArray) {
       writer.length((value as unknown[]).length, 4);
       for (const element of value as unknown[]) writeValue(writer, field, version, element);
@@ -98,6 +102,11 @@ function writeValue(writer: Writer, { type }: Field, version: number, value: unk
   else if (type === 'uuid') writer.uuid(value as string);
   else if (type === 'float64') writer.float64(value as number);
   else writer.bytes(value as Uint8Array | Uint8Array[]);
+}
+
+/** A single structure that may be null begins with 1, or is only −1 (KIP-893). */
+function hasPresenceByte({ type, isArray, nullableFrom }: Field, version: number): boolean {
+  return nullableFrom !== undefined && version >= nullableFrom && !isArray && typeof type !== 'string';
 }
 
 function isIn({ versions }: Field, version: number): boolean {

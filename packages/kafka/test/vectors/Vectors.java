@@ -15,10 +15,9 @@ import org.apache.kafka.common.record.*;
 class Vectors {
   /** Pairs of a request key and its newest offered version. */
   static final int[] NEWEST = {
-    35, 4, 46, 0, 48, 1, 55, 1, 60, 1, 61, 0,
-    0, 9, 1, 13, 2, 7, 3, 12, 8, 8, 9, 8, 10, 4, 11, 7, 12, 4, 13, 4, 14, 5, 15, 5, 16, 4, 17, 1,
+    0, 9, 1, 13, 2, 7, 3, 12, 8, 9, 9, 9, 10, 4, 11, 7, 12, 4, 13, 4, 14, 5, 15, 5, 16, 5, 17, 1,
     18, 3, 19, 7, 20, 6, 21, 2, 22, 4, 23, 4, 29, 3, 32, 4, 33, 1, 36, 2, 42, 2, 44, 1,
-    47, 0
+    35, 4, 46, 0, 47, 0, 48, 1, 55, 1, 60, 1, 61, 0, 68, 1, 69, 1
   };
 
   public static void main(String[] args) {
@@ -29,7 +28,7 @@ class Vectors {
         header.set("request_api_key", api.id).set("request_api_version", v);
         print("message", api.name, v, hex(header) + hex(api.messageType.requestSchemas()[v]),
             hex(ResponseHeaderData.SCHEMAS[api.responseHeaderVersion(v)])
-                + hex(api.messageType.responseSchemas()[v]));
+                + hex(withPresence(api, api.messageType.responseSchemas()[v])));
       }
     }
     for (int v = 0; v <= 3; v++) {
@@ -43,6 +42,14 @@ class Vectors {
       print("batch", type.name, repeats, hex(MemoryRecords.withIdempotentRecords(
           Compression.of(type).build(), (1L << 53) - 1, (short) 3, 41, records(repeats)).buffer()));
     }
+  }
+
+  /** Kafka's schemas lack the byte 1 that its messages have before a structure that may be null. */
+  static Schema withPresence(ApiKeys api, Schema schema) {
+    if (api != ApiKeys.CONSUMER_GROUP_HEARTBEAT) return schema;
+    var fields = new ArrayList<>(Arrays.stream(schema.fields()).map(field -> field.def).toList());
+    fields.add(fields.indexOf(schema.get("assignment").def), new Field("present", Type.BOOLEAN));
+    return new Schema(fields.toArray(Field[]::new));
   }
 
   static SimpleRecord[] records(int repeats) {
