@@ -82,7 +82,7 @@ const logSeeds = 100;
 const kvSeeds = 50;
 const driverSeeds = 300;
 const groupSeeds = 100;
-const kafkaGroupSeeds = 15;
+const kafkaGroupSeeds = 30;
 
 /** Each takes seconds. So few do not reach every rare state. */
 const clusterSeeds = 2;

@@ -74,6 +74,8 @@ export const protocolNumbers = {
   exactTrims: 15,
   /** Searches by the time of the records, which a node passes on. */
   timeSearches: 15,
+  /** Groups of Kafka's clients whose partitions the coordinator assigns (KIP-848). */
+  consumerProtocol: 15,
 } as const;
 
 /** The protocol numbers that this release knows, both included. */

@@ -28,10 +28,15 @@ export {
   type StoredCursor,
   type StoredGroup,
 } from './state/group-records.js';
+export { withoutRevoked } from './state/kafka-holdings.js';
+export { topicsOf } from './state/kafka-plan.js';
 export {
+  assignors,
   type Commit,
   GroupRefusal,
+  isClassic,
   kafkaLimits,
+  memberEpochs,
   metadataOf,
   type Phase,
   type Profile,

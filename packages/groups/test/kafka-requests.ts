@@ -1,4 +1,4 @@
-import type { JoinRequest, Profile } from '../src/state/kafka-protocol.js';
+import type { JoinRequest, MemberHeartbeat, Profile } from '../src/state/kafka-protocol.js';
 
 /** The join of a Kafka client that gets the id, or has it already. */
 export function joinRequest(id: string, profile: Partial<Profile> = {}, isKnown = false): JoinRequest {
@@ -10,4 +10,11 @@ export function joinRequest(id: string, profile: Partial<Profile> = {}, isKnown 
       ...profile,
     },
   };
+}
+
+/** A heartbeat of the new protocol. By default it is the first one, and subscribes to `orders`. */
+export function heartbeatRequest(memberId: string, fields: Partial<MemberHeartbeat> = {}): MemberHeartbeat {
+  const sender = { sessionTimeoutMs: 45_000, clientId: 'app', host: '127.0.0.1', subject: '' };
+  const first = !fields.epoch && { rebalanceTimeoutMs: 300_000, topics: ['orders'] };
+  return { memberId, epoch: 0, sender, ...first, ...fields };
 }

@@ -3,14 +3,40 @@ import type { Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
 import { SimulatedProcess } from '../process.js';
 import type { History } from './history.js';
-import { type Claim, type Plan, type Roster, rebalanceTimeoutMs, sessionTimeoutMs } from './plan.js';
+import type { Owners } from './owners.js';
+import {
+  type Claim,
+  logsOf,
+  type Plan,
+  partitionsOf,
+  type Roster,
+  rebalanceTimeoutMs,
+  sessionTimeoutMs,
+  topic,
+} from './plan.js';
 import type { Outcome, Servers } from './servers.js';
 
 export interface ConsumerComponents {
   readonly world: World<Plan>;
   readonly servers: Servers;
   readonly history: History;
+  readonly owners: Owners;
   readonly sometimes: Sometimes;
+}
+
+/** A consumer with either protocol. */
+export interface Member {
+  readonly process: SimulatedProcess;
+  readonly instanceId: string | undefined;
+  readonly memberId: string;
+  /** Or its epoch. */
+  readonly generation: number;
+  readonly logs: readonly string[];
+  /** When it sent the join that has led to its logs. */
+  readonly askedMs: number;
+  readonly busyUntilMs: { join: number; sync: number };
+  readonly isWorking: boolean;
+  leave(): void;
 }
 
 /** The content of an assignment. The coordinator does not read it. */
@@ -22,13 +48,14 @@ interface Assignment {
 
 export const requestTimeoutMs = 3000;
 
-/** A model of a Kafka consumer, with eager or cooperative rebalancing. It commits all the time. */
-export class Consumer {
+/** A model of a classic consumer, eager or cooperative. It commits all the time. */
+export class Consumer implements Member {
   readonly process: SimulatedProcess;
   readonly instanceId: string | undefined;
   memberId = '';
   generation = -1;
   logs: readonly string[] = [];
+  askedMs = 0;
   /** Until this time it sends heartbeats instead of its next join, or of its next sync. */
   busyUntilMs = { join: 0, sync: 0 };
   readonly #with: ConsumerComponents;
@@ -99,6 +126,7 @@ export class Consumer {
     const { world, history } = this.#with;
     const { group, isCooperative } = world.plan;
     if (!isCooperative) this.logs = [];
+    this.askedMs = world.nowMs;
     const members = await this.#join();
     if (members === undefined) return;
     // A cooperative member continues with its logs.
@@ -110,10 +138,15 @@ export class Consumer {
     const request = { ...this.#claim, shares: sharesOf(members, world.plan.logs) };
     const synced = await this.#call(({ kafka }) => kafka.sync(group, request), rebalanceTimeoutMs + requestTimeoutMs);
     if (synced === undefined) return;
-    history.synced(request, synced.assignment);
-    const { logs, isPartial }: Assignment = JSON.parse(synced.assignment);
-    this.logs = logs;
-    this.#needsJoin = isPartial;
+    if (synced.partitions === undefined) {
+      history.synced(request, synced.assignment);
+      const { logs, isPartial }: Assignment = JSON.parse(synced.assignment);
+      [this.logs, this.#needsJoin] = [logs, isPartial];
+    } else {
+      const logs = logsOf(synced.partitions);
+      [this.logs, this.#needsJoin] = [logs, this.logs.some((log) => !logs.includes(log))];
+    }
+    this.#with.owners.took(this);
     await this.#fetch();
   }
 
@@ -124,10 +157,11 @@ export class Consumer {
     this.#joins += 1;
     const request = {
       ...{ memberId: this.memberId, newMemberId: `${this.process.name}-${this.#joins}`, confirmsId },
+      owned: [{ topic, partitions: partitionsOf(this.logs) }],
       profile: {
-        ...{ instanceId: this.instanceId, sessionTimeoutMs, rebalanceTimeoutMs, protocolType: 'model' },
-        protocols: [{ name: 'spread', metadata: JSON.stringify(this.logs) }],
-        ...{ topics: [], clientId: this.process.name, host: '', subject: '' },
+        ...{ instanceId: this.instanceId, sessionTimeoutMs, rebalanceTimeoutMs, protocolType: 'consumer' },
+        protocols: [{ name: 'range', metadata: JSON.stringify(this.logs) }],
+        ...{ topics: [topic], clientId: this.process.name, host: '', subject: '' },
       },
     };
     const call = servers.call(rebalanceTimeoutMs + requestTimeoutMs, ({ kafka }) => kafka.join(group, request));
@@ -137,7 +171,9 @@ export class Consumer {
     const joined = this.#answerOf(outcome);
     if (joined === undefined) return undefined;
     // It has missed a generation, in which others may have got its logs.
-    if (joined.generation > this.generation + 1) this.logs = [];
+    if (joined.generation > this.generation + 1 && joined.leader !== '') this.logs = [];
+    // The same for a late copy of a join, which only the sync would show.
+    if (this.#with.history.hasMissed(joined.memberId, this.generation, joined.generation)) this.logs = [];
     [this.memberId, this.generation] = [joined.memberId, joined.generation];
     return joined.members;
   }

@@ -1,9 +1,10 @@
 import type { Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
-import type { Claim, Commit, Plan, Roster } from './plan.js';
+import { type Claim, type Commit, generationOf, logsOf, type Plan, type Roster } from './plan.js';
 import type { Outcome } from './servers.js';
 
 interface Sent extends Commit {
+  /** That in which the member got the log, or any later one before it lost that. */
   readonly generation: number;
   readonly sentMs: number;
   /** Infinite unless it was acknowledged. */
@@ -50,6 +51,10 @@ export class History {
     if (members.length > 0 && world.nowMs < this.#nativeUntilMs) {
       world.violated('one kind of member', 'a Kafka client has joined while a member of the SDK has logs');
     }
+    const busy = members.filter(({ holdings = [] }) => holdings.length > 0);
+    if (new Set(busy.map(({ profile }) => profile.protocols.length)).size > 1) {
+      this.#sometimes.reached('members of both protocols had logs');
+    }
     this.#rosters.push({ roster, atMs: world.nowMs });
   }
 
@@ -59,18 +64,30 @@ export class History {
     return { log, offset, metadata: this.#world.plan.hasMetadata && offset % 3 > 0 ? `at ${offset}` : '' };
   }
 
-  /** Notes a commit. Call the result with its outcome. */
-  committing(claim: Claim, commits: readonly Commit[]): (outcome: Outcome<void>) => void {
+  /**
+   * Notes a commit. Call the result with its outcome.
+   *
+   * @param since the epochs in which a member with the new protocol got its logs
+   */
+  committing(
+    claim: Claim,
+    commits: readonly Commit[],
+    since?: ReadonlyMap<string, number>,
+  ): (outcome: Outcome<void>) => void {
     const { nowMs: sentMs } = this.#world;
-    const unanswered = { generation: claim.generation, sentMs, acknowledgedMs: Number.POSITIVE_INFINITY };
-    const sent: Sent[] = commits.map((commit) => ({ ...commit, ...unanswered, isRefused: false }));
+    const unanswered = { sentMs, acknowledgedMs: Number.POSITIVE_INFINITY, isRefused: false };
+    const sent: Sent[] = commits.map((commit) => ({
+      ...commit,
+      ...unanswered,
+      generation: since?.get(commit.log) ?? claim.generation,
+    }));
     for (const each of sent) this.#commits.get(each.log)!.push(each);
     return (outcome) => {
       this.#world.trace('commit', { claim, commits, outcome, sentMs });
-      if ('answer' in outcome) this.#accepted(claim, sent, this.#rostersSince(sentMs));
+      if ('answer' in outcome) this.#accepted(claim, sent, this.rostersSince(sentMs));
       else if (outcome.error !== 'unknown') {
         for (const each of sent) each.isRefused = true;
-        this.#refused(claim, outcome.error, this.#rostersSince(sentMs));
+        this.#refused(claim, sent, outcome.error, this.rostersSince(sentMs));
       }
     };
   }
@@ -108,11 +125,27 @@ export class History {
     if (!isStored) this.#world.violated('assignments are stored', `${memberId} got "${assignment}" in ${generation}`);
   }
 
+  /** A heartbeat of the new protocol has cost a member its logs. */
+  fenced({ memberId, generation }: Claim, sentMs: number): void {
+    const isKnown = ({ members }: Roster): boolean =>
+      members.some(({ id, epoch, previousEpoch }) => id === memberId && [epoch, previousEpoch].includes(generation));
+    if (generation > 0 && this.rostersSince(sentMs).every(isKnown)) {
+      this.#world.violated('members keep their place', `"${memberId}" was fenced in the epoch ${generation}`);
+    }
+  }
+
+  /** Whether the coordinator has given a member an epoch between two that it knows. */
+  hasMissed(memberId: string, before: number, after: number): boolean {
+    return this.#rosters.some(({ roster }) =>
+      roster.members.some(({ id, epoch = before }) => id === memberId && before < epoch && epoch < after),
+    );
+  }
+
   /** A member of the SDK has got logs. */
   nativeHas(sentMs: number, leaseMs: number): void {
     this.#sometimes.reached('a member of the SDK had the logs');
     this.#nativeUntilMs = sentMs + leaseMs;
-    if (this.#rostersSince(sentMs).every(({ members }) => members.length > 0)) {
+    if (this.rostersSince(sentMs).every(({ members }) => members.length > 0)) {
       this.#world.violated('one kind of member', 'a member of the SDK has got logs while there are Kafka clients');
     }
   }
@@ -130,7 +163,7 @@ export class History {
       // One round can take a group through several states, and stores only the last.
       const isLast = at === rosters.length - 1;
       if (generation < 0) return roster.members.length === 0 || !isLast;
-      return isMember(roster, memberId, generation) && (roster.phase !== 'assigning' || !isLast);
+      return isOwner(roster, { memberId, generation }, sent) || (isMember(roster, memberId, generation) && !isLast);
     };
     if (!rosters.some(mayCommit)) {
       world.violated('only owners commit', `a commit of "${memberId}" in generation ${generation} was accepted`);
@@ -138,6 +171,9 @@ export class History {
     if (generation < 0) {
       this.#sometimes.reached(sent[0]!.offset < 0 ? 'a cursor was deleted' : 'a tool moved a cursor');
       return;
+    }
+    if (!rosters.some((roster) => isMember(roster, memberId, generation))) {
+      this.#sometimes.reached('a commit of the previous epoch was accepted');
     }
     if (rosters.every(({ phase }) => phase === 'joining')) {
       this.#sometimes.reached('a commit was accepted while joins were collected');
@@ -151,21 +187,29 @@ export class History {
     }
   }
 
-  #refused({ memberId, generation }: Claim, code: string, rosters: readonly Roster[]): void {
+  #refused({ memberId, generation }: Claim, sent: readonly Sent[], code: string, rosters: readonly Roster[]): void {
     if (generation < 0) return;
     if (code === 'UNKNOWN_MEMBER_ID') this.#sometimes.reached('a commit of a former member was refused');
     if (code === 'ILLEGAL_GENERATION') this.#sometimes.reached('a commit of an old generation was refused');
-    const isOwner = rosters.every((roster) => isMember(roster, memberId, generation) && roster.phase !== 'assigning');
-    if (isOwner && code !== 'NOT_COORDINATOR') {
+    if (code === 'STALE_MEMBER_EPOCH') this.#sometimes.reached('a commit of an old epoch was refused');
+    if (rosters.every((roster) => isOwner(roster, { memberId, generation }, sent)) && code !== 'NOT_COORDINATOR') {
       this.#world.violated('owners can commit', `a commit of "${memberId}" was refused with ${code}`);
     }
   }
 
-  #rostersSince(sentMs: number): readonly Roster[] {
+  rostersSince(sentMs: number): readonly Roster[] {
     return this.#rosters.slice(this.#rosters.findLastIndex(({ atMs }) => atMs < sentMs)).map(({ roster }) => roster);
   }
 }
 
-function isMember({ generation, members }: Roster, memberId: string, claimed: number): boolean {
-  return generation === claimed && members.some(({ id }) => id === memberId);
+function isMember(roster: Roster, memberId: string, claimed: number): boolean {
+  return roster.members.some((member) => member.id === memberId && generationOf(member, roster) === claimed);
+}
+
+/** Whether a roster lets a client commit. */
+function isOwner(roster: Roster, { memberId, generation }: Claim, commits: readonly Commit[]): boolean {
+  if (isMember(roster, memberId, generation)) return roster.assignor !== undefined || roster.phase !== 'assigning';
+  const { previousEpoch, holdings = [] } = roster.members.find(({ id }) => id === memberId) ?? {};
+  const held = logsOf(holdings.map(({ partitions, revoked }) => ({ partitions: [...partitions, ...revoked] })));
+  return previousEpoch === generation && commits.every(({ log }) => held.includes(log));
 }

@@ -25,7 +25,7 @@ await runSimulation(
     usage,
     isTraced: true,
     mutants,
-    seedsForMutants: 200,
+    seedsForMutants: 400,
     workerOf: () => ({
       entry: new URL('./worker/main.ts', import.meta.url),
       sources: new URL('../../../../packages/groups/src/', import.meta.url),

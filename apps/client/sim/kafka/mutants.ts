@@ -1,4 +1,5 @@
 import type { Mutant } from '@commitlog/simulation/mutants';
+import { assignedMutants } from './assigned-mutants.js';
 
 /** A planted bug for each rule. The patches name files of `packages/groups/src`. */
 export const mutants: readonly Mutant[] = [
@@ -21,7 +22,7 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'state/kafka-members.ts',
-        find: 'claim.generation !== this.#generation',
+        find: 'claim.generation !== generation',
         replace: 'claim.generation < 0',
       },
     ],
@@ -197,8 +198,8 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'kafka/kafka-groups.ts',
-        find: "takeFromNativeMembers(group, nowMs, 'INCONSISTENT_GROUP_PROTOCOL');",
-        replace: '',
+        find: "takeFromNativeMembers(group, nowMs, 'INCONSISTENT_GROUP_PROTOCOL');\n        group.kafka.join(",
+        replace: 'group.kafka.join(',
       },
     ],
   },
@@ -228,4 +229,5 @@ export const mutants: readonly Mutant[] = [
     trap: 'a group expires although the SDK has used it',
     patches: [{ file: 'state/group.ts', find: '    this.#keep();\n    const member', replace: '    const member' }],
   },
+  ...assignedMutants,
 ];

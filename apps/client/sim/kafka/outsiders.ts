@@ -1,6 +1,7 @@
 import { groupsV1 } from '@commitlog/api';
 import { sleep } from '@commitlog/runtime';
 import { type ConsumerComponents, requestTimeoutMs } from './consumer.js';
+import { topic } from './plan.js';
 
 /* Users of the group that are not among its Kafka members. */
 
@@ -32,7 +33,7 @@ export async function readCursors({ world, servers, history }: ConsumerComponent
 export async function runNative({ world, servers, history }: ConsumerComponents): Promise<void> {
   const { random, plan, clock } = world;
   const memberId = `native-${world.nowMs.toFixed().padStart(16, '0')}`;
-  const member = groupsV1.GroupMember.fromPartial({ group: plan.group, memberId, logs: [...plan.logs] });
+  const member = groupsV1.GroupMember.fromPartial({ group: plan.group, memberId, logs: [topic] });
   const sync = (isLeaving: boolean) =>
     servers.call(requestTimeoutMs, (coordinator) =>
       coordinator.sync({ members: [{ ...member, isLeaving }] }, { kind: 'client', subject: 'app' }),

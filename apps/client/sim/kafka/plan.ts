@@ -7,6 +7,8 @@ export type Claim = Parameters<KafkaGroups['commit']>[1];
 export type Commit = Parameters<KafkaGroups['commit']>[2][number];
 export type Roster = NonNullable<Awaited<ReturnType<KafkaGroups['describe']>>>;
 
+/** The name and the id of the topic whose partitions are the logs. */
+export const topic = 'orders';
 export const sessionTimeoutMs = 6000;
 export const rebalanceTimeoutMs = 15_000;
 
@@ -16,7 +18,10 @@ export interface Plan extends StoreViewPlan {
   readonly members: number;
   /** The first members have instance ids. */
   readonly staticMembers: number;
-  /** The ids of the logs, which are also their names. */
+  /** That of the members. With `mixed`, each process chooses one. */
+  readonly protocol: 'classic' | 'consumer' | 'mixed';
+  readonly assignor: 'uniform' | 'range';
+  /** The ids of the logs. */
   readonly logs: readonly string[];
   readonly isCooperative: boolean;
   /** Whether the clients know MEMBER_ID_REQUIRED. */
@@ -40,6 +45,10 @@ export const states: readonly string[] = [
   'a former coordinator was asked',
   'the coordinator was replaced during a rebalance',
   'the group expired',
+  'a commit of an old epoch was refused',
+  'a commit of the previous epoch was accepted',
+  'an instance id was still in use',
+  'members of both protocols had logs',
 ];
 
 export function randomOf(seed: string): SeededRandom {
@@ -64,5 +73,19 @@ export function drawPlan(seed: string): Plan {
     answerMsMax: random.pick([0, 10, 100]),
     lagMsMax: random.pick([0, 20, 1000]),
     faultRate: random.pick([0.3, 1, 2]),
+    protocol: random.pick(['classic', 'classic', 'consumer', 'mixed'] as const),
+    assignor: random.pick(['uniform', 'range'] as const),
   };
+}
+
+export function partitionsOf(logs: readonly string[]): readonly number[] {
+  return logs.map((log) => Number(log.slice('log'.length)));
+}
+
+export function logsOf(topics: readonly { readonly partitions: readonly number[] }[]): readonly string[] {
+  return topics.flatMap(({ partitions }) => partitions.map((at) => `log${at}`));
+}
+
+export function generationOf(member: Roster['members'][number], roster: Roster): number {
+  return member.epoch ?? roster.generation;
 }

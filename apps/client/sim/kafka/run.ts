@@ -3,10 +3,22 @@ import { Sometimes } from '@commitlog/simulation';
 import { type RunComponents, runWorld, World } from '@commitlog/simulation/cluster';
 import type { RunResult } from '../run.js';
 import { StoreModel } from '../store-model.js';
-import { Consumer, type ConsumerComponents } from './consumer.js';
+import { AssignedConsumer } from './assigned-consumer.js';
+import { Consumer, type ConsumerComponents, type Member } from './consumer.js';
 import { History } from './history.js';
 import { readCursors, runNative, runTool, toolSteps } from './outsiders.js';
-import { drawPlan, type Plan, randomOf, rebalanceTimeoutMs, sessionTimeoutMs, states } from './plan.js';
+import { Owners } from './owners.js';
+import {
+  drawPlan,
+  generationOf,
+  type Plan,
+  type Roster,
+  randomOf,
+  rebalanceTimeoutMs,
+  sessionTimeoutMs,
+  states,
+  topic,
+} from './plan.js';
 import { Servers } from './servers.js';
 
 const faultRounds = 150;
@@ -41,9 +53,9 @@ class KafkaRun {
   readonly #world: World<Plan>;
   readonly #with: ConsumerComponents;
   /** The newest process in each place of the deployment. */
-  readonly #consumers: Consumer[] = [];
+  readonly #consumers: Member[] = [];
   /** Static members that were started again while they only seemed dead. */
-  readonly #zombies: Consumer[] = [];
+  readonly #zombies: Member[] = [];
   #started = 0;
   /** The deployment is stopped until this time. */
   #downUntilMs = 0;
@@ -56,13 +68,18 @@ class KafkaRun {
     const { sometimes } = this;
     const { group, logs } = world.plan;
     const store = new StoreModel();
-    for (const name of logs) {
-      const entry = { name, group: name, settings: { replicas: 3, retention: {} }, state: 'active', createdMs: 0 };
-      store.transact({ do: [{ kind: 'put', key: `logs/${name}`, value: Buffer.from(JSON.stringify(entry)) }] });
+    for (const [index, id] of logs.entries()) {
+      const entry = {
+        ...{ name: `${topic}/${index}`, partition: { of: topic, index, count: logs.length, hash: 'murmur2' } },
+        ...{ group: id, settings: { replicas: 3, retention: {} }, state: 'active', createdMs: 0 },
+      };
+      store.transact({ do: [{ kind: 'put', key: `logs/${id}`, value: Buffer.from(JSON.stringify(entry)) }] });
     }
     this.#world = world;
     this.history = new History({ world, sometimes });
-    this.#with = { world, sometimes, history: this.history, servers: new Servers({ world, store, sometimes }) };
+    const { history } = this;
+    const owners = new Owners({ world, history });
+    this.#with = { world, sometimes, history, owners, servers: new Servers({ world, store, sometimes }) };
     store.onChange = ({ events }) => {
       this.#with.servers.changed();
       for (const { key, current } of events) {
@@ -92,18 +109,26 @@ class KafkaRun {
     }
     await this.#untilStable('after the faults');
     await this.#changeLeader();
-    if (world.plan.staticMembers > 0) await this.#restartStatic();
-    await this.#rebalanceSlowly();
-    await this.#hang(world.random.pick(['join', 'sync'] as const));
+    if (world.plan.protocol === 'classic') {
+      if (world.plan.staticMembers > 0) await this.#restartStatic();
+      await this.#rebalanceSlowly();
+      await this.#hang(world.random.pick(['join', 'sync'] as const));
+    } else {
+      await this.#roll('classic');
+      await this.#roll('consumer');
+      if (world.plan.staticMembers > 0) await this.#replaceStatic();
+      await this.#keepPartitions();
+    }
     await this.#abandon();
     await this.#recreateCursor();
     await this.#expire();
   }
 
-  #start(at: number): void {
+  #start(at: number, protocol = this.#world.plan.protocol): void {
     this.#started += 1;
     const instanceId = at < this.#world.plan.staticMembers ? `instance${at}` : undefined;
-    this.#consumers[at] = new Consumer(`c${this.#started}`, instanceId, this.#with);
+    const isClassic = protocol === 'mixed' ? this.#world.random.chance(0.5) : protocol === 'classic';
+    this.#consumers[at] = new (isClassic ? Consumer : AssignedConsumer)(`c${this.#started}`, instanceId, this.#with);
   }
 
   #supervise(): void {
@@ -149,10 +174,15 @@ class KafkaRun {
   async #untilStable(when: string): Promise<void> {
     const world = this.#world;
     const isStable = (): boolean => {
-      const { phase, generation, members } = this.history.roster;
+      const { roster } = this.history;
+      const { phase, members } = roster;
       const running = this.#consumers.filter(({ process }) => !process.isDead);
       const logs = running.flatMap((consumer) => consumer.logs).sort();
-      const areCurrent = running.every((each) => each.isWorking && each.generation === generation);
+      const areCurrent = running.every(
+        (each) =>
+          each.isWorking &&
+          members.some((member) => member.id === each.memberId && generationOf(member, roster) === each.generation),
+      );
       return (
         phase === 'stable' && members.length === running.length && areCurrent && `${logs}` === `${world.plan.logs}`
       );
@@ -182,6 +212,57 @@ class KafkaRun {
     this.#start(0);
     await this.#untilStable('after the restart of a static member');
     await this.#requireGeneration(generation, 'the restart of a static member');
+  }
+
+  /** A rolling restart changes the protocol. Only the restarted members leave the group. */
+  async #roll(protocol: 'classic' | 'consumer'): Promise<void> {
+    for (const [at, former] of this.#consumers.entries()) {
+      const ids = this.#consumers.flatMap((each) => (each === former ? [] : each.memberId));
+      const sinceMs = this.#world.nowMs;
+      await this.#stop(former);
+      this.#start(at, protocol);
+      await this.#untilStable(`during a rolling restart to the ${protocol} protocol`);
+      const hasAll = ({ members }: Roster): boolean => ids.every((id) => members.some((member) => member.id === id));
+      await this.#require(this.history.rostersSince(sinceMs).every(hasAll), 'protocols change', 'a member was removed');
+    }
+    const isChanged = (this.history.roster.assignor === undefined) === (protocol === 'classic');
+    await this.#require(isChanged, 'protocols change', `the group does not use the ${protocol} protocol`);
+  }
+
+  /** With the new protocol, a process gets an instance id only after the former one has left. */
+  async #replaceStatic(): Promise<void> {
+    const world = this.#world;
+    const othersOf = (): string => `${this.#consumers.slice(1).map(({ generation }) => generation)}`;
+    const [first, others] = [this.#consumers[0]!, othersOf()];
+    const second = new AssignedConsumer('second', first.instanceId, this.#with);
+    await world.pass(3000);
+    await this.#require(second.process.isDead && first.isWorking, 'one process', 'an instance id was taken');
+    await this.#stop(first);
+    await world.pass(2000);
+    this.#start(0, 'consumer');
+    await this.#untilStable('after the restart of a static member');
+    await this.#require(othersOf() === others, 'no needless rebalance', 'a static restart has moved partitions');
+  }
+
+  /** A member has all logs, sends heartbeats, but gives none of them to a new one. */
+  async #keepPartitions(): Promise<void> {
+    const world = this.#world;
+    for (const { process } of this.#consumers.splice(1)) process.kill();
+    await this.#untilStable('with one member');
+    const hanging = this.#consumers[0]!;
+    if (hanging.logs.length < 2) return;
+    hanging.busyUntilMs.join = Number.POSITIVE_INFINITY;
+    const healthy = new AssignedConsumer('healthy', undefined, this.#with);
+    const isInTime = await world.until(() => healthy.logs.length > 0, rebalanceTimeoutMs + sessionTimeoutMs);
+    await this.#require(isInTime, 'rebalances end', 'a member still keeps revoked partitions');
+    hanging.process.kill();
+    this.#consumers[0] = healthy;
+    await this.#untilStable('after a member has died');
+  }
+
+  async #stop(member: Member): Promise<void> {
+    member.leave();
+    await this.#world.until(() => member.process.isDead, stableMsMax);
   }
 
   /** One member joins later than a session lasts. The others must keep their places. */

@@ -60,7 +60,7 @@ interface CursorOf {
   readonly stored: StoredCursor | undefined;
 }
 
-type RosterSummary = Pick<Roster, 'phase' | 'protocolType'>;
+type RosterSummary = Pick<Roster, 'phase' | 'protocolType' | 'assignor'>;
 
 type Lag = Pick<groupsV1.GroupLog, 'endOffset' | 'lag' | 'lagMs'>;
 
@@ -97,8 +97,11 @@ export class GroupAdministration {
     for await (const entry of this.#records('', '')) {
       const { group } = parseGroupKey(entry.key);
       if (!isWanted(group)) continue;
-      const { phase, protocolType } = await this.#rosterOf(group);
-      found.set(group, { phase: this.#nativeCountOf(group) > 0 ? 'stable' : phase, protocolType });
+      const { phase, protocolType, assignor } = await this.#rosterOf(group);
+      found.set(
+        group,
+        this.#nativeCountOf(group) > 0 ? { phase: 'stable', protocolType } : { phase, protocolType, assignor },
+      );
     }
     return found;
   }

@@ -8,14 +8,14 @@ import { KvError } from '@commitlog/kv';
 import * as z from 'zod';
 import type { GroupAdministration } from '../administration/administration.js';
 import { profileRecord, shareRecord } from '../state/group-records.js';
-import { GroupRefusal, type RefusalCode } from '../state/kafka-protocol.js';
+import { assignors, GroupRefusal, type RefusalCode } from '../state/kafka-protocol.js';
 import type { KafkaGroups } from './kafka-groups.js';
 
 /** What Kafka's front end uses of a coordinator, on its own node or on another one. */
 export interface KafkaCoordinator {
   readonly kafka: Pick<
     KafkaGroups,
-    'join' | 'sync' | 'heartbeat' | 'leave' | 'commit' | 'committed' | 'deleteOffsets' | 'describe'
+    'join' | 'sync' | 'heartbeat' | 'memberHeartbeat' | 'leave' | 'commit' | 'committed' | 'deleteOffsets' | 'describe'
   >;
   readonly administration: Pick<GroupAdministration, 'rosters' | 'delete'>;
 }
@@ -31,11 +31,30 @@ const log = z.string().regex(/^[^/]+$/);
 const logIds = z.object({ ids: z.array(log) });
 const memberName = z.object({ memberId: z.string(), instanceId: z.string().optional() });
 const claim = memberName.extend({ generation: z.number() });
+const topics = z.array(z.string()).readonly();
+const partitions = z.array(z.number()).readonly();
 const join = z.object({
   memberId: z.string(),
   newMemberId: z.string(),
   confirmsId: z.boolean(),
   profile: profileRecord,
+  owned: z
+    .array(z.object({ topic: z.string(), partitions }))
+    .readonly()
+    .optional(),
+});
+const memberHeartbeat = memberName.extend({
+  epoch: z.number(),
+  sender: z.object({ sessionTimeoutMs: z.number(), clientId: z.string(), host: z.string(), subject: z.string() }),
+  rebalanceTimeoutMs: z.number().optional(),
+  assignor: z.enum(assignors).optional(),
+  topics: topics.optional(),
+  pattern: z.string().optional(),
+  matches: z.object({ pattern: z.string(), topics }).optional(),
+  owned: z
+    .array(z.object({ topicId: z.string(), partitions }))
+    .readonly()
+    .optional(),
 });
 const sync = claim.extend({ protocolType: z.string().optional(), protocol: z.string().optional() });
 const commit = z.object({ log, offset: z.number(), metadata: z.string() });
@@ -58,6 +77,9 @@ const methods = {
     ({ kafka }, input, signal) => kafka.sync(input.group, { ...input.sync, shares: new Map(input.shares) }, signal),
   ),
   heartbeat: method(z.object({ group, claim }), ({ kafka }, input) => kafka.heartbeat(input.group, input.claim)),
+  memberHeartbeat: method(z.object({ group, heartbeat: memberHeartbeat }), ({ kafka }, input) =>
+    kafka.memberHeartbeat(input.group, input.heartbeat),
+  ),
   leave: method(z.object({ group, members: z.array(memberName).readonly() }), async ({ kafka }, input) => {
     const refusals = await kafka.leave(input.group, input.members);
     return refusals.map((refusal) => (refusal === undefined ? null : fieldsOf(refusal)));
@@ -65,7 +87,9 @@ const methods = {
   commit: method(z.object({ group, claim, commits: z.array(commit).readonly() }), ({ kafka }, input) =>
     kafka.commit(input.group, input.claim, input.commits),
   ),
-  committed: method(z.object({ group }), async ({ kafka }, input) => [...(await kafka.committed(input.group))]),
+  committed: method(z.object({ group, reader: claim.optional() }), async ({ kafka }, input) => [
+    ...(await kafka.committed(input.group, input.reader)),
+  ]),
   deleteOffsets: method(
     z.object({ group, logs: z.array(z.object({ topic: z.string(), log })).readonly() }),
     async ({ kafka }, input) => [...(await kafka.deleteOffsets(input.group, input.logs))],
@@ -122,12 +146,13 @@ export function remoteKafkaCoordinator(send: SendKafkaCall): KafkaCoordinator {
       join: (name, request) => ask('join', { group: name, join: request }),
       sync: (name, { shares, ...request }) => ask('sync', { group: name, sync: request, shares: [...shares] }),
       heartbeat: (name, member) => ask('heartbeat', { group: name, claim: member }),
+      memberHeartbeat: (name, heartbeat) => ask('memberHeartbeat', { group: name, heartbeat }),
       leave: async (name, members) => {
         const refusals = await ask('leave', { group: name, members });
         return refusals.map((each) => (each === null ? undefined : new GroupRefusal(each.code, each.message)));
       },
       commit: (name, member, commits) => ask('commit', { group: name, claim: member, commits }),
-      committed: async (name) => new Map(await ask('committed', { group: name })),
+      committed: async (name, reader) => new Map(await ask('committed', { group: name, reader })),
       deleteOffsets: async (name, logs) => new Set(await ask('deleteOffsets', { group: name, logs })),
       describe: (name) => ask('describe', { group: name }),
     },

@@ -3,7 +3,9 @@ import type { IndexedLog, LogIndex } from '../logs/log-index.js';
 import type { Rounds } from '../rounds/rounds.js';
 import type { Group } from '../state/group.js';
 import { type Reply, unknownMember } from '../state/kafka-members.js';
+import { topicsOf } from '../state/kafka-plan.js';
 import {
+  type Assigned,
   type Commit,
   GroupRefusal,
   type Joined,
@@ -11,7 +13,9 @@ import {
   jsonBytesOf,
   kafkaLimits,
   type MemberClaim,
+  type MemberHeartbeat,
   type MemberName,
+  memberEpochs,
   type Roster,
   type Synced,
   type SyncRequest,
@@ -51,7 +55,7 @@ interface KafkaStep<Answer> {
  */
 export class KafkaGroups {
   readonly #with: KafkaGroupsComponents;
-  /** The joins and syncs that wait, by their tickets. */
+  /** The requests that wait for a reply, by their tickets. */
   readonly #waiting: Map<number, (answer: Reply['answer']) => void> = new Map();
   readonly #timers: Map<string, Timer> = new Map();
   #tickets = 0;
@@ -83,6 +87,27 @@ export class KafkaGroups {
 
   heartbeat(name: string, claim: MemberClaim): Promise<void> {
     return this.#run(name, { change: (group, nowMs) => existing(group).kafka.heartbeat(claim, nowMs) });
+  }
+
+  /**
+   * The request of the new protocol. Call it only after all nodes can read its rosters.
+   *
+   * @returns also a number that changes with the catalog, so that patterns can be matched again
+   */
+  async memberHeartbeat(
+    name: string,
+    request: MemberHeartbeat,
+  ): Promise<Assigned & { readonly catalogChanges: number }> {
+    const isJoin = request.epoch === memberEpochs.joining;
+    const assigned = await this.#ask<Assigned>(name, undefined, {
+      isCreating: isJoin,
+      growth: (group) => memberGrowth(group, group.kafka.growthBy(request)),
+      send: (group, ticket, nowMs) => {
+        if (isJoin) takeFromNativeMembers(group, nowMs, 'INCONSISTENT_GROUP_PROTOCOL');
+        group.kafka.memberHeartbeat(request, ticket, nowMs);
+      },
+    });
+    return { ...assigned, catalogChanges: this.#with.index.changes };
   }
 
   /** @returns for each member why it could not leave */
@@ -118,17 +143,30 @@ export class KafkaGroups {
         const group = existing(found);
         // Kafka's answer to a commit from outside a group that has members.
         takeFromNativeMembers(group, nowMs, 'UNKNOWN_MEMBER_ID');
-        group.kafka.requireCommitter(claim, nowMs);
+        group.kafka.requireCommitter(
+          claim,
+          nowMs,
+          commits.map(({ log }) => log),
+        );
         for (const commit of commits) group.commit(commit);
         noteUse(group, this.#with.clock.wallMs());
       },
     });
   }
 
-  /** The offsets of a group by the ids of the logs. A group that does not exist has none. */
-  async committed(name: string): Promise<ReadonlyMap<string, Committed>> {
+  /**
+   * The offsets of a group by the ids of the logs. A group that does not exist has none.
+   *
+   * @param reader a member with the new protocol, whose epoch is checked
+   */
+  async committed(name: string, reader?: MemberClaim): Promise<ReadonlyMap<string, Committed>> {
     const { index } = this.#with;
-    const cursors = await this.#run(name, { change: (group) => [...(group?.cursors ?? [])] });
+    const cursors = await this.#run(name, {
+      change: (group) => {
+        if (reader !== undefined) group?.kafka.requireReader(reader);
+        return [...(group?.cursors ?? [])];
+      },
+    });
     return new Map(
       cursors.map(([log, { cursor, metadata = '' }]) => [
         log,
@@ -154,7 +192,7 @@ export class KafkaGroups {
         if (members.length > 0 && protocolType !== 'consumer') {
           throw new GroupRefusal('NON_EMPTY_GROUP', 'the group has members: stop them first');
         }
-        const subscribed = new Set(members.flatMap(({ profile }) => profile.topics));
+        const subscribed = new Set(members.flatMap(({ profile }) => topicsOf(profile)));
         for (const { topic, log } of logs) if (!subscribed.has(topic)) group.commit({ log, offset: -1, metadata: '' });
         return subscribed;
       },
@@ -209,7 +247,7 @@ export class KafkaGroups {
   }
 
   /** Runs a request whose reply may come in a later round. */
-  async #ask<Answer extends Joined | Synced>(
+  async #ask<Answer extends Joined | Synced | Assigned>(
     name: string,
     signal: AbortSignal | undefined,
     step: Omit<KafkaStep<void>, 'change'> & { readonly send: (group: Group, ticket: number, nowMs: number) => void },
@@ -269,7 +307,9 @@ function rosterOf(group: Group, nowMs: number): Roster {
       ...{ clientId: 'commitlog', host: report?.host ?? '', subject: '' },
     },
   }));
-  return members.length === 0 ? group.kafka.roster : { ...group.kafka.roster, phase: 'stable', members };
+  return members.length === 0
+    ? group.kafka.roster
+    : { ...group.kafka.roster, phase: 'stable', assignor: undefined, members };
 }
 
 /** Takes the logs from members of the SDK that have expired. @throws `code` if one is alive */

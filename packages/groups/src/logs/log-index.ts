@@ -10,6 +10,7 @@ import {
 import type { SystemStore } from '@commitlog/cluster';
 import { type KeyValue, KvError } from '@commitlog/kv';
 import { type Clock, type Logger, sleep, Wakeup } from '@commitlog/runtime';
+import { partitionKey, type Topic } from '../state/kafka-holdings.js';
 
 /** A log that exists, as groups need to know it. */
 export interface IndexedLog {
@@ -24,6 +25,8 @@ export interface IndexedLog {
   /** The name of the partitioned log that it belongs to, and the number of its partitions. */
   readonly partitioned?: string | undefined;
   readonly partitions?: number | undefined;
+  /** The id of that partitioned log, and its own number there. */
+  readonly place?: { readonly of: string; readonly index: number } | undefined;
   readonly isCompacted?: boolean;
   /** Changes when the log is recovered. */
   readonly recovery?: string | undefined;
@@ -61,9 +64,15 @@ export class LogIndex {
   readonly #named: Map<string, Set<string>> = new Map([[defaultLog, new Set([ofDefault.id])]]);
   readonly #closed = new AbortController();
   #loaded: Promise<void> | undefined;
+  #changes = 0;
 
   constructor(components: LogIndexComponents) {
     this.#with = components;
+  }
+
+  /** Rises when a log is created, changed or deleted. */
+  get changes(): number {
+    return this.#changes;
   }
 
   get(id: string): IndexedLog | undefined {
@@ -73,6 +82,18 @@ export class LogIndex {
   /** The log with a name, or the partitions of the partitioned log with it. */
   named(name: string): readonly IndexedLog[] {
     return Array.from(this.#named.get(name) ?? [], (id) => this.#logs.get(id)!);
+  }
+
+  /** What a name stands for in Kafka's protocol. Takes constant time. */
+  topicOf(name: string): Topic | undefined {
+    const [first = ''] = name.includes('/') ? [] : (this.#named.get(name) ?? []);
+    const log = this.#logs.get(first);
+    return log && { id: log.place?.of ?? log.id, partitions: log.partitions ?? 1 };
+  }
+
+  partitionKeyOf(id: string): string | undefined {
+    const log = this.#logs.get(id);
+    return log && partitionKey(log.place?.of ?? id, log.place?.index ?? 0);
   }
 
   /** The first partition that a partitioned log lacks. Takes constant time if there is none. */
@@ -178,12 +199,14 @@ export class LogIndex {
         deadLettersOf,
         partitioned: partitionedNameOf(log),
         partitions: log.partition?.count,
+        place: log.partition,
         isCompacted: log.settings.compaction !== undefined,
         recovery,
       });
     }
     for (const name of namesOf(this.#logs.get(id)))
       this.#named.set(name, (this.#named.get(name) ?? new Set<string>()).add(id));
+    this.#changes += 1;
     this.#with.onChange(id);
     if (current === undefined) this.#with.onPurged(id);
   }

@@ -44,7 +44,7 @@ export interface RoundsComponents {
   readonly store: SystemStore;
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly index: Pick<LogIndex, 'get'>;
+  readonly index: Pick<LogIndex, 'get' | 'topicOf' | 'partitionKeyOf'>;
   /** Whether all nodes can read cursors that are stored together. Default: true. */
   readonly isUpgraded?: () => boolean;
   /** Whether all nodes can read the names of Kafka's groups. Default: true. */
@@ -293,7 +293,7 @@ export class Rounds {
   /** Reads a group into memory. @returns why it cannot be created */
   async #load(name: string, creator: Waiting | undefined): Promise<ApiError | undefined> {
     if (this.#groups.has(name)) return undefined;
-    const { store, clock, memberTimeoutMs = memberTimeoutMsDefault } = this.#with;
+    const { store, clock, index, memberTimeoutMs = memberTimeoutMsDefault } = this.#with;
     const found = await store.get(groupKeys.group(name));
     if (found === undefined && creator === undefined) return undefined;
     if (found === undefined && !isNativeGroupName(name) && this.#with.hasKafka?.() === false) return notUpgraded(name);
@@ -308,7 +308,7 @@ export class Rounds {
     const createdMs = clock.wallMs();
     const record = found ? decodeGroup(found) : { createdMs, ...(creator?.isKafka && { kafkaUsedMs: createdMs }) };
     const createRevision = found?.createRevision ?? (await this.#office.write([putRecord(name, record)]));
-    const group = new Group({ name, record, createRevision }, stored, clock.monotonicMs(), memberTimeoutMs);
+    const group = new Group({ name, record, createRevision }, stored, clock.monotonicMs(), memberTimeoutMs, index);
     for (const log of stored.cursors.keys()) if (await this.#isPurged(log)) group.forget(log);
     this.#groups.set(name, group);
     return undefined;

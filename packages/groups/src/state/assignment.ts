@@ -5,17 +5,23 @@ export interface Candidate {
   readonly logs: ReadonlySet<string>;
 }
 
+/** {@link assign} only asks about single logs. */
+interface Reader {
+  readonly id: string;
+  readonly logs: Pick<Candidate['logs'], 'has'>;
+}
+
 export interface AssignmentInit {
   /** Logs that at least one candidate reads. */
   readonly logs: Iterable<string>;
-  readonly candidates: readonly Candidate[];
+  readonly candidates: readonly Reader[];
   /** The member that has a log, or is about to get it. It need not be a candidate. */
   readonly ownerOf: (log: string) => string | undefined;
   /** Whether logs may move from one candidate to another. Otherwise only free logs are assigned. */
   readonly canMove: boolean;
 }
 
-interface Share extends Candidate {
+interface Share extends Reader {
   readonly has: string[];
 }
 

@@ -1,6 +1,6 @@
 import type { KeyValue } from '@commitlog/kv';
 import * as z from 'zod';
-import type { Profile, Roster, Share } from './kafka-protocol.js';
+import { assignors, type Profile, type Roster, type Share } from './kafka-protocol.js';
 import type { SupersededLetters } from './superseded-letters.js';
 
 /** Keys in the store of the system group. */
@@ -226,18 +226,36 @@ export const profileRecord: z.ZodType<Profile> = z.looseObject({
   clientId: z.string(),
   host: z.string(),
   subject: z.string(),
+  assignor: z.enum(assignors).optional(),
+  pattern: z.string().optional(),
+  matched: z.array(z.string()).optional(),
 });
 export const shareRecord: z.ZodType<Share> = z.looseObject({
   assignment: z.string(),
   partitions: z.array(z.object({ topic: z.string(), partitions: z.array(z.number()) })),
 });
+const holdingRecord = z.object({
+  topic: z.string(),
+  topicId: z.string(),
+  partitions: z.array(z.number()),
+  revoked: z.array(z.number()),
+});
+const memberRecord = z.object({
+  id: z.string(),
+  profile: profileRecord,
+  share: shareRecord.optional(),
+  epoch: z.number().optional(),
+  previousEpoch: z.number().optional(),
+  holdings: z.array(holdingRecord).optional(),
+});
 const rosterRecord = z.object({
   phase: z.enum(['empty', 'joining', 'assigning', 'stable']),
   generation: z.number(),
+  assignor: z.enum(assignors).optional(),
   protocolType: z.string(),
   protocol: z.string(),
   leader: z.string(),
-  members: z.array(z.object({ id: z.string(), profile: profileRecord, share: shareRecord.optional() })),
+  members: z.array(memberRecord),
 });
 /** For each log its epoch, its cursor, and the number of skipped records. */
 const latestRecord = z.record(z.string(), z.tuple([z.number(), z.number(), z.number()]));

@@ -1,4 +1,5 @@
 import {
+  type Assigned,
   GroupRefusal,
   type Joined,
   type JoinRequest,
@@ -20,10 +21,10 @@ const initialDelayMs = 250;
 /** How long a client may take to join with the id that it was given, in ms. */
 const offerMs = 30_000;
 
-/** The answer to a join or sync. The caller has chosen the ticket. */
+/** The answer to a join, a sync or a new heartbeat. The caller has chosen the ticket. */
 export interface Reply {
   readonly ticket: number;
-  readonly answer: Joined | Synced | GroupRefusal;
+  readonly answer: Joined | Synced | Assigned | GroupRefusal;
 }
 
 interface Member {
@@ -31,6 +32,8 @@ interface Member {
   profile: Profile;
   profileBytes: number;
   share: Share | undefined;
+  /** Its own generation, from the time when the coordinator assigned. */
+  epoch: number | undefined;
   heardMs: number;
   /** Its request that waits: a join while the group is `joining`, a sync while `assigning`. */
   ticket: number | undefined;
@@ -90,7 +93,7 @@ export class KafkaMembers {
     return {
       ...{ phase: this.#phase, generation: this.#generation, leader: this.#leader },
       ...{ protocolType: this.#protocolType, protocol: this.#protocol },
-      members: Array.from(this.#members.values(), ({ id, profile, share }) => ({ id, profile, share })),
+      members: Array.from(this.#members.values(), ({ id, profile, share, epoch }) => ({ id, profile, share, epoch })),
     };
   }
 
@@ -172,6 +175,11 @@ export class KafkaMembers {
     if (this.#phase === 'assigning') throw rebalancing();
   }
 
+  /** Makes the members that wait for a reply join again. */
+  interrupt(nowMs: number): void {
+    for (const member of this.#members.values()) this.#reply(member, rebalancing(), nowMs);
+  }
+
   /** Removes silent and late members, and completes the joins if it can. */
   settle(nowMs: number): void {
     for (const [id, endMs] of this.#offers) if (endMs <= nowMs) this.#offers.delete(id);
@@ -211,29 +219,14 @@ export class KafkaMembers {
   }
 
   #requireFit({ memberId, profile }: JoinRequest, known: Member | undefined): void {
-    const { min, max } = kafkaLimits.sessionTimeoutMs;
-    if (profile.sessionTimeoutMs < min || profile.sessionTimeoutMs > max) {
-      const message = `expected session.timeout.ms from ${min} to ${max}, got ${profile.sessionTimeoutMs}`;
-      throw new GroupRefusal('INVALID_SESSION_TIMEOUT', message);
-    }
-    const names = [profile.protocolType, ...profile.protocols.map(({ name }) => name)];
-    if (names.some(({ length }) => length === 0 || length > kafkaLimits.nameCharacters)) {
-      const message = `expected 1 to ${kafkaLimits.nameCharacters} characters for the name and type of a protocol`;
-      throw new GroupRefusal('INCONSISTENT_GROUP_PROTOCOL', message);
-    }
     const others = [...this.#members.values()].filter((member) => member !== known);
     const bytes = others.reduce((sum, { profileBytes }) => sum + profileBytes, jsonBytesOf(profile));
     const isFull = memberId === '' && known === undefined && others.length + this.#offers.size >= kafkaLimits.members;
-    if (isFull || bytes > kafkaLimits.profilesBytes) {
-      const message = `a group has at most ${kafkaLimits.members} members, whose subscriptions have at most ${kafkaLimits.profilesBytes} bytes: use several groups`;
-      throw new GroupRefusal('GROUP_MAX_SIZE_REACHED', message);
-    }
-    const profiles = [profile, ...others.map((member) => member.profile)];
-    const isSameType = profiles.every(({ protocolType }) => protocolType === profile.protocolType);
-    if (!isSameType || commonProtocols(profiles).size === 0) {
-      const message = 'expected an assignor that all members support: check partition.assignment.strategy';
-      throw new GroupRefusal('INCONSISTENT_GROUP_PROTOCOL', message);
-    }
+    requireCompatible(
+      profile,
+      others.map((member) => member.profile),
+    );
+    if (isFull || bytes > kafkaLimits.profilesBytes) throw tooLarge();
   }
 
   /** Whether a member that joins again can continue in the present generation. */
@@ -251,8 +244,8 @@ export class KafkaMembers {
     return isSame(profile.protocols, before.protocols) && (this.#phase === 'assigning' || id !== this.#leader);
   }
 
-  #add({ id, profile, share }: KafkaMember, nowMs: number): Member {
-    const member = { id, profile, profileBytes: jsonBytesOf(profile), share, heardMs: nowMs, ticket: undefined };
+  #add({ id, profile, share, epoch }: KafkaMember, nowMs: number): Member {
+    const member = { id, profile, profileBytes: jsonBytesOf(profile), share, epoch, heardMs: nowMs, ticket: undefined };
     this.#members.set(id, member);
     return member;
   }
@@ -277,7 +270,7 @@ export class KafkaMembers {
   #rebalance(nowMs: number): void {
     if (this.#phase === 'joining') return;
     if (this.#phase === 'empty') this.#gatheredMs = nowMs + initialDelayMs;
-    for (const member of this.#members.values()) this.#reply(member, rebalancing(), nowMs);
+    this.interrupt(nowMs);
     this.#enter('joining', nowMs);
   }
 
@@ -293,7 +286,7 @@ export class KafkaMembers {
     this.#protocol = electProtocol(members.map(({ profile }) => profile));
     this.#leader = (joined.find(({ id }) => id === this.#leader) ?? joined[0])?.id ?? '';
     this.#enter(members.length === 0 ? 'empty' : 'assigning', nowMs);
-    for (const member of members) member.share = undefined;
+    for (const member of members) [member.share, member.epoch] = [undefined, undefined];
     for (const member of joined) this.#reply(member, this.#joined(member, this.#leader), nowMs);
   }
 
@@ -348,8 +341,9 @@ export class KafkaMembers {
   /** The member of the present generation that sends a request. Extends its session. */
   #current(claim: MemberClaim, nowMs: number): Member {
     const member = this.#named(claim);
-    if (claim.generation !== this.#generation) {
-      const message = `expected the generation ${this.#generation}, got ${claim.generation}: join again`;
+    const generation = member.epoch ?? this.#generation;
+    if (claim.generation !== generation) {
+      const message = `expected the generation ${generation}, got ${claim.generation}: join again`;
       throw new GroupRefusal('ILLEGAL_GENERATION', message);
     }
     member.heardMs = nowMs;
@@ -379,6 +373,26 @@ export class KafkaMembers {
   }
 }
 
+/** @throws GroupRefusal unless a classic member can be in one group with these others */
+export function requireCompatible(profile: Profile, others: readonly Profile[]): void {
+  const { min, max } = kafkaLimits.sessionTimeoutMs;
+  if (profile.sessionTimeoutMs < min || profile.sessionTimeoutMs > max) {
+    const message = `expected session.timeout.ms from ${min} to ${max}, got ${profile.sessionTimeoutMs}`;
+    throw new GroupRefusal('INVALID_SESSION_TIMEOUT', message);
+  }
+  const names = [profile.protocolType, ...profile.protocols.map(({ name }) => name)];
+  if (names.some(({ length }) => length === 0 || length > kafkaLimits.nameCharacters)) {
+    const message = `expected 1 to ${kafkaLimits.nameCharacters} characters for the name and type of a protocol`;
+    throw new GroupRefusal('INCONSISTENT_GROUP_PROTOCOL', message);
+  }
+  const profiles = [profile, ...others];
+  const isSameType = profiles.every(({ protocolType }) => protocolType === profile.protocolType);
+  if (!isSameType || commonProtocols(profiles).size === 0) {
+    const message = 'expected an assignor that all members support: check partition.assignment.strategy';
+    throw new GroupRefusal('INCONSISTENT_GROUP_PROTOCOL', message);
+  }
+}
+
 function sessionEndOf({ heardMs, profile }: Member): number {
   return heardMs + profile.sessionTimeoutMs;
 }
@@ -403,7 +417,12 @@ function isSame(one: unknown, other: unknown): boolean {
   return JSON.stringify(one) === JSON.stringify(other);
 }
 
-function rebalancing(): GroupRefusal {
+export function tooLarge(): GroupRefusal {
+  const message = `a group has at most ${kafkaLimits.members} members, whose subscriptions have at most ${kafkaLimits.profilesBytes} bytes: use several groups`;
+  return new GroupRefusal('GROUP_MAX_SIZE_REACHED', message);
+}
+
+export function rebalancing(): GroupRefusal {
   return new GroupRefusal('REBALANCE_IN_PROGRESS', 'the group is rebalancing: join again');
 }
 
@@ -411,6 +430,6 @@ export function unknownMember(): GroupRefusal {
   return new GroupRefusal('UNKNOWN_MEMBER_ID', 'the group has no such member: join again without a member id');
 }
 
-function fenced(): GroupRefusal {
+export function fenced(): GroupRefusal {
   return new GroupRefusal('FENCED_INSTANCE_ID', 'another process has joined with this group.instance.id');
 }

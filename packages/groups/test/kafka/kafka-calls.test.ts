@@ -3,7 +3,7 @@ import { expect, it, vi } from 'vitest';
 import { answerKafkaCall, type KafkaCoordinator, remoteKafkaCoordinator } from '../../src/kafka/kafka-calls.js';
 import { GroupRefusal } from '../../src/state/kafka-protocol.js';
 import { TestGroups } from '../groups.js';
-import { joinRequest } from '../kafka-requests.js';
+import { heartbeatRequest, joinRequest } from '../kafka-requests.js';
 
 const { signal } = new AbortController();
 const principal = { kind: 'client', subject: 'root' } as const;
@@ -36,6 +36,8 @@ async function outcomesOn(reach: (local: KafkaCoordinator) => KafkaCoordinator):
     withoutOffsets: () => kafka.committed(group),
     delete: () => administration.delete({ group }, principal),
     deleted: () => kafka.describe(group),
+    assigned: () => kafka.memberHeartbeat(group, heartbeatRequest('c', { topics: [] })),
+    stale: () => kafka.committed(group, { memberId: 'c', generation: 7 }),
   };
   const outcomes: Record<string, unknown> = {};
   for (const [name, request] of Object.entries<() => Promise<unknown>>(requests)) {

@@ -1,0 +1,106 @@
+import type { Mutant } from '@commitlog/simulation/mutants';
+
+const [members, holdings] = ['state/assigned-members.ts', 'state/kafka-holdings.ts'];
+
+/** The planted bugs for `group.protocol=consumer`, and for the change between the protocols. */
+export const assignedMutants: readonly Mutant[] = [
+  {
+    name: 'granted-while-owned',
+    trap: 'a member gets a partition that another one still reads',
+    patches: [{ file: holdings, find: 'wanted.filter(({ key }) => !this.#owners.has(key))', replace: 'wanted' }],
+  },
+  {
+    name: 'released-without-a-report',
+    trap: 'a revoked partition is free although its owner still names it',
+    patches: [{ file: holdings, find: '!owns(partitions.get(key)!)', replace: 'true' }],
+  },
+  {
+    name: 'silence-releases',
+    trap: 'a heartbeat that leaves out the partitions counts as their release',
+    patches: [
+      {
+        file: members,
+        find: 'owns !== undefined && holdings.release(member, owns)',
+        replace: 'holdings.release(member, owns ?? (() => false))',
+      },
+    ],
+  },
+  {
+    name: 'epoch-not-checked-in-commits',
+    trap: 'a late commit of a former owner overwrites the progress of the next one',
+    patches: [{ file: members, find: 'if (epoch === member.epoch && !isAway(member)) return;', replace: 'return;' }],
+  },
+  {
+    name: 'crossing-commit-refused',
+    trap: 'a commit fails because a heartbeat has just raised the epoch',
+    patches: [{ file: members, find: 'epoch === member.previousEpoch && logs.every(isKept)', replace: 'false' }],
+  },
+  {
+    name: 'previous-epoch-commits-anything',
+    trap: 'a late commit counts for a partition that the member has released',
+    patches: [{ file: members, find: ' && logs.every(isKept)', replace: '' }],
+  },
+  {
+    name: 'lost-answer-fences',
+    trap: 'a member loses its partitions because it has missed one answer',
+    patches: [{ file: members, find: ' && epoch !== known!.previousEpoch', replace: '' }],
+  },
+  {
+    name: 'steps-not-stored',
+    trap: 'a successor does not know the epochs and partitions of the members',
+    patches: [
+      {
+        file: members,
+        find: '    member.epoch = this.#generation;\n    this.#isChanged = true;',
+        replace: '    member.epoch = this.#generation;',
+      },
+    ],
+  },
+  {
+    name: 'successor-forgets-revocations',
+    trap: 'a successor gives away the partitions that members are still giving up',
+    patches: [{ file: holdings, find: 'of [...partitions, ...revoked])', replace: 'of partitions)' }],
+  },
+  {
+    name: 'revocation-without-timeout',
+    trap: 'a member that never gives a partition up keeps it from the others',
+    patches: [{ file: members, find: 'askedMs + patienceMs', replace: 'Number.POSITIVE_INFINITY' }],
+  },
+  {
+    name: 'static-member-leaves',
+    trap: 'the restart of a static member moves partitions',
+    patches: [
+      {
+        file: members,
+        find: 'epoch === memberEpochs.away && member.profile.instanceId !== undefined',
+        replace: 'false',
+      },
+    ],
+  },
+  {
+    name: 'instance-taken-while-in-use',
+    trap: 'a second process takes the partitions of a static member that is running',
+    patches: [{ file: members, find: 'former === undefined || isAway(former)', replace: 'true' }],
+  },
+  {
+    name: 'classic-owners-not-awaited',
+    trap: 'the first member with the new protocol gets the partitions of classic members',
+    patches: [{ file: members, find: 'isReported: holdings !== undefined', replace: 'isReported: true' }],
+  },
+  {
+    name: 'classic-members-not-told',
+    trap: 'a classic member never learns that it has partitions to give up or to get',
+    patches: [{ file: members, find: '!this.#holdings.shouldJoin(member)', replace: 'true' }],
+  },
+  {
+    name: 'never-classic-again',
+    trap: 'after a rollback, the assignor of the classic members stays unused',
+    patches: [{ file: 'state/kafka-clients.ts', find: 'present.hasOnlyClassic', replace: 'false' }],
+  },
+  {
+    name: 'assigned-joins-native-members',
+    isRare: true,
+    trap: 'a client with the new protocol joins while a member of the SDK has the logs',
+    patches: [{ file: 'kafka/kafka-groups.ts', find: 'if (isJoin) takeFrom', replace: 'if (false) takeFrom' }],
+  },
+];

@@ -1,0 +1,138 @@
+import { AssignedMembers, requireAssignable } from './assigned-members.js';
+import type { Topics } from './kafka-holdings.js';
+import { emptyRoster, KafkaMembers, type Reply, unknownMember } from './kafka-members.js';
+import {
+  type JoinRequest,
+  jsonBytesOf,
+  type MemberClaim,
+  type MemberHeartbeat,
+  type MemberName,
+  memberEpochs,
+  type Roster,
+  type SyncRequest,
+} from './kafka-protocol.js';
+
+/**
+ * The Kafka clients in one group, with either protocol. While one of them has the new protocol, the
+ * coordinator assigns the partitions of all. Otherwise their leader does. So a rolling restart can
+ * change the protocol in both directions.
+ */
+export class KafkaClients {
+  readonly #topics: Topics;
+  #members: KafkaMembers | AssignedMembers;
+  /** Those of the former protocol. */
+  #replies: Reply[] = [];
+  #isSwitched = false;
+
+  /** @param nowMs the members in the roster have a full session from now on */
+  constructor(roster: Roster, topics: Topics, nowMs: number) {
+    this.#topics = topics;
+    this.#members =
+      roster.assignor === undefined ? new KafkaMembers(roster, nowMs) : new AssignedMembers(roster, topics, nowMs);
+  }
+
+  get size(): number {
+    return this.#members.size;
+  }
+
+  /** Whether it has no members, and expects none. */
+  get isIdle(): boolean {
+    return this.#members.isIdle;
+  }
+
+  get roster(): Roster {
+    return this.#members.roster;
+  }
+
+  /** When {@link settle} has work without a request; infinite if nothing depends on the time. */
+  get dueMs(): number {
+    return this.#members.dueMs;
+  }
+
+  /** By how many bytes a request would enlarge the roster. */
+  growthBy(request: JoinRequest | MemberHeartbeat): number {
+    if (this.#members instanceof AssignedMembers) return this.#members.growthBy(request);
+    return 'profile' in request ? this.#members.growthBy(request) : jsonBytesOf(request);
+  }
+
+  growthByShares(shares: SyncRequest['shares']): number {
+    return this.#members instanceof KafkaMembers ? this.#members.growthByShares(shares) : 0;
+  }
+
+  join(request: JoinRequest, ticket: number, nowMs: number): void {
+    if (this.#members instanceof AssignedMembers && this.#members.isIdle) this.#becomeClassic(nowMs);
+    this.#members.join(request, ticket, nowMs);
+  }
+
+  sync(request: SyncRequest, ticket: number, nowMs: number): void {
+    this.#members.sync(request, ticket, nowMs);
+  }
+
+  heartbeat(claim: MemberClaim, nowMs: number): void {
+    this.#members.heartbeat(claim, nowMs);
+  }
+
+  leave(name: MemberName, nowMs: number): void {
+    this.#members.leave(name, nowMs);
+  }
+
+  /** @param logs the ids of the logs whose offsets it commits */
+  requireCommitter(claim: MemberClaim, nowMs: number, logs: readonly string[]): void {
+    this.#members.requireCommitter(claim, nowMs, logs);
+  }
+
+  /** Only the new protocol checks a member that reads offsets. */
+  requireReader(claim: MemberClaim): void {
+    if (this.#members instanceof AssignedMembers) this.#members.requireReader(claim);
+  }
+
+  memberHeartbeat(request: MemberHeartbeat, ticket: number, nowMs: number): void {
+    const present = this.#members;
+    if (present instanceof AssignedMembers) {
+      present.memberHeartbeat(request, ticket, nowMs);
+      return;
+    }
+    if (request.epoch !== memberEpochs.joining) throw unknownMember();
+    const { roster } = present;
+    for (const { profile } of roster.members) requireAssignable(profile);
+    const next = new AssignedMembers(roster, this.#topics, nowMs);
+    // First, so that a refusal leaves the group as it is.
+    next.memberHeartbeat(request, ticket, nowMs);
+    present.interrupt(nowMs);
+    this.#switchTo(next);
+  }
+
+  settle(nowMs: number): void {
+    const present = this.#members;
+    present.settle(nowMs);
+    if (present instanceof AssignedMembers && !present.isIdle && present.hasOnlyClassic) this.#becomeClassic(nowMs);
+  }
+
+  /** The roster, if it has changed since the last call. */
+  takeChange(): Roster | undefined {
+    const changed = this.#members.takeChange() ?? (this.#isSwitched ? this.#members.roster : undefined);
+    this.#isSwitched = false;
+    return changed;
+  }
+
+  /** The replies since the last call. Send them after the roster is stored. */
+  takeReplies(): readonly Reply[] {
+    return [...this.#replies.splice(0), ...this.#members.takeReplies()];
+  }
+
+  /** The members keep their epochs until the rebalance ends, so that they can commit before it. */
+  #becomeClassic(nowMs: number): void {
+    const { generation, protocolType, members } = this.#members.roster;
+    const roster: Roster = {
+      ...{ ...emptyRoster, generation, protocolType, phase: members.length === 0 ? 'empty' : 'joining' },
+      members: members.map(({ id, profile, epoch }) => ({ id, profile, epoch })),
+    };
+    this.#switchTo(new KafkaMembers(roster, nowMs));
+  }
+
+  #switchTo(next: KafkaMembers | AssignedMembers): void {
+    this.#replies.push(...this.#members.takeReplies());
+    this.#members = next;
+    this.#isSwitched = true;
+  }
+}
