@@ -1,7 +1,14 @@
 import type { groupsV1 } from '@commitlog/api';
 import type { Permissions } from '@commitlog/broker';
-import { type KafkaCoordinator, metadataOf, type Phase, type Roster } from '@commitlog/groups/internal';
-import { errorCodes, type Handlers, type ResponseOf } from '@commitlog/kafka';
+import {
+  type KafkaCoordinator,
+  metadataOf,
+  type Phase,
+  type Roster,
+  topicsOf,
+  withoutRevoked,
+} from '@commitlog/groups/internal';
+import { encodeAssignment, encodeSubscription, errorCodes, type Handlers, type ResponseOf } from '@commitlog/kafka';
 import { groupOperations } from './authorized-operations.js';
 import type { KafkaClient } from './client.js';
 import { GroupCalls, type GroupComponents } from './group-calls.js';
@@ -21,7 +28,7 @@ export function groupAdministrationHandlers(client: KafkaClient, components: Gro
   const { caller } = client;
   const { permissions } = client.session;
   return {
-    async ListGroups({ statesFilter }) {
+    async ListGroups({ statesFilter, typesFilter }) {
       try {
         if (!calls.listsGroups) {
           // Without a coordinator, an empty list would be wrong.
@@ -31,11 +38,12 @@ export function groupAdministrationHandlers(client: KafkaClient, components: Gro
         const rosters = await calls
           .coordinator()
           .administration.rosters((name) => permissions.mayUseGroup('any', name));
-        const wanted = new Set(statesFilter.map((state) => state.toLowerCase()));
-        const groups = Array.from(rosters, ([groupId, { phase, protocolType }]) => {
-          return { groupId, protocolType, groupState: states[phase] };
-        });
-        return { groups: groups.filter(({ groupState }) => wanted.size === 0 || wanted.has(groupState.toLowerCase())) };
+        const groups = Array.from(rosters, ([groupId, roster]) => ({
+          ...{ groupId, protocolType: roster.protocolType, groupState: stateOf(roster) },
+          groupType: roster.assignor === undefined ? 'classic' : 'consumer',
+        }));
+        const [hasState, hasType] = [filterOf(statesFilter), filterOf(typesFilter)];
+        return { groups: groups.filter(({ groupState, groupType }) => hasState(groupState) && hasType(groupType)) };
       } catch (error) {
         calls.errorOf(error);
         return { errorCode: errorCodes.COORDINATOR_NOT_AVAILABLE };
@@ -66,6 +74,16 @@ export function groupAdministrationHandlers(client: KafkaClient, components: Gro
   };
 }
 
+export function stateOf({ phase, assignor }: Pick<Roster, 'phase' | 'assignor'>): string {
+  return assignor !== undefined && phase === 'assigning' ? 'Reconciling' : states[phase];
+}
+
+/** An empty list accepts all. */
+function filterOf(names: readonly string[]): (name: string) => boolean {
+  const wanted = new Set(names.map((name) => name.toLowerCase()));
+  return (name) => wanted.size === 0 || wanted.has(name.toLowerCase());
+}
+
 /**
  * The logs to which a deletion is limited. The coordinator knows only the subject, so this node
  * checks the token. `admin` for a name without `group:` needs no permission for the logs.
@@ -90,11 +108,12 @@ function descriptionOf(roster: Roster | undefined): Description {
   const bytesOf = (base64: string | undefined): Buffer => Buffer.from((phase === 'stable' && base64) || '', 'base64');
   return {
     ...{ groupState: states[phase], protocolType, protocolData: phase === 'stable' ? protocol : '' },
-    members: members.map(({ id, profile, share }) => ({
+    members: members.map(({ id, profile, share, holdings }) => ({
       ...{ memberId: id, groupInstanceId: profile.instanceId ?? null },
       ...{ clientId: profile.clientId, clientHost: `/${profile.host}` },
-      memberMetadata: bytesOf(metadataOf(profile, protocol)),
-      memberAssignment: bytesOf(share?.assignment),
+      // Monitors that know only this request also see the groups that the coordinator assigns.
+      memberMetadata: holdings ? encodeSubscription(topicsOf(profile)) : bytesOf(metadataOf(profile, protocol)),
+      memberAssignment: holdings ? encodeAssignment(withoutRevoked(holdings)) : bytesOf(share?.assignment),
     })),
   };
 }

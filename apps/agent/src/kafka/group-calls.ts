@@ -1,7 +1,7 @@
 import { ApiError, anyGroupNameProblem, isAnyGroupName } from '@commitlog/api';
 import type { GroupNeed } from '@commitlog/broker';
 import { GroupRefusal, type KafkaCoordinator, remoteKafkaCoordinator } from '@commitlog/groups/internal';
-import { errorCodes, KafkaError, type KafkaErrorCode } from '@commitlog/kafka';
+import { KafkaError, type KafkaErrorCode } from '@commitlog/kafka';
 import { KvError } from '@commitlog/kv';
 import { nodeOf } from '@commitlog/raft';
 import type { Clock, Logger } from '@commitlog/runtime';
@@ -18,14 +18,16 @@ export interface GroupComponents {
   readonly logger: Logger;
 }
 
-/** Responses about groups have no message, and the code alone does not explain these errors. */
+/** Most responses about groups have no message, and these codes alone explain too little. */
 const loggedCodes: ReadonlySet<KafkaErrorCode> = new Set([
   'GROUP_MAX_SIZE_REACHED',
   'INCONSISTENT_GROUP_PROTOCOL',
   'INVALID_GROUP_ID',
+  'INVALID_REGULAR_EXPRESSION',
   'INVALID_SESSION_TIMEOUT',
   'POLICY_VIOLATION',
   'UNKNOWN_SERVER_ERROR',
+  'UNSUPPORTED_VERSION',
 ]);
 const warnEveryMs = 5000;
 /** When each node has last logged an error of each kind. Clients repeat requests quickly. */
@@ -69,7 +71,7 @@ export class GroupCalls {
     group: string,
     need: GroupNeed,
     call: (coordinator: KafkaCoordinator) => Promise<Fields>,
-  ): Promise<Partial<Fields> & { readonly errorCode?: number }> {
+  ): Promise<Partial<Fields> & { readonly errorCode?: number; readonly errorMessage?: string }> {
     try {
       const fields = await this.#pace.run(() => {
         this.requireAccess(group, need);
@@ -77,7 +79,7 @@ export class GroupCalls {
       });
       return fields as Partial<Fields> & object;
     } catch (error) {
-      return { errorCode: errorCodes[this.errorOf(error, group).code] } as Partial<Fields> & { errorCode: number };
+      return this.errorOf(error, group).fields as Partial<Fields> & KafkaError['fields'];
     }
   }
 

@@ -1,6 +1,14 @@
 import { subjectOf } from '@commitlog/auth/server';
 import { metadataOf, type Profile, type Share } from '@commitlog/groups/internal';
-import { decodeAssignment, decodeSubscription, errorCodes, type Handlers, type RequestOf } from '@commitlog/kafka';
+import {
+  decodeAssignment,
+  decodeSubscription,
+  encodeAssignment,
+  errorCodes,
+  type Handlers,
+  type RequestOf,
+  type Subscription,
+} from '@commitlog/kafka';
 import type { Random } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
 import { GroupCalls, type GroupComponents } from './group-calls.js';
@@ -29,11 +37,12 @@ export function groupMemberHandlers(
 
     async JoinGroup(request, { version, clientId }) {
       const { groupId, memberId } = request;
-      const newMemberId = Buffer.from(components.random.bytes(16)).toString('hex');
+      const newMemberId = newMemberIdOf(components.random);
       const response = await calls.run(groupId, 'join', async ({ kafka }) => {
-        const profile = profileOf(request, clientId, client);
+        const subscription = subscriptionOf(request);
+        const profile = { ...profileOf(request), topics: subscription?.topics ?? [], ...senderOf(clientId, client) };
         const confirmsId = version >= confirmingVersion;
-        const join = { memberId, newMemberId, confirmsId, profile };
+        const join = { memberId, newMemberId, confirmsId, profile, owned: subscription?.ownedPartitions };
         const { generation, protocol, members, ...joined } = await kafka.join(groupId, join, client.caller.signal);
         return {
           ...{ ...joined, generationId: generation, protocolName: protocol },
@@ -55,7 +64,9 @@ export function groupMemberHandlers(
           shares: new Map(assignments.map((each) => [each.memberId, shareOf(each.assignment)])),
         };
         const synced = await kafka.sync(groupId, sync, client.caller.signal);
-        const assignment = Buffer.from(synced.assignment, 'base64');
+        const assignment = synced.partitions
+          ? encodeAssignment(synced.partitions)
+          : Buffer.from(synced.assignment, 'base64');
         return { protocolType: synced.protocolType, protocolName: synced.protocol, assignment };
       }),
 
@@ -84,14 +95,25 @@ export function groupMemberHandlers(
   };
 }
 
-function profileOf(request: RequestOf<'JoinGroup'>, clientId: string, { caller, host }: KafkaClient): Profile {
+export function newMemberIdOf(random: Random): string {
+  return Buffer.from(random.bytes(16)).toString('hex');
+}
+
+type Sender = Pick<Profile, 'clientId' | 'host' | 'subject'>;
+
+export function senderOf(clientId: string, { caller, host }: KafkaClient): Sender {
+  return { clientId: clientId.slice(0, clientIdCharactersMax), host, subject: subjectOf(caller.principal) };
+}
+
+function subscriptionOf({ protocolType, protocols: [first] }: RequestOf<'JoinGroup'>): Subscription | undefined {
+  return protocolType === 'consumer' && first ? decodeSubscription(first.metadata) : undefined;
+}
+
+function profileOf(request: RequestOf<'JoinGroup'>): Omit<Profile, 'topics' | keyof Sender> {
   const { sessionTimeoutMs, rebalanceTimeoutMs, protocolType, protocols } = request;
-  const [first] = protocols;
   return {
     ...{ instanceId: request.groupInstanceId || undefined, sessionTimeoutMs, rebalanceTimeoutMs, protocolType },
     protocols: protocols.map(({ name, metadata }) => ({ name, metadata: metadata.toString('base64') })),
-    topics: (protocolType === 'consumer' && first && decodeSubscription(first.metadata)?.topics) || [],
-    ...{ clientId: clientId.slice(0, clientIdCharactersMax), host, subject: subjectOf(caller.principal) },
   };
 }
 

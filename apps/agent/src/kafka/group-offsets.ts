@@ -48,15 +48,18 @@ export function groupOffsetHandlers(client: KafkaClient, components: GroupCompon
 
     async OffsetFetch({ groups }) {
       const answers = Array.from(
-        new Map(groups.map(({ groupId, topics }) => [groupId, topics])),
-        async ([groupId, topics]) => {
+        new Map(groups.map((group) => [group.groupId, group])).values(),
+        async ({ groupId, topics, memberId, memberEpoch: generation }) => {
           const answer = await calls.run(groupId, 'any', async ({ kafka }) => {
             const wanted = topics?.map(({ name, partitionIndexes }) => ({
               name,
               partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex })),
             }));
             const named = wanted && (await locate(wanted));
-            const committed = await kafka.committed(groupId);
+            const committed = await kafka.committed(
+              groupId,
+              memberId && generation >= 0 ? { memberId, generation } : undefined,
+            );
             // As in Kafka, a partition that does not exist has no offset.
             const located = (named ?? partitionsIn(committed, client)).map((each) =>
               each.error === 'TOPIC_AUTHORIZATION_FAILED' ? each : { ...each, error: undefined },

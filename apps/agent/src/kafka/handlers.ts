@@ -2,6 +2,7 @@ import type { Handlers } from '@commitlog/kafka';
 import type { Logger } from '@commitlog/runtime';
 import type { ClusterNode } from '../assembly/cluster-node.js';
 import type { KafkaClient } from './client.js';
+import { consumerGroupHandlers } from './consumer-groups.js';
 import { type FetchComponents, fetchHandlers } from './fetch.js';
 import type { TopicCreation } from './first-use.js';
 import { groupAdministrationHandlers } from './group-administration.js';
@@ -34,6 +35,7 @@ export function handlersOf(client: KafkaClient, components: HandlersComponents):
     ...epochHandlers(client, components, (requireEpoch) => fetchHandlers(client, { ...components, requireEpoch })),
     ...listOffsetsHandlers(client, components),
     ...groupMemberHandlers(client, components),
+    ...consumerGroupHandlers(client, components),
     ...groupOffsetHandlers(client, components),
     ...groupAdministrationHandlers(client, components),
     ...topicAdministrationHandlers(client, components),

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createAuthority, saveIssued } from '@commitlog/auth';
 import { errorCodes } from '@commitlog/kafka';
 import { nodeClock, nodeFiles, nodeRandom } from '@commitlog/runtime/node';
-import { offsetCommitV8 } from '@platformatic/kafka';
+import { consumerGroupDescribeV0, consumerGroupHeartbeatV1, offsetCommitV8 } from '@platformatic/kafka';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { type Agent, createAgent } from '../../src/index.js';
 import { connected, kafkajs, sessionOn } from './clients.js';
@@ -100,6 +100,33 @@ it('does not tell a client without a permission whether a topic exists', async (
     expect(await wire.produce(topic, 0, ['x'])).toMatchObject(denied);
     expect(await wire.fetch(topic, [0])).toMatchObject([denied]);
     expect(await wire.offsetAt(topic, -1)).toMatchObject(denied);
+  }
+});
+
+it('assigns and describes only topics that the policy and the token allow', async () => {
+  await createLogs();
+  const token = await tokenFor({ logs: ['secret', 'orders/0'], actions: ['consume'], groups: ['all'] });
+  const [intern, limited] = [await certificateOf('intern'), withToken(token)];
+  const ask = async <T>(options: object, request: (wire: Awaited<ReturnType<typeof wireTo>>) => Promise<T>) =>
+    (await request(await wireTo(agent.kafkaAddress!, options)).catch((error) => error.response)) as T;
+  const join = (options: object, group: string, topics: string[], pattern: string | null) =>
+    ask(options, ({ connection }) =>
+      consumerGroupHeartbeatV1.api.async(connection, group, 'a', 0, null, null, 1000, topics, pattern, null, []),
+    );
+  const { topics } = await ask(limited, ({ metadata }) => metadata(['secret']));
+  const { assignment } = await join(limited, 'all', [], '.*');
+  expect(assignment!.topicPartitions).toEqual([{ topicId: topics[0]!.topicId, partitions: [0] }]);
+  expect(await join(limited, 'other', [], '.*')).toMatchObject({ errorCode: errorCodes.GROUP_AUTHORIZATION_FAILED });
+  expect(await join(intern, 'named', ['orders'], null)).toMatchObject(denied);
+  await join(await certificateOf('root'), 'named', ['orders'], null);
+  const described = await ask(intern, ({ connection }) =>
+    consumerGroupDescribeV0.api.async(connection, ['named'], false),
+  );
+  expect(described.groups).toMatchObject([{ ...denied, members: [] }]);
+  const { kafka, administration } = agent.node.groups;
+  for (const group of ['all', 'named']) {
+    await kafka.leave(group, [{ memberId: 'a' }]);
+    await administration.delete({ group }, { kind: 'client', subject: 'root' });
   }
 });
 

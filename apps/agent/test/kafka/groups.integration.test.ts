@@ -211,7 +211,9 @@ it.each(['inside', 'outside'] as const)(
     expect(await commit('guarded')).toEqual([0, noTopic, noTopic, noTopic]);
     expect(await commit('other')).toEqual([noGroup, noGroup, noGroup, noGroup]);
     expect(await commit('a\nb')).toContain(errorCodes.INVALID_GROUP_ID);
-    expect(await ask('ListGroups', { statesFilter: ['empty'] })).toMatchObject({ groups: [{ groupId: 'guarded' }] });
+    expect(await ask('ListGroups', { statesFilter: ['empty'], typesFilter: [] })).toMatchObject({
+      groups: [{ groupId: 'guarded' }],
+    });
     for (const name of ['JoinGroup', 'SyncGroup', 'Heartbeat', 'LeaveGroup', 'OffsetDelete']) {
       expect(await ask(name, { groupId: 'other' })).toMatchObject({ errorCode: noGroup });
     }
@@ -230,8 +232,8 @@ it('sends a client to the coordinator if that has a listener for it', async () =
   const { ask } = handlersOn(other, ['join billing']);
   const [found] = (await ask('FindCoordinator', { coordinatorKeys: ['billing'] })).coordinators;
   expect(`${found.host}:${found.port}`).toBe(agents().find(({ node }) => node.system.isLeader)!.kafkaAddress);
-  expect(await ask('ListGroups', { statesFilter: [] })).toEqual({ groups: [] });
-  expect(await ask('Heartbeat', { groupId: 'billing' })).toEqual({ errorCode: errorCodes.NOT_COORDINATOR });
+  expect(await ask('ListGroups', { statesFilter: [], typesFilter: [] })).toEqual({ groups: [] });
+  expect(await ask('Heartbeat', { groupId: 'billing' })).toMatchObject({ errorCode: errorCodes.NOT_COORDINATOR });
 });
 
 it('tells the client and the log if a coordinator of an earlier release has no listener for it', async () => {
@@ -240,7 +242,7 @@ it('tells the client and the log if a coordinator of an earlier release has no l
   using _ = vi.spyOn(node.coordinatorService, 'callKafkaGroups').mockRejectedValue(unknown);
   const { ask, warn } = handlersOn(agents().find((agent) => agent.node !== node)!, ['join billing'], 'outside');
   const errorCode = errorCodes.COORDINATOR_NOT_AVAILABLE;
-  expect(await ask('Heartbeat', { groupId: 'billing', memberId: 'a', generationId: 1 })).toEqual({ errorCode });
+  expect(await ask('Heartbeat', { groupId: 'billing', memberId: 'a', generationId: 1 })).toMatchObject({ errorCode });
   expect(warn).toHaveBeenCalledWith(expect.anything(), expect.stringContaining('upgrade that node'));
 });
 

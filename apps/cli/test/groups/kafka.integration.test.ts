@@ -35,6 +35,13 @@ it("a group of Kafka's clients is shown, restored, moved and deleted", async () 
     out: '',
   });
 
+  // Backups and restores leave this member of the new protocol out.
+  const sender = { sessionTimeoutMs: 600_000, clientId: 'app', host: '127.0.0.1', subject: '' };
+  await agent.node.groups.kafka.memberHeartbeat(group, { memberId: 'm', epoch: 0, sender, topics: ['orders'] });
+  expect(JSON.stringify(await run('group', 'describe', group))).toContain('app@127.0.0.1');
+  expect(await run('group', 'list')).toMatchObject({ groups: [{ group, members: 1 }] });
+  expect(await agent.node.groupLags()).toEqual([{ group, log: 'orders', lag: 2, skipped: 0 }]);
+
   await run('backup', 'backup');
   await agent.stop();
   for (const [at, source] of ['backup', 'first'].entries()) {

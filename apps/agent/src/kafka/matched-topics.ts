@@ -1,0 +1,82 @@
+import type { Clock } from '@commitlog/runtime';
+import type { KafkaClient } from './client.js';
+import { Pace } from './pace.js';
+import { patternLimits, TopicPattern } from './topic-pattern.js';
+
+/** A pattern is matched again after these times: if the catalog has changed, and for the policy. */
+const againMs = { min: 2000, max: 30_000 };
+/** Number of groups that one connection remembers. It usually has one. */
+const groupsMax = 64;
+
+interface Matches {
+  readonly pattern: string;
+  readonly topics: readonly string[];
+}
+
+interface Known {
+  readonly pattern: string;
+  /** The coordinator's count of changes in the catalog, from its last answer. */
+  readonly changes?: number;
+  readonly last?: { readonly matches: Matches; readonly changes: number | undefined; readonly atMs: number };
+}
+
+/**
+ * The topics that match the patterns of one connection's members. The coordinator cannot find them:
+ * only this node knows the client's token.
+ */
+export class MatchedTopics {
+  readonly #client: KafkaClient;
+  readonly #clock: Clock;
+  readonly #groups: Map<string, Known> = new Map();
+
+  constructor(client: KafkaClient, clock: Clock) {
+    this.#client = client;
+    this.#clock = clock;
+  }
+
+  /**
+   * The matches for a heartbeat; `undefined` if this connection knows no pattern of the member.
+   *
+   * @param given a member sends its pattern only when that changes. An empty one removes it
+   * @throws KafkaError `INVALID_REGULAR_EXPRESSION`; ApiError if the catalog cannot answer
+   */
+  async of(group: string, given: string | undefined): Promise<Matches | undefined> {
+    const before = this.#groups.get(group);
+    const known = given === undefined || given === before?.pattern ? before : { pattern: given };
+    if (!known?.pattern) return undefined;
+    const { pattern, changes, last }: Known = known;
+    const atMs = this.#clock.monotonicMs();
+    if (last && atMs - last.atMs < (last.changes === changes ? againMs.max : againMs.min)) return last.matches;
+    const matches = { pattern, topics: await this.#find(new TopicPattern(pattern)) };
+    this.#remember(group, { ...known, last: { matches, changes, atMs } });
+    return matches;
+  }
+
+  /** Takes note of the coordinator's answer. A new connection learns the pattern from it. */
+  answered(group: string, pattern: string | undefined, changes: number): void {
+    const known = this.#groups.get(group);
+    if (pattern === undefined) this.#groups.delete(group);
+    else this.#remember(group, { ...(known?.pattern === pattern && known), pattern, changes });
+  }
+
+  #remember(group: string, known: Known): void {
+    this.#groups.delete(group);
+    this.#groups.set(group, known);
+    if (this.#groups.size > groupsMax) this.#groups.delete(this.#groups.keys().next().value!);
+  }
+
+  async #find(pattern: TopicPattern): Promise<readonly string[]> {
+    const { caller, session, topics } = this.#client;
+    // With the largest pattern, each name has a turn of its own.
+    const pace = new Pace(
+      { clock: this.#clock, signal: caller.signal },
+      Math.ceil(patternLimits.states / pattern.size),
+    );
+    const names: string[] = [];
+    for (const topic of await topics.all()) {
+      await pace.next();
+      if (pattern.matches(topic.name) && session.permissions.may('consume', topic)) names.push(topic.name);
+    }
+    return names;
+  }
+}
