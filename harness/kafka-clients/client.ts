@@ -15,7 +15,7 @@ import { runCommand } from '../cluster/command-line.js';
 import type { Properties } from '../cluster/kafka-access.js';
 import { checkMonitoring } from './monitoring.js';
 import type { Program } from './program.js';
-import { committedOffsets, createTopic, partitionOf } from './topics.js';
+import { administer, committedOffsets, createTopic, partitionOf } from './topics.js';
 import type { Trial } from './trial.js';
 
 export interface Client {
@@ -25,6 +25,8 @@ export interface Client {
   readonly dialect?: 'java';
   /** The settings for cooperative assignment. Default: it assigns eagerly. */
   readonly cooperative?: Properties;
+  /** Whether it knows `group.protocol=consumer`. Its program then takes `^…` as a pattern. */
+  readonly hasConsumerProtocol?: boolean;
   /** Whether its program passes on any setting. Static members and transactions need that. */
   readonly takesAnySetting?: boolean;
 }
@@ -39,6 +41,13 @@ export async function checkClient(client: Client, trial: Trial): Promise<void> {
   const access = trial.target.access[client.dialect ?? 'librdkafka'];
   await checkRebalances(await Topic.create(trial.name, client, trial), access.certificate, access.token(token));
   if (client.dialect === 'java') await checkMonitoring(client.command, trial);
+  if (client.hasConsumerProtocol) {
+    await checkConsumerProtocol(
+      await Topic.create(`${trial.name}-new`, client, trial),
+      access.certificate,
+      access.token(token),
+    );
+  }
   if (!client.takesAnySetting) return;
   const topic = await Topic.create(`${trial.name}-static`, client, trial);
   await checkTransactionRefused(topic, access.certificate);
@@ -63,6 +72,37 @@ async function checkRebalances(topic: Topic, certificate: Properties, token: Pro
   await topic.produce(certificate);
   await topic.consumedBy(second);
   await second.finish();
+  topic.verify();
+}
+
+/** A rolling restart changes to the new protocol, and back. One member subscribes by a pattern. */
+async function checkConsumerProtocol(topic: Topic, certificate: Properties, token: Properties): Promise<void> {
+  const protocol = { 'group.protocol': 'consumer' };
+  const classic = topic.join({ ...certificate, ...topic.client.cooperative });
+  await topic.produce(certificate);
+  await topic.consumedBy(classic);
+
+  const first = topic.join({ ...certificate, ...protocol });
+  await topic.sharedBy(classic, first);
+  assert.deepEqual(revokedFrom(classic), ownedBy(first), 'expected that only moved partitions stop');
+  await topic.assignedBy('uniform');
+  await classic.finish();
+  await topic.sharedBy(first);
+
+  const second = topic.join({ ...token, ...protocol }, { isByPattern: true });
+  await topic.sharedBy(first, second);
+  assert.deepEqual(revokedFrom(first), ownedBy(second), 'expected that only moved partitions stop');
+  await topic.produce(certificate);
+  await topic.consumedBy(first, second);
+  await first.finish();
+
+  const last = topic.join(certificate);
+  await topic.sharedBy(second, last);
+  await second.finish();
+  await topic.sharedBy(last);
+  await topic.produce(certificate);
+  await topic.consumedBy(last);
+  await last.finish();
   topic.verify();
 }
 
@@ -130,10 +170,19 @@ class Topic {
     assert.deepEqual(output.split('\n').sort(), acks.sort());
   }
 
-  join(settings: Properties): Program {
-    const member = this.#start('consume', { ...settings, 'group.id': this.#name });
+  join(settings: Properties, { isByPattern = false } = {}): Program {
+    const topic = isByPattern ? `^${this.#name}\\d*$` : this.#name;
+    const member = this.#start('consume', { ...settings, 'group.id': this.#name }, topic);
     this.#members.push(member);
     return member;
+  }
+
+  /** Waits until the group is stable with this assignor. */
+  async assignedBy(assignor: string): Promise<void> {
+    await this.#trial.eventually(async () => {
+      const { groups } = await administer(this.#trial.target, (admin) => admin.describeGroups([this.#name]));
+      assert.equal(groups[0]?.protocol, assignor);
+    });
   }
 
   /** Waits until these members have equal shares of the partitions. */
@@ -166,9 +215,9 @@ class Topic {
     assert.deepEqual(read, this.#expected);
   }
 
-  #start(command: string, settings: Properties): Program {
+  #start(command: string, settings: Properties, topic = this.#name): Program {
     const args = Object.entries(settings).map(([name, value]) => `${name}=${value}`);
-    return this.#trial.start([...this.client.command, command, this.#name, ...args]);
+    return this.#trial.start([...this.client.command, command, topic, ...args]);
   }
 }
 

@@ -29,17 +29,23 @@ export const clients: Readonly<Record<string, Installer>> = {
     codecs,
     dialect: 'java',
     cooperative: { 'partition.assignment.strategy': 'org.apache.kafka.clients.consumer.CooperativeStickyAssignor' },
+    hasConsumerProtocol: true,
     takesAnySetting: true,
   }),
   confluentPython: client(() => pythonProgram(pathOf('programs/confluent_client.py')), {
     codecs,
     cooperative: { 'partition.assignment.strategy': 'cooperative-sticky' },
+    hasConsumerProtocol: true,
     takesAnySetting: true,
   }),
   kafkaPython: client(() => pythonProgram(pathOf('programs/kafka_python_client.py')), { codecs }),
   kafkajs: client(() => nodeProgram('kafkajs'), { codecs: ['none', 'gzip'] }),
   // Its zstd needs a newer Node.js than 20.
   platformatic: client(() => nodeProgram('platformatic'), { codecs: ['none', 'gzip', 'snappy', 'lz4'] }),
-  franzGo: client(async () => [...(await goProgram()), 'franz-go'], { codecs, cooperative: {} }),
+  franzGo: client(async () => [...(await goProgram()), 'franz-go'], {
+    codecs,
+    cooperative: {},
+    hasConsumerProtocol: true,
+  }),
   sarama: client(async () => [...(await goProgram()), 'sarama'], { codecs }),
 };

@@ -54,9 +54,9 @@ public class Client {
     var input = CompletableFuture.runAsync(() -> new Scanner(System.in).hasNext());
     settings.put("auto.offset.reset", "earliest");
     settings.put("auto.commit.interval.ms", "200");
-    settings.put("heartbeat.interval.ms", "500");
+    if (!settings.containsKey("group.protocol")) settings.put("heartbeat.interval.ms", "500");
     try (var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
-      consumer.subscribe(List.of(topic), new ConsumerRebalanceListener() {
+      var listener = new ConsumerRebalanceListener() {
         public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
           for (var each : partitions) print("assigned", each.partition());
         }
@@ -64,7 +64,9 @@ public class Client {
         public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
           for (var each : partitions) print("revoked", each.partition());
         }
-      });
+      };
+      if (topic.startsWith("^")) consumer.subscribe(new SubscriptionPattern(topic), listener);
+      else consumer.subscribe(List.of(topic), listener);
       while (!input.isDone()) {
         for (var record : consumer.poll(Duration.ofMillis(100))) {
           var headers = new StringJoiner(",");

@@ -34,9 +34,9 @@ def consume(topic, settings):
     def announce(event):
         return lambda _, partitions: [say(event, each.partition) for each in partitions]
 
-    consumer = confluent_kafka.Consumer(
-        {**settings, "auto.offset.reset": "earliest", "auto.commit.interval.ms": 200, "heartbeat.interval.ms": 500}
-    )
+    if "group.protocol" not in settings:
+        settings["heartbeat.interval.ms"] = 500
+    consumer = confluent_kafka.Consumer({**settings, "auto.offset.reset": "earliest", "auto.commit.interval.ms": 200})
     consumer.subscribe([topic], on_assign=announce("assigned"), on_revoke=announce("revoked"))
     while not select.select([sys.stdin], [], [], 0)[0]:
         record = consumer.poll(0.1)

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -46,17 +47,26 @@ func (c franzClient) produce(topic, codec string, records []record) {
 func (c franzClient) consume(ctx context.Context, topic string) {
 	announce := func(event string) func(context.Context, *kgo.Client, map[string][]int32) {
 		return func(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
-			printPartitions(event, partitions[topic])
+			for _, each := range partitions {
+				printPartitions(event, each)
+			}
 		}
 	}
-	consumer := c.connect(
+	options := []kgo.Opt{
 		kgo.ConsumerGroup(c.settings["group.id"]),
 		kgo.ConsumeTopics(topic),
 		kgo.HeartbeatInterval(500*time.Millisecond),
 		kgo.AutoCommitInterval(200*time.Millisecond),
 		kgo.OnPartitionsAssigned(announce("assigned")),
 		kgo.OnPartitionsRevoked(announce("revoked")),
-	)
+	}
+	if c.settings["group.protocol"] == "consumer" {
+		options = append(options, kgo.ServerSideBalancer())
+	}
+	if strings.HasPrefix(topic, "^") {
+		options = append(options, kgo.ConsumeRegex())
+	}
+	consumer := c.connect(options...)
 	defer consumer.Close()
 	for fetches := consumer.PollFetches(ctx); ctx.Err() == nil; fetches = consumer.PollFetches(ctx) {
 		check(fetches.Err())
