@@ -95,7 +95,7 @@ export const assignedMutants: readonly Mutant[] = [
   {
     name: 'never-classic-again',
     trap: 'after a rollback, the assignor of the classic members stays unused',
-    patches: [{ file: 'state/kafka-clients.ts', find: 'present.hasOnlyClassic', replace: 'false' }],
+    patches: [{ file: 'state/kafka-members.ts', find: 'present.hasOnlyClassic', replace: 'false' }],
   },
   {
     name: 'assigned-joins-native-members',

@@ -8,7 +8,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a commit is accepted from a client that the group has removed or replaced',
     patches: [
       {
-        file: 'state/kafka-members.ts',
+        file: 'state/classic-members.ts',
         find: "    this.#current(claim, nowMs);\n    if (this.#phase === 'assigning')",
         replace:
           "    if (claim.generation < 0 || claim.generation === this.#generation) return;\n    this.#current(claim, nowMs);\n    if (this.#phase === 'assigning')",
@@ -21,7 +21,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a member of an earlier generation overwrites the progress of the next owner',
     patches: [
       {
-        file: 'state/kafka-members.ts',
+        file: 'state/classic-members.ts',
         find: 'claim.generation !== generation',
         replace: 'claim.generation < 0',
       },
@@ -30,14 +30,14 @@ export const mutants: readonly Mutant[] = [
   {
     name: 'instance-not-fenced',
     trap: 'the former process of a static member continues',
-    patches: [{ file: 'state/kafka-members.ts', find: 'if (member.id !== memberId) throw fenced();', replace: '' }],
+    patches: [{ file: 'state/classic-members.ts', find: 'if (member.id !== memberId) throw fenced();', replace: '' }],
   },
   {
     name: 'tool-commits-into-a-running-group',
     trap: 'a commit without a generation does not need an empty group',
     patches: [
       {
-        file: 'state/kafka-members.ts',
+        file: 'state/classic-members.ts',
         find: 'claim.generation < 0 && this.#members.size === 0',
         replace: 'claim.generation < 0',
       },
@@ -48,7 +48,7 @@ export const mutants: readonly Mutant[] = [
     isRare: true,
     trap: 'a member commits in a generation that has no assignment yet',
     patches: [
-      { file: 'state/kafka-members.ts', find: "if (this.#phase === 'assigning') throw rebalancing();", replace: '' },
+      { file: 'state/classic-members.ts', find: "if (this.#phase === 'assigning') throw rebalancing();", replace: '' },
     ],
   },
   {
@@ -56,7 +56,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'members cannot save their work before a rebalance',
     patches: [
       {
-        file: 'state/kafka-members.ts',
+        file: 'state/classic-members.ts',
         find: "if (this.#phase === 'assigning') throw rebalancing();",
         replace: "if (this.#phase !== 'stable') throw rebalancing();",
       },
@@ -66,7 +66,7 @@ export const mutants: readonly Mutant[] = [
     name: 'assignments-not-stored',
     trap: 'a sync is answered although a successor would not know its assignment',
     patches: [
-      { file: 'state/kafka-members.ts', find: "this.#enter('stable', nowMs);", replace: "this.#phase = 'stable';" },
+      { file: 'state/classic-members.ts', find: "this.#enter('stable', nowMs);", replace: "this.#phase = 'stable';" },
     ],
   },
   {
@@ -74,7 +74,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a successor accepts the former process of a static member',
     patches: [
       {
-        file: 'state/kafka-members.ts',
+        file: 'state/classic-members.ts',
         find: '    this.#members.set(id, member);\n    this.#isChanged = true;',
         replace: '    this.#members.set(id, member);',
       },
@@ -83,14 +83,16 @@ export const mutants: readonly Mutant[] = [
   {
     name: 'successor-without-sessions',
     trap: 'an election of the coordinator rebalances every group',
-    patches: [{ file: 'state/kafka-members.ts', find: 'this.#add(member, nowMs);', replace: 'this.#add(member, 0);' }],
+    patches: [
+      { file: 'state/classic-members.ts', find: 'this.#add(member, nowMs);', replace: 'this.#add(member, 0);' },
+    ],
   },
   {
     name: 'waiting-members-expire',
     trap: 'a member that waits for a slow one loses its place',
     patches: [
       {
-        file: 'state/kafka-members.ts',
+        file: 'state/classic-members.ts',
         find: 'for (const member of this.#absent()) if (sessionEndOf',
         replace: 'for (const member of [...this.#members.values()]) if (sessionEndOf',
       },
@@ -101,7 +103,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'the restart of a static member moves partitions',
     patches: [
       {
-        file: 'state/kafka-members.ts',
+        file: 'state/classic-members.ts',
         find: "return this.#phase === 'stable' && isSame(",
         replace: 'return false && isSame(',
       },
@@ -112,7 +114,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a member that never joins holds up the group',
     patches: [
       {
-        file: 'state/kafka-members.ts',
+        file: 'state/classic-members.ts',
         find: 'const isLate = this.#phaseEndMs() <= nowMs;',
         replace: 'const isLate = false;',
       },
@@ -123,7 +125,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a leader that never assigns holds up the group',
     patches: [
       {
-        file: 'state/kafka-members.ts',
+        file: 'state/classic-members.ts',
         find: "this.#phase === 'assigning' && this.#phaseEndMs() <= nowMs",
         replace: 'false',
       },

@@ -14,6 +14,7 @@ import { isBacklog, subscribersOf } from '../logs/subscriptions.js';
 import { invalid, requireAnyGroupName, requireFrom, requireWish } from '../requests.js';
 import { reportedResults } from '../restore/restored-cursors.js';
 import type { FindGroup, Rounds } from '../rounds/rounds.js';
+import { emptyRoster } from '../state/classic-members.js';
 import { reportedDeaths } from '../state/crashes.js';
 import type { Group } from '../state/group.js';
 import {
@@ -25,7 +26,6 @@ import {
   parseGroupKey,
   type StoredCursor,
 } from '../state/group-records.js';
-import { emptyRoster } from '../state/kafka-members.js';
 import type { Roster } from '../state/kafka-protocol.js';
 import { cursorGrowth } from '../state/key-limits.js';
 import { leaseMs } from '../state/lease.js';

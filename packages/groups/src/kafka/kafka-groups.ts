@@ -1,8 +1,8 @@
 import { type Clock, type Timer, untilAborted } from '@commitlog/runtime';
 import type { IndexedLog, LogIndex } from '../logs/log-index.js';
 import type { Rounds } from '../rounds/rounds.js';
+import { type Reply, unknownMember } from '../state/classic-members.js';
 import type { Group } from '../state/group.js';
-import { type Reply, unknownMember } from '../state/kafka-members.js';
 import { topicsOf } from '../state/kafka-plan.js';
 import {
   type Assigned,

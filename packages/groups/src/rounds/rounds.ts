@@ -6,6 +6,7 @@ import type { Operation } from '@commitlog/kv';
 import type { Clock, Logger } from '@commitlog/runtime';
 import type { LogIndex } from '../logs/log-index.js';
 import { remember, subscriptionLimits } from '../logs/subscriptions.js';
+import { emptyRoster } from '../state/classic-members.js';
 import { Group, type StoredParts } from '../state/group.js';
 import {
   decodeCursor,
@@ -22,7 +23,6 @@ import {
   type StoredCursor,
   type StoredGroup,
 } from '../state/group-records.js';
-import { emptyRoster } from '../state/kafka-members.js';
 import { cursorGrowth, type Growth, keysMax, type Need, noRoom, plainGrowth } from '../state/key-limits.js';
 import { memberTimeoutMsDefault } from '../state/lease.js';
 import { KeyCount } from './key-count.js';

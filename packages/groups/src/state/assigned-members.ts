@@ -1,3 +1,4 @@
+import { fenced, type Reply, rebalancing, requireCompatible, tooLarge, unknownMember } from './classic-members.js';
 import {
   Holdings,
   type Partition,
@@ -6,7 +7,6 @@ import {
   type Topics,
   tooManyPartitions,
 } from './kafka-holdings.js';
-import { fenced, type Reply, rebalancing, requireCompatible, tooLarge, unknownMember } from './kafka-members.js';
 import { planOf, topicsOf } from './kafka-plan.js';
 import {
   type Assigned,
@@ -53,7 +53,7 @@ interface Request {
 
 /**
  * The Kafka clients in a group whose partitions the coordinator assigns (KIP-848). It is used like
- * {@link KafkaMembers}.
+ * {@link ClassicMembers}.
  *
  * Each member moves towards the plan by itself, one step with each heartbeat. It first gives up the
  * partitions that the plan has for others, and then gets those that have become free. Each step

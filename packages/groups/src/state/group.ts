@@ -12,8 +12,8 @@ import {
   type StoredGroup,
   type Subscription,
 } from './group-records.js';
-import { KafkaClients } from './kafka-clients.js';
 import type { Topics } from './kafka-holdings.js';
+import { KafkaMembers } from './kafka-members.js';
 import type { Commit, Roster } from './kafka-protocol.js';
 import { type Contact, expiryOf, leaseMs, type MemberConnection } from './lease.js';
 import { type SupersededLetters, supersededBefore, withSuperseded } from './superseded-letters.js';
@@ -110,7 +110,7 @@ export class Group {
   /** As in the store, or as the running round writes it. */
   record: StoredGroup;
   /** The members that are Kafka clients. A group has these or the SDK's, never both at once. */
-  readonly kafka: KafkaClients;
+  readonly kafka: KafkaMembers;
   /** The revision of the store that created the group. */
   readonly createRevision: number;
   readonly #memberTimeoutMs: number;
@@ -141,7 +141,7 @@ export class Group {
     this.name = name;
     this.createdMs = record.createdMs;
     this.record = record;
-    this.kafka = new KafkaClients(roster, topics, nowMs);
+    this.kafka = new KafkaMembers(roster, topics, nowMs);
     this.createRevision = createRevision;
     this.#cursors = new Cursors(stored);
     for (const [log, { owner }] of stored.cursors) {

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
+import { emptyRoster } from '../../src/state/classic-members.js';
 import { decodeRoster, encodeRoster } from '../../src/state/group-records.js';
-import { KafkaClients } from '../../src/state/kafka-clients.js';
 import type { Topic } from '../../src/state/kafka-holdings.js';
-import { emptyRoster } from '../../src/state/kafka-members.js';
+import { KafkaMembers } from '../../src/state/kafka-members.js';
 import { type Assigned, GroupRefusal, type MemberHeartbeat } from '../../src/state/kafka-protocol.js';
 import { heartbeatRequest, joinRequest } from '../kafka-requests.js';
 
@@ -15,13 +15,13 @@ class Driver {
   clients = this.load();
 
   /** As a successor does. */
-  load(): KafkaClients {
+  load(): KafkaMembers {
     const topics = { topicOf: (name: string) => this.topics.get(name), partitionKeyOf: (log: string) => log };
-    return new KafkaClients(decodeRoster({ value: encodeRoster(this.stored) }), topics, this.nowMs);
+    return new KafkaMembers(decodeRoster({ value: encodeRoster(this.stored) }), topics, this.nowMs);
   }
 
   /** Runs a round. @returns the last reply, or the code of a refusal */
-  round(request: (clients: KafkaClients) => void = () => {}): unknown {
+  round(request: (clients: KafkaMembers) => void = () => {}): unknown {
     try {
       request(this.clients);
     } catch (error) {

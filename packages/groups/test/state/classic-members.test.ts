@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { emptyRoster, KafkaMembers } from '../../src/state/kafka-members.js';
+import { ClassicMembers, emptyRoster } from '../../src/state/classic-members.js';
 import { GroupRefusal, kafkaLimits, type Profile } from '../../src/state/kafka-protocol.js';
 import { joinRequest } from '../kafka-requests.js';
 
 /** A machine whose members have their names as ids. Each step is one round. */
 class TestMembers {
-  machine = new KafkaMembers(emptyRoster, 0);
+  machine = new ClassicMembers(emptyRoster, 0);
   nowMs = 0;
   /** The last answer of each member: its fields, or the code of the error. */
   readonly answers: Record<string, unknown> = {};
@@ -136,7 +136,7 @@ describe('a member', () => {
   it('expires after its session, which a successor grants again', () => {
     const group = TestMembers.stable({ a: {} });
     group.pass(9999);
-    group.machine = new KafkaMembers(group.machine.takeChange()!, group.nowMs);
+    group.machine = new ClassicMembers(group.machine.takeChange()!, group.nowMs);
     group.pass(9999);
     expect([group.machine.roster.phase, group.machine.dueMs]).toEqual(['stable', group.nowMs + 1]);
     group.pass(1);
