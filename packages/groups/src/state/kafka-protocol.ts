@@ -52,8 +52,8 @@ export const kafkaLimits = {
 } as const;
 
 /** The ways in which the coordinator can assign partitions. */
-export const assignors = ['uniform', 'range'] as const;
-export type Assignor = (typeof assignors)[number];
+export type Assignor = 'uniform' | 'range';
+export const assignors: readonly Assignor[] = ['uniform', 'range'];
 
 /** Epochs with a special meaning. `away` is for a static member that will come back. */
 export const memberEpochs = { joining: 0, leaving: -1, away: -2 } as const;
