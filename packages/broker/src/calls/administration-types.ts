@@ -41,7 +41,10 @@ export interface Page<Log> {
 /** Methods without a comment are like those of `LogAdministration`. */
 export interface PartitionedAdministration {
   /** For routing by key. It checks no permission: the call to the partition does. */
-  find(name: string, options?: { readonly isCurrent?: boolean }): Promise<PartitionedLog | undefined>;
+  find(
+    name: string,
+    options?: { readonly isCurrent?: boolean; readonly hasDeleted?: boolean },
+  ): Promise<PartitionedLog | undefined>;
   /** Checks a permission for all partitions. Audits a denial. */
   require(action: Action, log: Pick<PartitionedLog, 'name' | 'count'>): void;
   /** Opens the partitions with any permission, or creates them with `admin`. */
