@@ -38,7 +38,7 @@ const files = {
 /** Statements for the bundle. They explain why an unsupported Node.js cannot load it. */
 const refuseNode = `throw new Error('commitlog: expected Node.js ${engines.node}, found ' + process.versions.node + ': upgrade Node.js');`;
 const requireNode = `if (!process.getBuiltinModule) ${refuseNode}`;
-const refuseLoader = `throw new Error('commitlog: this loader cannot require an ES module: use import, and run Jest with NODE_OPTIONS=--experimental-vm-modules');`;
+const refuseLoader = `throw new Error('commitlog: this loader cannot require an ES module: use import, and run Jest with NODE_OPTIONS=--experimental-vm-modules. Otherwise use Node.js ${engines.node}');`;
 
 /** Node.js can require an ES module that has no top-level `await`. Jest turns that feature off. */
 const commonJsOf = (/** @type {string} */ name) => `try {

@@ -36,8 +36,8 @@ export async function checkCli(trial: Trial, classPath: string): Promise<void> {
   assert.match(configs, /^\s+max\.message\.bytes=50000 /m);
   assert.doesNotMatch(configs, /retention\.ms=3600000/);
 
-  // The key `a` belongs to partition 0. With --sync, each record is a batch that can be deleted.
-  await kafka('console-producer', '--topic cli --sync --property parse.key=true', 'a\t0\na\t1\na\t2\na\t3\n');
+  // The key `a` belongs to partition 0.
+  await kafka('console-producer', '--topic cli --property parse.key=true', 'a\t0\na\t1\na\t2\na\t3\n');
   assert.equal(await kafka('get-offsets', '--topic cli'), 'cli:0:4\ncli:1:0');
   const consume = (args: string): Promise<string> => kafka('console-consumer', `--topic cli --group cli ${args}`);
   assert.equal(await consume('--from-beginning --max-messages 3 --property print.key=true'), 'a\t0\na\t1\na\t2');

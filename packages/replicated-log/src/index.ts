@@ -55,7 +55,7 @@ export { ReplicatedLogError, type ReplicatedLogErrorCode, type ReplicatedLogErro
 export { encodeRequest, type LogRequest, type RequestChange, type RequestProducer } from './producers/log-request.js';
 export { producersMaxDefault } from './producers/producer-table.js';
 export { batchesMax as producerBatchesMax } from './producers/producer-window.js';
-export { randomProducerId } from './producers/self-registration.js';
+export { isSelfChosen, randomProducerId } from './producers/self-registration.js';
 export type {
   /** @deprecated use `DataSlice` */
   DataSlice as Batches,

@@ -19,7 +19,13 @@ const internalTopics = ['__consumer_offsets', '__transaction_state', '__share_gr
 /** After these errors of a creation, the client should simply ask again. */
 const passing: readonly ApiErrorCode[] = ['UNAVAILABLE', 'OUTCOME_UNKNOWN'];
 /** These need an operator, unless another client has just created the topic. */
-const lasting: readonly ApiErrorCode[] = ['LOG_EXISTS', 'RESOURCE_EXHAUSTED', 'INVALID_REQUEST', 'FAILED_PRECONDITION'];
+const lasting: readonly ApiErrorCode[] = [
+  'LOG_EXISTS',
+  'DELETION_PENDING',
+  'RESOURCE_EXHAUSTED',
+  'INVALID_REQUEST',
+  'FAILED_PRECONDITION',
+];
 /** How long a request waits for all its new topics. Its connection serves nothing meanwhile. */
 const waitMsMax = 4000;
 /** A creation waits for the pending deletion of its name, so it is repeated only this often. */
@@ -97,9 +103,10 @@ export class FirstUse {
         await session.logs.partitioned.createForAppend(name, { count, hash: 'murmur2' });
       else {
         const [location] = await session.locate([name], { isForAppend: true });
-        if (location instanceof ApiError) return lasting.includes(location.code) ? location.message : undefined;
+        if (location instanceof ApiError) return this.#failureOf(name, location);
       }
     } catch (error) {
+      if (!(error instanceof ApiError && [...passing, ...lasting].includes(error.code))) throw error;
       return this.#failureOf(name, error);
     }
     if (!replaces) return undefined;
@@ -108,14 +115,10 @@ export class FirstUse {
     return undefined;
   }
 
-  /** @throws the error, unless it concerns only this topic */
-  #failureOf(name: string, error: unknown): string | undefined {
-    if (!(error instanceof ApiError)) throw error;
-    if (error.code === 'DELETION_PENDING') {
-      this.#pending.set(name, { why: error.message, untilMs: this.#clock.monotonicMs() + pendingMs });
-    } else if (passing.includes(error.code)) return undefined;
-    else if (!lasting.includes(error.code)) throw error;
-    return error.message;
+  #failureOf(name: string, { code, message }: ApiError): string | undefined {
+    const untilMs = this.#clock.monotonicMs() + pendingMs;
+    if (code === 'DELETION_PENDING') this.#pending.set(name, { why: message, untilMs });
+    return lasting.includes(code) ? message : undefined;
   }
 
   /** Work that takes longer continues, and its result is dropped. */
@@ -144,11 +147,12 @@ async function wasDeleted(name: string, { session }: Client): Promise<boolean> {
   return (await session.logs.partitioned.find(name, { hasDeleted: true }))?.deletedMs !== undefined;
 }
 
-/** Whether the dead letters of a topic that the client may use would get this name. */
+/** Whether the dead letters of a plain log that the client may use would get this name. */
 async function isForDeadLetters(name: string, { topics }: Client): Promise<boolean> {
   if (!name.endsWith(deadSuffix)) return false;
   const source = name.slice(0, -deadSuffix.length);
-  return !((await topics.findEach([source])).get(source) instanceof KafkaError);
+  const found = (await topics.findEach([source])).get(source)!;
+  return !(found instanceof KafkaError) && found.partitioned === undefined;
 }
 
 function ignoreMissing(error: unknown): undefined {

@@ -67,10 +67,11 @@ it('leaves ordinary logs with the names of the partitions alone, and logs why', 
   expect(warningsAbout('old')).toEqual([expect.stringContaining('commitlog log adopt old')]);
 });
 
-it('keeps the name for the dead letters of a topic', async () => {
-  await use('shipments');
+it('keeps the name for the dead letters of a plain log', async () => {
+  await session().logs.create('shipments');
   expect(await use('shipments.dead')).toMatchObject({ errorCode: unknown });
   expect(warningsAbout('shipments.dead')).toEqual([expect.stringContaining('kept for dead letters')]);
+  await use('walking');
   expect(await use('walking.dead')).toMatchObject({ errorCode: 0 });
 });
 

@@ -1,7 +1,7 @@
 import type { Features } from '@commitlog/api/peer';
 import { appendTimeOf, batchBytesMaxLargest, batches, producerIdOf } from '@commitlog/record';
 import { plainOf, RecordWalk } from '@commitlog/record/format';
-import { type ServedLog, type TimeRange, TimeRanges } from '@commitlog/replicated-log';
+import { isSelfChosen, type ServedLog, type TimeRange, TimeRanges } from '@commitlog/replicated-log';
 import { type Clock, hasErrorCode, sleep, untilAborted } from '@commitlog/runtime';
 import type { Call, Caller } from '../calls/call.js';
 import type { Slice, TimedOffset, WantedTime } from '../calls/read-types.js';
@@ -175,9 +175,9 @@ function addIndexed(ranges: TimeRanges, replica: ServedLog, endOffset: number): 
   }
 }
 
-/** Records that were appended over HTTP, for example, have no producer and the time 0. */
+/** Records from HTTP and their copies have the time 0. Kafka's producers always give a time. */
 function hasOwnTimes(plain: Buffer): boolean {
-  if (producerIdOf(plain) !== 0) return true;
+  if (isSelfChosen(producerIdOf(plain))) return true;
   for (const walk = new RecordWalk(plain); walk.next(); ) if (walk.time !== 0) return true;
   return false;
 }

@@ -97,9 +97,9 @@ it('reads only one range in its first search, and what the replica has not index
   expect([await find(38), await find('highest')]).toEqual([0, 1].map(() => ({ offset: 39, time: 99 })));
 });
 
-it('takes the time 0 for that of the append only without a producer', async () => {
+it("takes the time 0 for that of the append, unless it is from Kafka's producer", async () => {
   const found = (producerId: number) => logOf([0, 0, 5, 6], { producerId }).find(5);
-  expect([await found(0), await found(7)]).toEqual([
+  expect([await found(7), await found(2 ** 51)]).toEqual([
     { offset: 0, time: appendTime },
     { offset: 2, time: 5 },
   ]);
