@@ -22,7 +22,12 @@ export interface AssignmentInit {
 }
 
 interface Share extends Reader {
-  readonly has: string[];
+  /** In the order in which it got them. */
+  readonly has: Set<string>;
+  /** Those that it may still give away, in the same order. None of `takers` reads the others. */
+  untried: string[];
+  /** The candidates that had at least two logs fewer when it last tried to give one. */
+  takers: readonly Share[];
 }
 
 /**
@@ -32,24 +37,32 @@ interface Share extends Reader {
  * @returns the member of each log
  */
 export function assign({ logs, candidates, ownerOf, canMove }: AssignmentInit): Map<string, string> {
-  const shares = new Map(candidates.map(({ id, logs: readable }) => [id, { id, logs: readable, has: [] } as Share]));
+  const all = candidates.map((each): Share => ({ ...each, has: new Set(), untried: [], takers: [] }));
+  const shares = new Map(all.map((share) => [share.id, share]));
   const free: string[] = [];
   for (const log of logs) {
     const owner = shares.get(ownerOf(log) ?? '');
-    if (owner?.logs.has(log) === true) owner.has.push(log);
+    if (owner?.logs.has(log) === true) add(owner, log);
     else free.push(log);
   }
-  const all = [...shares.values()];
-  for (const log of free) lightest(all, log)?.has.push(log);
+  for (const log of free) {
+    const reader = lightest(all, log);
+    if (reader !== undefined) add(reader, log);
+  }
   if (canMove) balance(all);
-  return new Map(all.flatMap(({ id, has }) => has.map((log) => [log, id])));
+  return new Map(all.flatMap(({ id, has }) => Array.from(has, (log) => [log, id] as const)));
+}
+
+function add({ has, untried }: Share, log: string): void {
+  has.add(log);
+  untried.push(log);
 }
 
 /** The candidate with the fewest logs that reads this one. */
 function lightest(shares: readonly Share[], log: string): Share | undefined {
   let found: Share | undefined;
   for (const share of shares) {
-    if (found !== undefined && share.has.length >= found.has.length) continue;
+    if (found !== undefined && share.has.size >= found.has.size) continue;
     if (share.logs.has(log)) found = share;
   }
   return found;
@@ -67,15 +80,26 @@ function balance(all: readonly Share[]): void {
 }
 
 /** @returns whether another candidate has got a log */
-function giveOne({ has }: Share, all: readonly Share[]): boolean {
+function giveOne(share: Share, all: readonly Share[]): boolean {
+  const { has } = share;
+  const takers = all.filter((other) => has.size - other.has.size >= 2);
+  if (takers.length === 0) return false;
+  // Only a new taker can change the outcome for a log. Otherwise each move would try all again.
+  if (share.untried.length < has.size && !isSubsequence(takers, share.takers)) share.untried = [...has];
+  share.takers = takers;
   // From the end: the last ones were free a moment ago, and no member has begun to read them.
-  for (let at = has.length - 1; at >= 0; at -= 1) {
-    const log = has[at]!;
-    const other = lightest(all, log)!;
-    if (has.length - other.has.length < 2) continue;
-    has.splice(at, 1);
-    other.has.push(log);
+  for (let log = share.untried.pop(); log !== undefined; log = share.untried.pop()) {
+    const taker = lightest(takers, log);
+    if (taker === undefined) continue;
+    has.delete(log);
+    add(taker, log);
     return true;
   }
   return false;
+}
+
+function isSubsequence(part: readonly Share[], whole: readonly Share[]): boolean {
+  let matched = 0;
+  for (const share of whole) if (share === part[matched]) matched += 1;
+  return matched === part.length;
 }

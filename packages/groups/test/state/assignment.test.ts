@@ -15,6 +15,25 @@ function sizes(assigned: ReadonlyMap<string, string>): number[] {
     .sort((one, other) => one - other);
 }
 
+/** The rule of `assign` without its shortcuts, for logs that all have an owner. */
+function balancedSlowly(members: readonly Candidate[], owners: ReadonlyMap<string, string>): [string, string][] {
+  const all = members.map((each) => ({
+    ...each,
+    has: [...owners.keys()].filter((log) => owners.get(log) === each.id),
+  }));
+  const takerOf = (log: string) =>
+    all.filter((each) => each.logs.has(log)).sort((one, other) => one.has.length - other.has.length)[0]!;
+  for (let giving = all; giving.length > 0; ) {
+    const given = giving.filter(({ has }) => {
+      const at = has.findLastIndex((log) => has.length - takerOf(log).has.length >= 2);
+      if (at >= 0) takerOf(has[at]!).has.push(...has.splice(at, 1));
+      return at >= 0;
+    });
+    giving = given.length === 0 && giving !== all ? all : given;
+  }
+  return all.flatMap(({ id, has }) => has.map((log): [string, string] => [log, id]));
+}
+
 describe('assignment of logs to members', () => {
   it('shares the logs evenly, and moves only what a new member needs', () => {
     const first = assign({ logs, candidates: candidates(3), ownerOf: () => undefined, canMove: true });
@@ -44,6 +63,50 @@ describe('assignment of logs to members', () => {
       const again = assign({ logs: wanted, candidates: members, ownerOf: (log) => assigned.get(log), canMove: true });
       expect(again).toEqual(assigned);
     }
+  });
+
+  it('moves the same logs as a search through all of them for each move', () => {
+    const random = new SeededRandom('moves');
+    const many = Array.from({ length: 40 }, (_, at) => `log${at}`);
+    for (let run = 0; run < 300; run += 1) {
+      const members = Array.from({ length: 2 + random.below(5) }, (_, at) => ({
+        id: `m${at}`,
+        logs: new Set(many.filter(() => random.chance(0.4))),
+      }));
+      const owners = new Map(
+        many.flatMap((log) => members.filter((each) => each.logs.has(log)).map(({ id }) => [log, id] as const)),
+      );
+      const ownerOf = (log: string) => owners.get(log);
+      const assigned = assign({ logs: owners.keys(), candidates: members, ownerOf, canMove: true });
+      expect([...assigned]).toEqual(balancedSlowly(members, owners));
+    }
+  });
+
+  it.each([
+    { name: 'only their owner reads', reads: ['ab', 'a'], has: ['ab'] },
+    { name: 'two owners share', reads: ['ab', 'ab', 'a'], has: ['ab', 'ab'] },
+    { name: 'an owner gets from another', reads: ['b', 'ab', 'a'], has: ['bbb', 'aa'] },
+  ])('does not try for each move the logs that $name', ({ reads, has }) => {
+    const owners = new Map(
+      has.flatMap((kinds, member) =>
+        Array.from({ length: 500 * kinds.length }, (_, at): [string, string] => [
+          `${kinds[Math.floor(at / 500)]}${member}/${at}`,
+          `m${member}`,
+        ]),
+      ),
+    );
+    let questions = 0;
+    const members = reads.map((kinds, at) => {
+      const isRead = (log: string): boolean => {
+        questions += 1;
+        return kinds.includes(log[0]!);
+      };
+      return { id: `m${at}`, logs: { has: isRead } };
+    });
+    const ownerOf = (log: string) => owners.get(log);
+    const counts = sizes(assign({ logs: owners.keys(), candidates: members, ownerOf, canMove: true }));
+    expect(counts.at(-1)! - counts[0]!).toBeLessThan(2);
+    expect(questions).toBeLessThan(5 * owners.size);
   });
 
   it('moves nothing while some owners are unknown', () => {
