@@ -97,6 +97,19 @@ it('assigns by the ids of Metadata, checks epochs, and shows the group to all to
   await administration.delete({ group: 'billing' }, root);
 });
 
+it('stores the offsets of a commit except those of the partitions of other members', async () => {
+  const [a, b] = [await member('split'), await member('split', 'b')];
+  const { memberEpoch } = await a.join(['orders']);
+  await b.join(['default']);
+  const partitions = [{ partitionIndex: 0, committedOffset: 3n, committedLeaderEpoch: -1, committedMetadata: '' }];
+  const topics = ['default', 'orders'].map((name) => ({ name, partitions }));
+  expect(await answer(offsetCommitV9.api.async(a.connection, 'split', memberEpoch, 'a', null, topics))).toMatchObject({
+    topics: [{ partitions: [{ errorCode: errorCodes.UNKNOWN_MEMBER_ID }] }, { partitions: [{ errorCode: 0 }] }],
+  });
+  const committed = await coordinator().node.groups.kafka.committed('split');
+  expect([...committed.values()]).toMatchObject([{ indexed: { name: 'orders/0' }, offset: 3 }]);
+});
+
 it('adds a new topic that matches the pattern, also on a new connection', async () => {
   const { memberEpoch, assignment } = await (await member('audit')).join([], 'events-\\d+');
   expect(assignment!.topicPartitions).toEqual([]);

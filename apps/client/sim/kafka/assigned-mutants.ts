@@ -17,13 +17,7 @@ export const assignedMutants: readonly Mutant[] = [
   {
     name: 'silence-releases',
     trap: 'a heartbeat that leaves out the partitions counts as their release',
-    patches: [
-      {
-        file: members,
-        find: 'owns !== undefined && holdings.release(member, owns)',
-        replace: 'holdings.release(member, owns ?? (() => false))',
-      },
-    ],
+    patches: [{ file: holdings, find: 'return () => true;', replace: 'return () => false;' }],
   },
   {
     name: 'epoch-not-checked-in-commits',
@@ -80,12 +74,17 @@ export const assignedMutants: readonly Mutant[] = [
   {
     name: 'instance-taken-while-in-use',
     trap: 'a second process takes the partitions of a static member that is running',
-    patches: [{ file: members, find: 'former === undefined || isAway(former)', replace: 'true' }],
+    patches: [{ file: 'state/member-table.ts', find: 'former === undefined || isAway(former)', replace: 'true' }],
   },
   {
     name: 'classic-owners-not-awaited',
     trap: 'the first member with the new protocol gets the partitions of classic members',
-    patches: [{ file: members, find: 'isReported: holdings !== undefined', replace: 'isReported: true' }],
+    patches: [{ file: members, find: 'isShared || holdings !== undefined', replace: 'true' }],
+  },
+  {
+    name: 'classic-shares-forgotten',
+    trap: 'the partitions of a stable classic group count as free when its protocol changes',
+    patches: [{ file: members, find: 'share?.partitions ?? []', replace: '[]' }],
   },
   {
     name: 'classic-members-not-told',

@@ -46,6 +46,8 @@ interface Assignment {
   readonly isPartial: boolean;
 }
 
+type Share = NonNullable<Roster['members'][number]['share']>;
+
 export const requestTimeoutMs = 3000;
 
 /** A model of a classic consumer, eager or cooperative. It commits all the time. */
@@ -206,10 +208,7 @@ function errorOf(outcome: Outcome<unknown>): string | undefined {
 }
 
 /** Spreads the logs evenly. A log that another member still has stays without an owner. */
-function sharesOf(
-  members: Roster['members'],
-  logs: readonly string[],
-): Map<string, { assignment: string; partitions: [] }> {
+function sharesOf(members: Roster['members'], logs: readonly string[]): Map<string, Share> {
   const ids = members.map(({ id }) => id).sort();
   const ownerOf = (at: number): string | undefined => ids[at % ids.length];
   const isFree = (log: string, at: number): boolean =>
@@ -218,7 +217,7 @@ function sharesOf(
     ids.map((id) => {
       const own = logs.filter((log, at) => ownerOf(at) === id && isFree(log, at));
       const assignment: Assignment = { logs: own, isPartial: !logs.every(isFree) };
-      return [id, { assignment: JSON.stringify(assignment), partitions: [] }];
+      return [id, { assignment: JSON.stringify(assignment), partitions: [{ topic, partitions: partitionsOf(own) }] }];
     }),
   );
 }

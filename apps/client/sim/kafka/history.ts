@@ -208,8 +208,13 @@ function isMember(roster: Roster, memberId: string, claimed: number): boolean {
 
 /** Whether a roster lets a client commit. */
 function isOwner(roster: Roster, { memberId, generation }: Claim, commits: readonly Commit[]): boolean {
+  const holderOf = ({ log }: Commit): string | undefined =>
+    roster.members.find(({ holdings = [] }) =>
+      logsOf(holdings.map(({ partitions, revoked }) => ({ partitions: [...partitions, ...revoked] }))).includes(log),
+    )?.id;
+  const holders = commits.map(holderOf);
+  if (holders.some((id) => id !== undefined && id !== memberId)) return false;
   if (isMember(roster, memberId, generation)) return roster.assignor !== undefined || roster.phase !== 'assigning';
-  const { previousEpoch, holdings = [] } = roster.members.find(({ id }) => id === memberId) ?? {};
-  const held = logsOf(holdings.map(({ partitions, revoked }) => ({ partitions: [...partitions, ...revoked] })));
-  return previousEpoch === generation && commits.every(({ log }) => held.includes(log));
+  const { previousEpoch } = roster.members.find(({ id }) => id === memberId) ?? {};
+  return previousEpoch === generation && !holders.includes(undefined);
 }

@@ -123,7 +123,10 @@ export class KafkaGroups {
     });
   }
 
-  /** Stores offsets, also lower ones. As in Kafka, a member may commit for any partition. */
+  /**
+   * Stores all offsets, also lower ones, or none. As in Kafka, a member of a classic group may
+   * commit for any partition. If the coordinator assigns, it refuses those of other members.
+   */
   async commit(name: string, claim: MemberClaim, commits: readonly Commit[]): Promise<void> {
     const bytes = jsonBytesOf(commits.map(({ metadata }) => metadata));
     if (bytes > kafkaLimits.requestMetadataBytes) {

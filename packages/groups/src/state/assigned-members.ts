@@ -1,13 +1,15 @@
-import { fenced, type Reply, rebalancing, requireCompatible, tooLarge, unknownMember } from './classic-members.js';
+import { type Reply, rebalancing, unknownMember } from './classic-members.js';
 import {
   Holdings,
-  type Partition,
-  partitionKey,
+  isFullyShared,
+  ownsById,
+  ownsByName,
   type Topic,
   type Topics,
   tooManyPartitions,
 } from './kafka-holdings.js';
 import { planOf, topicsOf } from './kafka-plan.js';
+import { isSame, profileAfter, requireClassicFit } from './kafka-profiles.js';
 import {
   type Assigned,
   type Assignor,
@@ -27,28 +29,21 @@ import {
   type Roster,
   type SyncRequest,
 } from './kafka-protocol.js';
-
-interface Member {
-  id: string;
-  profile: Profile;
-  profileBytes: number;
-  epoch: number;
-  previousEpoch: number | undefined;
-  /** False for a classic member that may still have any partition of its last generation. */
-  isReported: boolean;
-  heardMs: number;
-  /** Since when it knows that it must give partitions up, or join again. */
-  askedMs: number | undefined;
-}
+import { isAway, type Member, MemberTable } from './member-table.js';
 
 /** A heartbeat or a join. It is answered when the plan considers all requests of its round. */
 interface Request {
   readonly ticket: number;
+  readonly member: Member;
+  /** A later request of the round may remove the member, or give it another id. */
   readonly memberId: string;
   /** The member takes a step only if it still has this epoch. */
   readonly epoch: number;
-  /** Absent if the member does not say which partitions it has. */
-  readonly owns: ((partition: Partition) => boolean) | undefined;
+  /** A join gets a new epoch even without a step. */
+  readonly isJoin: boolean;
+  /** @returns whether the member's partitions have changed */
+  readonly step: () => boolean;
+  readonly answer: () => Joined | Assigned;
 }
 
 /**
@@ -63,8 +58,8 @@ interface Request {
  */
 export class AssignedMembers {
   readonly #topics: Topics;
-  readonly #members: Map<string, Member> = new Map();
-  readonly #holdings: Holdings<Member> = new Holdings();
+  readonly #members: MemberTable = new MemberTable();
+  readonly #holdings: Holdings<Member>;
   /** The topics that the plan was made for; `undefined` if the members have changed since. */
   #planned: ReadonlyMap<string, Topic | undefined> | undefined;
   #assignor: Assignor;
@@ -78,14 +73,18 @@ export class AssignedMembers {
   /** @param roster may be that of a classic group */
   constructor(roster: Roster, topics: Topics, nowMs: number) {
     this.#topics = topics;
+    this.#holdings = new Holdings(topics);
     this.#assignor = roster.assignor ?? 'uniform';
     this.#phase = roster.phase;
     this.#generation = roster.generation;
-    for (const { id, profile, epoch = roster.generation, previousEpoch, holdings } of roster.members) {
-      const member = this.#add(id, profile, nowMs);
-      Object.assign(member, { epoch, previousEpoch, isReported: holdings !== undefined });
-      this.#holdings.load(member, holdings ?? []);
-      if (this.#holdings.isRevoking(member)) member.askedMs = nowMs;
+    const isShared = isFullyShared(roster, topics);
+    for (const { id, profile, epoch = roster.generation, previousEpoch, holdings, share } of roster.members) {
+      const member = this.#members.add(id, profile, nowMs);
+      Object.assign(member, { epoch, previousEpoch, isReported: isShared || holdings !== undefined });
+      if (isShared) this.#holdings.claim(member, share?.partitions ?? []);
+      else this.#holdings.load(member, holdings ?? []);
+      // Others wait for it, even if it sends no heartbeat.
+      if (!member.isReported || this.#holdings.isRevoking(member)) member.askedMs = nowMs;
     }
   }
 
@@ -98,7 +97,7 @@ export class AssignedMembers {
   }
 
   get hasOnlyClassic(): boolean {
-    return [...this.#members.values()].every(({ profile }) => isClassic(profile));
+    return this.#members.all.every(({ profile }) => isClassic(profile));
   }
 
   /** With the targets of the members, for display. */
@@ -107,66 +106,66 @@ export class AssignedMembers {
   }
 
   get dueMs(): number {
-    return Math.min(...Array.from(this.#members.values(), endOf));
+    return Math.min(...this.#members.all.map(endOf));
   }
 
-  /** By how many bytes a request would enlarge the roster. */
+  /** By about how many bytes a request would enlarge the roster. */
   growthBy(request: JoinRequest | MemberHeartbeat): number {
     if ('epoch' in request && request.epoch < 0) return 0;
     const { instanceId } = 'profile' in request ? request.profile : request;
-    const known = this.#members.get(request.memberId) ?? this.#withInstance(instanceId);
+    const known = this.#members.get(request.memberId) ?? this.#members.withInstance(instanceId);
     const profile = 'profile' in request ? request.profile : profileAfter(request, known?.profile);
-    return Math.max(jsonBytesOf([request.memberId, profile]) - (known?.profileBytes ?? 0), 0);
+    const bytes = isSame(profile, known?.profile) ? 0 : jsonBytesOf([request.memberId, profile]);
+    return Math.max(bytes - (known?.profileBytes ?? 0), 0) + this.#holdings.growthBy(topicsOf(profile));
   }
 
   /** The one request of the new protocol: it joins, keeps the session alive, or leaves. */
   memberHeartbeat(request: MemberHeartbeat, ticket: number, nowMs: number): void {
     const { memberId, epoch, owned } = request;
     if (epoch < 0) {
-      this.#stop(this.#named(request, false), epoch, nowMs);
+      this.#stop(this.#members.namedConsumer(request), epoch, nowMs);
       this.#replies.push({ ticket, answer: { epoch, partitions: [], isSettled: true } });
       return;
     }
     const isJoin = epoch === memberEpochs.joining;
-    const known = isJoin ? this.#joiner(request) : this.#named(request, false);
+    const known = isJoin ? this.#members.consumerJoiner(request) : this.#members.namedConsumer(request);
     // The answer with the present epoch may have been lost.
     if (!isJoin && epoch !== known!.epoch && epoch !== known!.previousEpoch) {
       throw new GroupRefusal('FENCED_MEMBER_EPOCH', `expected the epoch ${known!.epoch}, got ${epoch}: join again`);
     }
-    this.#admit(memberId, profileAfter(request, known?.profile), known, nowMs);
-    const keys =
-      owned && new Set(owned.flatMap(({ topicId, partitions }) => partitions.map((at) => partitionKey(topicId, at))));
-    this.#requests.push({ ticket, memberId, epoch, owns: keys && (({ key }) => keys.has(key)) });
+    const member = this.#admit(memberId, profileAfter(request, known?.profile), known, nowMs);
+    const step = (): boolean => this.#holdings.stepByHeartbeat(member, ownsById(owned), topicsOf(member.profile));
+    this.#requests.push({ ticket, member, memberId, epoch, isJoin, step, answer: () => this.#assigned(member) });
   }
 
   /** Of a classic member. It does not wait for others, and no member leads. */
-  join({ memberId, newMemberId, profile, owned = [] }: JoinRequest, ticket: number, nowMs: number): void {
-    const { instanceId } = profile;
-    const known = memberId === '' ? this.#withInstance(instanceId) : this.#named({ memberId, instanceId }, true);
-    if (known !== undefined && known.profile.instanceId !== instanceId) throw unknownMember();
-    requireAssignable(profile);
-    const others = [...this.#members.values()].filter((each) => each !== known && isClassic(each.profile));
-    requireCompatible(
-      profile,
-      others.map((other) => other.profile),
-    );
+  join(request: JoinRequest, ticket: number, nowMs: number): void {
+    const { memberId, newMemberId, profile, owned = [] } = request;
+    const known = this.#members.classicJoiner(request);
+    const others = this.#members.all.flatMap((each) => (each === known ? [] : each.profile));
+    requireClassicFit(profile, others);
+    this.#members.offers.requireId(request, nowMs);
     const member = this.#admit(memberId || newMemberId, profile, known, nowMs);
     if (!member.isReported) {
-      this.#holdings.claim(member, owned, this.#topics);
+      this.#holdings.claim(member, owned);
       member.isReported = true;
-      this.#planned = undefined;
+      this.#membersChanged();
     }
-    const names = new Set(owned.flatMap(({ topic, partitions }) => partitions.map((at) => `${topic}/${at}`)));
-    const owns = ({ topic, index }: Partition): boolean => names.has(`${topic}/${index}`);
-    this.#requests.push({ ticket, memberId: member.id, epoch: member.epoch, owns });
+    const { id, epoch } = member;
+    const step = (): boolean => this.#holdings.stepByJoin(member, ownsByName(owned));
+    this.#requests.push({ ticket, member, memberId: id, epoch, isJoin: true, step, answer: () => joinedBy(member) });
   }
 
   /** Of a classic member. */
   sync(request: SyncRequest, ticket: number, nowMs: number): void {
     const member = this.#currentClassic(request, nowMs);
     if (!member.isReported) throw rebalancing();
-    const answer = { ...protocolOf(member), assignment: '', partitions: this.#holdings.assignedTo(member) };
-    this.#replies.push({ ticket, answer });
+    // Its join may be from before the change, when the members elected the protocol.
+    const { protocol = protocolOf(member) } = request;
+    // It can claim any topic, but may know only of those in its profile.
+    const topics = new Set(member.profile.topics);
+    const partitions = this.#holdings.assignedTo(member).filter(({ topic }) => topics.has(topic));
+    this.#replies.push({ ticket, answer: { protocolType: 'consumer', protocol, assignment: '', partitions } });
   }
 
   /** Of a classic member. The refusal makes it join for its next step. */
@@ -180,34 +179,42 @@ export class AssignedMembers {
 
   /** An administrator names a static member by its instance id alone. */
   leave(name: MemberName, nowMs: number): void {
-    const memberId = name.memberId || (this.#withInstance(name.instanceId)?.id ?? '');
-    this.#stop(this.#named({ ...name, memberId }), memberEpochs.leaving, nowMs);
+    if (this.#members.offers.withdraw(name.memberId)) return;
+    const memberId = name.memberId || (this.#members.withInstance(name.instanceId)?.id ?? '');
+    this.#stop(this.#members.named({ ...name, memberId }), memberEpochs.leaving, nowMs);
   }
 
   /** @param logs the ids of the logs whose offsets it commits */
   requireCommitter(claim: MemberClaim, nowMs: number, logs: readonly string[]): void {
     if (claim.generation < 0 && this.#members.size === 0) return;
-    const member = this.#named(claim);
+    const member = this.#members.named(claim);
     if (isClassic(member.profile)) this.#currentClassic(claim, nowMs);
     else this.#requireEpoch(member, claim.generation, logs);
+    // A client may report a release before it has applied the grant, and then read the partition.
+    const foreign = logs.filter((log) => (this.#holdings.ownerOfLog(log) ?? member) !== member);
+    if (foreign.length === 0) return;
+    // After STALE_MEMBER_EPOCH, Java would repeat its commit instead of giving the partition up.
+    const code = isClassic(member.profile) ? 'REBALANCE_IN_PROGRESS' : 'UNKNOWN_MEMBER_ID';
+    throw new GroupRefusal(code, 'another member has the partition', foreign);
   }
 
   /** For a member that reads the offsets of its new partitions. */
   requireReader(claim: MemberClaim): void {
-    const member = this.#named(claim);
+    const member = this.#members.named(claim);
     if (!isClassic(member.profile)) this.#requireEpoch(member, claim.generation, []);
   }
 
   /** Removes silent and late members, renews the plan, and answers the requests. */
   settle(nowMs: number): void {
-    for (const member of this.#members.values()) if (endOf(member) <= nowMs) this.#remove(member);
+    this.#members.offers.expire(nowMs);
+    for (const member of this.#members.all) if (endOf(member) <= nowMs) this.#remove(member);
     const isReported = this.#isReported;
-    const isPlanned = isReported && this.#renewPlan();
+    const isPlanned = isReported && this.#renewPlan(nowMs);
     for (const request of this.#requests.splice(0)) {
       this.#replies.push({ ticket: request.ticket, answer: this.#answer(request, isReported, nowMs) });
     }
     if (!isPlanned && !this.#isChanged) return;
-    const isStable = isReported && [...this.#members.values()].every((member) => this.#holdings.isSettled(member));
+    const isStable = isReported && this.#members.all.every((member) => this.#holdings.isSettled(member));
     const phase = this.#members.size === 0 ? 'empty' : isStable ? 'stable' : 'assigning';
     if (phase !== this.#phase) this.#isChanged = true;
     this.#phase = phase;
@@ -226,50 +233,20 @@ export class AssignedMembers {
 
   /** Whether the owners of all partitions are known. Before that, no partition moves. */
   get #isReported(): boolean {
-    return [...this.#members.values()].every(({ isReported }) => isReported);
-  }
-
-  /** The member whose place a join takes; `undefined` for a new one. */
-  #joiner({ memberId, instanceId }: MemberHeartbeat): Member | undefined {
-    // A join may be a late copy. So a known member keeps its partitions, which it may be reading.
-    if (this.#members.has(memberId)) return this.#named({ memberId, instanceId }, false);
-    const former = this.#withInstance(instanceId);
-    // A classic member does not say that it stops.
-    if (former === undefined || isAway(former) || isClassic(former.profile)) return former;
-    const message = 'another process has this group.instance.id: stop it, or wait until its session has ended';
-    throw new GroupRefusal('UNRELEASED_INSTANCE_ID', message);
+    return this.#members.all.every(({ isReported }) => isReported);
   }
 
   /** Adds a member, or updates a known one. Another id fences the former process. */
   #admit(id: string, profile: Profile, known: Member | undefined, nowMs: number): Member {
-    const isSame = known?.id === id && textOf(known.profile) === textOf(profile);
-    const profileBytes = isSame ? known.profileBytes : this.#requireRoom(id, profile, known);
-    const member = known ?? this.#add(id, profile, nowMs);
+    const isUnchanged = known?.id === id && isSame(known.profile, profile);
+    const profileBytes = isUnchanged ? known.profileBytes : this.#members.requireRoom(id, profile, known);
+    const member = known ?? this.#members.add(id, profile, nowMs);
     if (member.id !== id || isAway(member)) {
-      this.#members.delete(member.id);
-      this.#members.set(id, member);
+      this.#members.rename(member, id);
       this.#restart(member, memberEpochs.joining);
     }
-    Object.assign(member, { id, profile, profileBytes, heardMs: nowMs });
-    if (!isSame) [this.#planned, this.#isChanged] = [undefined, true];
-    return member;
-  }
-
-  /** @returns the size of the profile */
-  #requireRoom(id: string, profile: Profile, known: Member | undefined): number {
-    const bytes = jsonBytesOf([id, profile]);
-    const others = [...this.#members.values()].filter((member) => member !== known);
-    const sum = others.reduce((all, { profileBytes }) => all + profileBytes, bytes);
-    if (others.length >= kafkaLimits.members || sum > kafkaLimits.profilesBytes) throw tooLarge();
-    return bytes;
-  }
-
-  #add(id: string, profile: Profile, nowMs: number): Member {
-    const member = {
-      ...{ id, profile, profileBytes: jsonBytesOf([id, profile]), heardMs: nowMs, askedMs: undefined },
-      ...{ epoch: memberEpochs.joining, previousEpoch: undefined, isReported: true },
-    };
-    this.#members.set(id, member);
+    Object.assign(member, { profile, profileBytes, heardMs: nowMs });
+    if (!isUnchanged) this.#membersChanged();
     return member;
   }
 
@@ -284,26 +261,35 @@ export class AssignedMembers {
   #restart(member: Member, epoch: number): void {
     this.#holdings.release(member, () => false);
     Object.assign(member, { epoch, previousEpoch: undefined, askedMs: undefined, isReported: true });
-    [this.#planned, this.#isChanged] = [undefined, true];
+    this.#membersChanged();
   }
 
   #remove(member: Member): void {
-    this.#members.delete(member.id);
+    this.#members.delete(member);
     this.#holdings.remove(member);
-    [this.#planned, this.#isChanged] = [undefined, true];
+    this.#membersChanged();
+  }
+
+  #membersChanged(): void {
+    this.#planned = undefined;
+    this.#isChanged = true;
   }
 
   /** @returns whether the members or their topics had changed */
-  #renewPlan(): boolean {
+  #renewPlan(nowMs: number): boolean {
     const isCurrent = ([name, topic]: [string, Topic | undefined]): boolean =>
       this.#topics.topicOf(name)?.id === topic?.id;
     if (this.#planned !== undefined && [...this.#planned].every(isCurrent)) return false;
-    const members = [...this.#members.values()];
+    const members = this.#members.all;
     const names = new Set(members.flatMap(({ profile }) => topicsOf(profile)));
     this.#planned = new Map(Array.from(names, (name) => [name, this.#topics.topicOf(name)]));
     const { assignor, targets } = planOf(members, this.#planned, (key) => this.#holdings.nextOwnerOf(key)?.id);
     this.#assignor = assignor;
     this.#holdings.aimAt(targets);
+    for (const member of members.filter(({ profile }) => isClassic(profile))) {
+      // Its session may last 30 min, so the time counts even if it sends no heartbeat.
+      if (this.#holdings.shouldJoin(member)) member.askedMs ??= nowMs;
+    }
     for (const member of members.filter(isAway)) {
       // It reads nothing, so others need not wait for it.
       if (!this.#holdings.revoke(member)) continue;
@@ -313,28 +299,16 @@ export class AssignedMembers {
     return true;
   }
 
-  #answer({ memberId, epoch, owns }: Request, canMove: boolean, nowMs: number): Reply['answer'] {
-    const member = this.#members.get(memberId);
-    if (member === undefined) return unknownMember();
-    if (member.epoch === epoch) {
-      const isMoved = canMove && this.#step(member, owns);
-      if (!this.#holdings.isRevoking(member)) member.askedMs = undefined;
-      else member.askedMs = isMoved ? nowMs : (member.askedMs ?? nowMs);
-      if (isMoved || epoch === memberEpochs.joining || isClassic(member.profile)) this.#raiseEpoch(member);
-      // It would wait without an error for partitions that do not fit into the roster.
-      if (canMove && !isMoved && this.#holdings.canGrant(member)) return tooManyPartitions();
-    }
-    return isClassic(member.profile) ? joinedBy(member) : this.#assigned(member);
-  }
-
-  /** @returns whether its partitions have changed */
-  #step(member: Member, owns: Request['owns']): boolean {
-    const holdings = this.#holdings;
-    // A classic member has stopped to read the partitions that its join does not name.
-    if (isClassic(member.profile)) holdings.revoke(member);
-    const isReleased = owns !== undefined && holdings.release(member, owns);
-    if (holdings.isRevoking(member)) return isReleased;
-    return holdings.revoke(member) || holdings.grant(member) || isReleased;
+  #answer(request: Request, canMove: boolean, nowMs: number): Reply['answer'] {
+    const { member, memberId, epoch, isJoin, step, answer } = request;
+    if (this.#members.get(memberId) !== member) return unknownMember();
+    if (member.epoch !== epoch) return answer();
+    const isMoved = canMove && step();
+    if (!this.#holdings.isRevoking(member)) member.askedMs = undefined;
+    else member.askedMs = isMoved ? nowMs : (member.askedMs ?? nowMs);
+    if (isMoved || isJoin) this.#raiseEpoch(member);
+    // It would wait without an error for partitions that do not fit into the roster.
+    return canMove && !isMoved && this.#holdings.canGrant(member) ? tooManyPartitions() : answer();
   }
 
   #raiseEpoch(member: Member): void {
@@ -357,14 +331,14 @@ export class AssignedMembers {
    */
   #requireEpoch(member: Member, epoch: number, logs: readonly string[]): void {
     if (epoch === member.epoch && !isAway(member)) return;
-    const isKept = (log: string): boolean => this.#holdings.has(member, this.#topics.partitionKeyOf(log) ?? '');
+    const isKept = (log: string): boolean => this.#holdings.ownerOfLog(log) === member;
     if (epoch === member.previousEpoch && logs.every(isKept)) return;
     throw new GroupRefusal('STALE_MEMBER_EPOCH', `expected the epoch ${member.epoch}, got ${epoch}`);
   }
 
   /** Extends its session. */
   #currentClassic(claim: MemberClaim, nowMs: number): Member {
-    const member = this.#named(claim, true);
+    const member = this.#members.namedClassic(claim);
     if (claim.generation !== member.epoch) {
       const message = `expected the generation ${member.epoch}, got ${claim.generation}: join again`;
       throw new GroupRefusal('ILLEGAL_GENERATION', message);
@@ -373,22 +347,8 @@ export class AssignedMembers {
     return member;
   }
 
-  /** @param isOfClassic the protocol of the request. Default: both have it */
-  #named({ memberId, instanceId }: MemberName, isOfClassic?: boolean): Member {
-    const member = instanceId === undefined ? this.#members.get(memberId) : this.#withInstance(instanceId);
-    if (member === undefined) throw unknownMember();
-    if (member.id !== memberId) throw fenced();
-    if (isOfClassic === !isClassic(member.profile)) throw unknownMember();
-    return member;
-  }
-
-  #withInstance(instanceId: string | undefined): Member | undefined {
-    if (instanceId === undefined) return undefined;
-    return [...this.#members.values()].find(({ profile }) => profile.instanceId === instanceId);
-  }
-
   #rosterWith(moreOf: (member: Member) => Partial<KafkaMember>): Roster {
-    const members = Array.from(this.#members.values(), (member) => {
+    const members = this.#members.all.map((member) => {
       const { id, profile, epoch, previousEpoch, isReported } = member;
       const holdings = isReported ? this.#holdings.of(member) : undefined;
       return { id, profile, epoch, previousEpoch, holdings, ...moreOf(member) };
@@ -400,51 +360,17 @@ export class AssignedMembers {
   }
 }
 
-/** The assignors of the usual clients. Their assignments contain nothing but partitions. */
-const plainAssignors = new Set(['range', 'roundrobin', 'sticky', 'cooperative-sticky', 'RoundRobinAssigner']);
-
-/** @throws GroupRefusal unless the coordinator can assign partitions to this classic member */
-export function requireAssignable({ protocolType, protocols: [first] }: Profile): void {
-  if (protocolType === 'consumer' && plainAssignors.has(first?.name ?? '')) return;
-  const message = `a classic member with the assignor ${JSON.stringify(first?.name.slice(0, 64))} cannot share a group with members that have group.protocol=consumer: stop all members before you change the protocol, or use another group`;
-  throw new GroupRefusal('INCONSISTENT_GROUP_PROTOCOL', message);
-}
-
-/** A heartbeat leaves out what has not changed. */
-function profileAfter(request: MemberHeartbeat, known: Profile | undefined): Profile {
-  const before = request.epoch === memberEpochs.joining ? undefined : known;
-  const { instanceId = known?.instanceId, topics = before?.topics ?? [], assignor = before?.assignor } = request;
-  const { rebalanceTimeoutMs = before?.rebalanceTimeoutMs ?? 0, sender, matches } = request;
-  const pattern = (request.pattern ?? before?.pattern) || undefined;
-  const matchedBefore = pattern === before?.pattern ? before?.matched : undefined;
-  const matched = matches?.pattern === pattern ? matches?.topics : matchedBefore;
-  const { sessionTimeoutMs, clientId, host, subject } = sender;
-  return {
-    ...{ instanceId, sessionTimeoutMs, rebalanceTimeoutMs, protocolType: 'consumer', protocols: [], topics },
-    ...{ clientId, host, subject, assignor, pattern, matched },
-  };
-}
-
-/** The same for equal profiles, in any order of their fields. */
-function textOf(profile: Profile): string {
-  const fields = Object.entries(profile).filter(([, value]) => value !== undefined);
-  return JSON.stringify(fields.sort(([one], [other]) => (one < other ? -1 : 1)));
-}
-
-function isAway({ epoch }: Member): boolean {
-  return epoch === memberEpochs.away;
-}
-
 /** When a member is removed, unless it sends a request or does what it was asked for. */
 function endOf({ heardMs, askedMs = Number.POSITIVE_INFINITY, profile }: Member): number {
   const patienceMs = Math.max(profile.rebalanceTimeoutMs, kafkaLimits.sessionTimeoutMs.min);
   return Math.min(heardMs + profile.sessionTimeoutMs, askedMs + patienceMs);
 }
 
-function protocolOf({ profile }: Member): Pick<Roster, 'protocolType' | 'protocol'> {
-  return { protocolType: profile.protocolType, protocol: profile.protocols[0]!.name };
+function protocolOf({ profile }: Member): string {
+  return profile.protocols[0]!.name;
 }
 
 function joinedBy(member: Member): Joined {
-  return { ...protocolOf(member), generation: member.epoch, leader: '', memberId: member.id, members: [] };
+  const { id: memberId, epoch: generation } = member;
+  return { protocolType: 'consumer', protocol: protocolOf(member), generation, leader: '', memberId, members: [] };
 }

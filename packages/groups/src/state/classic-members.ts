@@ -1,3 +1,4 @@
+import { IdOffers } from './id-offers.js';
 import {
   type Assigned,
   GroupRefusal,
@@ -18,8 +19,6 @@ import {
 
 /** The first member of an empty group waits this long, in ms, for others that start with it. */
 const initialDelayMs = 250;
-/** How long a client may take to join with the id that it was given, in ms. */
-const offerMs = 30_000;
 
 /** The answer to a join, a sync or a new heartbeat. The caller has chosen the ticket. */
 export interface Reply {
@@ -56,8 +55,7 @@ export const emptyRoster: Roster = {
  */
 export class ClassicMembers {
   readonly #members: Map<string, Member> = new Map();
-  /** Ids that were given to clients which have not joined yet, with the times of their expiry. */
-  readonly #offers: Map<string, number> = new Map();
+  readonly #offers: IdOffers = new IdOffers();
   #phase: Phase;
   #generation: number;
   #protocolType: string;
@@ -100,7 +98,7 @@ export class ClassicMembers {
   /** When {@link settle} has work without a request; infinite if nothing depends on the time. */
   get dueMs(): number {
     const absent = this.#absent();
-    const times = [...this.#offers.values(), ...absent.map(sessionEndOf)];
+    const times = [this.#offers.dueMs, ...absent.map(sessionEndOf)];
     if (this.#phase === 'joining' && absent.length === 0) times.push(this.#gatheredMs);
     else if (this.#phase === 'joining' || this.#phase === 'assigning') times.push(this.#phaseEndMs());
     return Math.min(...times);
@@ -122,11 +120,7 @@ export class ClassicMembers {
     const { memberId, newMemberId, profile } = request;
     const known = this.#joiner(request);
     this.#requireFit(request, known);
-    if (memberId === '' && profile.instanceId === undefined && request.confirmsId) {
-      this.#offers.set(newMemberId, nowMs + offerMs);
-      throw new GroupRefusal('MEMBER_ID_REQUIRED', 'join again with this member id');
-    }
-    this.#offers.delete(memberId);
+    this.#offers.requireId(request, nowMs);
     const leader = this.#leader;
     const isCurrent = known !== undefined && this.#keepsGeneration(known, request);
     const member = known ?? this.#add({ id: memberId || newMemberId, profile }, nowMs);
@@ -163,7 +157,7 @@ export class ClassicMembers {
 
   /** An administrator names a static member by its instance id alone. */
   leave(name: MemberName, nowMs: number): void {
-    if (this.#offers.delete(name.memberId)) return;
+    if (this.#offers.withdraw(name.memberId)) return;
     const memberId = name.memberId || (this.#withInstance(name.instanceId)?.id ?? '');
     this.#remove(this.#named({ ...name, memberId }), nowMs);
   }
@@ -182,7 +176,7 @@ export class ClassicMembers {
 
   /** Removes silent and late members, and completes the joins if it can. */
   settle(nowMs: number): void {
-    for (const [id, endMs] of this.#offers) if (endMs <= nowMs) this.#offers.delete(id);
+    this.#offers.expire(nowMs);
     // A member that waits for a reply cannot send heartbeats.
     for (const member of this.#absent()) if (sessionEndOf(member) <= nowMs) this.#remove(member, nowMs);
     if (this.#phase === 'assigning' && this.#phaseEndMs() <= nowMs) {
@@ -210,9 +204,11 @@ export class ClassicMembers {
   }
 
   /** The member that sends a join; `undefined` for a new one. */
-  #joiner({ memberId, profile: { instanceId } }: JoinRequest): Member | undefined {
+  #joiner(request: JoinRequest): Member | undefined {
+    const { memberId } = request;
+    const { instanceId } = request.profile;
     if (memberId === '') return this.#withInstance(instanceId);
-    if (instanceId === undefined && this.#offers.has(memberId)) return undefined;
+    if (this.#offers.isAcceptedBy(request)) return undefined;
     const member = this.#named({ memberId, instanceId });
     if (member.profile.instanceId === instanceId) return member;
     throw new GroupRefusal('UNKNOWN_MEMBER_ID', 'this member has joined with an instance id');

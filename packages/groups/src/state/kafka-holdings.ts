@@ -3,6 +3,8 @@ import {
   type Holding,
   jsonBytesOf,
   kafkaLimits,
+  type MemberHeartbeat,
+  type Roster,
   type Share,
   type TopicPartitions,
 } from './kafka-protocol.js';
@@ -36,6 +38,9 @@ export function partitionOf(topic: string, topicId: string, index: number): Part
   return { key: partitionKey(topicId, index), topic, topicId, index };
 }
 
+/** Whether a member may still read a partition, by what its request says. */
+export type Owns = (partition: Partition) => boolean;
+
 interface Held {
   /** By their keys, including the revoked ones. */
   readonly partitions: Map<string, Partition>;
@@ -50,11 +55,16 @@ interface Held {
  * no member has it, so it never has two owners.
  */
 export class Holdings<Member> {
+  readonly #topics: Topics;
   readonly #held: Map<Member, Held> = new Map();
   readonly #owners: Map<string, Member> = new Map();
   #targets: ReadonlyMap<Member, readonly Partition[]> = new Map();
   #nextOwners: ReadonlyMap<string, Member> = new Map();
   #bytes = 0;
+
+  constructor(topics: Topics) {
+    this.#topics = topics;
+  }
 
   /** As they are stored. */
   of(member: Member): readonly Holding[] {
@@ -79,8 +89,9 @@ export class Holdings<Member> {
     return withoutRevoked(holdingsOf(this.#targets.get(member) ?? [], new Set()));
   }
 
-  has(member: Member, key: string): boolean {
-    return this.#owners.get(key) === member;
+  /** The member that has the log with this id, even if it must give that up. */
+  ownerOfLog(log: string): Member | undefined {
+    return this.#owners.get(this.#topics.partitionKeyOf(log) ?? '');
   }
 
   /** The member that has a partition, or is about to get it. */
@@ -111,10 +122,52 @@ export class Holdings<Member> {
     return this.#hasSurplus(member) || (missing.length > 0 && missing.every(({ key }) => !this.#owners.has(key)));
   }
 
+  /** About how many bytes the roster needs for those of the topics that are new to the group. */
+  growthBy(names: readonly string[]): number {
+    let bytes = 0;
+    for (const name of names) {
+      const topic = this.#topics.topicOf(name);
+      if (topic === undefined || this.nextOwnerOf(partitionKey(topic.id, 0)) !== undefined) continue;
+      const empty: Holding = { topic: name, topicId: topic.id, partitions: [], revoked: [] };
+      bytes += jsonBytesOf(empty) + topic.partitions * `${topic.partitions - 1},`.length;
+    }
+    return Math.min(bytes, kafkaLimits.sharesBytes);
+  }
+
   /** Replaces the plan. */
   aimAt(targets: ReadonlyMap<Member, readonly Partition[]>): void {
     this.#targets = targets;
     this.#nextOwners = new Map([...targets].flatMap(([member, all]) => all.map(({ key }) => [key, member] as const)));
+  }
+
+  /**
+   * Moves a member with the new protocol towards the plan. Its heartbeat can release only what an
+   * earlier answer has revoked, because its client may be about to read any other partition.
+   *
+   * @param subscribed the names of its topics
+   * @returns whether its partitions have changed
+   */
+  stepByHeartbeat(member: Member, owns: Owns, subscribed: readonly string[]): boolean {
+    // A client never reports the release of a deleted topic whose name it has not learned.
+    const exists = ({ topic, topicId }: Partition): boolean => this.#topics.topicOf(topic)?.id === topicId;
+    const isReleased = this.release(member, (partition) => exists(partition) && owns(partition));
+    if (this.isRevoking(member)) return isReleased;
+    if (!this.revoke(member)) return this.#grant(member) || isReleased;
+    // A client that has left a topic by itself reports that only once.
+    const names = new Set(subscribed);
+    this.release(member, (partition) => exists(partition) && (names.has(partition.topic) || owns(partition)));
+    return true;
+  }
+
+  /**
+   * The same for a classic member. It has stopped to read the partitions that its join leaves out.
+   *
+   * @returns whether it has released or got any
+   */
+  stepByJoin(member: Member, owns: Owns): boolean {
+    this.revoke(member);
+    const isReleased = this.release(member, owns);
+    return (!this.isRevoking(member) && this.#grant(member)) || isReleased;
   }
 
   /** Marks the partitions of a member that the plan has for others. @returns whether it has any */
@@ -125,7 +178,7 @@ export class Holdings<Member> {
   }
 
   /** Frees the revoked partitions that a member no longer has. @returns whether there were any */
-  release(member: Member, owns: (partition: Partition) => boolean): boolean {
+  release(member: Member, owns: Owns): boolean {
     const { partitions, revoked } = this.#heldBy(member);
     const released = [...revoked].filter((key) => !owns(partitions.get(key)!));
     for (const key of released) for (const keys of [partitions, revoked, this.#owners]) keys.delete(key);
@@ -133,15 +186,10 @@ export class Holdings<Member> {
     return released.length > 0;
   }
 
-  /** Gives a member the free partitions that the plan has for it. @returns whether it got any */
-  grant(member: Member): boolean {
-    return this.#take(member, this.#missing(member));
-  }
-
   /** Notes what a classic member still has from the time before the coordinator assigned. */
-  claim(member: Member, owned: Share['partitions'], topics: Topics): void {
+  claim(member: Member, owned: Share['partitions']): void {
     const claimed = owned.flatMap(({ topic: name, partitions }) => {
-      const topic = topics.topicOf(name);
+      const topic = this.#topics.topicOf(name);
       if (topic === undefined) return [];
       const existing = partitions.filter((index) => index >= 0 && index < topic.partitions);
       return existing.map((index) => partitionOf(name, topic.id, index));
@@ -154,6 +202,11 @@ export class Holdings<Member> {
     for (const key of partitions.keys()) this.#owners.delete(key);
     this.#bytes -= bytes;
     this.#held.delete(member);
+  }
+
+  /** Gives a member the free partitions that the plan has for it. @returns whether it got any */
+  #grant(member: Member): boolean {
+    return this.#take(member, this.#missing(member));
   }
 
   /** Takes the free ones, if all of these fit into the roster. */
@@ -186,7 +239,7 @@ export class Holdings<Member> {
   }
 
   #missing(member: Member): readonly Partition[] {
-    return this.#targets.get(member)?.filter(({ key }) => !this.has(member, key)) ?? [];
+    return this.#targets.get(member)?.filter(({ key }) => this.#owners.get(key) !== member) ?? [];
   }
 
   #heldBy(member: Member): Held {
@@ -197,6 +250,35 @@ export class Holdings<Member> {
     }
     return held;
   }
+}
+
+/**
+ * Whether the shares of a classic group show the owners of all its partitions. A cooperative leader
+ * leaves out those that their former owners still read.
+ */
+export function isFullyShared({ phase, assignor, members }: Roster, topics: Topics): boolean {
+  if (assignor !== undefined || phase !== 'stable') return false;
+  const shared = namesOf(members.flatMap(({ share }) => share?.partitions ?? []));
+  return [...new Set(members.flatMap(({ profile }) => profile.topics))].every((name) =>
+    Array.from({ length: topics.topicOf(name)?.partitions ?? 0 }).every((_, index) => shared.has(`${name}/${index}`)),
+  );
+}
+
+/** A classic member names its topics. */
+export function ownsByName(owned: Share['partitions']): Owns {
+  const names = namesOf(owned);
+  return ({ topic, index }) => names.has(`${topic}/${index}`);
+}
+
+/** A heartbeat has their ids. Without the list, the member may still read any partition. */
+export function ownsById(owned: MemberHeartbeat['owned']): Owns {
+  if (owned === undefined) return () => true;
+  const keys = new Set(owned.flatMap(({ topicId, partitions }) => partitions.map((at) => partitionKey(topicId, at))));
+  return ({ key }) => keys.has(key);
+}
+
+function namesOf(topics: Share['partitions']): ReadonlySet<string> {
+  return new Set(topics.flatMap(({ topic, partitions }) => partitions.map((index) => `${topic}/${index}`)));
 }
 
 export function tooManyPartitions(): GroupRefusal {

@@ -1,9 +1,9 @@
-import { AssignedMembers, requireAssignable } from './assigned-members.js';
+import { AssignedMembers } from './assigned-members.js';
 import { ClassicMembers, emptyRoster, type Reply, unknownMember } from './classic-members.js';
 import type { Topics } from './kafka-holdings.js';
+import { requireAssignable } from './kafka-profiles.js';
 import {
   type JoinRequest,
-  jsonBytesOf,
   type MemberClaim,
   type MemberHeartbeat,
   type MemberName,
@@ -52,7 +52,9 @@ export class KafkaMembers {
   /** By how many bytes a request would enlarge the roster. */
   growthBy(request: JoinRequest | MemberHeartbeat): number {
     if (this.#members instanceof AssignedMembers) return this.#members.growthBy(request);
-    return 'profile' in request ? this.#members.growthBy(request) : jsonBytesOf(request);
+    if ('profile' in request) return this.#members.growthBy(request);
+    // The first member with the new protocol costs as much as in an empty group.
+    return new AssignedMembers(emptyRoster, this.#topics, 0).growthBy(request);
   }
 
   growthByShares(shares: SyncRequest['shares']): number {

@@ -28,10 +28,13 @@ export type RefusalCode =
 export class GroupRefusal extends Error {
   override readonly name = 'GroupRefusal';
   readonly code: RefusalCode;
+  /** Present if a commit is refused only because of these logs. It may be repeated without them. */
+  readonly logs?: readonly string[] | undefined;
 
-  constructor(code: RefusalCode, message: string) {
+  constructor(code: RefusalCode, message: string, logs?: readonly string[]) {
     super(message);
     this.code = code;
+    this.logs = logs;
   }
 }
 
@@ -77,7 +80,7 @@ export interface Profile {
    * for a member with the new protocol.
    */
   readonly protocols: readonly { readonly name: string; readonly metadata: string }[];
-  /** The subscribed topics, if the member is a consumer. */
+  /** The subscribed topics that the client may know of, if the member is a consumer. */
   readonly topics: readonly string[];
   /** This field and the next two are only for display. */
   readonly clientId: string;
@@ -108,7 +111,7 @@ export interface Holding extends TopicPartitions {
 export interface Share {
   /** In Base64. Only the member reads it. */
   readonly assignment: string;
-  /** The same for display, if the member is a consumer. */
+  /** The same for display and for a change of the protocol, if the member is a consumer. */
   readonly partitions: readonly { readonly topic: string; readonly partitions: readonly number[] }[];
 }
 
@@ -120,7 +123,7 @@ export interface KafkaMember {
   /** Counts instead of the group's generation. The coordinator raises it when it assigns. */
   readonly epoch?: number | undefined;
   readonly previousEpoch?: number | undefined;
-  /** Instead of `share` if the coordinator assigns. Absent until a classic member has joined. */
+  /** Instead of `share` if the coordinator assigns. Absent while a classic member's are unknown. */
   readonly holdings?: readonly Holding[] | undefined;
   /** The partitions that it should have. Only for display, and not stored. */
   readonly target?: readonly TopicPartitions[] | undefined;

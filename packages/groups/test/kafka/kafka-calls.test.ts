@@ -37,6 +37,11 @@ async function outcomesOn(reach: (local: KafkaCoordinator) => KafkaCoordinator):
     delete: () => administration.delete({ group }, principal),
     deleted: () => kafka.describe(group),
     assigned: () => kafka.memberHeartbeat(group, heartbeatRequest('c', { topics: [] })),
+    owner: () => kafka.memberHeartbeat(group, heartbeatRequest('d')).then(({ partitions }) => partitions.length),
+    foreign: () =>
+      kafka
+        .commit(group, { memberId: 'c', generation: 1 }, [{ log, offset: 1, metadata: '' }])
+        .catch(({ logs }) => logs.map((each: string) => each === log)),
     stale: () => kafka.committed(group, { memberId: 'c', generation: 7 }),
   };
   const outcomes: Record<string, unknown> = {};
@@ -55,6 +60,7 @@ it('gives the same answers and errors as a local coordinator', async () => {
     inUse: { kind: 'ApiError', code: 'GROUP_IN_USE' },
     leave: [expect.any(GroupRefusal), undefined],
     deleted: undefined,
+    foreign: [true],
   });
 });
 

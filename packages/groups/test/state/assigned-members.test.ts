@@ -3,7 +3,13 @@ import { emptyRoster } from '../../src/state/classic-members.js';
 import { decodeRoster, encodeRoster } from '../../src/state/group-records.js';
 import type { Topic } from '../../src/state/kafka-holdings.js';
 import { KafkaMembers } from '../../src/state/kafka-members.js';
-import { type Assigned, GroupRefusal, type MemberHeartbeat } from '../../src/state/kafka-protocol.js';
+import {
+  type Assigned,
+  GroupRefusal,
+  type JoinRequest,
+  jsonBytesOf,
+  type MemberHeartbeat,
+} from '../../src/state/kafka-protocol.js';
 import { heartbeatRequest, joinRequest } from '../kafka-requests.js';
 
 /** A group and its clock. The id of a log is its partition's key. */
@@ -100,6 +106,19 @@ it('accepts a commit of the previous epoch only for partitions that the member h
   expect(group.commit('', -1, 'o/0')).toBe('UNKNOWN_MEMBER_ID');
 });
 
+it('refuses a commit of the present epoch for the partitions of other members', () => {
+  const group = revoking();
+  const logs = ['o/0', 'o/2', 'o/3', 'other/0'];
+  expect(group.commit('a', group.epochOf('a'), ...logs)).toBeUndefined();
+  group.beat('a', owning());
+  expect(group.commit('a', group.epochOf('a'), ...logs)).toBeUndefined();
+  expect(group.beat('b')).toBe('orders:2,3');
+  expect(() => group.clients.requireCommitter({ memberId: 'a', generation: group.epochOf('a') }, 0, logs)).toThrow(
+    expect.objectContaining({ code: 'UNKNOWN_MEMBER_ID', logs: ['o/2', 'o/3'] }),
+  );
+  expect(group.commit('b', group.epochOf('b'), 'o/2', 'o/3')).toBeUndefined();
+});
+
 it.each([
   ['is silent', 45_000, 300_000],
   ['keeps revoked partitions', 5000, 5000],
@@ -130,6 +149,48 @@ it('follows topics that are created, deleted and created again', () => {
   expect(group.beat('a')).toBe('later:0,1');
   group.topics.set('later', { id: 'second', partitions: 1 });
   expect([group.beat('a'), group.beat('a', { owned: [] })]).toEqual(['', 'later:0']);
+});
+
+it.each([
+  ['before', () => {}],
+  ['after', (group: Driver) => group.beat('a', { topics: [] })],
+])('needs no release of a topic that is deleted %s its revocation', (_, prepare) => {
+  const group = new Driver();
+  group.beat('a', { rebalanceTimeoutMs: 5000 });
+  prepare(group);
+  group.topics.delete('orders');
+  expect([group.beat('a'), group.stored.members[0]!.holdings]).toEqual(['', []]);
+  expect([group.stored.phase, group.clients.dueMs]).toEqual(['stable', 45_000]);
+});
+
+it.each([
+  [{ topics: [], ...owning(0) }, 'orders:1,2,3'],
+  [{ topics: [] }, ''],
+  [owning(), ''],
+])('releases in the revoking step only what a member has left and omitted: %j', (fields, expected) => {
+  const group = new Driver();
+  group.beat('a');
+  group.beat('b');
+  group.beat('a', fields);
+  expect(group.beat('b')).toBe(expected);
+});
+
+it('counts the partitions of topics that are new to the group as growth', () => {
+  const group = new Driver();
+  const growthBy = (id: string, fields: Partial<MemberHeartbeat>) =>
+    group.clients.growthBy(heartbeatRequest(id, { epoch: group.epochOf(id), ...fields }));
+  const topics = ['large', 'later'];
+  group.topics.set('large', { id: 'l', partitions: 1024 });
+  const first = growthBy('a', { topics });
+  group.beat('a', { topics });
+  const bytes = jsonBytesOf(group.stored.members[0]!.holdings);
+  expect(first).toBeGreaterThan(bytes);
+  expect(first).toBeLessThan(2 * bytes);
+  expect(growthBy('b', { topics })).toBeLessThan(300);
+  group.clients = group.load();
+  expect(growthBy('a', {})).toBe(0);
+  group.topics.set('later', { id: 'm', partitions: 1024 });
+  expect(growthBy('a', {})).toBeGreaterThan(bytes);
 });
 
 it('uses the matches of the present pattern only', () => {
@@ -200,6 +261,76 @@ describe('with a classic member', () => {
     expect([heartbeat(generation), group.commit('old', generation)]).toEqual(['REBALANCE_IN_PROGRESS', undefined]);
     expect(group.round((clients) => clients.join(joinRequest('old', {}, true), 1, 0))).toMatchObject({ leader: 'old' });
     expect(group.commit('old', generation)).toBe('ILLEGAL_GENERATION');
+  });
+
+  /** `old` and the static member `gone` have these partitions of `orders`. */
+  function sharedGroup(shares: Record<'old' | 'gone', number[]>): Driver {
+    const group = new Driver();
+    group.round((clients) => {
+      const profile = { topics: ['orders'], sessionTimeoutMs: 1_800_000 };
+      clients.join(joinRequest('old', profile), 1, 0);
+      clients.join(joinRequest('gone', { ...profile, instanceId: 'pod' }), 2, 0);
+    });
+    group.nowMs = 250;
+    group.round();
+    const given = Object.entries(shares).map(
+      ([id, partitions]) => [id, { assignment: '', partitions: [{ topic: 'orders', partitions }] }] as const,
+    );
+    group.round((clients) => clients.sync({ ...claimOf(1), shares: new Map(given) }, 1, 0));
+    return group;
+  }
+
+  it('does not wait for an absent one if the shares show all owners', () => {
+    const group = sharedGroup({ old: [0, 1, 2], gone: [3] });
+    expect(group.beat('new')).toBe('');
+    group.clients = group.load();
+    const { generation, partitions } = rejoin(group);
+    expect([partitions, group.beat('new')]).toEqual([[0, 1], 'orders:2']);
+    expect(group.commit('old', generation, 'o/3')).toBe('REBALANCE_IN_PROGRESS');
+  });
+
+  it.each([
+    ['a partition is in no share', [1]],
+    ['it must give one up', [1, 2, 3]],
+  ])('removes an absent one after its rebalance timeout if %s', (_, gone) => {
+    const group = sharedGroup({ old: [0], gone });
+    expect([group.beat('new'), rejoin(group, 0).partitions, group.beat('new')]).toEqual(['', [0], '']);
+    group.nowMs = 30_249;
+    group.round((clients) => clients.heartbeat(claimOf(group.stored.members[0]!.epoch!), group.nowMs));
+    expect(group.beat('new')).toBe('');
+    group.nowMs = 30_250;
+    expect([group.beat('new'), group.clients.size]).toEqual([expect.stringMatching(/^orders:\d,\d$/), 2]);
+  });
+
+  it('answers a sync with the protocol that the members had elected', () => {
+    const group = sharedGroup({ old: [0, 1], gone: [2, 3] });
+    group.beat('new');
+    expect(group.round((clients) => clients.sync({ ...claimOf(1), protocol: 'sticky' }, 1, 0))).toMatchObject({
+      protocol: 'sticky',
+      partitions: [{ partitions: [0, 1] }],
+    });
+  });
+
+  it('does not tell it whether a topic exists that it only claims', () => {
+    const group = sharedGroup({ old: [], gone: [] });
+    group.topics.set('secret', { id: 's', partitions: 1 });
+    group.beat('new');
+    const join = { ...joinRequest('old', {}, true), owned: [{ topic: 'secret', partitions: [0] }] };
+    const { generation } = group.round((clients) => clients.join(join, 1, 0)) as { generation: number };
+    expect(group.round((clients) => clients.sync(claimOf(generation), 1, 0))).toMatchObject({ partitions: [] });
+  });
+
+  it('counts a new one only after it has confirmed its id', () => {
+    const group = revoking();
+    const join = (id: string, isKnown: boolean) => {
+      const request: JoinRequest = { ...joinRequest(id, { topics: ['orders'] }, isKnown), confirmsId: true };
+      return group.round((clients) => clients.join(request, 1, group.nowMs));
+    };
+    for (const id of ['lost', 'old']) expect([join(id, false), group.clients.size]).toEqual(['MEMBER_ID_REQUIRED', 2]);
+    expect([join('old', true), group.clients.size]).toMatchObject([{ memberId: 'old' }, 3]);
+    group.nowMs = 30_000;
+    group.round();
+    expect(join('lost', true)).toBe('UNKNOWN_MEMBER_ID');
   });
 
   it('gives the place of a static one to its next process, which has the new protocol', () => {
