@@ -68,7 +68,7 @@ export function consumerGroupHandlers(
           sender: { sessionTimeoutMs, ...senderOf(clientId, client) },
         };
         const answer = await kafka.memberHeartbeat(groupId, heartbeat);
-        matched.answered(groupId, answer.pattern, answer.catalogChanges);
+        matched.answered(groupId, answer.pattern, answer.topicChanges);
         // After an error, a client sends all fields, and expects its assignment again.
         const isNews = answer.epoch !== epoch || (rebalanceTimeoutMs >= 0 && topicPartitions !== null);
         return {

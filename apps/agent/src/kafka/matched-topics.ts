@@ -3,7 +3,7 @@ import type { KafkaClient } from './client.js';
 import { Pace } from './pace.js';
 import { patternLimits, TopicPattern } from './topic-pattern.js';
 
-/** A pattern is matched again after these times: if the catalog has changed, and for the policy. */
+/** A pattern is matched again after these times: if the topics have changed, and for the policy. */
 const againMs = { min: 2000, max: 30_000 };
 /** Number of groups that one connection remembers. It usually has one. */
 const groupsMax = 64;
@@ -15,7 +15,7 @@ interface Matches {
 
 interface Known {
   readonly pattern: string;
-  /** The coordinator's count of changes in the catalog, from its last answer. */
+  /** The coordinator's count of created and deleted topics, from its last answer. */
   readonly changes?: number;
   readonly last?: { readonly matches: Matches; readonly changes: number | undefined; readonly atMs: number };
 }
@@ -45,10 +45,11 @@ export class MatchedTopics {
     const known = given === undefined || given === before?.pattern ? before : { pattern: given };
     if (!known?.pattern) return undefined;
     const { pattern, changes, last }: Known = known;
-    const atMs = this.#clock.monotonicMs();
-    if (last && atMs - last.atMs < (last.changes === changes ? againMs.max : againMs.min)) return last.matches;
+    const keptMs = last?.changes === changes ? againMs.max : againMs.min;
+    if (last && this.#clock.monotonicMs() - last.atMs < keptMs) return last.matches;
     const matches = { pattern, topics: await this.#find(new TopicPattern(pattern)) };
-    this.#remember(group, { ...known, last: { matches, changes, atMs } });
+    // Timed from its end, so that a slow search is not repeated at once.
+    this.#remember(group, { ...known, last: { matches, changes, atMs: this.#clock.monotonicMs() } });
     return matches;
   }
 

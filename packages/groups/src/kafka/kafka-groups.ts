@@ -92,12 +92,9 @@ export class KafkaGroups {
   /**
    * The request of the new protocol. Call it only after all nodes can read its rosters.
    *
-   * @returns also a number that changes with the catalog, so that patterns can be matched again
+   * @returns also a number that changes with the names of topics, so that patterns can be matched again
    */
-  async memberHeartbeat(
-    name: string,
-    request: MemberHeartbeat,
-  ): Promise<Assigned & { readonly catalogChanges: number }> {
+  async memberHeartbeat(name: string, request: MemberHeartbeat): Promise<Assigned & { readonly topicChanges: number }> {
     const isJoin = request.epoch === memberEpochs.joining;
     const assigned = await this.#ask<Assigned>(name, undefined, {
       isCreating: isJoin,
@@ -107,7 +104,7 @@ export class KafkaGroups {
         group.kafka.memberHeartbeat(request, ticket, nowMs);
       },
     });
-    return { ...assigned, catalogChanges: this.#with.index.changes };
+    return { ...assigned, topicChanges: this.#with.index.topicChanges };
   }
 
   /** @returns for each member why it could not leave */

@@ -64,15 +64,15 @@ export class LogIndex {
   readonly #named: Map<string, Set<string>> = new Map([[defaultLog, new Set([ofDefault.id])]]);
   readonly #closed = new AbortController();
   #loaded: Promise<void> | undefined;
-  #changes = 0;
+  #topicChanges = 0;
 
   constructor(components: LogIndexComponents) {
     this.#with = components;
   }
 
-  /** Rises when a log is created, changed or deleted. */
-  get changes(): number {
-    return this.#changes;
+  /** Rises when a topic of Kafka's protocol gets or loses a log, but not when a log changes. */
+  get topicChanges(): number {
+    return this.#topicChanges;
   }
 
   get(id: string): IndexedLog | undefined {
@@ -180,7 +180,8 @@ export class LogIndex {
       if (ids.length === 0) this.#letters.delete(source);
       else this.#letters.set(source, ids.sort());
     }
-    for (const name of namesOf(this.#logs.get(id))) {
+    const before = this.#logs.get(id);
+    for (const name of namesOf(before)) {
       const ids = this.#named.get(name)!;
       ids.delete(id);
       if (ids.size === 0) this.#named.delete(name);
@@ -206,7 +207,7 @@ export class LogIndex {
     }
     for (const name of namesOf(this.#logs.get(id)))
       this.#named.set(name, (this.#named.get(name) ?? new Set<string>()).add(id));
-    this.#changes += 1;
+    if (topicNameOf(before) !== topicNameOf(this.#logs.get(id))) this.#topicChanges += 1;
     this.#with.onChange(id);
     if (current === undefined) this.#with.onPurged(id);
   }
@@ -214,4 +215,8 @@ export class LogIndex {
 
 function namesOf(log: IndexedLog | undefined): readonly string[] {
   return [log?.name, log?.partitioned].filter((name) => name !== undefined);
+}
+
+function topicNameOf(log: IndexedLog | undefined): string | undefined {
+  return namesOf(log).find((name) => !name.includes('/'));
 }

@@ -1,6 +1,8 @@
 import { TestSystem } from '@commitlog/catalog/test/logs/test-system.js';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { LogIndex } from '../../src/logs/log-index.js';
+
+const logger = { debug() {}, info() {}, warn() {}, error() {} };
 
 it('lists small logs, and not their carrier', async () => {
   const system = await TestSystem.open('share');
@@ -9,9 +11,28 @@ it('lists small logs, and not their carrier', async () => {
     const { id } = await system.result(system.catalog.create(name, {}));
     expect((await system.result(system.catalog.activate(id, 'a'))).log.carrier).toBeDefined();
   }
-  const logger = { debug() {}, info() {}, warn() {}, error() {} };
   const ofGroups = new LogIndex({ store: system.store, clock: system.clock, logger, onChange() {}, onPurged() {} });
   await system.result(ofGroups.loaded());
   expect([...ofGroups.all()].map(({ name }) => name).sort()).toEqual(['default', 'milk', 'tea', 'water']);
   ofGroups.close();
+});
+
+it('counts only changes that create or delete a topic', async () => {
+  const system = await TestSystem.open('topics');
+  const { catalog, store, clock } = system;
+  const onChange = vi.fn<() => void>();
+  const index = new LogIndex({ store, clock, logger, onChange, onPurged() {} });
+  await system.result(index.loaded());
+  const countAfter = async (change: Promise<unknown>): Promise<number> => {
+    onChange.mockClear();
+    await system.result(change);
+    await system.pass(100);
+    expect(onChange).toHaveBeenCalled();
+    return index.topicChanges;
+  };
+  expect(await countAfter(catalog.create('orders', {}))).toBe(1);
+  expect(await countAfter(catalog.activate(index.named('orders')[0]!.id, 'a'))).toBe(1);
+  expect(await countAfter(catalog.create('users/ada', {}))).toBe(1);
+  expect(await countAfter(catalog.delete('orders'))).toBe(2);
+  index.close();
 });
