@@ -7,6 +7,7 @@ import type { KafkaClient } from './client.js';
 import { stateOf } from './group-administration.js';
 import { GroupCalls, type GroupComponents } from './group-calls.js';
 import { newMemberIdOf, senderOf } from './group-members.js';
+import { requireKnown, topicsRevealedBy } from './known-topics.js';
 import { MatchedTopics } from './matched-topics.js';
 
 /** As Kafka's `group.consumer.session.timeout.ms`. */
@@ -86,11 +87,7 @@ export function consumerGroupHandlers(
           // Clients then ask with DescribeGroups.
           if (roster?.assignor === undefined)
             throw new KafkaError('GROUP_ID_NOT_FOUND', 'there is no such group with group.protocol=consumer');
-          const held = roster.members.flatMap(({ holdings = [], target = [] }) => [...holdings, ...target]);
-          await requireKnown(
-            held.map(({ topic }) => topic),
-            client,
-          );
+          await requireKnown(topicsRevealedBy(roster), client);
           const operations = includeAuthorizedOperations
             ? groupOperations(groupId, client.session.permissions)
             : undefined;
@@ -121,16 +118,6 @@ function assignorOf({ serverAssignor }: RequestOf<'ConsumerGroupHeartbeat'>): (t
   if (assignor !== undefined || serverAssignor === null) return assignor;
   const message = `expected ${assignors.join(' or ')} for group.remote.assignor, got ${JSON.stringify(serverAssignor.slice(0, 64))}`;
   throw new KafkaError('UNSUPPORTED_ASSIGNOR', message);
-}
-
-/** Assignments reveal topics. @throws KafkaError if Metadata would deny the client one of them */
-async function requireKnown(names: readonly string[], { topics }: KafkaClient): Promise<void> {
-  for (const found of (await topics.findEach(names)).values()) {
-    if (!(found instanceof KafkaError)) continue;
-    if (found.code === 'TOPIC_AUTHORIZATION_FAILED')
-      throw new KafkaError(found.code, 'the group reads a topic for which this client has no permission');
-    if (found.code === 'NOT_LEADER_OR_FOLLOWER') throw new KafkaError('COORDINATOR_NOT_AVAILABLE', found.message);
-  }
 }
 
 /** Java and librdkafka stop after this code, and franz-go turns to the classic protocol. */

@@ -12,6 +12,7 @@ import { encodeAssignment, encodeSubscription, errorCodes, type Handlers, type R
 import { groupOperations } from './authorized-operations.js';
 import type { KafkaClient } from './client.js';
 import { GroupCalls, type GroupComponents } from './group-calls.js';
+import { requireKnown, topicsRevealedBy } from './known-topics.js';
 
 const states: Readonly<Record<Phase, string>> = {
   empty: 'Empty',
@@ -53,10 +54,14 @@ export function groupAdministrationHandlers(client: KafkaClient, components: Gro
     async DescribeGroups({ groups, includeAuthorizedOperations }) {
       const described = Array.from(new Set(groups), async (groupId) => ({
         groupId,
-        ...(await calls.run(groupId, 'any', async ({ kafka }) => ({
-          ...descriptionOf(await kafka.describe(groupId)),
-          ...(includeAuthorizedOperations && { authorizedOperations: groupOperations(groupId, permissions) }),
-        }))),
+        ...(await calls.run(groupId, 'any', async ({ kafka }) => {
+          const roster = await kafka.describe(groupId);
+          if (roster?.assignor !== undefined) await requireKnown(topicsRevealedBy(roster), client);
+          return {
+            ...descriptionOf(roster),
+            ...(includeAuthorizedOperations && { authorizedOperations: groupOperations(groupId, permissions) }),
+          };
+        })),
       }));
       return { groups: await Promise.all(described) };
     },

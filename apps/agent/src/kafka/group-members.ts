@@ -12,6 +12,7 @@ import {
 import type { Random } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
 import { GroupCalls, type GroupComponents } from './group-calls.js';
+import { withoutDenied } from './known-topics.js';
 
 /** From this version on, clients understand MEMBER_ID_REQUIRED (KIP-394). */
 const confirmingVersion = 4;
@@ -40,7 +41,9 @@ export function groupMemberHandlers(
       const newMemberId = newMemberIdOf(components.random);
       const response = await calls.run(groupId, 'join', async ({ kafka }) => {
         const subscription = subscriptionOf(request);
-        const profile = { ...profileOf(request), topics: subscription?.topics ?? [], ...senderOf(clientId, client) };
+        // The coordinator may assign these. A classic client learns of a denial from Metadata.
+        const topics = await withoutDenied(subscription?.topics ?? [], client);
+        const profile = { ...profileOf(request), topics, ...senderOf(clientId, client) };
         const confirmsId = version >= confirmingVersion;
         const join = { memberId, newMemberId, confirmsId, profile, owned: subscription?.ownedPartitions };
         const { generation, protocol, members, ...joined } = await kafka.join(groupId, join, client.caller.signal);

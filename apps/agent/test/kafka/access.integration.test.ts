@@ -3,9 +3,16 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createAuthority, saveIssued } from '@commitlog/auth';
-import { errorCodes } from '@commitlog/kafka';
+import { decodeAssignment, encodeSubscription, errorCodes } from '@commitlog/kafka';
 import { nodeClock, nodeFiles, nodeRandom } from '@commitlog/runtime/node';
-import { consumerGroupDescribeV0, consumerGroupHeartbeatV1, offsetCommitV8 } from '@platformatic/kafka';
+import {
+  consumerGroupDescribeV0,
+  consumerGroupHeartbeatV1,
+  describeGroupsV5,
+  joinGroupV7,
+  offsetCommitV8,
+  syncGroupV5,
+} from '@platformatic/kafka';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { type Agent, createAgent } from '../../src/index.js';
 import { connected, kafkajs, sessionOn } from './clients.js';
@@ -123,9 +130,24 @@ it('assigns and describes only topics that the policy and the token allow', asyn
     consumerGroupDescribeV0.api.async(connection, ['named'], false),
   );
   expect(described.groups).toMatchObject([{ ...denied, members: [] }]);
+  const classic = await ask(intern, ({ connection }) =>
+    describeGroupsV5.api.async(connection, ['all', 'named'], false),
+  );
+  expect(classic.groups).toMatchObject([{ errorCode: 0 }, { ...denied, members: [] }]);
+
+  // Without other readers, a classic member gets all partitions that it may know of at once.
+  const protocols = [{ name: 'range', metadata: encodeSubscription(['orders', 'default']) }];
+  const { memberId, generationId } = await ask(intern, ({ connection }) =>
+    joinGroupV7.api.async(connection, 'all', 60_000, 60_000, '', 'pod', 'consumer', protocols),
+  );
+  const synced = await ask(intern, ({ connection }) =>
+    syncGroupV5.api.async(connection, 'all', generationId, memberId!, 'pod', 'consumer', 'range', []),
+  );
+  expect(decodeAssignment(synced.assignment)!.assignedPartitions).toEqual([{ topic: 'default', partitions: [0] }]);
+
   const { kafka, administration } = agent.node.groups;
   for (const group of ['all', 'named']) {
-    await kafka.leave(group, [{ memberId: 'a' }]);
+    await kafka.leave(group, [{ memberId: 'a' }, { memberId: memberId! }]);
     await administration.delete({ group }, { kind: 'client', subject: 'root' });
   }
 });
