@@ -8,7 +8,7 @@ import { stateOf } from './group-administration.js';
 import { GroupCalls, type GroupComponents } from './group-calls.js';
 import { newMemberIdOf, senderOf } from './group-members.js';
 import { requireKnown, topicsRevealedBy } from './known-topics.js';
-import { MatchedTopics } from './matched-topics.js';
+import { MatchedTopics, type MatchedTopicsComponents } from './matched-topics.js';
 
 /** As Kafka's `group.consumer.session.timeout.ms`. */
 const sessionTimeoutMs = 45_000;
@@ -20,11 +20,11 @@ type Description = NonNullable<ResponseOf<'ConsumerGroupDescribe'>['groups']>[nu
 /** The requests of `group.protocol=consumer` (KIP-848), in which the coordinator assigns. */
 export function consumerGroupHandlers(
   client: KafkaClient,
-  components: GroupComponents & { readonly random: Random; readonly clusterId: string },
+  components: GroupComponents & MatchedTopicsComponents & { readonly random: Random; readonly clusterId: string },
 ): Handlers {
-  const { node, clock, random, clusterId } = components;
+  const { node, random, clusterId } = components;
   const calls = new GroupCalls(client, components);
-  const matched = new MatchedTopics(client, clock);
+  const matched = new MatchedTopics(client, components);
   // The topic `default` has the id of the cluster.
   const toKafka = <Topic extends { readonly topicId: string }>(topic: Topic): Topic =>
     topic.topicId === defaultLog ? { ...topic, topicId: clusterId } : topic;

@@ -10,6 +10,7 @@ import { groupMemberHandlers } from './group-members.js';
 import { groupOffsetHandlers } from './group-offsets.js';
 import { epochHandlers } from './leader-epochs.js';
 import { listOffsetsHandlers } from './list-offsets.js';
+import type { MatchedTopicsComponents } from './matched-topics.js';
 import { type MetadataComponents, metadataHandlers } from './metadata.js';
 import { type MonitoringComponents, monitoringHandlers } from './monitoring.js';
 import { type ProduceComponents, produceHandlers } from './produce.js';
@@ -18,6 +19,7 @@ import { topicConfigsHandlers } from './topic-configs.js';
 
 export interface HandlersComponents
   extends MetadataComponents,
+    MatchedTopicsComponents,
     MonitoringComponents,
     ProduceComponents,
     FetchComponents {

@@ -5,7 +5,7 @@ import { logsMax } from '@commitlog/broker/internal';
 import { AgentError } from '@commitlog/cluster';
 import { addressText } from '@commitlog/cluster/internal';
 import { type Handlers, type KafkaConnection, KafkaError, MemoryBudget, serveStream } from '@commitlog/kafka';
-import { type Address, type Logger, type Random, type Timer, Wakeup } from '@commitlog/runtime';
+import { type Address, type Logger, type Random, TaskLimit, type Timer, Wakeup } from '@commitlog/runtime';
 import type { ClusterNode } from '../assembly/cluster-node.js';
 import { brokerIdOf } from '../assembly/kafka-id.js';
 import { kafkaAddressOf, kafkaSides, type Side } from '../configuration/kafka-sides.js';
@@ -80,6 +80,7 @@ export class KafkaListener {
       ...{ node, self, clusterId, clock, random, logger, broker: node.broker, batchBytesMax: node.batchBytesMax },
       ...{ memory, watches: new EndWatches({ broker: node.broker, memory }) },
       ...{ dataDir: configuration['data-dir'], disk: node.disk },
+      patternTurns: new TaskLimit(1),
       ...{ creation, firstUse: new FirstUse(creation, { clock, logger }) },
       untilInformed: (signal) => this.#untilInformed(signal),
       observeAppend: registerKafkaMetrics(metrics.registry, { clock, connections: () => this.#connections.size }),

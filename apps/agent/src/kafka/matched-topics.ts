@@ -1,12 +1,17 @@
-import type { Clock } from '@commitlog/runtime';
+import { type Clock, sleep, type TaskLimit } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
-import { Pace } from './pace.js';
 import { patternLimits, TopicPattern } from './topic-pattern.js';
 
 /** A pattern is matched again after these times: if the topics have changed, and for the policy. */
 const againMs = { min: 2000, max: 30_000 };
 /** Number of groups that one connection remembers. It usually has one. */
 const groupsMax = 64;
+
+export interface MatchedTopicsComponents {
+  readonly clock: Clock;
+  /** One place for all connections: together, their patterns would stall a node. */
+  readonly patternTurns: TaskLimit;
+}
 
 interface Matches {
   readonly pattern: string;
@@ -26,12 +31,12 @@ interface Known {
  */
 export class MatchedTopics {
   readonly #client: KafkaClient;
-  readonly #clock: Clock;
+  readonly #with: MatchedTopicsComponents;
   readonly #groups: Map<string, Known> = new Map();
 
-  constructor(client: KafkaClient, clock: Clock) {
+  constructor(client: KafkaClient, components: MatchedTopicsComponents) {
     this.#client = client;
-    this.#clock = clock;
+    this.#with = components;
   }
 
   /**
@@ -46,10 +51,10 @@ export class MatchedTopics {
     if (!known?.pattern) return undefined;
     const { pattern, changes, last }: Known = known;
     const keptMs = last?.changes === changes ? againMs.max : againMs.min;
-    if (last && this.#clock.monotonicMs() - last.atMs < keptMs) return last.matches;
+    if (last && this.#with.clock.monotonicMs() - last.atMs < keptMs) return last.matches;
     const matches = { pattern, topics: await this.#find(new TopicPattern(pattern)) };
     // Timed from its end, so that a slow search is not repeated at once.
-    this.#remember(group, { ...known, last: { matches, changes, atMs: this.#clock.monotonicMs() } });
+    this.#remember(group, { ...known, last: { matches, changes, atMs: this.#with.clock.monotonicMs() } });
     return matches;
   }
 
@@ -68,15 +73,19 @@ export class MatchedTopics {
 
   async #find(pattern: TopicPattern): Promise<readonly string[]> {
     const { caller, session, topics } = this.#client;
+    const { clock, patternTurns } = this.#with;
     // With the largest pattern, each name has a turn of its own.
-    const pace = new Pace(
-      { clock: this.#clock, signal: caller.signal },
-      Math.ceil(patternLimits.states / pattern.size),
-    );
+    const namesPerTurn = Math.ceil(patternLimits.states / pattern.size);
+    const all = await topics.all();
     const names: string[] = [];
-    for (const topic of await topics.all()) {
-      await pace.next();
-      if (pattern.matches(topic.name) && session.permissions.may('consume', topic)) names.push(topic.name);
+    for (let at = 0; at < all.length; at += namesPerTurn) {
+      await patternTurns.run(async () => {
+        caller.signal.throwIfAborted();
+        for (const topic of all.slice(at, at + namesPerTurn)) {
+          if (pattern.matches(topic.name) && session.permissions.may('consume', topic)) names.push(topic.name);
+        }
+        await sleep(0, clock);
+      });
     }
     return names;
   }
