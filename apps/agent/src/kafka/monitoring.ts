@@ -1,4 +1,4 @@
-import type { CatalogEntry } from '@commitlog/catalog';
+import type { NameResolver } from '@commitlog/broker';
 import { errorCodes, type Handlers, KafkaError, type ResponseOf } from '@commitlog/kafka';
 import { nodeOf } from '@commitlog/raft';
 import type { Clock, DiskSpace } from '@commitlog/runtime';
@@ -19,6 +19,8 @@ export interface MonitoringComponents {
 
 /** Indexes of partitions, by the names of their topics. `null` stands for all of them. */
 type Wanted = readonly { readonly name: string; readonly partitionIndexes: readonly number[] }[] | null;
+/** A log with its replicas. */
+type Entry = NonNullable<Awaited<ReturnType<NameResolver['entryOf']>>>;
 type Quorum = NonNullable<NonNullable<ResponseOf<'DescribeQuorum'>['topics']>[number]['partitions']>[number];
 
 /** Maximum number of producers that an answer names for a partition. A log remembers 100,000. */
@@ -85,7 +87,7 @@ async function describeEach<Result>(
   wanted: Wanted,
   { topics, session, caller }: KafkaClient,
   clock: Clock,
-  describe: (entry: CatalogEntry) => Result | undefined,
+  describe: (entry: Entry) => Result | undefined,
 ) {
   const indexes = wanted && indexesOf(wanted);
   const pace = new Pace({ clock, signal: caller.signal });
@@ -112,7 +114,7 @@ function indexesOf(wanted: NonNullable<Wanted>): ReadonlyMap<string, ReadonlySet
 }
 
 /** The cluster moves replicas by itself. @returns `undefined` unless one is joining or leaving */
-function reassignmentOf({ replicas }: CatalogEntry, brokers: KafkaClient['brokers']) {
+function reassignmentOf({ replicas }: Entry, brokers: KafkaClient['brokers']) {
   const stored = replicas.filter(isStored);
   const adding = stored.filter(({ state, isJoining }) => state === 'wanted' && isJoining);
   const removing = stored.filter(({ state }) => state === 'leaving');
@@ -121,7 +123,7 @@ function reassignmentOf({ replicas }: CatalogEntry, brokers: KafkaClient['broker
   return { replicas: idsOf(stored), addingReplicas: idsOf(adding), removingReplicas: idsOf(removing) };
 }
 
-function isStored({ state }: CatalogEntry['replicas'][number]): boolean {
+function isStored({ state }: Entry['replicas'][number]): boolean {
   return state === 'wanted' || state === 'leaving';
 }
 

@@ -1,4 +1,5 @@
 import { errorCodes, type RequestContext } from '@commitlog/kafka';
+import { TaskLimit } from '@commitlog/runtime';
 import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
 import { consumerGroupHeartbeatV1, listGroupsV5, offsetCommitV9, offsetFetchV9 } from '@platformatic/kafka';
 import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest';
@@ -32,7 +33,14 @@ function handlers() {
   const topics = new Topics(session.names, { signal, clusterId, clock: nodeClock });
   const client = { session, topics, caller: { principal: root, signal }, host: '' } as KafkaClient;
   const logger = { debug() {}, info() {}, warn() {}, error() {} };
-  return consumerGroupHandlers(client, { node: agent.node, clusterId, clock: nodeClock, random: nodeRandom, logger });
+  return consumerGroupHandlers(client, {
+    node: agent.node,
+    clusterId,
+    clock: nodeClock,
+    random: nodeRandom,
+    patternTurns: new TaskLimit(1),
+    logger,
+  });
 }
 
 async function member(group: string, id = 'a') {

@@ -50,7 +50,9 @@ class Driver {
     const answer = this.round((clients) => clients.memberHeartbeat(request, 1, this.nowMs)) as Assigned | string;
     if (typeof answer === 'string') return answer;
     this.#epochs.set(id, answer.epoch);
-    return answer.partitions.map(({ topic, partitions }) => `${topic}:${partitions.toSorted()}`).join(' ');
+    return answer.partitions
+      .map(({ topic, partitions }) => `${topic}:${partitions.toSorted((a, b) => a - b)}`)
+      .join(' ');
   }
 
   commit(memberId: string, generation: number, ...logs: string[]): unknown {
