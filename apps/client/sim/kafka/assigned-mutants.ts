@@ -1,6 +1,8 @@
 import type { Mutant } from '@commitlog/simulation/mutants';
 
 const [members, holdings] = ['state/assigned-members.ts', 'state/kafka-holdings.ts'];
+/** This check would refuse most of the commits that a wrong check of epochs lets through. */
+const anyPartition = { file: members, find: 'foreign.length === 0', replace: 'true' };
 
 /** The planted bugs for `group.protocol=consumer`, and for the change between the protocols. */
 export const assignedMutants: readonly Mutant[] = [
@@ -22,7 +24,10 @@ export const assignedMutants: readonly Mutant[] = [
   {
     name: 'epoch-not-checked-in-commits',
     trap: 'a late commit of a former owner overwrites the progress of the next one',
-    patches: [{ file: members, find: 'if (epoch === member.epoch && !isAway(member)) return;', replace: 'return;' }],
+    patches: [
+      { file: members, find: 'if (epoch === member.epoch && !isAway(member)) return;', replace: 'return;' },
+      anyPartition,
+    ],
   },
   {
     name: 'crossing-commit-refused',
@@ -32,7 +37,7 @@ export const assignedMutants: readonly Mutant[] = [
   {
     name: 'previous-epoch-commits-anything',
     trap: 'a late commit counts for a partition that the member has released',
-    patches: [{ file: members, find: ' && logs.every(isKept)', replace: '' }],
+    patches: [{ file: members, find: ' && logs.every(isKept)', replace: '' }, anyPartition],
   },
   {
     name: 'lost-answer-fences',

@@ -141,8 +141,8 @@ export class Consumer implements Member {
     const synced = await this.#call(({ kafka }) => kafka.sync(group, request), rebalanceTimeoutMs + requestTimeoutMs);
     if (synced === undefined) return;
     if (synced.partitions === undefined) {
-      history.synced(request, synced.assignment);
       const { logs, isPartial }: Assignment = JSON.parse(synced.assignment);
+      history.synced(request, synced.assignment, logs);
       [this.logs, this.#needsJoin] = [logs, isPartial];
     } else {
       const logs = logsOf(synced.partitions);

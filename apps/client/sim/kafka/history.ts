@@ -112,16 +112,16 @@ export class History {
   }
 
   /** A member has got its assignment. */
-  synced({ memberId, instanceId, generation }: Claim, assignment: string): void {
+  synced({ memberId, instanceId, generation }: Claim, assignment: string, logs: readonly string[]): void {
     // The same round may have given a static member another id.
     const name = instanceId ?? memberId;
-    const isStored = this.#rosters.some(
-      ({ roster }) =>
-        roster.generation === generation &&
-        roster.members.some(
-          ({ id, profile, share }) => (profile.instanceId ?? id) === name && share?.assignment === assignment,
-        ),
-    );
+    const isStored = this.#rosters.some(({ roster }) => {
+      const member = roster.members.find(({ id, profile }) => (profile.instanceId ?? id) === name);
+      if (member === undefined || generationOf(member, roster) !== generation) return false;
+      if (roster.assignor === undefined) return member.share?.assignment === assignment;
+      // It may also have changed the protocol. Without holdings, the member keeps all its logs.
+      return member.holdings === undefined || `${logsOf(member.holdings)}` === `${logs}`;
+    });
     if (!isStored) this.#world.violated('assignments are stored', `${memberId} got "${assignment}" in ${generation}`);
   }
 
