@@ -3,7 +3,6 @@ import type { Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
 import { SimulatedProcess } from '../process.js';
 import type { History } from './history.js';
-import type { Owners } from './owners.js';
 import {
   type Claim,
   logsOf,
@@ -20,7 +19,7 @@ export interface ConsumerComponents {
   readonly world: World<Plan>;
   readonly servers: Servers;
   readonly history: History;
-  readonly owners: Owners;
+  readonly owners: { took(member: Member): void };
   readonly sometimes: Sometimes;
 }
 

@@ -1,6 +1,7 @@
 import type { Clock, Timer } from '@commitlog/runtime';
 import type { CommitlogError } from '../errors.js';
-import { type Timeouts, whenDue } from './timeouts.js';
+import { whenDue } from '../waiting/when-due.js';
+import type { Timeouts } from './timeouts.js';
 
 interface Opener {
   readonly resolve: () => void;

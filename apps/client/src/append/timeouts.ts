@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '@commitlog/runtime';
+import type { Clock } from '@commitlog/runtime';
 
 /** Decides when appends time out. */
 export interface Timeouts {
@@ -12,17 +12,6 @@ export interface Timeouts {
  * For a program that has set a deadline: it needs an answer in time, also from a busy cluster.
  */
 export const fixedTimeouts: Timeouts = { acknowledged() {}, dueMsOf: (sinceMs, timeoutMs) => sinceMs + timeoutMs };
-
-/** Calls `late` after `timeoutMs`, or at `dueMs` if that is later. It may move meanwhile. */
-export function whenDue(clock: Clock, timeoutMs: number, dueMs: () => number, late: () => void): Timer {
-  const check = (): void => {
-    const leftMs = dueMs() - clock.monotonicMs();
-    if (leftMs > 0) timer = clock.after(leftMs, check);
-    else late();
-  };
-  let timer = clock.after(timeoutMs, check);
-  return { cancel: () => timer.cancel() };
-}
 
 /** Appends that begin within one step count as equally old. */
 const stepMs = 10;

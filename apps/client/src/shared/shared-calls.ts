@@ -1,9 +1,9 @@
 import { ApiError, type logV1, type manyLogsV1, type ServiceClient } from '@commitlog/api/client';
 import { type Clock, untilAborted } from '@commitlog/runtime';
-import { whenDue } from '../append/timeouts.js';
 import { serverKey } from '../cluster/balancer.js';
 import type { Directory } from '../cluster/directory.js';
 import { EarlierServers } from '../earlier-releases.js';
+import { whenDue } from '../waiting/when-due.js';
 import { AppendCall } from './append-call.js';
 import { BundledCall } from './bundled-call.js';
 import { ReadCall } from './read-call.js';
