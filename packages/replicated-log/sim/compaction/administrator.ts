@@ -60,7 +60,7 @@ export class Administrator {
       Math.max(0, endOffset - random.below(4)),
     ]);
     model.trimRequested = Math.max(model.trimRequested, before);
-    const isExact = random.chance(0.5);
+    const isExact = world.plan.hasExactTrims;
     const answer = await ask(this.#leading(), (log) => log.trim(before, { isExact }));
     if (answer instanceof ReplicatedLogError && ['out-of-range', 'invalid'].includes(answer.code)) {
       world.violated('typed errors', `a trim before ${before}: ${String(answer.stack)}`);
