@@ -157,7 +157,7 @@ export class ServedLog {
    * @returns `undefined` if only a read can tell: near compressed batches, and for older records
    */
   timeRangeAt(offset: number): Readonly<TimeRange> | undefined {
-    return this.#with.state.times.rangeAt(offset);
+    return this.#with.state.timeRangeAt(offset);
   }
 
   /**

@@ -15,6 +15,7 @@ import { type DerivedState, decodeState, encodeState } from './derived-state.js'
 import { type Copies, type History, hasCompaction, historyBytesMax, type Switched } from './history.js';
 import { afterKept, afterSwitch, afterTrim, withCut } from './history-changes.js';
 import { TimeIndex } from './time-index.js';
+import type { TimeRange } from './time-ranges.js';
 
 /** Maximum encoded size of the positions of a state, and of the names of its fields. */
 const fixedBytesMax = 512;
@@ -118,9 +119,9 @@ export class LogState {
     return this.#requests;
   }
 
-  /** As of the same point as `producers`. */
-  get times(): Pick<TimeIndex, 'rangeAt'> {
-    return this.#times;
+  /** See `ServedLog.timeRangeAt`. As of the same point as `producers`. */
+  timeRangeAt(offset: number): TimeRange | undefined {
+    return this.#times.rangeAt(offset);
   }
 
   /** Whether the log was closed. Then `applied` is its final end, except for control batches. */

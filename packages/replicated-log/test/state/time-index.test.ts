@@ -23,8 +23,8 @@ function restarted(state: LogState, changes = {}): LogState {
   return again;
 }
 
-function highestTimes({ times, applied }: LogState): (number | undefined)[] {
-  return Array.from({ length: applied.nextOffset }, (_, offset) => times.rangeAt(offset)?.highestTime);
+function highestTimes(state: LogState): (number | undefined)[] {
+  return Array.from({ length: state.applied.nextOffset }, (_, offset) => state.timeRangeAt(offset)?.highestTime);
 }
 
 it('keeps the highest time of each range across a restart, until a trim', () => {
