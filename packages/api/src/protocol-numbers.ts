@@ -76,6 +76,12 @@ export const protocolNumbers = {
   timeSearches: 15,
   /** Groups of Kafka's clients whose partitions the coordinator assigns (KIP-848). */
   consumerProtocol: 15,
+  /** Partitioned logs that get more partitions. */
+  growth: 15,
+  /** Compaction of a log that was created without it. */
+  laterCompaction: 15,
+  /** Searches for the newest record of a key, which a node passes on. */
+  keyLookups: 15,
 } as const;
 
 /** The protocol numbers that this release knows, both included. */
