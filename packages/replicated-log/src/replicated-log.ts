@@ -42,10 +42,12 @@ export class ReplicatedLog extends ServedLog {
   readonly #retention: Retention;
   readonly #space: TrimmedSpace;
   readonly #cleaner: CarrierCleaner;
-  readonly #compactor: Compactor | undefined;
+  readonly #newCompactor: () => Compactor;
   readonly #scrub: Scrub;
   readonly #committed: Watermark;
   readonly #carrier: Carrier;
+  #compactor: Compactor | undefined;
+  #isEnded = false;
   #closing: Promise<void> | undefined;
 
   private constructor(
@@ -65,13 +67,16 @@ export class ReplicatedLog extends ServedLog {
       return unreadable.length < reportedMax;
     };
     const committed = new Watermark(state.applied.index);
-    const { isCompacted = false } = settings;
+    const isCompacted = (): boolean => storage.isCompacted;
     // Such a batch must fit into another entry.
     const wrappedBytesMax = (): number =>
       Math.min(appendBytesMax(state.metadata), batchBytesMax - carriedOverheadBytes);
-    const own: AppendedLog = isCompacted
-      ? { state, bytesMax: wrappedBytesMax, pendingBytesMax: (): number => compactor!.pendingBytesMax }
-      : { state, bytesMax: () => appendBytesMax(state.metadata) };
+    const compactor = (): Compactor | undefined => this.#compactor;
+    const own: AppendedLog = {
+      state,
+      bytesMax: () => (isCompacted() ? wrappedBytesMax() : appendBytesMax(state.metadata)),
+      pendingBytesMax: () => compactor()?.pendingBytesMax ?? Number.POSITIVE_INFINITY,
+    };
     const newProducerId = (): number => (settings.producerIds === 'random' ? randomOpenedId(random) : 0);
     const ofAll = new Appender({ group, format, pendingBytesMax, newProducerId, turns });
     const appender = new LogAppender(ofAll, own);
@@ -80,17 +85,14 @@ export class ReplicatedLog extends ServedLog {
     const administration = new Administration({ log, state, group, appender, reportDamage, requireTrimmable });
     // No record is too old at the time 0.
     const nowMs = (): number => (isClockTrusted() ? clock.wallMs() : 0);
-    const compactor = isCompacted
-      ? new Compactor(settings, {
-          ...{ log, state, group, applied: committed, clock, random, nowMs, reportDamage },
-          node: components.compaction,
-          confirm: () => administration.confirm(),
-          measure: () => storage.measure(),
-        })
-      : undefined;
     super({ state, group, appender, reader, administration, compactor });
-    this.#compactor = compactor;
-    if (compactor !== undefined) storage.staysOut = (hasCopy) => compactor.staysOut(hasCopy);
+    this.#newCompactor = () =>
+      new Compactor(settings, {
+        ...{ log, state, group, applied: committed, clock, random, nowMs, reportDamage },
+        node: components.compaction,
+        confirm: () => administration.confirm(),
+        measure: () => storage.measure(),
+      });
     this.#storage = storage;
     this.#host = host;
     this.#group = group;
@@ -111,8 +113,8 @@ export class ReplicatedLog extends ServedLog {
       ...{ log, state, group, clock, nowMs, trim },
       firstNeeded: () => carried.firstNeeded,
       isCurrent: (policy) => isRetentionCurrent(policy).catch(() => false),
-      isPaused: () => compactor?.isRunning === true,
-      afterCheck: async () => await compactor?.check(),
+      isPaused: () => compactor()?.isRunning === true,
+      afterCheck: async () => await compactor()?.check(),
       beforeCheck: async () => {
         this.#space.check();
         if (!group.isLeader) return;
@@ -280,6 +282,20 @@ export class ReplicatedLog extends ServedLog {
   }
 
   /**
+   * Makes this member one of a compacted log, without interrupting appends and reads. From then on,
+   * open it with `isCompacted`. A member does this itself when it learns of a run.
+   *
+   * @throws TypeError if other logs share the group
+   */
+  enableCompaction(): void {
+    if (this.#compactor !== undefined || this.#isEnded) return;
+    this.#storage.enableCompaction();
+    const compactor = this.#newCompactor();
+    this.#compactor = compactor;
+    this.#storage.staysOut = (hasCopy) => compactor.staysOut(hasCopy);
+  }
+
+  /**
    * Settles all pending calls and releases the directory. Transfer the leadership first if this
    * member leads: `member.transfer`. Further calls do nothing.
    */
@@ -298,6 +314,7 @@ export class ReplicatedLog extends ServedLog {
     this.#committed.set(this.#storage.state.applied.index);
     this.#carrier.onApplied();
     this.#space.drop();
+    if (this.#storage.isCompacted) this.enableCompaction();
     this.#compactor?.onApplied(entries);
   }
 
@@ -309,6 +326,7 @@ export class ReplicatedLog extends ServedLog {
   }
 
   #end(error: ReplicatedLogError): void {
+    this.#isEnded = true;
     this.#retention.stop();
     this.#compactor?.stop();
     this.#space.stop();

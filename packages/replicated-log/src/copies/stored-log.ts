@@ -7,7 +7,7 @@ import { type DerivedState, decodeState, encodeState, stateFrom } from '../state
 import { awaitedHistory, fieldsOf, servedParts } from '../state/history.js';
 import { LogState } from '../state/log-state.js';
 import type { LogStorageComponents, LogStorageSettings } from '../storage/log-storage.js';
-import { newestState, stateAtStart } from '../storage/saved-state.js';
+import { hasKeptEntries, newestState, stateAtStart } from '../storage/saved-state.js';
 import { SnapshotFile } from '../storage/snapshot-file.js';
 
 /** The directory of a member that is not running. */
@@ -177,11 +177,12 @@ export async function openStored(member: StoredMember, components: LogStorageCom
 
 async function savedState(
   log: CompleteLog,
-  { dir, isCompacted = false }: StoredMember,
+  member: StoredMember,
   { files }: LogStorageComponents,
 ): Promise<{ readonly saved: DerivedState; readonly isStateLost: boolean }> {
-  const { newest } = await SnapshotFile.open(dir, files);
+  const { newest } = await SnapshotFile.open(member.dir, files);
   const isSnapshotOld = (newest?.meta.index ?? 0) < log.start.index;
+  const isCompacted = member.isCompacted || (isSnapshotOld && (await hasKeptEntries(log)));
   const derived = isSnapshotOld ? await stateAtStart(log, newest?.data, isCompacted) : undefined;
   if (isCompacted && isSnapshotOld && derived === undefined) {
     // The entry that has moved the start follows it: a switch with its kept entries, or a trim.

@@ -72,7 +72,7 @@ export interface ReaderComponents {
   /** Requests known damaged batches from other members. */
   readonly reportDamage: () => void;
   /** Default: false. */
-  readonly isCompacted?: boolean;
+  readonly isCompacted?: () => boolean;
 }
 
 /** The start of a read in the log, and the batches to skip. */
@@ -120,7 +120,7 @@ export class Reader {
     signal?.throwIfAborted();
     this.#requireOpen();
     if (linearizable) await this.#confirm(signal);
-    const { state, log, committed, isCompacted = false } = this.#with;
+    const { state, log, committed, isCompacted } = this.#with;
     const beginning = await this.#begin(from, follow, signal);
     // A trim since the check of a requested offset must fail the read, not move it.
     const isExact = typeof from === 'object' && 'offset' in from;
@@ -147,7 +147,7 @@ export class Reader {
         const { index: throughIndex, nextOffset: endOffset } = state.applied;
         const { isClosed } = state;
         // The entries of a compaction are large, and have no new record.
-        if (isCompacted && wanted === endOffset) cursor = { index: throughIndex + 1 };
+        if (isCompacted?.() && wanted === endOffset) cursor = { index: throughIndex + 1 };
         try {
           while (!('index' in cursor) || cursor.index <= throughIndex) {
             let emptySlices = 0;
@@ -158,7 +158,7 @@ export class Reader {
             for await (const { bytes, next } of slices) {
               this.#requireServed(indexOf(bytes), wanted, beginning);
               const wantedBefore = wanted;
-              const view = isCompacted ? { compaction: viewOf(state) } : undefined;
+              const view = isCompacted?.() ? { compaction: viewOf(state) } : undefined;
               for (const stored of dataSlices(bytes, beginning)) {
                 const slice = this.#served(stored, wanted, options);
                 if (slice === undefined) continue;
@@ -245,7 +245,7 @@ export class Reader {
   #emptyAt(offset: number): DataSlice {
     const { state, isCompacted } = this.#with;
     const slice = { bytes: Buffer.alloc(0), firstOffset: offset, nextOffset: offset };
-    return isCompacted ? { ...slice, compaction: viewOf(state) } : slice;
+    return isCompacted?.() ? { ...slice, compaction: viewOf(state) } : slice;
   }
 
   /** Finds the batch with a committed record; `undefined` if the log has left its group. */

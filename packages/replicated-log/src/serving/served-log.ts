@@ -116,8 +116,8 @@ export interface ServedLogComponents {
   readonly appender: LogAppender;
   readonly reader: Reader;
   readonly administration: Administration;
-  /** Only for a log that is compacted by key. */
-  readonly compactor?: Compactor | undefined;
+  /** Returns one while the log is compacted by key. */
+  readonly compactor?: () => Compactor | undefined;
 }
 
 const ownerBytesMax = 255;
@@ -185,7 +185,7 @@ export class ServedLog {
 
   /** `undefined` unless the log is compacted by key. */
   get compactionStatus(): CompactionStatus | undefined {
-    return this.#with.compactor?.status;
+    return this.#with.compactor?.()?.status;
   }
 
   /** Stands for the records that this member has served so far. See {@link hasLost}. */
@@ -284,12 +284,9 @@ export class ServedLog {
    * @throws ReplicatedLogError `not-leader`, `unconfirmed`; `invalid` if the log is not compacted
    */
   async compact(since?: number): Promise<CompactionProgress> {
-    const { compactor } = this.#with;
+    const compactor = this.#with.compactor?.();
     if (compactor !== undefined) return await compactor.request(since);
-    throw new ReplicatedLogError(
-      'invalid',
-      'this log keeps all records: only a log created as compacted can be compacted',
-    );
+    throw new ReplicatedLogError('invalid', 'this log keeps all records: turn on its compaction first');
   }
 
   /**

@@ -91,6 +91,11 @@ export class LogState {
     return this.#copies?.lastIndex ?? 0;
   }
 
+  /** Whether a compaction has ever begun in the log. */
+  get hasCompaction(): boolean {
+    return hasCompaction({ history: this.#history, copies: this.#copies });
+  }
+
   /** Whether a compaction has begun to copy records, and has not ended. */
   get hasLeftovers(): boolean {
     return this.#copies?.pending !== undefined || this.#history?.unfinishedSince !== undefined;

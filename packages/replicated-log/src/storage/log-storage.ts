@@ -77,8 +77,8 @@ export interface LogStorageSettings extends Omit<LogSettings, 'checkpoint'> {
   readonly carriedRangeBytes?: number;
   /**
    * Whether the log is compacted by key. Then its offsets may have gaps, no other log can share its
-   * group, and a member that has lost its snapshot usually cannot start. Must be the same on each
-   * member, and must never change back. Default: false.
+   * group, and a member that has lost its snapshot usually cannot start. It may be turned on
+   * later, on one member after the other, but never off. Default: false.
    */
   readonly isCompacted?: boolean;
 }
@@ -253,6 +253,19 @@ export class LogStorage implements RaftStorage {
       await log.close();
       throw error;
     }
+  }
+
+  /** Whether the log is compacted: by its settings, or because a leader has begun a run. */
+  get isCompacted(): boolean {
+    return this.#snapshots.isCompacted;
+  }
+
+  /** Turns on the setting `isCompacted`. @throws TypeError if other logs share the group */
+  enableCompaction(): void {
+    if (this.#carriesLogs || Number.isFinite(this.carried.firstNeeded)) {
+      throw new TypeError('a log whose group other logs share cannot be compacted');
+    }
+    this.#snapshots.enableCompaction();
   }
 
   /** The id of this disk, which is part of its member's id. */

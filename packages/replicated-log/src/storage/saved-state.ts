@@ -1,6 +1,7 @@
 import type { Buffer } from 'node:buffer';
-import { type Log, type LogPosition, origin } from '@commitlog/log';
+import { type Log, LogError, type LogPosition, origin } from '@commitlog/log';
 import type { Index } from '@commitlog/raft';
+import { isKept } from '../entries/entries.js';
 import { type DerivedState, decodeState, stateFrom } from '../state/derived-state.js';
 import { hasCompaction } from '../state/history.js';
 import { surelyContains } from './term-runs.js';
@@ -51,6 +52,22 @@ export async function isStateSaved(
 ): Promise<boolean> {
   const lasting = log.checkpoints.filter(({ index }) => index >= start && index <= committed);
   return stateReaching(start, await newestCheckpoint(log, lasting), olderSnapshot) !== undefined;
+}
+
+/**
+ * Whether a run of compaction has written to a log, for a member that has lost its state. Its
+ * settings may be from before the log became compacted. Each copy begins a segment.
+ */
+export async function hasKeptEntries(log: Log): Promise<boolean> {
+  for (const { base, end } of log.segments) {
+    const index = Math.max(base.index, log.start.index) + 1;
+    if (index > end.index) continue;
+    const first = await log.read({ from: { index }, maxBytes: 1 }).catch((error: unknown) => {
+      if (!(error instanceof LogError && error.damage !== undefined)) throw error;
+    });
+    if (first?.bytes.length && isKept(first.bytes)) return true;
+  }
+  return false;
 }
 
 function stateReaching(index: Index, checkpoint?: DerivedState, snapshot?: Buffer): DerivedState | undefined {

@@ -5,7 +5,7 @@ import type { LogState } from '../state/log-state.js';
 import type { Configurations } from './configurations.js';
 import type { Repairs } from './repairs.js';
 import { pieceBytes, type Reserve } from './reserve.js';
-import { isStateSaved, stateAtStart } from './saved-state.js';
+import { hasKeptEntries, isStateSaved, stateAtStart } from './saved-state.js';
 import type { Snapshot, SnapshotFile } from './snapshot-file.js';
 import type { StagedSnapshot } from './staged-snapshot.js';
 import { mayContain, termRuns } from './term-runs.js';
@@ -33,7 +33,7 @@ const forgotten = 'the producers, the metadata and a closing from before its sta
 
 /** Stores the snapshots of a member, and removes the entries that they replace from its log. */
 export class Snapshots {
-  readonly #settings: SnapshotsSettings;
+  #settings: SnapshotsSettings;
   readonly #log: Log;
   readonly #state: LogState;
   readonly #file: SnapshotFile;
@@ -53,6 +53,14 @@ export class Snapshots {
     this.#repairs = components.repairs;
     this.#reserve = components.reserve;
     this.#isFull = components.isFull;
+  }
+
+  get isCompacted(): boolean {
+    return this.#settings.isCompacted || this.#state.hasCompaction;
+  }
+
+  enableCompaction(): void {
+    this.#settings = { ...this.#settings, isCompacted: true };
   }
 
   get newest(): Snapshot | null {
@@ -120,6 +128,7 @@ export class Snapshots {
       const message = `the snapshot of entry ${start.index} cannot be read, so the members at that entry are unknown. Nothing was changed. Rebuild this replica from its peers under a new storage id`;
       throw new RaftError('ERR_RAFT_STORAGE', message);
     }
+    if (await hasKeptEntries(this.#log)) this.enableCompaction();
     const state = await stateAtStart(this.#log, this.newest?.data, this.#settings.isCompacted);
     if (state === undefined) await this.#requireForgettable();
     const { index, term } = start;
@@ -173,9 +182,9 @@ export class Snapshots {
   }
 
   async #mayTrimFirst(start: Index): Promise<boolean> {
-    const { isDerivable, isCompacted } = this.#settings;
+    const { isDerivable } = this.#settings;
     const range = { start, committed: this.#state.applied.index };
-    return isDerivable && !isCompacted && (await isStateSaved(this.#log, this.#file.stored?.data, range));
+    return isDerivable && !this.isCompacted && (await isStateSaved(this.#log, this.#file.stored?.data, range));
   }
 
   async #store(snapshot: Snapshot, { isUrgent = false } = {}): Promise<void> {

@@ -55,12 +55,12 @@ export class KeyedLogs extends Logs {
   }
 }
 
-/** `a=1 b` is a value for the key `a` and a tombstone for `b`. */
+/** `a=1 b` is a value for the key `a` and a tombstone for `b`. `-=1` has no key. */
 export function keyed(text: string): RecordInput[] {
   return text.split(' ').map((each) => {
     const [key, value] = each.split('=');
     const headers = value === undefined ? [{ key: nullHeader }] : [];
-    return { key: Buffer.from(key!), value: Buffer.from(value ?? ''), headers };
+    return { key: key === '-' ? undefined : Buffer.from(key!), value: Buffer.from(value ?? ''), headers };
   });
 }
 
@@ -68,7 +68,9 @@ export function keyed(text: string): RecordInput[] {
 export async function textOf(log: ServedLog, options: Partial<ReadOptions> = {}): Promise<string> {
   const found: string[] = [];
   for await (const record of log.records({ from: 'start', ...options })) {
-    found.push(`${record.offset}:${record.key ?? 'stub'}${isTombstone(record) ? '' : `=${record.value}`}`);
+    found.push(
+      `${record.offset}:${record.key ?? (record.value.length === 0 ? 'stub' : '-')}${isTombstone(record) ? '' : `=${record.value}`}`,
+    );
   }
   return found.join(' ');
 }
