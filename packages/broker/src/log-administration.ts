@@ -79,9 +79,13 @@ export class LogAdministration {
     this.#with = components;
   }
 
-  /** Changes the settings that `edit` returns. After a concurrent change, it is called again. */
+  /**
+   * Changes the settings that `edit` returns. After a concurrent change, it is called again.
+   * `compaction` makes the log a compacted one.
+   */
   async update(log: MeantLog, edit: (settings: LogSettings) => Partial<LogSettings> | undefined): Promise<void> {
-    await this.#whileUnchanged(log, async (owner, options) => {
+    await this.#whileUnchanged(log, async (owner, condition) => {
+      const options = { ...condition, enablesCompaction: true };
       const settings = edit(owner.settings);
       if (settings === undefined) return;
       if (isPartitioned(owner)) await this.#catalog.partitioned.change(owner.id, settings, options);
@@ -264,7 +268,7 @@ export class LogAdministration {
    * Asks the leader of a compacted log for a run, and returns at once. Repeat the call with `since`
    * and `logId` of its answer until `isDone`. With `onlyStatus`, any permission is enough.
    *
-   * @throws ApiError `FAILED_PRECONDITION` if the log was created without compaction
+   * @throws ApiError `FAILED_PRECONDITION` if the log is not compacted
    */
   async compact(call: Omit<Call, 'entry'>, options: CompactOptions = {}): Promise<Compacting> {
     const { since, onlyStatus = false } = options;
@@ -276,6 +280,9 @@ export class LogAdministration {
         const logId = compactedId(found);
         if (onlyStatus) return { ...replica.compactionStatus, logId, since: 0, isDone: false };
         this.#caller.signal.throwIfAborted();
+        if (replica.compactionStatus === undefined) {
+          throw new ApiError('NO_LEADER', `the replicas of "${log}" still prepare for compaction: try again`);
+        }
         return { ...(await withApiErrors(replica.compact(since))), logId };
       },
       there: (peer) => peer.compact({ ...call, log }, options),
@@ -407,6 +414,6 @@ export class LogAdministration {
 /** @throws ApiError `FAILED_PRECONDITION` for a log without compaction */
 function compactedId({ id, name, settings }: CatalogLog): string {
   if (settings.compaction !== undefined) return id;
-  const message = `log "${name}" was created without compaction, which cannot be added: use \`commitlog log create NAME --compact\`, or remove old records with \`commitlog log trim\``;
+  const message = `log "${name}" is not compacted: use \`commitlog log change ${name} --compact\`, or remove old records with \`commitlog log trim\``;
   throw new ApiError('FAILED_PRECONDITION', message, { metadata: { log: name } });
 }

@@ -10,9 +10,12 @@ import { deletion, isLive } from './logs/deletion.js';
 import { LogCount } from './logs/log-count.js';
 import { LogNames, type LogNamesComponents } from './logs/log-names.js';
 import {
+  becomesCompacted,
   changedSettings,
+  copyAdvice,
   existing,
   hasSettings,
+  requireCompactable,
   requireName,
   requireSettings,
   requireTtl,
@@ -229,6 +232,7 @@ export class SystemCatalog implements Catalog {
 
   async change(name: string, settings: Partial<LogSettings>, options: ChangeOptions = {}): Promise<CatalogLog> {
     requireSettings(settings, this.#with);
+    if (settings.compaction !== undefined) refuseDefault(name, `it cannot become compacted, so ${copyAdvice(name)}`);
     refuseDefault(name, 'change it with the settings of the nodes');
     return await this.#transact(options, async () => {
       const stored = await this.#require(name);
@@ -239,7 +243,8 @@ export class SystemCatalog implements Catalog {
         throw conflict(name, options);
       }
       // Write even if the settings are equal, so that late copies of this request find a conflict.
-      const changed = { ...log, settings: changedSettings(log, settings) };
+      const changed = { ...log, settings: changedSettings(log, settings, options, this.#with) };
+      if (becomesCompacted(log, settings)) await requireCompactable(log, this.#store);
       return {
         result: changed,
         transaction: {

@@ -38,6 +38,7 @@ export function kafkaErrorOf(error: unknown): KafkaError {
   if (error.code === 'INVALID_REQUEST' && error.metadata.field === 'batch') {
     return new KafkaError('INVALID_RECORD', error.message);
   }
+  if (error.metadata.field === 'compaction') return new KafkaError('INVALID_CONFIG', error.message);
   return new KafkaError(codes[error.code] ?? 'REQUEST_TIMED_OUT', error.message);
 }
 

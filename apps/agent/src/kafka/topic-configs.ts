@@ -160,9 +160,8 @@ function alter(
 /** Only these fields are written, so that a partition keeps its own values of the others. */
 function differences(name: string, before: LogSettings, after: TopicSettings): Partial<LogSettings> {
   const { retention, compaction, kafka = {} } = after;
-  if ((compaction === undefined) !== (before.compaction === undefined)) {
-    const [expected, how] = compaction === undefined ? ['with', 'compacted'] : ['without', 'not compacted'];
-    const message = `cleanup.policy: expected a value ${expected} "compact", because "${name}" is ${how}, and only its creator can choose that`;
+  if (compaction === undefined && before.compaction !== undefined) {
+    const message = `cleanup.policy: expected a value with "compact", because "${name}" is compacted, which cannot be turned off`;
     throw new KafkaError('INVALID_CONFIG', message);
   }
   return {

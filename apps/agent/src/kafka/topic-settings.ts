@@ -78,7 +78,7 @@ export function configsOf(settings: TopicSettings): TopicConfigs {
   const configs = new Map(Object.entries(settings.kafka ?? {}));
   if (settings.compaction !== undefined) {
     const hasRetention = Object.keys(settings.retention).length > 0;
-    if (!configs.has('cleanup.policy')) configs.set('cleanup.policy', 'compact');
+    if (!policiesIn(configs).includes('compact')) configs.set('cleanup.policy', 'compact');
     if (hasRetention && !policiesIn(configs).includes('delete')) configs.set('cleanup.policy', 'compact,delete');
   }
   const policies = policiesIn(configs);

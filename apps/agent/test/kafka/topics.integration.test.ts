@@ -3,7 +3,7 @@ import { encodeBatch } from '@commitlog/record';
 import { nodeClock } from '@commitlog/runtime/node';
 import { Admin, Consumer } from '@platformatic/kafka';
 import kafka, { type ITopicConfig } from 'kafkajs';
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import type { Brokers } from '../../src/kafka/brokers.js';
 import { topicAdministrationHandlers } from '../../src/kafka/topic-administration.js';
 import { topicConfigsHandlers } from '../../src/kafka/topic-configs.js';
@@ -186,6 +186,26 @@ it('replaces all settings by AlterConfigs, but keeps a topic compacted', async (
   expect((await settingsOf('replaced')).compaction).toEqual({ tombstoneMs: 5000 });
 });
 
+it('makes a topic compacted by AlterConfigs, and ends its retention', async () => {
+  await create('later', { 'retention.ms': '60000' });
+  await (await producer()).send({ topic: 'later', messages: [{ value: 'no key' }, { key: 'a', value: '0' }] });
+  const configEntries = entriesOf({ 'cleanup.policy': 'compact', 'retention.ms': '60000' });
+  const alter = async (name: string) =>
+    (await admin()).alterConfigs({ resources: [{ type: topicType, name, configEntries }], validateOnly: false });
+  await alter('later');
+  expect((await settingsOf('later')).retention).toEqual({});
+  const last = await vi.waitFor(() => compactAfter('later', []), { timeout: 30_000 });
+  expect(last).toMatchObject({ recordsAfter: 2 });
+  await session().logs.create('expiring', {}, { ttlSeconds: 600 });
+  await expect(alter('expiring')).rejects.toMatchObject({ type: 'INVALID_CONFIG' });
+});
+
+it('reports the policy of a topic that another protocol has made compacted', async () => {
+  await create('other-way', { 'cleanup.policy': 'delete' });
+  await session().logs.partitioned.change('other-way', { compaction: {} }, { enablesCompaction: true });
+  expect(await configsOf('other-way')).toEqual({ 'cleanup.policy': 'compact' });
+});
+
 it('edits single settings, and applies a retention only while the policy has "delete"', async () => {
   await create('edited', { 'cleanup.policy': 'compact', 'retention.ms': '60000', 'segment.ms': '1000' });
   const edit = (name: string, configOperation: 0 | 1 | 2 | 3, value = '') => {
@@ -201,7 +221,7 @@ it('edits single settings, and applies a retention only while the policy has "de
   await edit('segment.ms', 1);
   await edit('confluent.tier.enable', 1);
   const refusal = await edit('cleanup.policy', 1).catch((error) => error.findBy('apiId', 'INVALID_CONFIG'));
-  expect(refusal?.serverErrorMessage).toContain('only its creator');
+  expect(refusal?.serverErrorMessage).toContain('cannot be turned off');
   expect(await configsOf('edited')).toEqual({ 'cleanup.policy': 'compact', 'retention.ms': '60000' });
 });
 

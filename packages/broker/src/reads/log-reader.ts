@@ -90,10 +90,11 @@ export class LogReader {
 
   /**
    * Earlier SDKs would report a gap as damage, perhaps days later. During an upgrade no log has
-   * gaps, and older nodes pass on reads without `acceptsGaps`. A read from that time ends here.
+   * gaps, and older nodes pass on reads without `acceptsGaps`. A read from that time ends here,
+   * and so does one that began before its log became compacted.
    */
   #requireNoGaps({ name, settings }: CatalogLog, slice?: Slice): void {
-    if (settings.compaction === undefined) return;
+    if ((settings.compaction ?? slice?.compaction) === undefined) return;
     if (this.#with.features.has('compaction') || slice?.compaction?.generation) throw gapsRefused(name);
   }
 

@@ -12,7 +12,13 @@ import type {
   OpenOptions,
   PartitionedLog,
 } from '../records/catalog-types.js';
-import { findPartitioned, parsePartition, partitionsText, placeIn } from '../records/partitioned-records.js';
+import {
+  findPartitioned,
+  parsePartition,
+  partitionsText,
+  placeIn,
+  readPartitioned,
+} from '../records/partitioned-records.js';
 import { type Part, type Plan, transact } from '../records/transact.js';
 import type { Activation } from './activation.js';
 import type { LogCount } from './log-count.js';
@@ -158,6 +164,9 @@ export class Creation {
       throw new CatalogError('not-found', 'the source of the fork was deleted');
     }
     requireForkable(stored.log);
+    // A change of a partitioned log may not have reached this partition yet.
+    const all = stored.log.partition && (await readPartitioned(store, stored.log.partition.of, { isCurrent: false }));
+    if (all !== undefined) requireForkable(all.log);
     // An earlier release may have stored the source's type without a check.
     if (stream.contentType !== stored.log.stream?.contentType) requireType(stream.contentType);
     return {

@@ -1,8 +1,17 @@
 import { isClassicLogName, isLogName, logNameProblem } from '@commitlog/api';
+import type { SystemStore } from '@commitlog/cluster';
 import { byteUnits, mediaTypeOf, quantityText, timeUnits } from '@commitlog/runtime';
 import { CatalogError, needsUpgrade } from '../records/catalog-error.js';
-import { isForksOnly } from '../records/catalog-records.js';
-import type { CatalogLog, LogCompaction, LogPurpose, LogSettings, LogStream } from '../records/catalog-types.js';
+import { isForksOnly, keys, ownCopy } from '../records/catalog-records.js';
+import type {
+  CatalogLog,
+  ChangeOptions,
+  LogCompaction,
+  LogPurpose,
+  LogSettings,
+  LogStream,
+} from '../records/catalog-types.js';
+import { partitionedNameOf } from '../records/partitioned-records.js';
 import { contentTypeOf } from './deletion.js';
 
 export const defaultSettings: LogSettings = { replicas: 3, retention: {} };
@@ -15,6 +24,8 @@ const reservedPrefix = '__ds/';
 export interface SettingsComponents {
   /** Whether all nodes know the names and the settings of Kafka's topics. Default: true. */
   readonly hasTopics?: () => boolean;
+  /** Whether all nodes can turn on compaction for an open replica. Default: true. */
+  readonly hasLaterCompaction?: () => boolean;
 }
 
 /** Checks a name that a log is about to get. @throws CatalogError `invalid`, `needs-upgrade` */
@@ -53,11 +64,58 @@ export function requireSettings(
   }
 }
 
-/** The settings of a log after a change. @throws CatalogError `invalid` */
-export function changedSettings(log: Pick<CatalogLog, 'name' | 'settings'>, change: Partial<LogSettings>): LogSettings {
-  if (change.compaction === undefined || log.settings.compaction !== undefined) return { ...log.settings, ...change };
-  const message = `"${log.name}" was created without compaction, and may have records without a key: create another log`;
-  throw new CatalogError('invalid', message, { field: 'compaction' });
+/** The settings of a log after a change. @throws CatalogError `invalid`, `needs-upgrade` */
+export function changedSettings(
+  log: Pick<CatalogLog, 'name' | 'settings' | 'partition'>,
+  change: Partial<LogSettings>,
+  { enablesCompaction }: ChangeOptions = {},
+  { hasLaterCompaction }: SettingsComponents = {},
+): LogSettings {
+  if (becomesCompacted(log, change)) {
+    const whole = partitionedNameOf(log);
+    const advice = `use \`commitlog log change ${whole ?? log.name} --compact\``;
+    if (whole !== undefined) throw notCompactable(log, `it is only one partition: ${advice}`);
+    if (!enablesCompaction) {
+      const message = `"${log.name}" is not compacted. To turn that on, ${advice}, or \`compact: { enable: true }\` in a current SDK`;
+      throw new CatalogError('invalid', message, { field: 'compaction' });
+    }
+    // An older node reads this setting only when it opens a replica.
+    if (hasLaterCompaction?.() === false) throw needsUpgrade('to turn on compaction for an existing log');
+  }
+  return { ...log.settings, ...change };
+}
+
+export function becomesCompacted(log: Pick<CatalogLog, 'settings'>, change: Partial<LogSettings>): boolean {
+  return change.compaction !== undefined && log.settings.compaction === undefined;
+}
+
+/**
+ * Checks a log or a partition that becomes compacted. A new fork changes the revision of its
+ * source, so the result holds for that revision.
+ *
+ * @throws CatalogError `invalid`
+ */
+export async function requireCompactable(log: CatalogLog, store: SystemStore): Promise<void> {
+  const { fork, ttlSeconds, expiresAtMs } = log.stream ?? {};
+  if (log.deadLettersOf !== undefined) {
+    throw notCompactable(log, 'a dead letter would replace others with its key: trim it, or give it a retention');
+  }
+  if (fork !== undefined) throw notCompactable(log, `it is a fork: ${copyAdvice(log.name)}`);
+  if ((ttlSeconds ?? expiresAtMs) !== undefined) {
+    throw notCompactable(log, `it expires, and would lose all keys: ${copyAdvice(log.name)}`);
+  }
+  const { entries: forks } = await store.range({ prefix: keys.fork(log.id, ''), limit: 1, ...ownCopy });
+  if (forks.length === 0) return;
+  throw notCompactable(log, `its forks would lose records: delete them, or ${copyAdvice(log.name)}`);
+}
+
+/** How to get the records of a log into a compacted one. */
+export function copyAdvice(name: string): string {
+  return `copy it with \`commitlog log create NEW --compact\` and \`commitlog consume --log ${name} --output ndjson | commitlog produce --log NEW --format ndjson\``;
+}
+
+function notCompactable({ name }: Pick<CatalogLog, 'name'>, why: string): CatalogError {
+  return new CatalogError('invalid', `"${name}" cannot become compacted, because ${why}`, { field: 'compaction' });
 }
 
 /** Whether a log has all settings that are given. */
@@ -111,7 +169,7 @@ export function requireStream({ contentType, ttlSeconds, fork }: LogStream, sett
 }
 
 /** @throws CatalogError `invalid` */
-export function requireForkable({ name, settings }: CatalogLog): void {
+export function requireForkable({ name, settings }: Pick<CatalogLog, 'name' | 'settings'>): void {
   if (settings.compaction === undefined) return;
   const message = `"${name}" is compacted, so a fork would lose the records that later ones replace: fork another log`;
   throw new CatalogError('invalid', message, { field: 'fork' });

@@ -5,6 +5,7 @@ import { type Creation, wantedPartition } from '../logs/creation.js';
 import type { DeadLetterLogs } from '../logs/dead-letter-logs.js';
 import { contentTypeOf, type DeletionComponents, deletion, isLive, rewriting, undeleted } from '../logs/deletion.js';
 import type { LogNames } from '../logs/log-names.js';
+import { becomesCompacted, requireCompactable } from '../logs/log-settings.js';
 import { urgentPurge } from '../logs/purges.js';
 import { CatalogError } from '../records/catalog-error.js';
 import {
@@ -69,6 +70,12 @@ export class PartitionChanges {
    * @throws CatalogError
    */
   async check(all: PartitionedLog, task: Task, index: number): Promise<Part> {
+    if (task.changed?.includes('compaction')) {
+      const found = await this.live(all, index);
+      if (found === undefined || !becomesCompacted(found.log, all.settings)) return nothing;
+      await requireCompactable(found.log, this.#with.store);
+      return { conditions: [{ key: keys.log(found.log.id), modRevision: found.revision }], operations: [] };
+    }
     if (task.kind === 'change' || task.kind === 'delete' || task.kind === 'purge') return nothing;
     const { store, names } = this.#with;
     const name = partitionName(all.name, index);

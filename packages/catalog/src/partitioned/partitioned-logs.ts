@@ -135,7 +135,10 @@ export class PartitionedLogs implements PartitionedCatalog {
         throw conflict(log.name, options);
       }
       const changed = Object.keys(settings) as (keyof LogSettings)[];
-      return { log: { ...log, settings: changedSettings(log, settings) }, task: { kind: 'change', changed } };
+      return {
+        log: { ...log, settings: changedSettings(log, settings, options, this.#with) },
+        task: { kind: 'change', changed },
+      };
     });
   }
 

@@ -6,13 +6,13 @@ export interface LogSettings {
   /** Number of nodes that store the log: 1, 3 or 5. */
   readonly replicas: 1 | 3 | 5;
   readonly retention: { readonly maxAgeMs?: number; readonly maxBytes?: number };
-  /** Present if the log is compacted by key. Only the creator chooses whether it is. */
+  /** Present if the log is compacted by key. That cannot be turned off. */
   readonly compaction?: LogCompaction;
   /** The settings of a Kafka topic that have no field here, by Kafka's names. */
   readonly kafka?: Readonly<Record<string, string>>;
 }
 
-/** A compacted log keeps at least the newest record of each key. All its records have keys. */
+/** A compacted log keeps at least the newest record of each key. New records need a key. */
 export interface LogCompaction {
   /** Minimum age of a record before a newer one replaces it. Default: 0. */
   readonly minAgeMs?: number;
@@ -202,6 +202,8 @@ export interface ChangeOptions extends Cancellation {
    * succeeds if the log has the requested settings.
    */
   readonly unchangedSince?: bigint | undefined;
+  /** Whether `change` may give `compaction` to a log without it. Default: false. */
+  readonly enablesCompaction?: boolean | undefined;
 }
 
 /** Logs that divide records by key: `orders/0`, `orders/1` and so on for the name `orders`. */

@@ -143,7 +143,7 @@ export function parsePartition(name: string): { readonly name: string; readonly 
 }
 
 /** The name of the partitioned log that a log belongs to. */
-export function partitionedNameOf({ name, partition }: CatalogLog): string | undefined {
+export function partitionedNameOf({ name, partition }: Pick<CatalogLog, 'name' | 'partition'>): string | undefined {
   return partition && name.slice(0, name.lastIndexOf('/'));
 }
 

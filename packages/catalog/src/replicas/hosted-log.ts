@@ -173,6 +173,7 @@ export class HostedLog {
     // A replica with data first: of several replicas of a group, a node can open only one.
     const inOrder = [...this.#own].sort((one, other) => Number(!one.disk) - Number(!other.disk));
     for (const replica of inOrder) if (this.#open === undefined) await this.#openReplica(replica);
+    if (this.#entry.log.settings.compaction !== undefined) this.#open?.log.enableCompaction();
     this.#open?.log.changeRetention(retentionOf(this.#entry.log));
     this.#checkGroup();
     await this.#reportOpen();

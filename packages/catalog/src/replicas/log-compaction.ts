@@ -19,7 +19,7 @@ export interface LogCompactionComponents {
 }
 
 /**
- * Tells the replica of a compacted log whether it may start a run, and with which ages.
+ * Tells a replica whether it may start a run, and with which ages.
  *
  * @param described returns the log as this node's copy of the catalog has it
  */
@@ -27,7 +27,7 @@ export function logCompaction(
   described: () => CatalogLog,
   { nodeCompaction, currentEntry, logger }: LogCompactionComponents,
 ): Pick<ReplicatedLogComponents, 'compaction'> {
-  if (nodeCompaction === undefined || described().settings.compaction === undefined) return {};
+  if (nodeCompaction === undefined) return {};
   const { features, onRun, ...shared } = nodeCompaction;
   return {
     compaction: {

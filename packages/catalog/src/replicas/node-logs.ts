@@ -151,6 +151,7 @@ export class NodeLogs {
       ...{ clock: catalogClock, latestMs, isClockTrusted },
       isPartitioning: () => features.has('partitionedLogs'),
       hasTopics: () => features.has('kafka'),
+      hasLaterCompaction: () => features.has('laterCompaction'),
     });
     this.catalog = catalog;
     // oxlint-disable-next-line typescript/no-deprecated -- released programs read it

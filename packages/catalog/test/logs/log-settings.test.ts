@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import type { SystemCatalog } from '../../src/catalog.js';
+import { changedSettings } from '../../src/logs/log-settings.js';
 import { TestSystem } from './test-system.js';
 
 async function inCatalog(test: (catalog: SystemCatalog, system: TestSystem) => Promise<void>): Promise<void> {
@@ -68,19 +69,47 @@ it('keeps the settings of a topic through changes, an undeletion and a replaced 
     }
   }));
 
-it('lets only the creator choose compaction', () =>
+it('does not turn on compaction for a caller that passes only its ages', () =>
   inCatalog(async (catalog) => {
     const change = { compaction: {} };
     await catalog.create('plain', {});
-    await expect(catalog.change('plain', change)).rejects.toThrow('created without compaction');
+    await expect(catalog.change('plain', change)).rejects.toThrow('is not compacted');
     await expect(catalog.create('plain', change)).rejects.toMatchObject({ code: 'exists' });
     const { id } = (await catalog.partitioned.open('orders', { count: 2 })).partitioned!;
-    await expect(catalog.partitioned.change(id, change)).rejects.toThrow('created without compaction');
+    await expect(catalog.partitioned.change(id, change)).rejects.toThrow('is not compacted');
     await catalog.delete('orders/1');
     const replaced = catalog.create('orders/1', change, {}, { mayReplacePartition: true });
-    await expect(replaced).rejects.toThrow('created without compaction');
+    await expect(replaced).rejects.toThrow('is not compacted');
     await Promise.all([catalog.create('mixed/0', change), catalog.create('mixed/1', {})]);
     await expect(catalog.partitioned.adopt('mixed', { count: 2 })).rejects.toThrow('only some of the partitions');
+  }));
+
+it('turns on compaction for all partitions, unless it would harm other users of the log', () =>
+  inCatalog(async (catalog) => {
+    const change = [{ compaction: {} }, { enablesCompaction: true }] as const;
+    const { partitioned, logs } = await catalog.partitioned.open('orders', { count: 20 });
+    const plain = await catalog.create('plain', {});
+    for (const { id: source, name } of [plain, logs[19]!]) {
+      const fork = { source, offset: 0, asked: { offset: 0, subOffset: 0 } };
+      await catalog.openStream(`fork/${name}`, { contentType: 'text/plain', fork });
+    }
+    await catalog.create('brief', {}, { ttlSeconds: 60 });
+    const refusals = {
+      default: 'cannot become compacted',
+      plain: 'its forks',
+      'fork/plain': 'is a fork',
+      brief: 'expires',
+      'orders/0': 'log change orders --compact',
+      [(await catalog.openDeadLetters(plain.id)).name]: 'dead letter',
+    };
+    for (const [name, why] of Object.entries(refusals))
+      await expect(catalog.change(name, ...change)).rejects.toThrow(why);
+    await expect(catalog.partitioned.change(partitioned!.id, ...change)).rejects.toThrow('its forks');
+    await catalog.delete('fork/orders/19');
+    await catalog.partitioned.change(partitioned!.id, ...change);
+    const changed = (await catalog.partitioned.resolve('orders'))!.logs;
+    expect(changed.filter((log) => log?.settings.compaction)).toHaveLength(20);
+    expect(() => changedSettings(plain, ...change, { hasLaterCompaction: () => false })).toThrow('newer release');
   }));
 
 it('refuses a time to live and a fork for a compacted log', () =>
