@@ -37,6 +37,8 @@ export type CommandErrorCode =
   | 'file-exists'
   /** An agent of a temporary cluster did not start, or ended unexpectedly. */
   | 'agent-failed'
+  /** The key has no record, or was deleted. */
+  | 'key-not-found'
   /** A signal ended the command early. */
   | 'interrupted';
 
@@ -102,6 +104,6 @@ export function statusOf(error: ExpectedError): number {
   if (error.cause instanceof TlsHandshakeError) return exitStatus.refused;
   if (isCommitlogError(error)) return clientStatus[error.code] ?? exitStatus.declined;
   if (error instanceof ApiError) return unreached.has(error.code) ? exitStatus.unreached : exitStatus.declined;
-  if (error.code === 'corrupt' || error.code === 'damaged') return exitStatus.negative;
+  if (['corrupt', 'damaged', 'key-not-found'].includes(error.code)) return exitStatus.negative;
   return error.code === 'interrupted' ? exitStatus.interrupted : exitStatus.refused;
 }

@@ -18,8 +18,10 @@ export { bytes, type Codec, json, text } from './public/codec.js';
 export type {
   Commitlog,
   DeleteOptions,
+  FoundRecord,
   GetOptions,
   KeyedAppendOptions,
+  LookupOptions,
   PartitionedLog,
 } from './public/commitlog.js';
 export type {

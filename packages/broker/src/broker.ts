@@ -2,6 +2,7 @@ import type { Features } from '@commitlog/api/peer';
 import type { Random } from '@commitlog/runtime';
 import type { Caller } from './calls/call.js';
 import type { SessionOptions } from './calls/permissions.js';
+import { KeyLookups } from './reads/key-lookups.js';
 import { LogReader, type LogReaderComponents } from './reads/log-reader.js';
 import { StrayKeys } from './reads/stray-keys.js';
 import { TimeSearches } from './reads/time-searches.js';
@@ -45,6 +46,7 @@ export class Broker {
       leaders: new LogLeaders(routed),
       reader,
       times: new TimeSearches({ ...routed, reader }),
+      keys: new KeyLookups({ ...routed, reader }),
       strayKeys: new StrayKeys(routed),
       requests: new LogRequests({ ...routed, admission }),
     };

@@ -20,6 +20,7 @@ export type { Call, Caller } from './calls/call.js';
 export type { Action, GroupNeed, LogName, Permissions, SessionOptions } from './calls/permissions.js';
 export type {
   Compacting,
+  FoundKey,
   LogBounds,
   LogInfo,
   LogLocation,

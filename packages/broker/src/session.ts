@@ -4,7 +4,9 @@ import type { AppendCall, Appended, AppendOptions, ProducerAnswer, ProducerReque
 import type { Call, Caller } from './calls/call.js';
 import { type Action, type LogName, namesIn, Permissions, type SessionOptions } from './calls/permissions.js';
 import type {
+  FoundKey,
   FoundStrayKeys,
+  KeyLookup,
   LogBounds,
   LogLocation,
   ReadOptions,
@@ -14,6 +16,7 @@ import type {
   WantedTime,
 } from './calls/read-types.js';
 import { LogAdministration } from './log-administration.js';
+import { logsOfKey } from './reads/key-lookups.js';
 import { Appends, type AppendsComponents } from './requests/appends.js';
 import { Streams, type StreamsComponents } from './requests/streams.js';
 import type { LogLeaders } from './routing/log-leaders.js';
@@ -25,6 +28,7 @@ import { NameResolver } from './routing/name-resolver.js';
 export type SessionComponents = AppendsComponents &
   StreamsComponents & {
     readonly leaders: LogLeaders;
+    readonly keys: { find(logs: readonly string[], lookup: KeyLookup, caller: Caller): Promise<FoundKey | undefined> };
     readonly strayKeys: { find(log: string, search: StrayKeySearch, caller: Caller): Promise<FoundStrayKeys> };
     readonly times: { find(call: Call, time: WantedTime, caller: Caller): Promise<TimedOffset | undefined> };
   };
@@ -165,6 +169,19 @@ export class Session {
   async findTime(call: Call, time: WantedTime): Promise<TimedOffset | undefined> {
     const log = this.permissions.require('consume', call.log);
     return await this.#with.times.find({ ...call, log }, time, this.#caller);
+  }
+
+  /**
+   * Finds the newest record of a key in a log or a partitioned log, among all acknowledged ones.
+   * Needs `consume` only for the key's partition.
+   *
+   * @throws ApiError `RESOURCE_EXHAUSTED` if `bytesMax` is not enough for an answer
+   */
+  async findKey(name: string, key: Uint8Array, options?: Omit<KeyLookup, 'key'>): Promise<FoundKey | undefined> {
+    // The first node has selected the partition.
+    const named = this.#caller.timesForwarded > 0 ? undefined : await this.names.find(requireLogName(name), 'current');
+    const logs = (named ? logsOfKey(named, key) : [name]).map((log) => this.permissions.require('consume', log));
+    return await this.#with.keys.find(logs, { ...options, key }, this.#caller);
   }
 
   /** Searches a partition for keys whose hash selects another one, so that they can be deleted. */

@@ -95,6 +95,11 @@ export function logsService(components: LogsServiceComponents): CompleteHandlers
       return { ...keys, ...(nextOffset !== undefined && { nextOffset: BigInt(nextOffset) }) };
     },
 
+    async findKey({ name, key, maxBytes }, context) {
+      const bytesMax = maxBytes === undefined ? undefined : Number(maxBytes);
+      return { found: await broker.session(context).findKey(name, key, { bytesMax }).catch(withLeader) };
+    },
+
     async openPartitions(request, context) {
       const { name, partitions, force: isForced } = request;
       const wanted = { count: partitions, hash: 'crc32', settings: settingsOf(request) };

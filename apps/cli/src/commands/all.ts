@@ -14,6 +14,7 @@ import { contextCommands } from './context.js';
 import { demoCommand } from './demo.js';
 import { devCommand } from './dev.js';
 import { errorsCommand } from './errors.js';
+import { getCommand } from './get.js';
 import { groupCommands } from './group.js';
 import { healthCommand } from './health.js';
 import { importCommand } from './import.js';
@@ -40,6 +41,7 @@ export function addCommands(program: Command, invocation: Invocation): void {
   produceCommand(program, invocation);
   consumeCommand(program, invocation);
   tailCommand(program, invocation);
+  getCommand(program, invocation);
   importCommand(program, invocation);
   backupCommand(program, invocation);
   restoreCommand(program, invocation);

@@ -2,7 +2,7 @@ import { ApiError } from '@commitlog/api/client';
 import { sleep } from '@commitlog/runtime';
 import { featureMissing, isOfEarlierRelease } from '../earlier-releases.js';
 import { CommitlogError } from '../errors.js';
-import { closed, isPassing, toCommitlogError } from '../failures.js';
+import { aborted, closed, isPassing, toCommitlogError } from '../failures.js';
 import { Backoff } from '../waiting/backoff.js';
 import type { LogScope } from './log-scope.js';
 
@@ -26,6 +26,8 @@ export interface AnyServerOptions<C = Condition> {
   readonly isShortRead?: boolean;
   /** What servers of an earlier release cannot do, such as `manage logs`. */
   readonly feature: string;
+  /** No further attempt begins once it is aborted. */
+  readonly signal?: AbortSignal | undefined;
   /**
    * Called before the first attempt, and again after a conflict. With a condition, an attempt that
    * a paused node runs much later is refused, and cannot undo what the caller has done since. The
@@ -42,7 +44,7 @@ export interface AnyServerOptions<C = Condition> {
 export async function askAnyServer<T, C extends object = Condition>(
   scope: LogScope,
   call: (how: CallTimeout, condition: C) => Promise<T>,
-  { isRepeatable = true, isShortRead = false, feature, readCondition }: AnyServerOptions<C>,
+  { isRepeatable = true, isShortRead = false, feature, signal, readCondition }: AnyServerOptions<C>,
 ): Promise<T> {
   const { clock, random } = scope.components;
   const endMs = clock.monotonicMs() + scope.init.deadlineMs;
@@ -56,6 +58,7 @@ export async function askAnyServer<T, C extends object = Condition>(
   };
   for (;;) {
     if (scope.isClosed) throw closed('the client');
+    if (signal?.aborted) throw aborted(signal);
     try {
       return await (condition === undefined ? scope.keepOpenFor(attempt()) : attempt());
     } catch (error) {

@@ -16,7 +16,14 @@ import { withNullWarning } from '../logs/null-values.js';
 import { createPartitioned, openPartitioned } from '../logs/partitions-client.js';
 import { StrayDeletions } from '../logs/stray-deletions.js';
 import { type Codec, requireCodec } from '../public/codec.js';
-import type { Commitlog, DeleteOptions, GetOptions, PartitionedLog } from '../public/commitlog.js';
+import type {
+  Commitlog,
+  DeleteOptions,
+  FoundRecord,
+  GetOptions,
+  LookupOptions,
+  PartitionedLog,
+} from '../public/commitlog.js';
 import type { Consumer, ConsumerSettings } from '../public/consumer.js';
 import type { Groups } from '../public/groups.js';
 import type { Logs, PartitionedLogSettings } from '../public/logs.js';
@@ -37,6 +44,7 @@ import {
   tombstoneOf,
 } from '../public/record.js';
 import type { Table, TableOptions } from '../public/table.js';
+import { lookUpKey } from '../read/key-lookup.js';
 import { LogReading } from '../read/log-reading.js';
 import { ConnectedLogs } from '../table/connected-logs.js';
 import { LogTable } from '../table/log-table.js';
@@ -52,6 +60,7 @@ const requireAppendOptionNames = optionsCheck<AppendOptions>(
 const requireProducerSettings = optionsCheck<ProducerSettings>('name');
 const requireReadOptions = optionsCheck<ReadOptions>('from', 'cursor', 'consistency', 'atLeast', 'logId');
 const requireGetOptions = optionsCheck<GetOptions>('logId');
+const requireLookupOptions = optionsCheck<LookupOptions<unknown>>('maxBytes');
 const requireTableOptions = optionsCheck<TableOptions<unknown>>('maxBytes');
 
 const tableBytesMaxDefault = 256 * 1024 * 1024;
@@ -311,6 +320,20 @@ export class LogHandle<T> implements Commitlog<T> {
     );
     await table.load(signal);
     return table;
+  }
+
+  async lookup<U = T>(
+    name: string,
+    key: Uint8Array | string,
+    options: LookupOptions<U> = {},
+  ): Promise<FoundRecord<U> | undefined> {
+    requireLookupOptions(options);
+    this.#scope.components.unknownOptions?.check('lookup', options);
+    const { codec = this.#codec as unknown as Codec<U>, maxBytes, signal } = options;
+    requireCodec(codec, 'decode');
+    if (maxBytes !== undefined) requireOffset('maxBytes', maxBytes);
+    requireSignal(signal);
+    return await lookUpKey(this.#scope, named(name), key, { codec, maxBytes, signal });
   }
 
   get logs(): Logs {

@@ -28,6 +28,18 @@ export interface GetOptions {
   readonly logId?: string | undefined;
 }
 
+/** Options of {@link Commitlog.lookup}. */
+export interface LookupOptions<T> {
+  /** Default: that of the client. */
+  readonly codec?: Codec<T> | undefined;
+  /** How much of a partition the server may read. At most 4 GiB. Default: 256 MiB. */
+  readonly maxBytes?: number | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** A record, and the name of its log or partition. */
+export type FoundRecord<T> = LogRecord<T> & { readonly log: string };
+
 /** Options of {@link Commitlog.delete}. */
 export type DeleteOptions = Omit<AppendOptions, 'key'>;
 
@@ -150,6 +162,20 @@ export interface Commitlog<T = Uint8Array> {
    * @throws CommitlogError `TOO_LARGE` above `maxBytes`, and the errors of a read
    */
   table<U = T>(name: string, options?: TableOptions<U>): Promise<Table<U>>;
+
+  /**
+   * Finds the newest record of a key in a log or a partitioned log, among all that were
+   * acknowledged before this call. A server reads the key's partition from its end, so use a
+   * {@link table} for many lookups.
+   *
+   * @returns `undefined` if the key has no record, or was deleted
+   * @throws CommitlogError `LIMIT_REACHED` if `maxBytes` is not enough for an answer
+   */
+  lookup<U = T>(
+    name: string,
+    key: Uint8Array | string,
+    options?: LookupOptions<U>,
+  ): Promise<FoundRecord<U> | undefined>;
 
   /** Creates, lists, changes and deletes the logs of the cluster. */
   readonly logs: Logs;

@@ -1,5 +1,5 @@
 import { inspect } from 'node:util';
-import type { GetOptions } from './commitlog.js';
+import type { GetOptions, LookupOptions } from './commitlog.js';
 import type { ConsumerSettings } from './consumer.js';
 import type { Groups, ReplayOptions, ResetOptions } from './groups.js';
 import type {
@@ -23,6 +23,7 @@ interface OptionsOf {
   readonly producer: ProducerSettings;
   readonly read: Omit<ReadOptions, 'withStubs'> & PartitionedReadOptions;
   readonly get: GetOptions;
+  readonly lookup: LookupOptions<unknown>;
   readonly consumer: ConsumerSettings<unknown>;
   readonly partitioned: PartitionedLogSettings;
   readonly table: TableOptions<unknown>;
@@ -67,6 +68,7 @@ const known: { readonly [Call in keyof OptionsOf]: Record<keyof NonNullable<Opti
     logId: true,
     signal: true,
   },
+  lookup: { codec: true, maxBytes: true, signal: true },
   get: { signal: true, forkSource: true, logId: true },
   consumer: {
     group: true,

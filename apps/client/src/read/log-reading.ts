@@ -3,7 +3,7 @@ import { CommitlogError } from '../errors.js';
 import { aborted, closed, invalid, thrownMessage } from '../failures.js';
 import type { Codec } from '../public/codec.js';
 import type { Reading } from '../public/reading.js';
-import { LogRecord, type RecordBatch } from '../public/record.js';
+import { type BatchPlace, LogRecord, type RecordBatch } from '../public/record.js';
 import { BatchStream, type BatchStreamInit, type ReadComponents, type StoredBatch } from './stream.js';
 
 export interface LogReadingInit<T> extends Omit<BatchStreamInit, 'signal'> {
@@ -281,7 +281,7 @@ export function* wantedOf({ bytes, firstOffset, nextOffset }: StoredBatch): Gene
 }
 
 /** @throws CommitlogError `DAMAGED` if the codec cannot decode the value */
-export function decode<T>(view: RecordView, batch: StoredBatch, codec: Codec<T>): LogRecord<T> {
+export function decode<T>(view: RecordView, batch: BatchPlace, codec: Codec<T>): LogRecord<T> {
   try {
     return new LogRecord(view, batch, codec);
   } catch (cause) {

@@ -96,6 +96,20 @@ export interface LogLocation {
   readonly term: number;
 }
 
+/** A search for the newest record of a key. */
+export interface KeyLookup {
+  readonly key: Uint8Array;
+  /** How much of a partition it may read, after decompression. At most 4 GiB. Default: 256 MiB. */
+  readonly bytesMax?: number | undefined;
+}
+
+export interface FoundKey {
+  /** The log or partition with the record. */
+  readonly log: string;
+  /** An uncompressed batch with only this record, which may be a tombstone. */
+  readonly batch: Buffer;
+}
+
 /** A search of one partition for keys whose hash selects another partition. */
 export interface StrayKeySearch {
   /** At most 10,000 different keys. */

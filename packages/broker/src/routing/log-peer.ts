@@ -9,6 +9,7 @@ import type {
   Compacting,
   CompactOptions,
   FoundStrayKeys,
+  KeyLookup,
   LogBounds,
   LogInfo,
   LogLocation,
@@ -126,6 +127,13 @@ export class LogPeer {
     const request = { log, keys: [...keys], fromOffset: BigInt(fromOffset) };
     const answer = await this.#channel.client(logsV1.LogsDefinition).findStrayKeys(request, this.#settings);
     return { ...answer, nextOffset: answer.nextOffset === undefined ? undefined : Number(answer.nextOffset) };
+  }
+
+  /** @returns a batch with only the newest record of the key */
+  async findKey(name: string, { key, bytesMax }: KeyLookup): Promise<Buffer | undefined> {
+    const request = { name, key, maxBytes: toBigInt(bytesMax) };
+    const { found } = await this.#channel.client(logsV1.LogsDefinition).findKey(request, this.#settings);
+    return found && bufferOf(found.batch);
   }
 
   get #log(): ServiceClient<typeof logV1.LogDefinition> {

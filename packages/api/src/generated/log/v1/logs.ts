@@ -405,6 +405,26 @@ export interface FindStrayKeysResponse {
   hasStrays: boolean;
 }
 
+export interface FindKeyRequest {
+  /** A log or a partitioned log. */
+  name: string;
+  key: Uint8Array;
+  /** How much of a partition may be read, after decompression. At most 4 GiB. Default: 256 MiB. */
+  maxBytes?: bigint | undefined;
+}
+
+export interface FindKeyResponse {
+  /** Absent if the key has no record. */
+  found?: FoundKey | undefined;
+}
+
+export interface FoundKey {
+  /** The log or partition with the record. */
+  log: string;
+  /** An uncompressed batch with only this record, which may be a tombstone. */
+  batch: Uint8Array;
+}
+
 export interface CompactLogRequest {
   log: string;
   /** As in TrimLogRequest. */
@@ -3543,6 +3563,214 @@ export const FindStrayKeysResponse: MessageFns<FindStrayKeysResponse> = {
   },
 };
 
+function createBaseFindKeyRequest(): FindKeyRequest {
+  return { name: "", key: new Uint8Array(0), maxBytes: undefined };
+}
+
+export const FindKeyRequest: MessageFns<FindKeyRequest> = {
+  encode(message: FindKeyRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(82).string(message.name);
+    }
+    if (message.key.length !== 0) {
+      writer.uint32(90).bytes(message.key);
+    }
+    if (message.maxBytes !== undefined) {
+      if (BigInt.asUintN(64, message.maxBytes) !== message.maxBytes) {
+        throw new globalThis.Error("value provided for field message.maxBytes of type uint64 too large");
+      }
+      writer.uint32(96).uint64(message.maxBytes);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): FindKeyRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFindKeyRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.key = reader.bytes();
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.maxBytes = reader.uint64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<FindKeyRequest>, I>>(base?: I): FindKeyRequest {
+    return FindKeyRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<FindKeyRequest>, I>>(object: I): FindKeyRequest {
+    const message = createBaseFindKeyRequest();
+    message.name = object.name ?? "";
+    message.key = object.key ?? new Uint8Array(0);
+    message.maxBytes = (object.maxBytes !== undefined && object.maxBytes !== null)
+      ? BigInt(object.maxBytes)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseFindKeyResponse(): FindKeyResponse {
+  return { found: undefined };
+}
+
+export const FindKeyResponse: MessageFns<FindKeyResponse> = {
+  encode(message: FindKeyResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.found !== undefined) {
+      FoundKey.encode(message.found, writer.uint32(82).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): FindKeyResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFindKeyResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.found = FoundKey.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<FindKeyResponse>, I>>(base?: I): FindKeyResponse {
+    return FindKeyResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<FindKeyResponse>, I>>(object: I): FindKeyResponse {
+    const message = createBaseFindKeyResponse();
+    message.found = (object.found !== undefined && object.found !== null)
+      ? FoundKey.fromPartial(object.found)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseFoundKey(): FoundKey {
+  return { log: "", batch: new Uint8Array(0) };
+}
+
+export const FoundKey: MessageFns<FoundKey> = {
+  encode(message: FoundKey, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.log !== "") {
+      writer.uint32(82).string(message.log);
+    }
+    if (message.batch.length !== 0) {
+      writer.uint32(90).bytes(message.batch);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): FoundKey {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFoundKey();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.log = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.batch = reader.bytes();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<FoundKey>, I>>(base?: I): FoundKey {
+    return FoundKey.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<FoundKey>, I>>(object: I): FoundKey {
+    const message = createBaseFoundKey();
+    message.log = object.log ?? "";
+    message.batch = object.batch ?? new Uint8Array(0);
+    return message;
+  },
+};
+
 function createBaseCompactLogRequest(): CompactLogRequest {
   return { log: "", logId: undefined, since: undefined, onlyStatus: undefined };
 }
@@ -5478,6 +5706,24 @@ export const LogsDefinition = {
       responseType: FindStrayKeysResponse as typeof FindStrayKeysResponse,
       responseStream: false,
       options: { _unknownFields: { 407290: [new Uint8Array([7, 112, 114, 111, 100, 117, 99, 101]) as Uint8Array] } },
+    },
+    /**
+     * Returns the newest record of a key in a log or a partitioned log, among all acknowledged ones.
+     * Needs `consume` for the key's partition, which it reads from the end. Returns
+     * RESOURCE_EXHAUSTED if `max_bytes` is not enough for an answer.
+     */
+    findKey: {
+      isAddedLater: true,
+      name: "FindKey",
+      requestType: FindKeyRequest as typeof FindKeyRequest,
+      requestStream: false,
+      responseType: FindKeyResponse as typeof FindKeyResponse,
+      responseStream: false,
+      options: {
+        _unknownFields: {
+          407290: [new Uint8Array([13, 97, 117, 116, 104, 101, 110, 116, 105, 99, 97, 116, 101, 100]) as Uint8Array],
+        },
+      },
     },
     /**
      * CreatePartitionedLog for clients that know only the hash `crc32`. Returns ALREADY_EXISTS for a

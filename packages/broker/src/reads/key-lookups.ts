@@ -1,0 +1,162 @@
+import { ApiError, partitionOf } from '@commitlog/api';
+import type { Features } from '@commitlog/api/peer';
+import { baseOffsetOf, batchBytesMaxLargest, batches } from '@commitlog/record';
+import { batchWithin, RecordWalk } from '@commitlog/record/format';
+import { hasErrorCode, sleep, TaskLimit } from '@commitlog/runtime';
+import type { Call, Caller } from '../calls/call.js';
+import type { FoundKey, KeyLookup, ReadOptions } from '../calls/read-types.js';
+import { type HoldComponents, repeatUntilDeadline } from '../routing/hold.js';
+import type { LogRouter } from '../routing/log-router.js';
+import type { NamedLogs } from '../routing/name-resolver.js';
+import type { LogReader } from './log-reader.js';
+
+export interface KeyLookupsComponents extends HoldComponents {
+  readonly router: Pick<LogRouter, 'read' | 'expectsLeader'>;
+  readonly reader: Pick<LogReader, 'read'>;
+  readonly features: Features;
+}
+
+const budgetBytes = { default: 256 * 1024 ** 2, max: 4 * 1024 ** 3 } as const;
+/** Ranges begin small, so that a recent key costs little. They grow to about this size. */
+const rangeBytes = 4 * 1024 ** 2;
+const firstRangeOffsets = 16;
+/** The lookups of a node take turns, range by range. That limits their memory and their load. */
+const scansMax = 4;
+/** A scan lets other work run after this time. Slices may come from memory. */
+const workMsMax = 5;
+const readOptions = { acceptsGaps: true, decompresses: true, maxBytes: 256 * 1024 } as const;
+
+/** One attempt in one log. */
+interface Search {
+  readonly call: Call;
+  readonly caller: Caller;
+  readonly key: Uint8Array;
+  readonly bytesMax: number;
+  readBytes: number;
+  /** The highest that a slice has had. */
+  historyEnd: number;
+}
+
+interface Scanned {
+  /** Only the last record of the key. */
+  readonly batch: Buffer | undefined;
+  /** A scan takes its first batch whole, so it may begin before the requested offset. */
+  readonly firstOffset: number;
+}
+
+/** The logs that can have the newest record of a key. */
+export function logsOfKey({ logs, partitioned }: NamedLogs, key: Uint8Array): readonly string[] {
+  return partitioned === undefined ? logs : [logs[partitionOf(key, partitioned)]!];
+}
+
+/** Finds the newest record of a key. Logs have no index of keys, so it reads from their ends. */
+export class KeyLookups {
+  readonly #with: KeyLookupsComponents;
+  readonly #scans = new TaskLimit(scansMax);
+
+  constructor(components: KeyLookupsComponents) {
+    this.#with = components;
+  }
+
+  async find(logs: readonly string[], lookup: KeyLookup, caller: Caller): Promise<FoundKey | undefined> {
+    const { key, bytesMax = budgetBytes.default } = lookup;
+    if (!(bytesMax >= 1 && bytesMax <= budgetBytes.max)) {
+      const message = `expected a budget from 1 byte to 4 GiB, got ${bytesMax} bytes`;
+      throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'max_bytes' } });
+    }
+    for (const log of logs) {
+      const attempt = (limited: Caller): Promise<Buffer | undefined> => this.#onReplica(log, key, bytesMax, limited);
+      const batch = await repeatUntilDeadline(log, caller, this.#with, attempt);
+      if (batch !== undefined) return { log, batch };
+    }
+    return undefined;
+  }
+
+  #onReplica(log: string, key: Uint8Array, bytesMax: number, caller: Caller): Promise<Buffer | undefined> {
+    const { router, features } = this.#with;
+    const here = (): Promise<Buffer | undefined> =>
+      this.#search({ call: { log }, caller, key, bytesMax, readBytes: 0, historyEnd: 0 });
+    // During an upgrade, another node can only send its records.
+    if (!features.has('keyLookups')) return here();
+    // A fork has the records of its source while it is empty.
+    return router.read(log, caller, { here, empty: here, there: (peer) => peer.findKey(log, { key, bytesMax }) });
+  }
+
+  async #search(given: Search): Promise<Buffer | undefined> {
+    const { call, caller } = given;
+    let [search, end] = [given, 0];
+    const confirmed = { ...readOptions, from: 'end', linearizable: true } as const;
+    for await (const { endOffset, logId } of this.#with.reader.read(call, confirmed, caller)) {
+      [search, end] = [{ ...given, call: { ...call, logId } }, endOffset];
+      break;
+    }
+    let found: Buffer | undefined;
+    // Meanwhile, compaction may remove the key's record in favour of one after the end.
+    for (let start = 0; start < end; [start, end] = [end, search.historyEnd]) {
+      found = (await this.#backwards(search, start, end)) ?? found;
+    }
+    return found;
+  }
+
+  async #backwards(search: Search, start: number, end: number): Promise<Buffer | undefined> {
+    for (let [next, offsets] = [end, firstRangeOffsets]; next > start; ) {
+      const bytesBefore = search.readBytes;
+      const { batch, firstOffset } = await this.#scans.run(() =>
+        this.#scan(search, Math.max(start, next - offsets), next),
+      );
+      if (batch !== undefined) return batch;
+      const wantedBytes = Math.min(rangeBytes, search.bytesMax / 8);
+      offsets = Math.ceil((next - firstOffset) * Math.min(4, wantedBytes / (search.readBytes - bytesBefore)));
+      next = firstOffset;
+    }
+    return undefined;
+  }
+
+  /** @param offset 0 for the first record that the log still has */
+  async #scan(search: Search, offset: number, nextOffset: number): Promise<Scanned> {
+    const { reader, clock } = this.#with;
+    const options: ReadOptions = { ...readOptions, from: offset === 0 ? 'start' : { offset } };
+    let found: Buffer | undefined;
+    let firstOffset = offset;
+    let restedMs = clock.monotonicMs();
+    try {
+      for await (const slice of reader.read(search.call, options, search.caller)) {
+        search.historyEnd = Math.max(search.historyEnd, slice.compaction?.historyEnd ?? 0);
+        for (const batch of batches(slice.bytes, { isChecked: true, batchBytesMax: batchBytesMaxLargest })) {
+          if (baseOffsetOf(batch) >= nextOffset) break;
+          if (search.readBytes >= search.bytesMax) throw exhausted(search);
+          search.readBytes += batch.length;
+          firstOffset = Math.min(firstOffset, baseOffsetOf(batch));
+          found = lastRecordOf(search.key, batch) ?? found;
+        }
+        if (slice.nextOffset >= nextOffset) return { batch: found, firstOffset };
+        if (clock.monotonicMs() - restedMs < workMsMax) continue;
+        await sleep(0, clock);
+        restedMs = clock.monotonicMs();
+      }
+    } catch (error) {
+      if (!hasErrorCode(error, 'OFFSET_OUT_OF_RANGE')) throw error;
+      if (offset > 0) return await this.#scan(search, 0, nextOffset);
+    }
+    // A trim has overtaken the scan, or a replica that is behind has answered.
+    throw new ApiError('UNAVAILABLE', `the read of log "${search.call.log}" has ended early: try again`);
+  }
+}
+
+/** @returns a batch with only that record */
+function lastRecordOf(key: Uint8Array, batch: Buffer): Buffer | undefined {
+  let offset: number | undefined;
+  for (const walk = new RecordWalk(batch); walk.next(); ) {
+    if (walk.keyLength !== key.length) continue;
+    // Keys often share a prefix, so this compares from their ends.
+    let at = key.length - 1;
+    while (at >= 0 && batch[walk.keyAt + at] === key[at]) at -= 1;
+    if (at < 0) offset = walk.offset;
+  }
+  return offset === undefined ? undefined : batchWithin(batch, offset, offset + 1);
+}
+
+function exhausted({ call: { log }, bytesMax }: Search): ApiError {
+  const message = `the lookup has used its budget of ${bytesMax} bytes in log "${log}", and the key may be in the rest: raise the budget (\`commitlog get --max-bytes\`, or maxBytes in the SDK), or use a table`;
+  return new ApiError('RESOURCE_EXHAUSTED', message, { metadata: { log, limit: bytesMax, problem: 'budget' } });
+}
