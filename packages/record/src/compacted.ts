@@ -13,6 +13,7 @@ import {
   isCompressed,
   nextOffsetOf,
   producerEpochOf,
+  producerIdOf,
   termOf,
   typeOf,
 } from './header.js';
@@ -38,6 +39,9 @@ export interface CompactionView {
   /** One above the highest offset of a tombstone that was removed for its age. */
   readonly purgedOffset: number;
 }
+
+/** The state of a log before its first compaction or trim. */
+export const neverCompacted: CompactionView = { generation: 0, firstOffset: 0, historyEnd: 0, purgedOffset: 0 };
 
 /** The start of a record in a batch, in bytes, and its offset. */
 export interface RecordPlace {
@@ -82,6 +86,8 @@ export function isStub(buffer: Buffer, at = 0): boolean {
   if (countOf(buffer, at) !== 1 || typeOf(buffer, at) !== batchTypes.data || isCompressed(buffer, at)) return false;
   // Most batches end here, without an allocation. The key follows the length and the time delta.
   if (buffer[afterVarint(buffer, afterVarint(buffer, at + recordsAt))] !== noKey) return false;
+  // An empty result of `transform`, from before the log became compacted.
+  if (producerIdOf(buffer, at) !== 0) return false;
   const batch = buffer.subarray(at);
   const walk = new RecordWalk(batch);
   walk.next();

@@ -19,7 +19,14 @@ export { type EncodeOptions, encodeBatch, encodeControlBatch } from './build.js'
 export { BatchBuilder, type BuilderLimits } from './builder.js';
 export { addedCountOf, carriedAppend, carriedRestoration } from './carried.js';
 export { checkBatch, checkHeader } from './check.js';
-export { type CompactionView, isStub, isTombstone, mayHaveMissedDeletion, tombstoneMsDefault } from './compacted.js';
+export {
+  type CompactionView,
+  isStub,
+  isTombstone,
+  mayHaveMissedDeletion,
+  neverCompacted,
+  tombstoneMsDefault,
+} from './compacted.js';
 export { compressBatch, decompressBatch, plainLengthOf } from './compression.js';
 export { BatchError, type BatchErrorCode, type BatchErrorValues } from './errors.js';
 export type { ProducerFields } from './finish.js';
@@ -61,7 +68,14 @@ export {
   termOf,
   typeOf,
 } from './header.js';
-export { type KeptHeader, KeptWriter, type KeptWriterSettings, keptBatchesOf, keptHeaderOf } from './kept.js';
+export {
+  type KeptHeader,
+  KeptWriter,
+  type KeptWriterSettings,
+  keepableBatches,
+  keptBatchesOf,
+  keptHeaderOf,
+} from './kept.js';
 export {
   type BatchLimits,
   batchBytesMaxDefault,

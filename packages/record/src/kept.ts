@@ -1,8 +1,17 @@
 import { Buffer } from 'node:buffer';
-import { isStub } from './compacted.js';
+import { batchWithin, isStub } from './compacted.js';
 import { BatchError } from './errors.js';
 import { finishBatch } from './finish.js';
-import { appendTimeOf, batchTypes, countOf, headerBytes, lengthOf, nextOffsetOf, typeOf } from './header.js';
+import {
+  appendTimeOf,
+  baseOffsetOf,
+  batchTypes,
+  countOf,
+  headerBytes,
+  lengthOf,
+  nextOffsetOf,
+  typeOf,
+} from './header.js';
 import { readInt64, readUint32, readUint64, requireInteger, writeInt64, writeUint32 } from './integers.js';
 import { batchBytesMaxLargest } from './limits.js';
 import { compressBlock, decompressBlock, lz4RatioMax } from './lz4.js';
@@ -82,6 +91,26 @@ export function keptBatchesOf(entry: Buffer): Buffer {
   }
   const message = `expected an LZ4 block at byte ${batchesAt} that yields ${plainBytes} bytes: no version of this program wrote it`;
   throw new BatchError('record', message, { at: batchesAt, expected: plainBytes });
+}
+
+/**
+ * Cuts a stamped data batch into batches that each fit into a kept entry. Only one from before its
+ * log became compacted can be too large.
+ *
+ * @param entryBytesMax the largest entry that the log stores
+ * @throws BatchError `too-large` if a single record does not fit
+ */
+export function keepableBatches(batch: Buffer, entryBytesMax: number = batchBytesMaxLargest): Buffer[] {
+  const [expected, found] = [entryBytesMax - batchesAt, batch.length];
+  if (found <= expected) return [batch];
+  const first = baseOffsetOf(batch);
+  if (countOf(batch) === 1) {
+    const message = `a compacted log keeps records of up to ${expected} bytes, found ${found} at offset ${first}: replace that record, or trim the log`;
+    throw new BatchError('too-large', message, { expected, found });
+  }
+  const middle = first + (countOf(batch) >>> 1);
+  const halves = [batchWithin(batch, first, middle), batchWithin(batch, middle)];
+  return halves.flatMap((half) => keepableBatches(half, entryBytesMax));
 }
 
 /** Packs batches into the unstamped kept entries of one compaction. */

@@ -6,7 +6,9 @@ import {
   batches,
   type CompactionView,
   KeptWriter,
+  keepableBatches,
   mayHaveMissedDeletion,
+  neverCompacted,
   stampBatch,
 } from '@commitlog/record';
 import { CommandError } from '../errors.js';
@@ -23,7 +25,6 @@ type Copied = { readonly summary: CopySummary; readonly reading: Reading<Uint8Ar
 
 /** Number of times that a run begins a copy which compactions or trims overtake. */
 const attemptsMax = 3;
-const neverCompacted: CompactionView = { generation: 0, firstOffset: 0, historyEnd: 0, purgedOffset: 0 };
 
 /**
  * The backup of a compacted log (`compacted-copy.ts` has its format). A run adds new records until
@@ -104,7 +105,7 @@ export class CompactedBackup {
         if (historyEnd > last.nextOffset) return;
         if (isDamaged || !isSameLog || generation !== head.generation || firstOffset !== head.firstOffset) return;
         if (isContinued) {
-          await this.#add(kept.add(storedBatch(batch, 0)));
+          await this.#keep(batch, kept);
           options.onBatch(batch, reading.lag ?? 0);
         }
         isContinued = true;
@@ -172,7 +173,7 @@ export class CompactedBackup {
         const firstOffset = Math.min(view.firstOffset, batch.firstOffset);
         await this.#add(encodeHead({ logId, generation: view.generation, firstOffset }));
       }
-      await this.#add(kept.add(storedBatch(batch, 0)));
+      await this.#keep(batch, kept);
       onBatch(batch, reading.lag ?? 0);
       // A compaction during the read may have removed values that only later records replace.
       [before, nextOffset, historyEnd] = [view, batch.nextOffset, Math.max(historyEnd, view.historyEnd)];
@@ -190,6 +191,10 @@ export class CompactedBackup {
     this.#writer.takeUnwritten();
     // Damage or a failed disk may prevent it. Readers ignore the rest, and a later run removes it.
     await this.#writer.log.truncateAfter(index).catch(() => {});
+  }
+
+  async #keep(batch: RecordBatch<Uint8Array>, kept: KeptWriter): Promise<void> {
+    for (const part of keepableBatches(storedBatch(batch, 0))) await this.#add(kept.add(part));
   }
 
   async #add(entry: Buffer | undefined): Promise<void> {

@@ -7,8 +7,8 @@ const refusal = { code: 'FAILED_PRECONDITION', metadata: { problem: 'compacted' 
 const before = protocolNumbers.compaction - 1;
 
 /** A session on a node whose replica of a compacted log answers with these generations. */
-function sessionUnder(protocol: number, generations: number[] = [0]) {
-  const log = { id: 'id', name: 'state', group: 'g', state: 'active', settings: { replicas: 1, compaction: {} } };
+function sessionUnder(protocol: number, generations: number[] = [0], settings: object = { compaction: {} }) {
+  const log = { id: 'id', name: 'state', group: 'g', state: 'active', settings: { replicas: 1, ...settings } };
   const replica = {
     ...{ member: { isLeader: true, leader: null }, firstOffset: 0, endOffset: 0, metadata: '' },
     async *read() {
@@ -34,6 +34,10 @@ it('serves readers that accept no gaps until all nodes know compaction', async (
 it('ends such a read at the first run, also on a node that has not heard of the upgrade', async () => {
   await expect(read(sessionUnder(before, [0, 7]))).rejects.toMatchObject(refusal);
   await read(sessionUnder(before, [0, 7]), { acceptsGaps: true });
+});
+
+it('ends such a read if its log has become compacted since the lookup', async () => {
+  await expect(read(sessionUnder(protocolNumbers.laterCompaction, [0], {}))).rejects.toMatchObject(refusal);
 });
 
 it('gives gaps to a reader of the stored records, but not by the earlier name of that option', async () => {

@@ -109,7 +109,7 @@ const skippedChecksMax = 120;
 
 /** Begins the runs of a compacted log on its leader, and reports on them. */
 export class Compactor {
-  readonly #settings: Required<CompactionSettings>;
+  readonly #settings: Required<CompactionSettings> & { readonly batchBytesMax: number };
   readonly #with: CompactorComponents;
   readonly #disks: MemberDisks;
   readonly #schedule: Schedule;
@@ -136,7 +136,11 @@ export class Compactor {
   ) {
     const { batchBytesMax = batchBytesMaxDefault, segmentBytes = Number.POSITIVE_INFINITY } = settings;
     const all = checkedCompaction(settings.compaction);
-    this.#settings = { ...all, entryBytes: Math.min(all.entryBytes, batchBytesMax - carriedOverheadBytes) };
+    this.#settings = {
+      ...all,
+      batchBytesMax,
+      entryBytes: Math.min(all.entryBytes, batchBytesMax - carriedOverheadBytes),
+    };
     this.#with = components;
     const { log, state, group, clock, nowMs, measure } = components;
     const disks = new MemberDisks(

@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer';
 import type { Log, LogPosition, Watermark } from '@commitlog/log';
 import type { Index, RaftGroup, Term } from '@commitlog/raft';
-import { KeptWriter } from '@commitlog/record';
+import { KeptWriter, keepableBatches } from '@commitlog/record';
 import { type Clock, type Random, type Timer, untilAborted } from '@commitlog/runtime';
 import { encodeSwitch, type SwitchFields } from '../entries/switch-batch.js';
 import { outcomeError, ReplicatedLogError } from '../errors.js';
@@ -32,6 +32,7 @@ export interface RunSettings {
   readonly hasSteps: boolean;
   readonly keyBytesMax: number;
   readonly entryBytes: number;
+  readonly batchBytesMax: number;
 }
 
 export interface RunComponents {
@@ -245,8 +246,10 @@ export class Run {
       const afterBytes = restBytes - this.#copyBytesOf(at);
       await this.#passes.each(piece, async (batch) => {
         for (const kept of this.#survivors.copy(batch)) {
-          const entry = writer.add(kept);
-          if (entry !== undefined) await keep(entry);
+          for (const part of keepableBatches(kept, this.#settings.batchBytesMax)) {
+            const entry = writer.add(part);
+            if (entry !== undefined) await keep(entry);
+          }
         }
       });
       this.#survivors.endPiece(at);

@@ -9,6 +9,7 @@ import {
   encodeBatch,
   isCompressed,
   KeptWriter,
+  keepableBatches,
   nextOffsetOf,
   records,
   type Stamp,
@@ -104,7 +105,7 @@ async function writeHistory(
     const batch = withoutProducer(source);
     stampBatch(batch, { ...placeOf(source), index: boundary.index });
     nextOffset = nextOffsetOf(batch);
-    await append(writer.add(batch));
+    for (const part of keepableBatches(batch)) await append(writer.add(part));
   }
   // Readers find the end of a history by its last record.
   if (nextOffset !== end.nextOffset) {

@@ -21,8 +21,8 @@ function batchesOf(texts: readonly (readonly string[])[]): Buffer[] {
 const recordsOf = (batches: readonly Buffer[]) =>
   batches.flatMap((batch) =>
     Array.from(records(batch), (record) => ({
-      ...{ offset: record.offset, key: `${record.key}`, value: `${record.value}` },
-      ...{ time: record.appendTime, isTombstone: isTombstone(record) },
+      ...{ offset: record.offset, key: record.key?.toString(), value: `${record.value}` },
+      ...{ time: record.appendTime, isTombstone: record.key !== undefined && isTombstone(record) },
     })),
   );
 
@@ -47,7 +47,7 @@ function compacted(batches: readonly Buffer[], rules: SurvivalRules, bytesMax: n
 }
 
 test('keeps what a simple model keeps, with any amount of memory', () => {
-  const key = fc.constantFrom('', 'a', 'b', 'ab', 'abcd', 'abcde', 'c', 'd', 'e', 'f');
+  const key = fc.constantFrom('-', '', 'a', 'b', 'ab', 'abcd', 'abcde', 'c', 'd', 'e', 'f');
   const record = fc.tuple(key, fc.constantFrom('', '=', '=1', `=${'x'.repeat(200)}`)).map((parts) => parts.join(''));
   const texts = fc.array(fc.array(record, { minLength: 1, maxLength: 6 }), { minLength: 1, maxLength: 12 });
   fc.assert(
@@ -55,7 +55,7 @@ test('keeps what a simple model keeps, with any amount of memory', () => {
       const batches = batchesOf(written);
       const all = recordsOf(batches);
       const isReplaced = ({ key, offset }: (typeof all)[number]) =>
-        all.some((other) => other.key === key && other.offset > offset);
+        key !== undefined && all.some((other) => other.key === key && other.offset > offset);
       const old = all.slice(0, -1).filter(({ time }) => time <= youngAfterMs);
       const expired = old.filter((each) => each.isTombstone && each.offset < expiredBefore && !isReplaced(each));
       const expected = all.filter((each) => !expired.includes(each) && !(old.includes(each) && isReplaced(each)));
