@@ -2,6 +2,7 @@ import { CommandError } from './errors.js';
 import type { World } from './world.js';
 
 const verbs = {
+  compact: { doing: 'compacting', done: 'changed' },
   delete: { doing: 'deleting', done: 'deleted' },
   recover: { doing: 'recovering', done: 'changed' },
   trim: { doing: 'trimming', done: 'deleted' },

@@ -4,6 +4,7 @@
  * - `801d7c4` has only the log `default` and the service `log.v1.Log`.
  * - `2df7f95f` does not mark a refusal of JSON in the error's metadata, and has only
  *   `OpenPartitions` for partitioned logs.
+ * - `e5a0065e` cannot turn on compaction for an existing log.
  */
 import { ApiError, type logV1, type ServiceClient } from '@commitlog/api/client';
 import { CommitlogError } from './errors.js';
@@ -14,7 +15,7 @@ export function isOfEarlierRelease(error: unknown): boolean {
 }
 
 /** @param feature what the servers cannot do, such as `manage logs` */
-export function featureMissing(feature: string, cause: ApiError): CommitlogError {
+export function featureMissing(feature: string, cause?: ApiError): CommitlogError {
   const message = `the servers run an earlier release, which cannot ${feature}: upgrade them`;
   return new CommitlogError('UNSUPPORTED', message, { cause });
 }
@@ -28,6 +29,17 @@ export function groupsMissing(cause: ApiError): CommitlogError {
 export function settingsIgnored(log: string, settings: string): CommitlogError {
   const message = `the servers run an earlier release, which has created "${log}" without ${settings}: upgrade them`;
   return new CommitlogError('UNSUPPORTED', message);
+}
+
+/** An earlier server refuses to turn on compaction, or ignores the setting. */
+export async function requireEnabledCompaction<Log extends { readonly compaction?: object }>(
+  changed: Promise<Log>,
+): Promise<Log> {
+  const log = await changed.catch((error: unknown) => {
+    if (!(error instanceof ApiError && error.message.includes('was created without compaction'))) throw error;
+  });
+  if (log?.compaction === undefined) throw featureMissing('turn on compaction for an existing log');
+  return log;
 }
 
 /** Recognises a refusal of JSON by its English message. */

@@ -1,7 +1,15 @@
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { ConnectedWorld } from '../src/group/connected-world.js';
-import { type Commitlog, type CommitlogError, connect, json, type Output, type ReadOptions } from '../src/index.js';
+import {
+  type Commitlog,
+  type CommitlogError,
+  connect,
+  json,
+  type Output,
+  type ReadOptions,
+  text,
+} from '../src/index.js';
 
 let cluster: TestCluster;
 let client: Commitlog<unknown>;
@@ -70,6 +78,28 @@ test('transform passes tombstones on, and finds its last result after compaction
     headers: [{ key: 'commitlog-source' }],
   });
   expect(await recordsOf('copy')).toEqual(['0 b=1', '1 a=4', '3 c=7', '4 b']);
+});
+
+test('a table and a transform continue while their logs become compacted', async () => {
+  await Promise.all(['later', 'later-copy'].map((name) => client.logs.create(name)));
+  const log = client.log('later');
+  const table = await client.table('later-copy', { codec: text() });
+  const group = client.consumer({ group: 'later', logs: 'later' });
+  onTestFinished(() => group.close());
+  void group.transform({ to: 'later-copy', codec: text() }, ({ key, value }) => ({ key, value: `${value}` }));
+  // This result looks like a stub.
+  await log.append('');
+  await expect.poll(() => group.logs[0]?.cursor, patiently).toBe(1);
+  await log.appendBatch([1, 2].map((value) => ({ key: 'a', value })));
+  await expect.poll(() => table.get('a'), patiently).toBe('2');
+  for (const name of ['later', 'later-copy']) {
+    await expect(client.logs.change(name, { compact: { minAgeMs: 0 } })).rejects.toThrow('is not compacted');
+    await client.logs.change(name, { compact: true });
+    expect(await client.logs.compact(name)).toMatchObject([{ run: { recordsBefore: 3, recordsAfter: 2 } }]);
+  }
+  await expect(log.append(3)).rejects.toThrow('only records with a key');
+  await log.append(3, { key: 'a' });
+  await expect.poll(() => table.get('a'), patiently).toBe('3');
 });
 
 test('each result of the type Output has a value, as released programs expect', () => {
@@ -162,7 +192,7 @@ test.each<[string, string, () => Promise<unknown>]>([
   ['INVALID_ARGUMENT', 'compact: expected true', () => client.logs.create('x', { compact: 'yes' as never })],
   ['INVALID_ARGUMENT', 'got "minage"', () => client.logs.create('x', { compact: { minage: '1h' } as never })],
   ['INVALID_ARGUMENT', 'from 0 up', () => client.logs.create('x', { compact: { tombstoneMs: -1 } })],
-  ['INVALID_ARGUMENT', 'without compaction', () => client.logs.compact('default')],
+  ['INVALID_ARGUMENT', 'is not compacted', () => client.logs.compact('default')],
   ['INVALID_ARGUMENT', 'the key to delete', () => client.delete(undefined as never)],
   ['INVALID_ARGUMENT', 'a value, too', () => client.appendBatch([{ key: 'a', value: 1, tombstone: true }])],
   ['INVALID_ARGUMENT', 'maxBytes: expected', () => client.table('default', { maxBytes: '1GB' as never })],

@@ -59,8 +59,10 @@ export function logsService(components: LogsServiceComponents): CompleteHandlers
     },
 
     async changeLog(request, context) {
-      const { log, unchangedSince } = request;
-      return { log: described(await logsOf(context).change(log, settingsOf(request), { unchangedSince })) };
+      const { log, unchangedSince, enablesCompaction } = request;
+      return {
+        log: described(await logsOf(context).change(log, settingsOf(request), { unchangedSince, enablesCompaction })),
+      };
     },
 
     async deleteLog(request, context) {
@@ -134,8 +136,11 @@ export function logsService(components: LogsServiceComponents): CompleteHandlers
     },
 
     async changePartitionedLog(request, context) {
-      const { name, unchangedSince } = request;
-      const changed = await logsOf(context).partitioned.change(name, settingsOf(request), { unchangedSince });
+      const { name, unchangedSince, enablesCompaction } = request;
+      const changed = await logsOf(context).partitioned.change(name, settingsOf(request), {
+        unchangedSince,
+        enablesCompaction,
+      });
       return { partitioned: describedPartitioned(changed) };
     },
 

@@ -1,3 +1,4 @@
+import { ApiError } from '@commitlog/api';
 import type { Commitlog, CommitlogError, RecordBatch } from '@commitlog/client';
 import { type LogError, slicesAndDamage } from '@commitlog/log';
 import {
@@ -12,6 +13,7 @@ import {
 import { CommandError } from '../errors.js';
 import type { World } from '../world.js';
 import { BackupWriter } from './backup-writer.js';
+import { isCompactedBackup } from './compacted-copy.js';
 import type { Draft } from './drafts.js';
 
 type Components = Pick<World, 'files' | 'clock'>;
@@ -126,6 +128,9 @@ export class BackupLog {
     const reading = log.read({ from, logId, forkSource, signal, ...(consistency && { consistency }) });
     try {
       for await (const batch of reading.batches()) {
+        if (reading.compaction?.generation) {
+          throw new ApiError('ABORTED', 'the log became compacted during the backup: run the command again');
+        }
         await this.#add(batch);
         onBatch(batch, reading.lag ?? 0);
         if (batch.nextOffset >= untilOffset) break;
@@ -187,8 +192,11 @@ export class BackupLog {
    */
   async #requireContinuedBy(log: Commitlog, logId: string | undefined, sourceId: string | undefined): Promise<void> {
     if (this.isEmpty) return await this.#requireEndReachedBy(log, logId);
+    const { start, tail } = this.#writer.log;
+    // The cluster was restored from a time before the log became compacted.
+    if (isCompactedBackup({ start, end: tail })) throw this.#brokenOff('gap', 'is the copy of a compacted log');
     const offset = this.nextOffset - 1;
-    const { term, appendTime } = this.#writer.log.tail;
+    const { term, appendTime } = tail;
     const found = await log.get(offset, { logId, forkSource }).catch((error: unknown) => this.#withoutLast(error));
     if (found === undefined) {
       if (sourceId === undefined || [unknownSource, sourceId].includes(this.#writer.log.hardState.storageId)) return;

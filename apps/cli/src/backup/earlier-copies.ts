@@ -5,8 +5,9 @@ import { type BackedUpLog, directoriesIn, readKeptContents } from './backup-cont
 
 /*
  * After a restore, a recovery or a repair, a compacted log may start again in another directory.
- * Later erasures do not reach the former one. A run must not delete it: the cluster may lack its
- * newest records. So each run names it, until the user has deleted it.
+ * So does a log that has become compacted. Later erasures do not reach the former directory. A run
+ * must not delete it: the cluster may lack its records. So each run names it, until the user has
+ * deleted it.
  */
 
 /**
@@ -23,8 +24,10 @@ export async function withEarlierCopies(
   if (!logs.some(isCompacted)) return logs;
   const unused = indexed(await unusedPaths(dir, logs, world), idIn);
   if (unused.size === 0) return logs;
+  // A log keeps its creation time when it is restored, or becomes compacted.
+  const createTimes = new Set(logs.filter(isCompacted).map(({ createTimeMs }) => createTimeMs));
+  const earlier = before.filter((log) => isCompacted(log) || createTimes.has(log.createTimeMs));
   // Earlier releases have no `earlierCopies`, but keep the list when a restored log starts again.
-  const earlier = before.filter(isCompacted);
   for await (const kept of readKeptContents(dir, world)) earlier.push(...kept.logs.filter(isCompacted));
   const [byId, byName] = [indexed(earlier, ({ id }) => id), indexed(earlier, ({ name }) => name)];
   return logs.map((entry) => {

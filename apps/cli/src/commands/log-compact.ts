@@ -1,6 +1,7 @@
-import type { CompactedLog, CompactOptions, LogDetails } from '@commitlog/client';
+import type { CompactedLog, CompactOptions, LogDescription, LogDetails } from '@commitlog/client';
 import { tombstoneMsDefault } from '@commitlog/record';
 import type { Command } from 'commander';
+import { confirmName } from '../confirmation.js';
 import { type ConnectionOptions, withConnection } from '../connection.js';
 import type { Invocation } from '../invocation.js';
 import { nonEmpty } from '../kinds.js';
@@ -17,7 +18,7 @@ export function logCompactCommand(parent: Command, invocation: Invocation): void
   const { world, print } = invocation;
   withConnection(parent.command('compact'))
     .description('remove the replaced and deleted values of a compacted log now, and wait for that')
-    .argument('<name>', 'name of a log that was created with --compact', nonEmpty)
+    .argument('<name>', 'name of a compacted log', nonEmpty)
     .addHelpText(
       'after',
       `
@@ -72,4 +73,29 @@ function reportOf({ name, compaction = {} }: LogDetails, gain: Gain): string {
     lines.push(`The log keeps ${some(tombstones, 'tombstone')}. Each shows its key for at least ${age(tombstoneMs)}.`);
   }
   return `${lines.join('\n')}\n`;
+}
+
+/**
+ * Says what compaction means for the users of a log that does not have it yet, and asks.
+ *
+ * @throws CommandError unless the user agrees
+ */
+export async function confirmCompaction(
+  { name, compaction, retention }: LogDescription,
+  { yes = false }: { readonly yes?: boolean },
+  { world }: Invocation,
+): Promise<void> {
+  if (compaction !== undefined) return;
+  world.err.write(`Compaction removes each record of "${name}" whose key has a newer one, also if a group has not read it yet.
+It may begin at once, and cannot be turned off. Earlier records without a key stay. From then on, these are refused:
+  - reads and forks by the Durable Streams protocol (HTTP)
+  - reads and groups of SDKs and commands from before compaction, and gRPC's Consume and ConsumeStream
+  - new records without a key, and dead letters
+`);
+  if (Object.keys(retention).length > 0) {
+    world.err.write(
+      'Its retention still removes the newest record of a key. To keep all keys, add --retention unlimited --max-bytes unlimited\n',
+    );
+  }
+  if (!yes) await awaitChange(confirmName(name, 'log', world, 'compact'), world.interruption(), 'nothing was changed');
 }

@@ -26,6 +26,7 @@ import { awaitChange } from '../pause.js';
 import type { CompactionOfLog } from '../presentation/compaction.js';
 import { described, forksText, kept, logTable, shown } from '../presentation/log-descriptions.js';
 import { moment, some } from '../presentation/quantity.js';
+import { confirmCompaction } from './log-compact.js';
 
 interface SettingsOptions extends ConnectionOptions {
   readonly replicas?: 1 | 3 | 5;
@@ -33,6 +34,7 @@ interface SettingsOptions extends ConnectionOptions {
   readonly retention?: number;
   /** `Infinity` without a limit. */
   readonly maxBytes?: number;
+  readonly compact?: boolean;
   /** In ms. */
   readonly minAge?: number;
   /** In ms. */
@@ -40,12 +42,15 @@ interface SettingsOptions extends ConnectionOptions {
 }
 
 interface CreateOptions extends SettingsOptions, NameOptions {
-  readonly compact?: boolean;
   readonly contentType?: string;
   /** In ms. */
   readonly ttl?: number;
   readonly partitions?: number;
   readonly hash?: PartitionHash;
+}
+
+interface ChangeOptions extends SettingsOptions {
+  readonly yes?: boolean;
 }
 
 interface ListOptions extends ConnectionOptions {
@@ -120,7 +125,6 @@ Examples:
         if (settings.compact && !options.compact) {
           throw new CommandError('usage', '--min-age and --tombstone-age need --compact');
         }
-        if (options.compact) settings.compact ??= true;
         if (partitions !== undefined)
           return await createPartitions(client, name, { ...settings, partitions }, invocation);
         if (hash !== undefined) throw new CommandError('usage', '--hash needs --partitions');
@@ -175,11 +179,27 @@ Examples:
   )
     .description('change the given settings of a log, and keep the others')
     .argument('<name>', 'name of the log', nonEmpty)
-    .addHelpText('after', '\nExample:\n  commitlog log change orders --retention 7d --max-bytes unlimited')
-    .action((name: string, options: SettingsOptions) =>
-      withChange(options, invocation, async ({ logs }) => {
+    .option('--compact', 'keep only the newest record of each key from now on; asks first, and cannot be undone')
+    .option('-y, --yes', 'change the log without asking')
+    .addHelpText(
+      'after',
+      `
+Examples:
+  commitlog log change orders --retention 7d --max-bytes unlimited
+  commitlog log change customers --compact`,
+    )
+    .action(async (name: string, options: ChangeOptions) => {
+      if (options.compact) {
+        await withClient(options, invocation, async ({ logs }, signal) => {
+          const log = await awaitChange(logs.describe(name), signal, 'nothing was changed');
+          const { retention = log.retention } = settingsOf(options, log);
+          await confirmCompaction({ ...log, retention }, options, invocation);
+        });
+      }
+      await withChange(options, invocation, async ({ logs }) => {
         if (Object.keys(settingsOf(options)).length === 0) {
-          const text = 'nothing was changed: give --replicas, --retention, --max-bytes, --min-age or --tombstone-age\n';
+          const text =
+            'nothing was changed: give --replicas, --retention, --max-bytes, --compact, --min-age or --tombstone-age\n';
           return print({ json: shown(await logs.describe(name)), text });
         }
         const log = await logs.change(name, (before) => settingsOf(options, before));
@@ -187,8 +207,8 @@ Examples:
           json: shown(log),
           text: `changed the log "${name}": ${some(log.replicas, 'replica')}, ${kept(log)}\n`,
         });
-      }),
-    );
+      });
+    });
   withConnection(parent.command('delete'))
     .description('delete a log, after you have typed its name; for 24 hours it can be undeleted, unless it is a fork')
     .argument('<name>', 'name of the log', nonEmpty)
@@ -306,7 +326,7 @@ function limit(parse: (text: string) => number): (text: string) => number {
 
 /** @param before has the limits and ages that stay if no option changes them */
 function settingsOf(options: SettingsOptions, before?: LogDescription): LogSettings {
-  const { replicas, retention, maxBytes, minAge, tombstoneAge } = options;
+  const { replicas, retention, maxBytes, compact, minAge, tombstoneAge } = options;
   const maxAgeMs = retention ?? before?.retention.maxAgeMs ?? Number.POSITIVE_INFINITY;
   const size = maxBytes ?? before?.retention.maxBytes ?? Number.POSITIVE_INFINITY;
   const limits = {
@@ -320,7 +340,9 @@ function settingsOf(options: SettingsOptions, before?: LogDescription): LogSetti
   return {
     ...(replicas !== undefined && { replicas }),
     ...((retention ?? maxBytes) !== undefined && { retention: limits }),
-    ...((minAge ?? tombstoneAge) !== undefined && { compact: { ...before?.compaction, ...ages } }),
+    ...((compact ?? minAge ?? tombstoneAge) !== undefined && {
+      compact: { ...before?.compaction, ...ages, enable: compact === true },
+    }),
   };
 }
 

@@ -1,8 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Commitlog, CommitlogError, text } from '@commitlog/client';
+import { type Commitlog, CommitlogError, type LogSettings, text } from '@commitlog/client';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { BackupLog } from '../../src/backup/backup-log.js';
 import { lastLine, scratch, typed } from '../command-line.js';
 import { type StartedNode, startedAt } from '../restored-node.js';
 
@@ -16,10 +17,10 @@ async function recordsOf({ client }: StartedNode): Promise<string[]> {
 }
 
 /** A node in `old` with the compacted log `keys`, whose tombstones expire with the second run. */
-async function withLog() {
+async function withLog(settings: LogSettings = { compact: { tombstoneMs: 0 } }) {
   const { dir } = await scratch();
   const node = await startedAt(join(dir, 'old'), { bootstrap: true });
-  const { id } = await node.client.logs.create('keys', { compact: { tombstoneMs: 0 } });
+  const { id } = await node.client.logs.create('keys', settings);
   const log = node.client.log('keys');
   const segmentsIn = async (below: string): Promise<string[]> => {
     const names = await readdir(join(dir, below), { recursive: true });
@@ -237,4 +238,28 @@ it('does not repeat a result of a transform that compaction has replaced', async
   const restored = await startedAt(join(dir, 'new'));
   await transform(restored, 'b');
   expect(await recordsOf(restored)).toEqual(['1 a=2', '2 b=result']);
+});
+
+it('continues after a log has become compacted, also during a run', async () => {
+  const { dir, node, id, run, write, compact, restore, restored } = await withLog({});
+  await node.client.log('keys').append('old');
+  await run('backup backup');
+  await restore('backup');
+  await write('a=1 a=2');
+  const update = vi.spyOn(BackupLog.prototype, 'update').mockImplementation(async function (this: BackupLog, ...args) {
+    await node.client.logs.change('keys', { compact: true });
+    await compact();
+    update.mockRestore();
+    return await this.update(...args);
+  });
+  expect((await run('backup backup')).err).toContain('became compacted during the backup');
+  expect(await run('backup backup')).toMatchObject({ status: 0, err: expect.stringContaining(`logs/${id} (the log`) });
+
+  await cp(join(dir, 'backup'), join(dir, 'other'), { recursive: true });
+  const earlier = await startedAt(join(dir, 'new'));
+  expect(await run('backup other', earlier)).toMatchObject({ status: 0, err: expect.stringContaining('older state') });
+  await earlier.stop();
+
+  await restore('backup');
+  expect(await restored()).toEqual(['0 undefined=old', '2 a=2']);
 });

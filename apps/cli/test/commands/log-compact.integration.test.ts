@@ -108,6 +108,28 @@ it('asks before a trim of live keys, and warns a script', async () => {
   expect(await run('log trim live --before 3 --yes')).toMatchObject({ status: 0, err: '' });
 });
 
+it('makes an existing log compacted only after it has asked', async () => {
+  await run('log create later --retention 7d');
+  await fetch(`${node.url()}/streams/later`, {
+    method: 'POST',
+    body: 'x',
+    headers: { 'content-type': 'application/octet-stream' },
+  });
+  await run('produce --log later --format ndjson', people);
+  expect((await run('log change later --min-age 1h')).err).toContain('log change later --compact');
+  expect(await run('log change later --compact')).toMatchObject({
+    status: 2,
+    err: expect.stringMatching(/are refused.*HTTP.*Its retention.*--yes/s),
+  });
+  const typing = { input: [Buffer.from('later\n')], isTerminal: true };
+  expect(await run('log change later --compact --tombstone-age 2d', typing)).toMatchObject({ status: 0 });
+  expect((await run('log compact later')).out).toContain('kept 3 of 4 records');
+  expect((await run('consume --log later')).out).toBe('x\n1\n3\n');
+  expect(lastLine((await run('log change later --compact --json')).out)).toMatchObject({
+    compaction: { tombstoneMs: 172_800_000 },
+  });
+});
+
 it('a tombstone stays one on its way through consume and produce', async () => {
   await run('produce --format ndjson', lines({ key: 'a', tombstone: true }, { key: 'b', value: '' }));
   const { out } = await run('consume --output ndjson');
@@ -120,7 +142,7 @@ it('a tombstone stays one on its way through consume and produce', async () => {
 it.each([
   ['log create x --min-age 1h', 'need --compact'],
   ['log create x --compact --ttl 1h', 'cannot be used with'],
-  ['log compact default', 'created without compaction'],
+  ['log compact default', 'is not compacted'],
   ['produce --tombstone', '--tombstone needs --key'],
   ['produce --tombstone --key a keys.txt', '--tombstone reads no input'],
   ['produce --format ndjson', 'expected a tombstone without a value'],

@@ -50,7 +50,7 @@ function logsOf(log: LogDetails): readonly LogDescription[] {
   const { name, compaction, logs = [log], missing: [missing] = [] } = log;
   if (compaction === undefined) {
     throw invalid(
-      `the log "${name}" was created without compaction, so it keeps replaced values. Trim it, or copy it to a compacted log`,
+      `the log "${name}" is not compacted, so it keeps replaced values. To turn compaction on: commitlog log change ${log.partition?.name ?? name} --compact`,
     );
   }
   if (missing === undefined) return logs;

@@ -80,11 +80,12 @@ function wireCompaction(compact: LogSettings['compact']): logsV1.Compaction | un
   if (typeof compact !== 'object' || compact === null) {
     throw invalid(`compact: expected true, or an object such as { minAge: '1h' }, got ${inspect(compact)}`);
   }
-  const { minAge, minAgeMs, tombstoneAge, tombstoneMs, ...others } = compact;
+  const { minAge, minAgeMs, tombstoneAge, tombstoneMs, enable = false, ...others } = compact;
+  if (typeof enable !== 'boolean') throw invalid(`compact.enable: expected true or false, got ${inspect(enable)}`);
   // With a misspelled time, records would be removed too early.
   const [other] = Object.entries(others).find(([, value]) => value !== undefined) ?? [];
   if (other !== undefined) {
-    throw invalid(`compact: expected minAge, minAgeMs, tombstoneAge or tombstoneMs, got "${other}"`);
+    throw invalid(`compact: expected minAge, minAgeMs, tombstoneAge, tombstoneMs or enable, got "${other}"`);
   }
   const timeOf = (name: string, text: string | undefined) => (text === undefined ? text : msOf(name, text));
   return {

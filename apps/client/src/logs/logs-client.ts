@@ -2,7 +2,7 @@ import { inspect } from 'node:util';
 import type { logsV1 } from '@commitlog/api/client';
 import { type AnyServerOptions, askAnyServer, type CallTimeout, type Condition } from '../connection/any-server.js';
 import type { LogScope } from '../connection/log-scope.js';
-import { settingsIgnored } from '../earlier-releases.js';
+import { requireEnabledCompaction, settingsIgnored } from '../earlier-releases.js';
 import { CommitlogError } from '../errors.js';
 import { invalid } from '../failures.js';
 import type {
@@ -109,7 +109,9 @@ export class LogsClient implements Logs {
     this.#scope.components.unknownOptions?.check('logs.change', settings);
     const requestOf = (wanted: LogSettings): logsV1.ChangeLogRequest => {
       requireSettings(wanted, "{ retention: { maxAge: '30d' } }");
-      return { log: named(name), ...wireSettings(wanted) };
+      const { compact } = wanted;
+      const enablesCompaction = typeof compact === 'boolean' ? compact : compact?.enable;
+      return { log: named(name), ...wireSettings(wanted), enablesCompaction };
     };
     const describe = this.#describer(name);
     // Refuse wrong arguments before the first call.
@@ -123,7 +125,13 @@ export class LogsClient implements Logs {
       }
       return { kind, request };
     };
-    return await this.#call((client, how, { kind, request }) => kind.change(client, request, how), { readCondition });
+    return await this.#call(
+      (client, how, { kind, request }) => {
+        const changed = kind.change(client, request, how);
+        return request.enablesCompaction ? requireEnabledCompaction(changed) : changed;
+      },
+      { readCondition },
+    );
   }
 
   async trim(name: string, options: { readonly before: number }): Promise<number> {

@@ -24,6 +24,8 @@ export interface Compaction {
 export interface CompactionSettings extends Compaction {
   readonly minAge?: Duration;
   readonly tombstoneAge?: Duration;
+  /** Lets `logs.change` turn compaction on, with these times. Default: false. */
+  readonly enable?: boolean;
 }
 
 /** What a run of compaction has done. */
@@ -135,8 +137,8 @@ export interface LogSettings {
   /** `maxAge` is the same as `maxAgeMs`, as text. Default: all records are kept. */
   readonly retention?: Retention & { readonly maxAge?: Duration };
   /**
-   * Whether the log removes records whose key has a newer one. Only its creator chooses that. The
-   * times can be changed, and are replaced as a whole. Default: false.
+   * Whether the log removes records whose key has a newer one. `logs.change` turns that on with
+   * `true` or `enable`, and never off. It replaces the times as a whole. Default: false.
    */
   readonly compact?: boolean | CompactionSettings;
 }

@@ -1,4 +1,4 @@
-import { type CompactionView, isTombstone, mayHaveMissedDeletion } from '@commitlog/record';
+import { type CompactionView, isTombstone, mayHaveMissedDeletion, neverCompacted } from '@commitlog/record';
 import { type Clock, type Random, sleep } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { wantedOf } from '../read/log-reading.js';
@@ -134,7 +134,8 @@ export class TablePartition {
       const view = batches.compaction;
       if (view !== undefined && mayHaveMissedDeletion(fold.view, view, fold.next.offset ?? 0)) return this.#loadAgain();
       const bytesBefore = fold.bytes;
-      fold.view = view;
+      // The log may become compacted while the table is disconnected.
+      fold.view = view ?? neverCompacted;
       fold.historyEnd = Math.max(fold.historyEnd, view?.historyEnd ?? 0);
       this.#trim(batches.trimmedOffset);
       this.#apply(batch);

@@ -13,6 +13,7 @@ class ModelLog {
   records: { readonly offset: number; readonly timeMs: number; readonly record: RecordInput }[] = [];
   view: CompactionView = { generation: 0, firstOffset: 0, historyEnd: 0, purgedOffset: 0 };
   readonly id: string;
+  isCompacted = true;
   end = 0;
   timeMs = 0;
   /** Number of batches that reads get before they wait. */
@@ -66,8 +67,9 @@ class ModelLog {
   }
 
   get #state(): Omit<TableBatches, typeof Symbol.asyncIterator> {
-    const { id: logId, end: endOffset, view: compaction } = this;
-    return { logId, endOffset, compaction, trimmedOffset: compaction.firstOffset, lineage: `${this.#cuts.length}` };
+    const { id: logId, end: endOffset, view } = this;
+    const compaction = this.isCompacted ? view : undefined;
+    return { logId, endOffset, compaction, trimmedOffset: view.firstOffset, lineage: `${this.#cuts.length}` };
   }
 
   read(how: TableRead): TableBatches {
@@ -204,6 +206,18 @@ describe('while compaction overtakes it', () => {
     log.change({ allowed: all });
     await world.pass(100);
     expect(await loaded).toEqual({ a: '1', b: '2', c: '1' });
+  });
+
+  test('it notices a missed tombstone in a log that has become compacted meanwhile', async () => {
+    const log = new ModelLog().put('a=1');
+    log.isCompacted = false;
+    const world = new World(log);
+    const table = await world.load();
+    log.change({ allowed: 0, isCompacted: true });
+    log.put('a', 'b=1').compact();
+    log.change({ allowed: all });
+    await world.pass(100);
+    expect(contentOf(table)).toEqual({ b: '1' });
   });
 
   test('it loads again after a missed tombstone, and shows its old values until then', async () => {

@@ -241,7 +241,7 @@ export interface CreateLogRequest {
     | boolean
     | undefined;
   /**
-   * Makes it a compacted log. That cannot be changed later. Servers of earlier releases ignore this
+   * Makes it a compacted log. That cannot be turned off. Servers of earlier releases ignore this
    * field: check the response.
    */
   compaction?: Compaction | undefined;
@@ -312,8 +312,15 @@ export interface ChangeLogRequest {
   unchangedSince?:
     | bigint
     | undefined;
-  /** Only for a compacted log. Replaces both ages. Absent: unchanged. */
-  compaction?: Compaction | undefined;
+  /** Replaces both ages. Absent: unchanged. */
+  compaction?:
+    | Compaction
+    | undefined;
+  /**
+   * Whether `compaction` may make the log a compacted one, which cannot be undone. Otherwise it is
+   * refused for a log without compaction.
+   */
+  enablesCompaction?: boolean | undefined;
 }
 
 export interface ChangeLogResponse {
@@ -554,6 +561,7 @@ export interface ChangePartitionedLogRequest {
   retention: Retention | undefined;
   unchangedSince?: bigint | undefined;
   compaction?: Compaction | undefined;
+  enablesCompaction?: boolean | undefined;
 }
 
 export interface ChangePartitionedLogResponse {
@@ -2642,7 +2650,14 @@ export const DescribeLogResponse: MessageFns<DescribeLogResponse> = {
 };
 
 function createBaseChangeLogRequest(): ChangeLogRequest {
-  return { log: "", replicas: undefined, retention: undefined, unchangedSince: undefined, compaction: undefined };
+  return {
+    log: "",
+    replicas: undefined,
+    retention: undefined,
+    unchangedSince: undefined,
+    compaction: undefined,
+    enablesCompaction: undefined,
+  };
 }
 
 export const ChangeLogRequest: MessageFns<ChangeLogRequest> = {
@@ -2664,6 +2679,9 @@ export const ChangeLogRequest: MessageFns<ChangeLogRequest> = {
     }
     if (message.compaction !== undefined) {
       Compaction.encode(message.compaction, writer.uint32(114).fork()).join();
+    }
+    if (message.enablesCompaction !== undefined) {
+      writer.uint32(120).bool(message.enablesCompaction);
     }
     return writer;
   },
@@ -2721,6 +2739,14 @@ export const ChangeLogRequest: MessageFns<ChangeLogRequest> = {
             message.compaction = Compaction.decode(reader, reader.uint32());
             continue;
           }
+          case 15: {
+            if (tag !== 120) {
+              break;
+            }
+
+            message.enablesCompaction = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2749,6 +2775,7 @@ export const ChangeLogRequest: MessageFns<ChangeLogRequest> = {
     message.compaction = (object.compaction !== undefined && object.compaction !== null)
       ? Compaction.fromPartial(object.compaction)
       : undefined;
+    message.enablesCompaction = object.enablesCompaction ?? undefined;
     return message;
   },
 };
@@ -4819,7 +4846,14 @@ export const ListPartitionedLogsResponse: MessageFns<ListPartitionedLogsResponse
 };
 
 function createBaseChangePartitionedLogRequest(): ChangePartitionedLogRequest {
-  return { name: "", replicas: undefined, retention: undefined, unchangedSince: undefined, compaction: undefined };
+  return {
+    name: "",
+    replicas: undefined,
+    retention: undefined,
+    unchangedSince: undefined,
+    compaction: undefined,
+    enablesCompaction: undefined,
+  };
 }
 
 export const ChangePartitionedLogRequest: MessageFns<ChangePartitionedLogRequest> = {
@@ -4841,6 +4875,9 @@ export const ChangePartitionedLogRequest: MessageFns<ChangePartitionedLogRequest
     }
     if (message.compaction !== undefined) {
       Compaction.encode(message.compaction, writer.uint32(114).fork()).join();
+    }
+    if (message.enablesCompaction !== undefined) {
+      writer.uint32(120).bool(message.enablesCompaction);
     }
     return writer;
   },
@@ -4898,6 +4935,14 @@ export const ChangePartitionedLogRequest: MessageFns<ChangePartitionedLogRequest
             message.compaction = Compaction.decode(reader, reader.uint32());
             continue;
           }
+          case 15: {
+            if (tag !== 120) {
+              break;
+            }
+
+            message.enablesCompaction = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4926,6 +4971,7 @@ export const ChangePartitionedLogRequest: MessageFns<ChangePartitionedLogRequest
     message.compaction = (object.compaction !== undefined && object.compaction !== null)
       ? Compaction.fromPartial(object.compaction)
       : undefined;
+    message.enablesCompaction = object.enablesCompaction ?? undefined;
     return message;
   },
 };
@@ -5682,7 +5728,7 @@ export const LogsDefinition = {
     /**
      * Asks for a run of compaction on one log or partition, and returns at once. Repeat the call with
      * `since` and `log_id` of the response until `is_done`. Returns FAILED_PRECONDITION for a log
-     * that was created without compaction.
+     * that is not compacted.
      */
     compactLog: {
       isAddedLater: true,
