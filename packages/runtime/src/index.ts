@@ -23,6 +23,7 @@ export {
   removeIfThere,
 } from './files.js';
 export { isError } from './is-error.js';
+export { jsonField, jsonNumberText } from './json-field.js';
 export type { Logger } from './logger.js';
 export { defaultContentType, isJson, mediaTypeOf } from './media-type.js';
 export type { Address, ByteStream, DatagramSocket, Datagrams, StreamListener, Streams } from './network.js';

@@ -1,8 +1,7 @@
 import { type Buffer, isUtf8 } from 'node:buffer';
+import { jsonField, jsonNumberText } from '@commitlog/runtime';
 import { CommandError } from '../errors.js';
-
-/** Matches the strings of valid JSON, and captures the numbers between them. */
-const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|(-?\d[\d.eE+-]*)/g;
+import { layoutProblem } from './json-layout.js';
 
 /**
  * The key in a field of a JSON value: a string without its quotes, a number or a boolean.
@@ -19,32 +18,18 @@ export function keyIn(value: Buffer, path: string, line: number): string {
   try {
     json = JSON.parse(text);
   } catch {
-    throw wrong('it is not valid JSON. Put each value on one line, for example with jq -c');
+    throw wrong(layoutProblem(text) ?? 'it is not valid JSON. Put each value on one line, for example with jq -c');
   }
-  const field = fieldOf(json, path);
+  const field = jsonField(json, path);
   if (typeof field === 'string' || typeof field === 'boolean' || Number.isSafeInteger(field)) return String(field);
   // JSON.parse may have rounded the number.
-  if (typeof field === 'number') return fieldOf(JSON.parse(withQuotedNumbers(text)), path) as string;
+  if (typeof field === 'number') return jsonNumberText(text, path);
   if (field === undefined && Array.isArray(json)) {
-    throw wrong(`it is an array without "${path}". Put each element on its own line, for example with jq -c '.[]'`);
+    throw wrong(
+      `it is one JSON array, without "${path}". Put each element on its own line, for example with jq -c '.[]'`,
+    );
   }
   throw wrong(`expected a string or a number in the field "${path}", found ${kindOf(field)}`);
-}
-
-/** The name of a field may itself contain dots, as in flattened exports. */
-function fieldOf(json: unknown, path: string): unknown {
-  if (typeof json !== 'object' || json === null) return undefined;
-  const own = (name: string): unknown =>
-    Object.prototype.propertyIsEnumerable.call(json, name) ? (json as Record<string, unknown>)[name] : undefined;
-  for (let dot = path.indexOf('.'); dot !== -1; dot = path.indexOf('.', dot + 1)) {
-    const nested = fieldOf(own(path.slice(0, dot)), path.slice(dot + 1));
-    if (nested !== undefined) return nested;
-  }
-  return own(path);
-}
-
-function withQuotedNumbers(json: string): string {
-  return json.replace(stringOrNumber, (match, number?: string) => (number === undefined ? match : `"${number}"`));
 }
 
 function kindOf(field: unknown): string {

@@ -3,6 +3,7 @@ import type { LogRecord, RecordOptions } from '@commitlog/client';
 import { nullHeader } from '@commitlog/record';
 import { bufferOf } from '@commitlog/runtime';
 import { CommandError } from '../errors.js';
+import { layoutProblem } from './json-layout.js';
 import type { UnknownFields } from './unknown-fields.js';
 
 /** Bytes in JSON: `value` as text if they are valid UTF-8, otherwise `valueBase64`. */
@@ -99,10 +100,10 @@ function objectOf(text: string): Fields {
   try {
     json = JSON.parse(text);
   } catch (error) {
-    throw new WrongLine(`it is not JSON (${(error as Error).message})`);
+    throw new WrongLine(layoutProblem(text) ?? `it is not JSON (${(error as Error).message})`);
   }
   if (typeof json === 'object' && json !== null && !Array.isArray(json)) return json as Fields;
-  throw new WrongLine('expected a JSON object such as { "value": "…" }');
+  throw new WrongLine(layoutProblem(text) ?? 'expected a JSON object such as { "value": "…" }');
 }
 
 function saysTombstone(json: Fields): boolean {

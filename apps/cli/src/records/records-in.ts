@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer';
 import type { RecordOptions } from '@commitlog/client';
+import { layoutProblem } from './json-layout.js';
 import { keyIn } from './key-field.js';
 import { jsonLineBytesMax, recordBytesMax } from './limits.js';
 import { recordOfJson } from './record-json.js';
@@ -46,9 +47,11 @@ export async function* recordsIn(
   isCut: () => boolean = () => false,
 ): AsyncGenerator<readonly InputRecord[]> {
   const isJson = format === 'ndjson';
-  const splitter = new Splitter({ delimiter, pieceBytesMax: isJson ? jsonLineBytesMax : recordBytesMax });
+  const isParsed = isJson || keyField !== undefined;
+  const pieceBytesMax = isJson ? jsonLineBytesMax : recordBytesMax;
+  const splitter = new Splitter({ delimiter, pieceBytesMax, ...(isParsed && { causeOf: layoutProblem }) });
   const recordOf = ({ bytes, line }: Piece): InputRecord | undefined => {
-    if (!isJson && keyField === undefined) return { value: bytes, options: {}, line };
+    if (!isParsed) return { value: bytes, options: {}, line };
     const record: Omit<InputRecord, 'line'> | undefined = isJson
       ? recordOfJson(bytes, line, unknownFields)
       : recordOfJsonValue(bytes);
@@ -57,7 +60,7 @@ export async function* recordsIn(
     if (keyField === undefined || record.isTombstone) return { ...record, line };
     return { ...record, line, options: { ...record.options, key: keyIn(record.value, keyField, line) } };
   };
-  for await (const chunk of isJson || keyField !== undefined ? utf8Of(chunks) : chunks) {
+  for await (const chunk of isParsed ? utf8Of(chunks) : chunks) {
     yield* groupsOf(splitter.push(chunk), recordOf);
   }
   if (!isCut()) yield* groupsOf(splitter.end(), recordOf);

@@ -14,7 +14,11 @@ export interface SplitterSettings {
   readonly delimiter: Buffer;
   /** The largest piece, without its delimiter. */
   readonly pieceBytesMax: number;
+  /** Says why a piece with this beginning is too long, if it knows. */
+  readonly causeOf?: (beginning: string) => string | undefined;
 }
+
+const explainedBytesMax = 1024 * 1024;
 
 /**
  * Splits a stream of bytes at each delimiter. The rest after the last delimiter is a piece, too,
@@ -49,7 +53,7 @@ export class Splitter {
     }
     this.#rest = bytes.subarray(start);
     this.#room = begun === 0 ? this.#rest : this.#room.subarray(start);
-    if (this.#rest.length > pieceBytesMax + delimiter.length) this.#refuse(this.#count + 1);
+    if (this.#rest.length > pieceBytesMax + delimiter.length) this.#refuse(this.#rest, this.#count + 1);
   }
 
   /** The piece after the last delimiter, if there is one. */
@@ -77,13 +81,15 @@ export class Splitter {
 
   #piece(bytes: Buffer): Piece {
     this.#count += 1;
-    if (bytes.length > this.#settings.pieceBytesMax) this.#refuse(this.#count);
+    if (bytes.length > this.#settings.pieceBytesMax) this.#refuse(bytes, this.#count);
     return { bytes, line: this.#count };
   }
 
-  #refuse(line: number): never {
-    const { pieceBytesMax } = this.#settings;
-    const message = `record ${line} has more than ${pieceBytesMax} bytes, the largest size that can be appended. Is --delimiter correct?`;
+  #refuse(bytes: Buffer, line: number): never {
+    const { pieceBytesMax, causeOf } = this.#settings;
+    const cause = causeOf?.(bytes.toString('utf8', 0, explainedBytesMax));
+    const advice = cause === undefined ? '. Is --delimiter correct?' : `: ${cause}`;
+    const message = `record ${line} has more than ${pieceBytesMax} bytes, the largest size that can be appended${advice}`;
     throw new CommandError('record-too-long', message);
   }
 }

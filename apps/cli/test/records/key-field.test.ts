@@ -1,5 +1,6 @@
 import { Readable } from 'node:stream';
 import { expect, it } from 'vitest';
+import { recordBytesMax } from '../../src/records/limits.js';
 import { recordsIn } from '../../src/records/records-in.js';
 
 async function keyed(input: string | Buffer): Promise<unknown[]> {
@@ -27,8 +28,19 @@ it.each([
   ['{"a":1}', 'no such field'],
   ['{"a":{"id":null}}', 'found null'],
   ['{"a":{"id":{}}}', 'found an object'],
-  ['[{"a":{"id":1}}]', 'it is an array'],
+  ['[{"a":{"id":1}}]', 'one JSON array'],
+  ['[\r\n  {"a":{"id":1}}\r\n]', 'found a JSON array'],
+  ['[{"a":{"id":1}},\n{"a":{"id":2}}]', 'found a JSON array'],
+  ['{"a":{"id":1}}\r{"a":{"id":2}}\r', 'end with CR'],
+  ['[INFO] started\r', 'not valid JSON'],
   ['{', 'not valid JSON'],
-])('refuses %s', async (line, problem) => {
+])('refuses %j', async (line, problem) => {
   await expect(keyed(`\n${line}`)).rejects.toThrow(new RegExp(`^line 2 .*${problem}`));
+});
+
+it.each([
+  ['[{},', 'found a JSON array'],
+  ['{}\r', 'end with CR'],
+])('names the cause in an input of %j that is larger than a record', async (part, problem) => {
+  await expect(keyed(Buffer.alloc(recordBytesMax + 9, part))).rejects.toThrow(problem);
 });
