@@ -54,6 +54,7 @@ export class AdminService extends MemberService implements CompleteHandlers<Defi
     const space = await disk.measure();
     return {
       ...this.ownStatus(),
+      ledLogs: this.#with.logs()?.replicas.ledCount,
       ...(space && { diskUsedBytes: BigInt(space.usedBytes), diskFreeBytes: BigInt(space.freeBytes) }),
     };
   }

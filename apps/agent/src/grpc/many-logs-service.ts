@@ -52,7 +52,7 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
   }
 
   async locateLogs(
-    { logs: names, forAppend }: manyLogsV1.LocateLogsRequest,
+    { logs: names, forAppend, wholeLog }: manyLogsV1.LocateLogsRequest,
     context: CallContext,
   ): Promise<manyLogsV1.LocateLogsResponse> {
     const session = this.#with.broker.session(context);
@@ -60,7 +60,9 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
       const message = `logs: expected at most ${locatedMax} names, got ${names.length}`;
       throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'logs' } });
     }
-    const located = await session.locate(names, { isForAppend: forAppend });
+    const options = { isForAppend: forAppend };
+    const whole = wholeLog === undefined ? undefined : await session.names.resolve(wholeLog, 'known');
+    const located = await (whole ? session.locateAll(whole, options) : session.locate(names, options));
     const { servers, batchBytesMax, acceptsLz4 } = serversOf(await session.leaderOf(), this.#with);
     return {
       ...{ servers, batchBytesMax, acceptsLz4 },

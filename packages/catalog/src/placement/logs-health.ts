@@ -15,6 +15,8 @@ export interface LogsHealth {
   readonly atRisk: number;
   /** Names of the logs at risk, the stopped ones first. */
   readonly examples: readonly string[];
+  /** The number of these logs on each node that stores some. */
+  readonly nodes: { readonly nodeId: string; readonly replicas: number }[];
 }
 
 /**
@@ -29,9 +31,13 @@ const examplesMax = 20;
 export async function healthOf(entries: AsyncIterable<CatalogEntry>, nodes: Nodes): Promise<LogsHealth> {
   let [logs, underReplicated] = [0, 0];
   const names: Record<LogRisk, string[]> = { stopped: [], fragile: [], 'under-replicated': [] };
+  const stored = new Map<string, number>();
   for await (const entry of entries) {
     if (entry.log.state !== 'active' || entry.log.isCarrier) continue;
     logs += 1;
+    for (const { node, state } of entry.replicas) {
+      if (state === 'wanted' || state === 'leaving') stored.set(node, (stored.get(node) ?? 0) + 1);
+    }
     if (isUnderReplicated(entry, nodes)) underReplicated += 1;
     const risk = riskOf(entry, nodes);
     if (risk !== undefined) names[risk].push(entry.log.name);
@@ -40,6 +46,7 @@ export async function healthOf(entries: AsyncIterable<CatalogEntry>, nodes: Node
   return {
     ...{ logs, stopped: names.stopped.length, fragile: names.fragile.length, underReplicated },
     ...{ atRisk: all.length, examples: all.slice(0, examplesMax) },
+    nodes: Array.from(stored, ([nodeId, replicas]) => ({ nodeId, replicas })),
   };
 }
 

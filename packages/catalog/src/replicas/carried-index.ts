@@ -23,6 +23,10 @@ export class CarriedIndex {
     return [...this.#active.values()].filter((log) => log.carrier === carrier);
   }
 
+  activeIds(): Iterable<string> {
+    return this.#active.keys();
+  }
+
   forget(id: string): void {
     this.#active.delete(id);
     this.#logs.delete(id);

@@ -192,6 +192,14 @@ export class Replicas {
     return [...this.#logs.values()].filter(({ isUnavailable }) => isUnavailable).length;
   }
 
+  /** Number of logs besides `default` that this node leads. */
+  get ledCount(): number {
+    const ids = new Set(this.#carried.activeIds());
+    for (const [{ id, isCarrier }] of this.groups()) if (!isCarrier) ids.add(id);
+    const groupOf = (id: string) => this.#serving(id)?.log ?? this.groupOf(this.#carried.get(id)?.carrier ?? id);
+    return [...ids].filter((id) => groupOf(id)?.member.isLeader).length;
+  }
+
   /** Whether this node leads a log, besides `default`, that another node could take over. */
   get leadsOthers(): boolean {
     return [...this.#logs.values()].some(({ log }) => log !== undefined && leadsOthers(log));

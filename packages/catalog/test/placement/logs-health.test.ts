@@ -34,6 +34,7 @@ it('names the logs that cannot take appends, and then those that one more failur
     underReplicated: 2,
     atRisk: 5,
     examples: ['ade', 'd', 'abd', 'abcde', 'a'],
+    nodes: Object.entries({ a: 5, b: 3, d: 4, c: 2, e: 2 }).map(([nodeId, replicas]) => ({ nodeId, replicas })),
   });
 });
 

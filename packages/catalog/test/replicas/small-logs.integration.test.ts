@@ -60,7 +60,7 @@ it('stores small logs in one directory on each node, and shows nothing but the l
   expect(listed.logs.map(({ name }) => name)).toEqual(['default', 'milk', 'tea', 'water']);
   nodes.setState('c', 'down');
   const health = await system.result(healthOf(system.catalog.entries(), system.nodes));
-  expect({ ...health, examples: health.examples.toSorted() }).toEqual({
+  expect({ ...health, examples: health.examples.toSorted() }).toMatchObject({
     ...{ logs: 3, stopped: 0, fragile: 3, underReplicated: 0, atRisk: 3 },
     examples: ['milk', 'tea', 'water'],
   });

@@ -22,6 +22,11 @@ export interface LocateLogsRequest {
    * caller may append to them.
    */
   forAppend: boolean;
+  /**
+   * Instead of `logs`: all partitions of the log with this name, or that log itself if it has none.
+   * Any permission for one of them is enough. Servers of earlier releases ignore this.
+   */
+  wholeLog?: string | undefined;
 }
 
 export interface LocateLogsResponse {
@@ -121,7 +126,7 @@ export interface ReadManyResponses {
 }
 
 function createBaseLocateLogsRequest(): LocateLogsRequest {
-  return { logs: [], forAppend: false };
+  return { logs: [], forAppend: false, wholeLog: undefined };
 }
 
 export const LocateLogsRequest: MessageFns<LocateLogsRequest> = {
@@ -131,6 +136,9 @@ export const LocateLogsRequest: MessageFns<LocateLogsRequest> = {
     }
     if (message.forAppend !== false) {
       writer.uint32(88).bool(message.forAppend);
+    }
+    if (message.wholeLog !== undefined) {
+      writer.uint32(98).string(message.wholeLog);
     }
     return writer;
   },
@@ -164,6 +172,14 @@ export const LocateLogsRequest: MessageFns<LocateLogsRequest> = {
             message.forAppend = reader.bool();
             continue;
           }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.wholeLog = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -183,6 +199,7 @@ export const LocateLogsRequest: MessageFns<LocateLogsRequest> = {
     const message = createBaseLocateLogsRequest();
     message.logs = object.logs?.map((e) => e) || [];
     message.forAppend = object.forAppend ?? false;
+    message.wholeLog = object.wholeLog ?? undefined;
     return message;
   },
 };

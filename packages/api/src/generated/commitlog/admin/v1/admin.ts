@@ -112,7 +112,11 @@ export interface GetClusterStatusResponse {
     | bigint
     | undefined;
   /** Bytes that this node can still write there. */
-  diskFreeBytes?: bigint | undefined;
+  diskFreeBytes?:
+    | bigint
+    | undefined;
+  /** Number of logs besides `default` that this node leads. */
+  ledLogs?: number | undefined;
 }
 
 /** {@link GetClusterStatusResponse} as it is received: with the fields that a sender may leave out. */
@@ -282,12 +286,21 @@ export interface GetLogsHealthResponse {
    * be too low.
    */
   isOutdated?: boolean | undefined;
+  /** The nodes that store logs, also those that are down. */
+  nodes?: NodeReplicas[] | undefined;
 }
 
 /** {@link GetLogsHealthResponse} as it is received: with the fields that a sender may leave out. */
 export interface DecodedGetLogsHealthResponse extends GetLogsHealthResponse {
   underReplicated: number;
   isOutdated: boolean;
+  nodes: NodeReplicas[];
+}
+
+export interface NodeReplicas {
+  nodeId: string;
+  /** Number of logs that have a replica on it. */
+  replicas: number;
 }
 
 export interface TransferLeadershipRequest {
@@ -501,6 +514,7 @@ function createBaseGetClusterStatusResponse(): DecodedGetClusterStatusResponse {
     alarms: [],
     diskUsedBytes: undefined,
     diskFreeBytes: undefined,
+    ledLogs: undefined,
   };
 }
 
@@ -583,6 +597,9 @@ export const GetClusterStatusResponse: MessageFns<GetClusterStatusResponse, Deco
         throw new globalThis.Error("value provided for field message.diskFreeBytes of type uint64 too large");
       }
       writer.uint32(176).uint64(message.diskFreeBytes);
+    }
+    if (message.ledLogs !== undefined) {
+      writer.uint32(184).uint32(message.ledLogs);
     }
     return writer;
   },
@@ -776,6 +793,14 @@ export const GetClusterStatusResponse: MessageFns<GetClusterStatusResponse, Deco
             message.diskFreeBytes = reader.uint64() as bigint;
             continue;
           }
+          case 23: {
+            if (tag !== 184) {
+              break;
+            }
+
+            message.ledLogs = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -823,6 +848,7 @@ export const GetClusterStatusResponse: MessageFns<GetClusterStatusResponse, Deco
     message.diskFreeBytes = (object.diskFreeBytes !== undefined && object.diskFreeBytes !== null)
       ? BigInt(object.diskFreeBytes)
       : undefined;
+    message.ledLogs = object.ledLogs ?? undefined;
     return message;
   },
 };
@@ -1745,7 +1771,16 @@ export const GetLogsHealthRequest: MessageFns<GetLogsHealthRequest> = {
 };
 
 function createBaseGetLogsHealthResponse(): DecodedGetLogsHealthResponse {
-  return { logs: 0, stopped: 0, fragile: 0, examples: [], underReplicated: 0, atRisk: undefined, isOutdated: false };
+  return {
+    logs: 0,
+    stopped: 0,
+    fragile: 0,
+    examples: [],
+    underReplicated: 0,
+    atRisk: undefined,
+    isOutdated: false,
+    nodes: [],
+  };
 }
 
 export const GetLogsHealthResponse: MessageFns<GetLogsHealthResponse, DecodedGetLogsHealthResponse> = {
@@ -1770,6 +1805,9 @@ export const GetLogsHealthResponse: MessageFns<GetLogsHealthResponse, DecodedGet
     }
     if ((message.isOutdated ?? false) !== false) {
       writer.uint32(56).bool((message.isOutdated ?? false));
+    }
+    for (const v of (message.nodes ?? [])) {
+      NodeReplicas.encode(v!, writer.uint32(66).fork()).join();
     }
     return writer;
   },
@@ -1843,6 +1881,14 @@ export const GetLogsHealthResponse: MessageFns<GetLogsHealthResponse, DecodedGet
             message.isOutdated = reader.bool();
             continue;
           }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.nodes.push(NodeReplicas.decode(reader, reader.uint32()));
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1867,6 +1913,74 @@ export const GetLogsHealthResponse: MessageFns<GetLogsHealthResponse, DecodedGet
     message.underReplicated = object.underReplicated ?? 0;
     message.atRisk = object.atRisk ?? undefined;
     message.isOutdated = object.isOutdated ?? false;
+    message.nodes = object.nodes?.map((e) => NodeReplicas.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseNodeReplicas(): NodeReplicas {
+  return { nodeId: "", replicas: 0 };
+}
+
+export const NodeReplicas: MessageFns<NodeReplicas> = {
+  encode(message: NodeReplicas, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.nodeId !== "") {
+      writer.uint32(10).string(message.nodeId);
+    }
+    if (message.replicas !== 0) {
+      writer.uint32(16).uint32(message.replicas);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): NodeReplicas {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseNodeReplicas();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.nodeId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.replicas = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<NodeReplicas>, I>>(base?: I): NodeReplicas {
+    return NodeReplicas.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<NodeReplicas>, I>>(object: I): NodeReplicas {
+    const message = createBaseNodeReplicas();
+    message.nodeId = object.nodeId ?? "";
+    message.replicas = object.replicas ?? 0;
     return message;
   },
 };
