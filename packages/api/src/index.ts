@@ -57,7 +57,7 @@ export { pemFiles, type TlsMaterial, TlsMaterialError } from './grpc/tls-materia
 export { tracing } from './grpc/tracing.js';
 export { type GrpcCodeName, grpcCodeName, grpcCodes } from './grpc-code.js';
 export { requireInteger, requireOffset } from './integers.js';
-export { defaultLog, isClassicLogName, isLogName, logNameProblem, requireLogName } from './log-name.js';
+export { defaultLog, hasHyphenPart, isClassicLogName, isLogName, logNameProblem, requireLogName } from './log-name.js';
 export {
   isPartitionHash,
   type PartitionHash,

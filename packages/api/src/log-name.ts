@@ -5,8 +5,11 @@ export const defaultLog = 'default';
 
 /** Maximum length of a name. */
 const charactersMax = 512;
-/** Parts that are separated by `/`, each as long as the name of a Kafka topic. */
-const namePattern = /^\w[\w.-]{0,248}(?:\/\w[\w.-]{0,248})*$/;
+/**
+ * Parts that are separated by `/`, each as long as the name of a Kafka topic. A command would take
+ * a name that begins with `-` for an option.
+ */
+const namePattern = /^\w[\w.-]{0,248}(?:\/[\w-][\w.-]{0,248})*$/;
 /** One part of a name before the feature `kafka`. */
 const classicPartPattern = /^[A-Za-z0-9][\w.-]{0,127}$/;
 
@@ -22,6 +25,11 @@ export function isLogName(name: string): boolean {
 /** Whether nodes and clients from before the feature `kafka` accept this name of a log, too. */
 export function isClassicLogName(name: string): boolean {
   return isLogName(name) && name.split('/').every((part) => classicPartPattern.test(part));
+}
+
+/** Whether nodes and clients from before the feature `hyphenParts` refuse this name of a log. */
+export function hasHyphenPart(name: string): boolean {
+  return name.includes('/-');
 }
 
 /**
@@ -40,5 +48,5 @@ export function requireLogName(name: string): string {
 /** Says why a log cannot have this name. */
 export function logNameProblem(name: string): string {
   const shown = JSON.stringify(name.length <= 64 ? name : `${name.slice(0, 63)}…`);
-  return `expected a log name such as "orders" or "shops/orders", got ${shown}: each part has 1 to 249 letters, digits, "-", "_" and ".", begins with a letter, a digit or "_", and has no ".."; the name has at most ${charactersMax} characters`;
+  return `expected a log name such as "orders" or "shops/orders", got ${shown}: each part has 1 to 249 letters, digits, "-", "_" and ".", does not begin with ".", and has no ".."; the name does not begin with "-", and has at most ${charactersMax} characters`;
 }

@@ -76,6 +76,8 @@ export const protocolNumbers = {
   timeSearches: 15,
   /** Groups of Kafka's clients whose partitions the coordinator assigns (KIP-848). */
   consumerProtocol: 15,
+  /** Names of logs with `-` after a slash. */
+  hyphenParts: 15,
   /** Partitioned logs that get more partitions. */
   growth: 15,
   /** Compaction of a log that was created without it. */

@@ -29,7 +29,7 @@ describe('requireLogName', () => {
     expect(requireLogName('')).toBe(defaultLog);
   });
 
-  it.each(['/orders', 'orders/', 'a//b', 'a/../b', 'a/.b', `a/${'x'.repeat(250)}`, `${'x/'.repeat(256)}x`])(
+  it.each(['-a/b', '/orders', 'orders/', 'a//b', 'a/../b', 'a/.b', `a/${'x'.repeat(250)}`, `${'x/'.repeat(256)}x`])(
     'refuses %s',
     (name) => {
       expect(outcomeOf(() => requireLogName(name))).toBe('INVALID_LOG_NAME');
@@ -39,7 +39,7 @@ describe('requireLogName', () => {
   it('accepts only parts that are valid file names on every system', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary', maxLength: 200 }), (name) => {
-        const isPlain = /^(?!.*\.\.)\w[\w.-]{0,248}(\/\w[\w.-]{0,248})*$/.test(name);
+        const isPlain = /^(?!.*\.\.)\w[\w.-]{0,248}(\/[\w-][\w.-]{0,248})*$/.test(name);
         expect(isLogName(name)).toBe(isPlain);
         expect(outcomeOf(() => requireLogName(name))).toBe(
           name === '' ? defaultLog : isPlain ? name : 'INVALID_LOG_NAME',

@@ -1,6 +1,6 @@
 import { basename, join } from 'node:path';
 import { crc32 } from 'node:zlib';
-import { isClassicLogName } from '@commitlog/api';
+import { hasHyphenPart, isClassicLogName } from '@commitlog/api';
 import type { GroupSubscription, LogDescription } from '@commitlog/client';
 import { hasErrorCode, replaceFile } from '@commitlog/runtime';
 import { CommandError } from '../errors.js';
@@ -146,7 +146,7 @@ async function readList(path: string, world: Pick<World, 'files'>): Promise<Back
       throw new SyntaxError('its checksum does not match (if you have edited the file, remove the field "checksum")');
     }
     const { version: found, clusterId, logs, deletedLogs = [], groups, partitioned, only } = stored;
-    if (found !== 1 && found !== 2) throw new TypeError(`expected version 1 or 2, found ${String(found)}`);
+    if (![1, 2, 3].includes(found)) throw new TypeError(`expected version 1, 2 or 3, found ${String(found)}`);
     for (const [name, list] of Object.entries({ logs, deletedLogs, groups, partitioned: partitioned ?? [] })) {
       if (!Array.isArray(list)) throw new TypeError(`expected a list "${name}"`);
     }
@@ -227,7 +227,7 @@ async function writeList(
   { files }: Pick<World, 'files'>,
 ): Promise<void> {
   const stored: StoredContents = {
-    version: logs.every(fitsFirstVersion) ? 1 : 2,
+    version: logs.reduce((highest, log) => Math.max(highest, versionFor(log)), 1),
     clusterId,
     logs: logs.filter(({ deleteTimeMs }) => deleteTimeMs === undefined),
     deletedLogs: logs.filter(({ deleteTimeMs }) => deleteTimeMs !== undefined),
@@ -241,9 +241,12 @@ async function writeList(
   });
 }
 
-/** Earlier releases refuse version 2. They would drop these settings, and not find these names. */
-function fitsFirstVersion({ name, partition, compaction, kafka }: BackedUpLog): boolean {
-  return isClassicLogName(name) && (partition?.hash ?? 'crc32') === 'crc32' && (compaction ?? kafka) === undefined;
+/** Earlier releases refuse a later version. They would drop its settings, or not find its names. */
+function versionFor({ name, partition, compaction, kafka }: BackedUpLog): number {
+  if (hasHyphenPart(name)) return 3;
+  const isClassic =
+    isClassicLogName(name) && (partition?.hash ?? 'crc32') === 'crc32' && (compaction ?? kafka) === undefined;
+  return isClassic ? 1 : 2;
 }
 
 function checksumOf(stored: StoredContents): number {

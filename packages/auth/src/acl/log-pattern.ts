@@ -5,7 +5,7 @@ export function isLogPattern(text: string): boolean {
   const name = isPrefix ? text.slice(0, -1) : text;
   // A prefix may end with a slash: `orders/*`.
   const parts = (isPrefix && name.endsWith('/') ? name.slice(0, -1) : name).split('/');
-  return parts.every((part) => /^\w[\w.-]{0,248}$/.test(part)) && !name.includes('..');
+  return parts.every((part) => /^[\w-][\w.-]{0,248}$/.test(part)) && !name.startsWith('-') && !name.includes('..');
 }
 
 /** Whether a text is the name of a consumer group, or a prefix followed by `*`. */

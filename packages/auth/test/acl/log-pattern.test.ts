@@ -11,3 +11,7 @@ it.each(['_schemas', '_schemas/*', 'shops/_eu', '_*', `${'x'.repeat(249)}/*`])(
 it.each(['x'.repeat(250), '-a', '.a/*', 'a..b', 'ü'])('refuses a name that no log can have (%#)', (pattern) => {
   expect(isLogPattern(pattern)).toBe(false);
 });
+
+it.each(['chat/-a', 'chat/-*', 'chat/-a/*'])('accepts the hyphen after the slash in %s', (pattern) => {
+  expect(isLogPattern(pattern)).toBe(true);
+});

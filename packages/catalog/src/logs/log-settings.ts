@@ -1,4 +1,4 @@
-import { isClassicLogName, isLogName, logNameProblem } from '@commitlog/api';
+import { hasHyphenPart, isClassicLogName, isLogName, logNameProblem } from '@commitlog/api';
 import type { SystemStore } from '@commitlog/cluster';
 import { byteUnits, mediaTypeOf, quantityText, timeUnits } from '@commitlog/runtime';
 import { CatalogError, needsUpgrade } from '../records/catalog-error.js';
@@ -24,17 +24,20 @@ const reservedPrefix = '__ds/';
 export interface SettingsComponents {
   /** Whether all nodes know the names and the settings of Kafka's topics. Default: true. */
   readonly hasTopics?: () => boolean;
+  /** Whether all nodes accept `-` after a slash in a name. Default: true. */
+  readonly hasHyphenParts?: () => boolean;
   /** Whether all nodes can turn on compaction for an open replica. Default: true. */
   readonly hasLaterCompaction?: () => boolean;
 }
 
 /** Checks a name that a log is about to get. @throws CatalogError `invalid`, `needs-upgrade` */
-export function requireName(name: string, { hasTopics }: SettingsComponents): void {
+export function requireName(name: string, { hasTopics, hasHyphenParts }: SettingsComponents): void {
   if (!isLogName(name)) throw new CatalogError('invalid', logNameProblem(name), { field: 'name' });
   if (name.startsWith(reservedPrefix)) {
     const message = `HTTP reserves the names that begin with "${reservedPrefix}": use another name than "${name}"`;
     throw new CatalogError('invalid', message, { field: 'name' });
   }
+  if (hasHyphenPart(name) && hasHyphenParts?.() === false) throw needsUpgrade('for a name with "-" after a slash');
   if (isClassicLogName(name) || hasTopics?.() !== false) return;
   throw needsUpgrade('for a name with a part that begins with "_" or has more than 128 characters');
 }

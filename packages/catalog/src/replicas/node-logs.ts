@@ -150,6 +150,7 @@ export class NodeLogs {
       ...{ store, random, nodes, zones, defaultEntry, isSharing, isSealing, completeSeal },
       ...{ clock: catalogClock, latestMs, isClockTrusted },
       isPartitioning: () => features.has('partitionedLogs'),
+      hasHyphenParts: () => features.has('hyphenParts'),
       hasTopics: () => features.has('kafka'),
       hasLaterCompaction: () => features.has('laterCompaction'),
     });

@@ -11,18 +11,23 @@ async function inCatalog(test: (catalog: SystemCatalog, system: TestSystem) => P
 const topic = { compaction: { minAgeMs: 5 }, kafka: { 'segment.ms': '1000' } };
 const needsUpgrade = { code: 'needs-upgrade' };
 
-it.each(['_schemas', 'shops/_eu', 'x'.repeat(129)])('gives a name of a topic only after the upgrade (%#)', (name) =>
+it.each([
+  ['_schemas', 'hasTopics'],
+  ['shops/_eu', 'hasTopics'],
+  ['x'.repeat(129), 'hasTopics'],
+  ['chat/-a', 'hasHyphenParts'],
+] as const)('gives a name that older nodes refuse only after the upgrade (%#)', (name, feature) =>
   inCatalog(async (catalog, system) => {
     const plain = await catalog.create('plain', {}).then(() => catalog.delete('plain'));
     const { partitioned } = await catalog.partitioned.open('orders', { count: 1 });
     await catalog.partitioned.delete(partitioned!.id);
-    system.hasTopics = false;
+    system[feature] = false;
     await expect(catalog.create(name, {})).rejects.toMatchObject(needsUpgrade);
     await expect(catalog.openStream(name, { contentType: 'text/plain' })).rejects.toMatchObject(needsUpgrade);
     await expect(catalog.undelete(plain.id, name)).rejects.toMatchObject(needsUpgrade);
     await expect(catalog.partitioned.open(name, { count: 1 })).rejects.toMatchObject(needsUpgrade);
     await expect(catalog.partitioned.undelete(partitioned!.id, name)).rejects.toMatchObject(needsUpgrade);
-    system.hasTopics = true;
+    system[feature] = true;
     await catalog.create(name, {});
     expect((await catalog.find(name))?.log.name).toBe(name);
   }),

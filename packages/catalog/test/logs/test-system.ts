@@ -27,6 +27,7 @@ export class TestSystem extends TestStore {
   /** Whether all nodes know the records of partitioned logs. */
   isPartitioning = true;
   hasTopics = true;
+  hasHyphenParts = true;
   readonly catalog: SystemCatalog = this.catalogOn(this.store);
 
   catalogOn(store: SystemStore): SystemCatalog {
@@ -36,6 +37,7 @@ export class TestSystem extends TestStore {
       ...{ defaultEntry: () => defaultEntry, nodes: () => this.nodes, zones: () => this.zones },
       isSharing: () => this.smallBytesMax > 0,
       isPartitioning: () => this.isPartitioning,
+      hasHyphenParts: () => this.hasHyphenParts,
       hasTopics: () => this.hasTopics,
     });
   }

@@ -31,8 +31,8 @@ export interface ProduceRequest {
     | undefined;
   /**
    * Name of the log; empty for `default`. It has one or more parts, separated by `/`, and at most
-   * 512 characters. Each part has 1 to 249 letters, digits, `-`, `_` and `.`, and begins with a
-   * letter, a digit or `_`. `..` is not allowed.
+   * 512 characters. Each part has 1 to 249 letters, digits, `-`, `_` and `.`, and does not begin
+   * with `.`. The name does not begin with `-`, and has no `..`.
    */
   log: string;
 }
