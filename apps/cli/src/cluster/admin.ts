@@ -64,6 +64,11 @@ export class Admin {
     return new Admin(connection, await credentialsOf(connection), components);
   }
 
+  /** The addresses that the user has given. */
+  get servers(): readonly string[] {
+    return this.#connection.servers;
+  }
+
   /**
    * Asks the servers in turn until one answers. A silent server leaves time for the others.
    *
@@ -83,7 +88,12 @@ export class Admin {
 
   /** Another service of the server that {@link informed} would ask. Its calls have no deadline. */
   service<S extends ServiceDefinition>(definition: S): Promise<ServiceClient<S>> {
-    return this.#informedServer(async (server) => this.#channel(server).client(definition));
+    return this.#informedServer(async (server) => this.serviceAt(server, definition));
+  }
+
+  /** Another service of one server. Its calls have no deadline. */
+  serviceAt<S extends ServiceDefinition>(server: string, definition: S): ServiceClient<S> {
+    return this.#channel(server).client(definition);
   }
 
   async #informedServer<T>(ask: (server: string, timeoutMs: number) => Promise<T>): Promise<T> {

@@ -14,6 +14,7 @@ import { tombstoneMsDefault } from '@commitlog/record';
 import { exactText, timeUnits } from '@commitlog/runtime';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { mapAtOnce } from '../backup/at-once.js';
+import { placementsOf } from '../cluster/placements.js';
 import { confirmName } from '../confirmation.js';
 import { type ConnectionOptions, withConnection } from '../connection.js';
 import { CommandError } from '../errors.js';
@@ -24,8 +25,9 @@ import { deletedSources, findPartitioned, folded, listLogs } from '../log-lists.
 import { warnOfMissingUnit } from '../missing-unit.js';
 import { awaitChange } from '../pause.js';
 import type { CompactionOfLog } from '../presentation/compaction.js';
-import { described, forksText, kept, logTable, shown } from '../presentation/log-descriptions.js';
+import { described, forksText, kept, logTable, partitionTable, shown } from '../presentation/log-descriptions.js';
 import { moment, some } from '../presentation/quantity.js';
+import { withAdmin } from './cluster.js';
 import { confirmCompaction } from './log-compact.js';
 
 interface SettingsOptions extends ConnectionOptions {
@@ -160,16 +162,26 @@ Examples:
       withRequests(options, invocation, ({ logs }) => list(logs, { ...(prefix && { prefix }), deleted }, invocation)),
     );
   withConnection(parent.command('describe'))
-    .description('print the settings of a log, and the nodes that store it')
+    .description('print the settings of a log, the nodes that store it, and the leader of each partition')
     .argument('<name>', 'name of the log', nonEmpty)
     .action((name: string, options: ConnectionOptions) =>
       withRequests(options, invocation, async ({ logs }) => {
         const log = await logs.describe(name);
         const parts = await compactedPartsOf(log, logs);
         const { servers, missing } = log;
-        const shownPart = (part: LogDescription, at: number): object => ({ ...shown(part), ...statusOf(parts[at]) });
+        const placements = log.logs && (await withAdmin(options, invocation, (admin) => placementsOf(name, admin)));
+        const placed = ({ partition }: LogDescription) => ({ leader: null, ...placements?.[partition!.index] });
+        const shownPart = (part: LogDescription, at: number): object => ({
+          ...shown(part),
+          ...placed(part),
+          ...statusOf(parts[at]),
+        });
+        const leaders = log.logs ? `\n${partitionTable(log.logs.map((part) => ({ ...part, ...placed(part) })))}` : '';
         const partitions = log.logs && { logs: log.logs.map(shownPart), missing };
-        print({ json: { ...shown(log), servers, ...statusOf(log), ...partitions }, text: described(log, parts) });
+        print({
+          json: { ...shown(log), servers, ...statusOf(log), ...partitions },
+          text: described(log, parts) + leaders,
+        });
       }),
     );
   withSettings(

@@ -1,5 +1,6 @@
 import { partitionName } from '@commitlog/api';
 import type { LogDescription, LogDetails } from '@commitlog/client';
+import type { Placement } from '../cluster/placements.js';
 import { type CompactionOfLog, compactionFacts } from './compaction.js';
 import { facts } from './facts.js';
 import { age, count, moment, size, some } from './quantity.js';
@@ -37,6 +38,15 @@ export function described(log: LogDetails, parts: readonly CompactionOfLog[]): s
     ['created', moment(createTimeMs)],
     ['id', id],
   ]);
+}
+
+/** The leader and the nodes of each partition. */
+export function partitionTable(partitions: readonly (LogDescription & Partial<Placement>)[]): string {
+  const rows = partitions.map(({ name, servers, leader }) => {
+    if (servers?.length === 0) return [name, '-', 'none until the first append'];
+    return [name, leader ?? 'unknown', servers?.join(', ') ?? 'unknown'];
+  });
+  return table(['partition', 'leader', 'replicas'], rows);
 }
 
 export function forksText({ forks }: LogDescription): string {
