@@ -8,10 +8,12 @@ export const partitionHashes = ['crc32', 'murmur2'] as const;
 
 export type PartitionHash = (typeof partitionHashes)[number];
 
-/** How a partitioned log divides its records. It never changes. */
+/** How a partitioned log divides its records. The count can grow. */
 export interface Partitioning {
   readonly count: number;
   readonly hash: PartitionHash;
+  /** Only for a log that has grown: its former counts, oldest first. */
+  readonly earlierCounts?: readonly number[];
 }
 
 export function isPartitionHash(hash: unknown): hash is PartitionHash {

@@ -10,8 +10,9 @@ import {
   type DeletedLog,
   type LogPurpose,
   type LogSettings,
+  type WantedGrowth,
 } from '@commitlog/catalog';
-import { startOf } from '@commitlog/catalog/internal';
+import { copyAdvice, partitionedNameOf, partitionNames, startOf } from '@commitlog/catalog/internal';
 import type { TrimOptions } from '@commitlog/replicated-log';
 import type {
   Condition,
@@ -148,6 +149,14 @@ export class LogAdministration {
         withName(log, async (name) =>
           partitioned.change(await administeredId(name), settings, { ...condition, signal }),
         ),
+      grow: (log, wanted) => withName(log.name, (name) => this.#grow({ ...log, name }, wanted)),
+      count: (log) =>
+        withName(log, async (name) => {
+          const found = await partitioned.find(name, { isCurrent: true });
+          permissions.requireKnown(name, found);
+          if (found === undefined) throw await missingPartitioned(name, this.#caller, this.#catalog);
+          return found.count;
+        }),
       delete: (log, condition) =>
         withName(log, async (name) => partitioned.delete(await administeredId(name), { ...condition, signal })),
       undelete: (log, newName, naming) =>
@@ -352,10 +361,7 @@ export class LogAdministration {
       const found = await (count === undefined ? this : this.partitioned).describe(name);
       const owner = 'log' in found ? found.log : found.partitioned;
       id ??= owner.id;
-      if (owner.id !== id) {
-        const message = `the log "${name}" has another id, because it was created again: look it up again`;
-        throw new ApiError('LOG_NOT_FOUND', message, { metadata: { log: name } });
-      }
+      if (owner.id !== id) throw createdAgain(name);
       // It may have more partitions than the caller has named.
       this.#permissions.requireAll('admin', owner);
       try {
@@ -364,6 +370,23 @@ export class LogAdministration {
         if (!(error instanceof ApiError && error.code === 'ABORTED') || attempt === attemptsMax) throw error;
       }
     }
+  }
+
+  async #grow({ name, id }: Pick<MeantLog, 'name' | 'id'>, wanted: WantedGrowth): Promise<PartitionedLog> {
+    const count = partitionNames(name, wanted.count).length;
+    const plain = this.#permissions.may('admin', name) && (await this.#catalog.find(name, { isCurrent: true }));
+    if (plain) {
+      const whole = partitionedNameOf(plain.log);
+      const flags = `${plain.log.settings.compaction ? '--compact ' : ''}--partitions ${count}`;
+      const advice =
+        whole === undefined ? `if its records have keys, ${copyAdvice(name, flags)}` : `change "${whole}" instead`;
+      const message = `"${name}" is not a partitioned log, so it cannot get partitions: ${advice}`;
+      throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'partitions' } });
+    }
+    const { partitioned: found } = await this.#partitionsOf(name);
+    this.#permissions.requireAll('admin', { name, count: Math.max(count, found.count) });
+    if (id !== undefined && id !== found.id) throw createdAgain(name);
+    return await this.#catalog.partitioned.grow(found.id, wanted, { signal: this.#caller.signal });
   }
 
   async #partitionsOf(name: string): Promise<PartitionedEntry> {
@@ -409,6 +432,11 @@ export class LogAdministration {
       }
     });
   }
+}
+
+function createdAgain(name: string): ApiError {
+  const message = `the log "${name}" has another id, because it was created again: look it up again`;
+  return new ApiError('LOG_NOT_FOUND', message, { metadata: { log: name } });
 }
 
 /** @throws ApiError `FAILED_PRECONDITION` for a log without compaction */

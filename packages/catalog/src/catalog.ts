@@ -70,6 +70,8 @@ export interface SystemCatalogComponents
   readonly count?: LogCount;
   /** Whether all nodes know the records of partitioned logs. Default: true. */
   readonly isPartitioning?: () => boolean;
+  /** Whether all nodes know logs that grow. Default: true. */
+  readonly hasGrowth?: () => boolean;
 }
 
 type ListOptions = Parameters<Catalog['list']>[0];

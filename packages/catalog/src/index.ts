@@ -22,6 +22,7 @@ export type {
   PartitionedCatalog,
   PartitionedEntry,
   PartitionedLog,
+  WantedGrowth,
   WantedPartitions,
 } from './records/catalog-types.js';
 export { NodeLogs } from './replicas/node-logs.js';

@@ -6,7 +6,7 @@
 
 export { contentTypeOf } from './logs/deletion.js';
 export { logsMax } from './logs/log-count.js';
-export { defaultSettings } from './logs/log-settings.js';
+export { copyAdvice, defaultSettings } from './logs/log-settings.js';
 export { searchNames } from './logs/name-search.js';
 export { partitionNames } from './logs/partitions.js';
 export { RestoredReplicas } from './offline/restored-replicas.js';
@@ -25,6 +25,7 @@ export {
 export { parsePartition, partitionedNameOf, partitionsText } from './records/partitioned-records.js';
 export { transact } from './records/transact.js';
 export { recoveryServices } from './recovery/replicas-service.js';
+export { enforcedPartitioning } from './replicas/fence.js';
 export { LogChanges } from './replicas/log-changes.js';
 export type { SharedLogSettings } from './replicas/replica-opener.js';
 export { isSealed, mayLackSeal } from './replicas/seal.js';

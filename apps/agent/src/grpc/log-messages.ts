@@ -2,6 +2,7 @@ import { ApiError, type CallContext, logV1, requireInteger, requireOffset, toSta
 import type { Features } from '@commitlog/api/peer';
 import { type Appended, type AppendOptions, type ReadOptions, type Slice, withAddress } from '@commitlog/broker';
 import type { RecordSession } from '@commitlog/broker/internal';
+import type { LogPartition } from '@commitlog/catalog';
 import { batchBytesMaxDefault } from '@commitlog/record';
 import { producerBatchesMax } from '@commitlog/replicated-log';
 import { bufferOf } from '@commitlog/runtime';
@@ -33,9 +34,10 @@ export function appendOptionsOf({
   expectedOffset: offset,
   registersProducer,
   needsPrevious,
+  allowsMovedKeys,
 }: logV1.AppendRequest): AppendOptions {
   const expectedOffset = offset === undefined ? undefined : requireOffset(offset);
-  return { group, expectedOffset, registersProducer, needsPrevious };
+  return { group, expectedOffset, registersProducer, needsPrevious, allowsMovedKeys };
 }
 
 export function appendedOf({ baseOffset, term, appendTime, isDuplicate }: Appended): logV1.Appended {
@@ -58,10 +60,16 @@ export async function answerOpenProducer(
       partitions: opened.partitioning?.count,
       hash: opened.partitioning?.hash,
       logId: opened.logId,
+      growth: growthOf(opened.partitioning),
     };
   } catch (error) {
     throw withAddress(error, addressOf);
   }
+}
+
+export function growthOf(place: Pick<LogPartition, 'earlierCounts' | 'generationEnds'> = {}): logV1.Growth | undefined {
+  const { earlierCounts, generationEnds = [] } = place;
+  return earlierCounts && { earlierCounts: [...earlierCounts], generationEnds: generationEnds.map(BigInt) };
 }
 
 /** @throws ApiError if the request has no valid start position */

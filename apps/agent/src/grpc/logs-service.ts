@@ -6,6 +6,7 @@ import { defaultContentType } from '@commitlog/runtime';
 import { statusOf } from './compaction-messages.js';
 import { type CreateTokenComponents, createToken } from './create-token.js';
 import type { AddressOf } from './listener.js';
+import { growthOf } from './log-messages.js';
 
 export interface LogsServiceComponents extends CreateTokenComponents {
   readonly addressOf: AddressOf;
@@ -144,6 +145,15 @@ export function logsService(components: LogsServiceComponents): CompleteHandlers
       return { partitioned: describedPartitioned(changed) };
     },
 
+    async growPartitionedLog({ name, id, partitions: count, unordered: isUnordered, dryRun: isDryRun }, context) {
+      const grown = await logsOf(context).partitioned.grow({ name, id }, { count, isUnordered, isDryRun });
+      return { partitioned: describedPartitioned(grown) };
+    },
+
+    async countPartitions({ name }, context) {
+      return { partitions: await logsOf(context).partitioned.count(name) };
+    },
+
     async deletePartitionedLog({ name, unchangedSince }, context) {
       const deleted = await logsOf(context).partitioned.delete(name, { unchangedSince });
       return { partitioned: describedPartitioned(deleted), isPending: deleted.isSealPending };
@@ -207,6 +217,7 @@ function described(log: CatalogLog): logsV1.LogDescription {
       index: partition.index,
       partitions: partition.count,
       hash: partition.hash,
+      growth: growthOf(partition),
     },
   };
 }
@@ -215,6 +226,7 @@ function describedPartitioned(log: PartitionedLog): logsV1.PartitionedLogDescrip
   const { name, id, count: partitions, hash, settings, contentType = defaultContentType, createdMs, deletedMs } = log;
   return {
     ...{ name, id, partitions, hash, contentType },
+    growth: growthOf(log),
     ...describedSettings(settings),
     createTimeMs: BigInt(createdMs),
     ...(deletedMs !== undefined && { deleteTimeMs: BigInt(deletedMs) }),

@@ -164,7 +164,8 @@ class Appends {
       const batch = fromKafkaBatch(records, { batchBytesMax: this.#with.batchBytesMax(), quota });
       queued.log = log;
       const options = number && { registersProducer: true, needsPrevious: queued.admitted.needsPrevious };
-      const { baseOffset, appendTime } = await session.append({ log }, batch, options);
+      // Kafka's clients never choose another partition for a batch.
+      const { baseOffset, appendTime } = await session.append({ log }, batch, { ...options, allowsMovedKeys: true });
       observe();
       queued.answer = usesLogAppendTime ? { index, baseOffset, logAppendTimeMs: appendTime } : { index, baseOffset };
     } catch (cause) {

@@ -6,6 +6,7 @@ import type {
   OpenedPartitions,
   PartitionedEntry,
   PartitionedLog,
+  WantedGrowth,
   WantedPartitions,
 } from '@commitlog/catalog';
 import type { Action, LogName } from './permissions.js';
@@ -56,6 +57,10 @@ export interface PartitionedAdministration {
   describe(log: string): Promise<PartitionedEntry & { readonly revision: bigint }>;
   list(options: PageOptions): Promise<Page<PartitionedLog>>;
   change(log: string, settings: Partial<LogSettings>, condition?: Condition): Promise<PartitionedLog>;
+  /** Adds partitions. Needs `admin` for the new ones, too. For a plain log, says how to copy it. */
+  grow(log: Pick<MeantLog, 'name' | 'id'>, wanted: WantedGrowth): Promise<PartitionedLog>;
+  /** The current number of partitions. Reads none of them. */
+  count(log: string): Promise<number>;
   delete(log: string, condition?: Condition): Promise<PartitionedLog & Deletion>;
   undelete(log: string, newName?: string, naming?: Naming): Promise<PartitionedLog>;
   purge(log: string, id: string): Promise<PartitionedLog>;

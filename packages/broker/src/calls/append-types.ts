@@ -22,6 +22,8 @@ export interface AppendOptions {
    * The batch is refused with `NO_LEADER` if the session's previous append to the log has failed.
    */
   readonly needsPrevious?: boolean | undefined;
+  /** Also appends keys that have left this partition, for clients that cannot choose another. */
+  readonly allowsMovedKeys?: boolean | undefined;
 }
 
 /** Where a batch is, once a quorum has synced it. */
@@ -47,7 +49,7 @@ export interface ProducerRequest {
 
 export interface ProducerAnswer extends OpenedProducer {
   /** Only in a partition: how its partitioned log divides records. */
-  readonly partitioning?: { readonly count: number; readonly hash: string };
+  readonly partitioning?: { readonly count: number; readonly hash: string; readonly earlierCounts?: readonly number[] };
   /** Only in a partition: its id. */
   readonly logId?: string | undefined;
 }

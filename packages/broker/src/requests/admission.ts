@@ -8,6 +8,7 @@ import type { Caller } from '../calls/call.js';
 import { type HoldComponents, isSettled, settled } from '../routing/hold.js';
 import type { LogRouter } from '../routing/log-router.js';
 import type { Appender, LocalAppender, Logs, WantedLog } from '../routing/routes.js';
+import { MovedKeys } from './moved-keys.js';
 import type { StreamUses } from './stream-uses.js';
 
 export interface AdmissionComponents extends HoldComponents {
@@ -17,6 +18,11 @@ export interface AdmissionComponents extends HoldComponents {
   readonly uses: Pick<StreamUses, 'use'>;
 }
 
+interface BatchKind {
+  readonly isRequest?: boolean;
+  readonly allowsMovedKeys?: boolean | undefined;
+}
+
 /**
  * What every append passes between its permission check and its replica, as a batch or as an HTTP
  * request: lookup (deleted, expired, sealed) and route on each node, then content type, keys and
@@ -24,9 +30,11 @@ export interface AdmissionComponents extends HoldComponents {
  */
 export class Admission {
   readonly #with: AdmissionComponents;
+  readonly #movedKeys: MovedKeys;
 
   constructor(components: AdmissionComponents) {
     this.#with = components;
+    this.#movedKeys = new MovedKeys(components);
   }
 
   /**
@@ -40,7 +48,8 @@ export class Admission {
     const found = router.locateAtOnce(name, wanted);
     if (found === undefined || !isSettled(found)) return undefined;
     const appender = router.appenderAt(found, caller, wanted);
-    const isInDoubt = appender.replica !== undefined && doubtAbout(appender, logs()?.isCatchingUp) !== undefined;
+    if (appender.replica === undefined) return appender;
+    const isInDoubt = doubtAbout(appender, logs()?.isCatchingUp) !== undefined || this.#movedKeys.isWaiting(appender);
     return isInDoubt ? undefined : appender;
   }
 
@@ -55,7 +64,9 @@ export class Admission {
       const found = await settled(located, () => router.locate(name, caller, wanted), caller, this.#with);
       const appender = router.appenderAt(found, caller, wanted);
       // The next node checks the name itself. This one may never catch up, if its disk is full.
-      if (appender.replica === undefined || wanted?.isCurrent === true) return appender;
+      if (appender.replica === undefined) return appender;
+      if (this.#movedKeys.isWaiting(appender)) await this.#movedKeys.refresh(appender);
+      if (wanted?.isCurrent === true) return appender;
       const doubt = doubtAbout(appender, isCatchingUp);
       if (doubt === undefined) return appender;
       if (doubt === 'sealed') await router.names.catchUp(name);
@@ -66,13 +77,20 @@ export class Admission {
     return await this.appenderOf(name, caller, { ...wanted, isCurrent: true });
   }
 
-  /** Call this directly before the replica gets the batch. @throws ApiError `INVALID_REQUEST` */
-  admit(log: CatalogLog, batch: Buffer, kind: 'batch' | 'request'): void {
+  /**
+   * Call this directly before the replica gets the batch.
+   *
+   * @returns the replica's `refusalIfNew`: the rules for keys can change after a batch was stored
+   * @throws ApiError `INVALID_REQUEST`, `OVERLOADED`
+   */
+  admit(appender: LocalAppender, batch: Buffer, { isRequest, allowsMovedKeys }: BatchKind): ApiError | undefined {
+    const { log } = appender;
     const { features, uses } = this.#with;
     // A request has named its type, and its body was parsed to cut it into records.
-    if (kind === 'batch') requireContentType(log, batch, features);
-    requireKeys(log, batch);
+    if (!isRequest) requireContentType(log, batch, features);
     uses.use(log);
+    const moved = allowsMovedKeys ? undefined : this.#movedKeys.refusalOf(appender, () => recordsOf(batch));
+    return moved ?? missingKey(log, batch);
   }
 }
 
@@ -88,15 +106,16 @@ function doubtAbout(
 /**
  * A compacted log keeps the newest record of each key, and could never remove one without a key.
  *
- * @throws ApiError `INVALID_REQUEST` if the log is compacted, and a record has no key
+ * @returns an error if the log is compacted, and a record has no key
  */
-function requireKeys({ name, settings }: CatalogLog, batch: Buffer): void {
-  if (settings.compaction === undefined) return;
+function missingKey({ name, settings }: CatalogLog, batch: Buffer): ApiError | undefined {
+  if (settings.compaction === undefined) return undefined;
   for (const { key } of recordsOf(batch)) {
     if (key !== undefined) continue;
     const message = `log "${name}" takes only records with a key, because it is compacted: found one without. No record of this batch was appended`;
-    throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'batch', problem: 'no-key' } });
+    return new ApiError('INVALID_REQUEST', message, { metadata: { field: 'batch', problem: 'no-key' } });
   }
+  return undefined;
 }
 
 /**

@@ -81,9 +81,9 @@ export function requestWire({
 }
 
 function requestOf({ log, logId, batch, options = {} }: ForwardedBatch): logV1.AppendRequest {
-  const { group, registersProducer, needsPrevious } = options;
+  const { group, registersProducer, needsPrevious, allowsMovedKeys } = options;
   const expectedOffset = options.expectedOffset === undefined ? undefined : BigInt(options.expectedOffset);
-  return { log, logId, batch, group, registersProducer, needsPrevious, expectedOffset };
+  return { log, logId, batch, group, registersProducer, needsPrevious, allowsMovedKeys, expectedOffset };
 }
 
 function outcomeOf(result: manyLogsV1.AppendManyResponse['result']): Outcome<Appended> {

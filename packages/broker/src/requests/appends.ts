@@ -186,15 +186,25 @@ export class Appends {
   }
 
   #appendHere(
-    { log, replica, expectedMetadata }: LocalAppender,
+    appender: LocalAppender,
     batch: Buffer,
-    { group, expectedOffset, registersProducer }: AppendOptions,
+    { group, expectedOffset, registersProducer, allowsMovedKeys }: AppendOptions,
     { signal, chain, beginsAnywhere }: Pick<ReplicaOptions, 'signal' | 'chain' | 'beginsAnywhere'>,
   ): Promise<Appended> {
     const { admission, leaders } = this.#with;
-    admission.admit(log, batch, 'batch');
+    const { replica, expectedMetadata } = appender;
+    const refusalIfNew = admission.admit(appender, batch, { allowsMovedKeys });
     const subject = ownerOf(this.#caller.principal, group);
-    const options = { subject, expectedOffset, expectedMetadata, registersProducer, beginsAnywhere, chain, signal };
+    const options = {
+      subject,
+      expectedOffset,
+      expectedMetadata,
+      refusalIfNew,
+      registersProducer,
+      beginsAnywhere,
+      chain,
+      signal,
+    };
     return appendToReplica(replica, batch, options, leaders);
   }
 

@@ -130,13 +130,10 @@ export class LogRequests {
     });
   }
 
-  #appendHere(
-    { log, replica, expectedMetadata }: LocalAppender,
-    batch: Buffer,
-    { signal }: Caller,
-  ): Promise<RequestResult> {
-    this.#with.admission.admit(log, batch, 'request');
-    return withApiErrors(replica.appendRequest(batch, { expectedMetadata, signal }));
+  #appendHere(appender: LocalAppender, batch: Buffer, { signal }: Caller): Promise<RequestResult> {
+    const { replica, expectedMetadata } = appender;
+    const refusalIfNew = this.#with.admission.admit(appender, batch, { isRequest: true });
+    return withApiErrors(replica.appendRequest(batch, { expectedMetadata, refusalIfNew, signal }));
   }
 }
 

@@ -43,11 +43,14 @@ export class LogPeer {
   async openProducer(log: string, { name, group, groupEpoch, attempt }: ProducerRequest): Promise<ProducerAnswer> {
     const request = { log, name, group, attempt, groupEpoch: toBigInt(groupEpoch) };
     const answer = await this.#log.openProducer(request, this.#settings);
-    const { producerId, epoch, lastOffset, partitions, logId, hash = '' } = answer;
+    const { producerId, epoch, lastOffset, partitions, logId, growth, hash = '' } = answer;
     return {
       producerId: Number(producerId),
       producerEpoch: epoch,
-      ...(partitions !== undefined && { partitioning: { count: partitions, hash }, logId }),
+      ...(partitions !== undefined && {
+        partitioning: { count: partitions, hash, ...(growth && { earlierCounts: growth.earlierCounts }) },
+        logId,
+      }),
       ...(lastOffset !== undefined && { lastOffset: Number(lastOffset) }),
     };
   }

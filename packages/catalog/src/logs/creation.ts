@@ -13,6 +13,7 @@ import type {
   PartitionedLog,
 } from '../records/catalog-types.js';
 import {
+  endedAt,
   findPartitioned,
   parsePartition,
   partitionsText,
@@ -181,7 +182,7 @@ export function wantedPartition(all: PartitionedLog, index: number): WantedLog {
   return {
     name: partitionName(name, index),
     settings,
-    partition: placeIn(all, index),
+    partition: endedAt(placeIn(all, index), 0),
     ...(contentType !== undefined && { stream: { contentType } }),
   };
 }

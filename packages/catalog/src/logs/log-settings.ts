@@ -103,6 +103,11 @@ export async function requireCompactable(log: CatalogLog, store: SystemStore): P
   if (log.deadLettersOf !== undefined) {
     throw notCompactable(log, 'a dead letter would replace others with its key: trim it, or give it a retention');
   }
+  if (log.partition?.earlierCounts !== undefined) {
+    const [name, { count, hash }] = [partitionedNameOf(log)!, log.partition];
+    const advice = copyAdvice(name, `--compact --partitions ${count} --hash ${hash}`);
+    throw notCompactable({ name }, `it has grown, so old values would stay in former partitions: ${advice}`);
+  }
   if (fork !== undefined) throw notCompactable(log, `it is a fork: ${copyAdvice(log.name)}`);
   if ((ttlSeconds ?? expiresAtMs) !== undefined) {
     throw notCompactable(log, `it expires, and would lose all keys: ${copyAdvice(log.name)}`);
@@ -112,9 +117,9 @@ export async function requireCompactable(log: CatalogLog, store: SystemStore): P
   throw notCompactable(log, `its forks would lose records: delete them, or ${copyAdvice(log.name)}`);
 }
 
-/** How to get the records of a log into a compacted one. */
-export function copyAdvice(name: string): string {
-  return `copy it with \`commitlog log create NEW --compact\` and \`commitlog consume --log ${name} --output ndjson | commitlog produce --log NEW --format ndjson\``;
+/** How to get the records of a log into a new one, which is created with these flags. */
+export function copyAdvice(name: string, flags = '--compact'): string {
+  return `copy it with \`commitlog log create NEW ${flags}\` and \`commitlog consume --log ${name} --output ndjson | commitlog produce --log NEW --format ndjson\``;
 }
 
 function notCompactable({ name }: Pick<CatalogLog, 'name'>, why: string): CatalogError {

@@ -40,7 +40,7 @@ export async function unreserved(
   const advice =
     place.index < parent.log.count
       ? `"${name}" is reserved for its partition. Use another name, or \`commitlog log undelete ${name}\``
-      : `their number cannot change, so use another name than "${name}"`;
+      : `use another name than "${name}", or add partitions with \`commitlog log change ${place.name} --partitions N\``;
   throw new CatalogError('exists', `${partitionsText(parent.log)}: ${advice}`);
 }
 
@@ -70,7 +70,7 @@ export async function renamed(
     partition === undefined
       ? name === log.name && (log.deletedMs ?? 0) > parent.createdMs
       : partition.of === parent.id && partition.index === place.index;
-  return { ...log, name, ...(isOwn && { partition: placeIn(parent, place.index) }) };
+  return { ...log, name, ...(isOwn && { partition: placeIn(parent, place.index, partition) }) };
 }
 
 async function holderOf(store: SystemStore, name: string): Promise<StoredPartitioned | undefined> {

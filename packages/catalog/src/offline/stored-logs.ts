@@ -8,6 +8,7 @@ import {
   type PartitionedRecord,
   partitionedPrefixes,
   placeIn,
+  targetOf,
 } from '../records/partitioned-records.js';
 
 /** All logs, and the partitioned logs that are not deleted, by their ids. */
@@ -38,7 +39,8 @@ export function settled(stored: readonly CatalogLog[], records: readonly Partiti
   // A tentative task has changed no partition yet, and may still fail.
   for (const record of records.filter(({ task }) => !task?.isTentative)) {
     const { deletedMs, ...live } = record.log;
-    if (deletedMs === undefined || record.task?.kind === 'undelete') partitioned.set(live.id, live);
+    if (deletedMs === undefined || record.task?.kind === 'undelete')
+      partitioned.set(live.id, targetOf(live, record.task ?? {}));
     for (const log of remainingChanges(record, stored)) logs.set(log.id, log);
   }
   return { logs, partitioned };
@@ -59,6 +61,15 @@ function remainingChanges({ log: whole, task }: PartitionedRecord, logs: readonl
     case 'change': {
       const changed = Object.fromEntries((task.changed ?? []).map((name) => [name, whole.settings[name]]));
       return members.map((log) => ({ ...log, settings: { ...log.settings, ...changed } }));
+    }
+    case 'grow': {
+      const all = targetOf(whole, task);
+      const own = logs.filter(({ partition }) => partition?.of === all.id);
+      const missing = Array.from({ length: all.count }, (_, index) => index).slice(whole.count + task.next);
+      return [
+        ...own.map((log) => ({ ...log, partition: placeIn(all, log.partition!.index, log.partition) })),
+        ...missing.map((index) => emptyPartition(all, index)),
+      ];
     }
     case 'delete':
       // A restore keeps such a log only if a fork reads it.

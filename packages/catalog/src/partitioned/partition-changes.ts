@@ -19,7 +19,7 @@ import {
   type StoredEntry,
 } from '../records/catalog-records.js';
 import type { CatalogLog, PartitionedLog } from '../records/catalog-types.js';
-import { findPartitioned, partitionedPrefixes, placeIn, type Task } from '../records/partitioned-records.js';
+import { endedAt, findPartitioned, partitionedPrefixes, placeIn, type Task } from '../records/partitioned-records.js';
 import { joined, nothing, type Part } from '../records/transact.js';
 
 export interface PartitionChangesComponents extends DeletionComponents {
@@ -77,6 +77,7 @@ export class PartitionChanges {
       return { conditions: [{ key: keys.log(found.log.id), modRevision: found.revision }], operations: [] };
     }
     if (task.kind === 'change' || task.kind === 'delete' || task.kind === 'purge') return nothing;
+    if (task.kind === 'grow' && !isCreatedBy(task, all, index)) return nothing;
     const { store, names } = this.#with;
     const name = partitionName(all.name, index);
     const owner = await names.ownerOf(name, known);
@@ -89,7 +90,7 @@ export class PartitionChanges {
     if (owner !== undefined || (await findPartitioned(store, name, known)) !== undefined) {
       throw new CatalogError('exists', `there is another log "${name}": use another name than "${all.name}"`);
     }
-    const id = task.kind === 'create' ? '' : (await this.#deleted(all, task, index))?.log.id;
+    const id = isCreatedBy(task, all, index) ? '' : (await this.#deleted(all, task, index))?.log.id;
     if (id !== undefined) await names.vacancy({ id, name }, task);
     const free = [keys.name(name), `${partitionedPrefixes.names}${name}`];
     return { conditions: free.map((key) => ({ key, modRevision: 0 })), operations: [] };
@@ -98,7 +99,7 @@ export class PartitionChanges {
   /** Plans a task for one partition. Only a purge concerns one that was deleted by its own name. */
   async plan(all: PartitionedLog, task: Task, index: number): Promise<PartitionChange> {
     const { store, names, creation } = this.#with;
-    switch (task.kind) {
+    switch (isCreatedBy(task, all, index) ? 'create' : task.kind) {
       case 'create': {
         const log = creation.newLog(wantedPartition(all, index));
         return joined([await names.reservedNaming(log, task), { conditions: [], operations: [putLog(log)] }]);
@@ -112,9 +113,16 @@ export class PartitionChanges {
         const changed = Object.fromEntries(task.changed!.map((field) => [field, all.settings[field]]));
         return found ? rewriting(found, { ...found.log, settings: { ...found.log.settings, ...changed } }) : nothing;
       }
+      case 'grow': {
+        const found = await this.live(all, index);
+        if (found === undefined) return nothing;
+        const place = placeIn(all, index, found.log.partition);
+        // An empty partition needs no fence: its first append reads this record.
+        return rewriting(found, { ...found.log, partition: found.log.state === 'created' ? endedAt(place, 0) : place });
+      }
       case 'delete': {
         const found = await this.live(all, index);
-        const partition = { ...placeIn(all, index), isDeletedWithAll: true };
+        const partition = { ...placeIn(all, index, found?.log.partition), isDeletedWithAll: true };
         return found ? await deletion({ ...found, log: { ...found.log, partition } }, this.#with) : nothing;
       }
       case 'undelete': {
@@ -152,7 +160,11 @@ export class PartitionChanges {
     const { names, deadLetterLogs } = this.#with;
     const { log: old } = stored;
     const { index } = old.partition!;
-    const log = { ...undeleted(old), name: partitionName(all.name, index), partition: placeIn(all, index) };
+    const log = {
+      ...undeleted(old),
+      name: partitionName(all.name, index),
+      partition: placeIn(all, index, old.partition),
+    };
     const parts = [rewriting(stored, log), await deadLetterLogs.undeletion(log)];
     // A log that forks read has kept its name.
     if (isForksOnly(old) && old.name === log.name) return joined(parts);
@@ -163,6 +175,10 @@ export class PartitionChanges {
       await names.reservedNaming(log, task),
     ]);
   }
+}
+
+function isCreatedBy({ kind }: Task, all: PartitionedLog, index: number): boolean {
+  return kind === 'create' || (kind === 'grow' && index >= all.earlierCounts!.at(-1)!);
 }
 
 function requireAdoptable(log: CatalogLog | undefined, name: string, all: PartitionedLog): void {

@@ -1,4 +1,11 @@
-import { defaultLog, isPartitionHash, type PartitionHash, partitionHashes, partitionName } from '@commitlog/api';
+import {
+  countsOf,
+  defaultLog,
+  isPartitionHash,
+  type PartitionHash,
+  partitionHashes,
+  partitionName,
+} from '@commitlog/api';
 import { newId } from '@commitlog/cluster/internal';
 import type { Random } from '@commitlog/runtime';
 import type { LogCount } from '../logs/log-count.js';
@@ -39,6 +46,8 @@ export interface PartitionedComponents extends PartitionChangesComponents, Setti
   readonly count: LogCount;
   /** Whether all nodes know the records of partitioned logs. Default: true. */
   readonly isPartitioning?: () => boolean;
+  /** Whether all nodes know logs that grow. Default: true. */
+  readonly hasGrowth?: () => boolean;
 }
 
 /** A partitioned log without a task, and its partitions. */
@@ -240,8 +249,15 @@ function requireHash({ name, hash }: PartitionedLog, wanted: WantedPartitions): 
   throw new CatalogError('exists', message);
 }
 
-function requireCount({ name, count }: PartitionedLog, wanted: WantedPartitions): void {
-  if (wanted.count !== count) throw new CatalogError('exists', otherCount(name, count, wanted.count));
+/** A program that names the count with which it has created the log still starts after a growth. */
+function requireCount(log: PartitionedLog, wanted: WantedPartitions): void {
+  if (countsOf(log).includes(wanted.count)) return;
+  const { name, count } = log;
+  const advice =
+    wanted.count > count
+      ? `. To add partitions, run \`commitlog log change ${name} --partitions ${wanted.count}\``
+      : '';
+  throw new CatalogError('exists', otherCount(name, count, wanted.count) + advice);
 }
 
 function asWanted(log: CatalogLog, { settings = {}, contentType }: WantedPartitions): CatalogLog {

@@ -1,7 +1,8 @@
 import { pagesOf } from '@commitlog/cluster/internal';
 import type { LogNamesComponents } from '../logs/log-names.js';
-import { changedSettings, hasSettings, requireSettings } from '../logs/log-settings.js';
-import { CatalogError, conflict, notFound } from '../records/catalog-error.js';
+import { changedSettings, hasSettings, requireName, requireSettings } from '../logs/log-settings.js';
+import { partitionNames } from '../logs/partitions.js';
+import { CatalogError, conflict, needsUpgrade, notFound } from '../records/catalog-error.js';
 import { isChanged, logsPerTurn, ownCopy, readEntry, textOf } from '../records/catalog-records.js';
 import type {
   Cancellation,
@@ -11,6 +12,7 @@ import type {
   OpenedPartitions,
   PartitionedCatalog,
   PartitionedLog,
+  WantedGrowth,
   WantedPartitions,
 } from '../records/catalog-types.js';
 import {
@@ -23,9 +25,11 @@ import {
   recordChange,
   type StoredPartitioned,
   type Task,
+  targetOf,
 } from '../records/partitioned-records.js';
 import { decodeSeal, type PendingSeal, sealKey } from '../records/pending-seals.js';
 import { attemptsMax, contended, transact, transactionOf } from '../records/transact.js';
+import { requireGrowable } from './growth-rules.js';
 import { PartitionChanges } from './partition-changes.js';
 import { type PartitionedComponents, PartitionedCreation, type Resolved } from './partitioned-creation.js';
 import { afterDecision, mapPartitions, Tasks } from './tasks.js';
@@ -142,6 +146,19 @@ export class PartitionedLogs implements PartitionedCatalog {
     });
   }
 
+  async grow(id: string, wanted: WantedGrowth, options: Cancellation = {}): Promise<PartitionedLog> {
+    if (this.#with.hasGrowth?.() === false) throw needsUpgrade('to add partitions');
+    return await this.#run(id, options, async (stored) => {
+      const log = requireLive(stored);
+      const added = partitionNames(log.name, wanted.count).slice(log.count);
+      if (wanted.count === log.count) return { log };
+      requireGrowable(log, wanted);
+      requireName(added.at(-1)!, this.#with);
+      await this.#with.count.requireRoom(...added);
+      return wanted.isDryRun ? { log } : { log, task: { kind: 'grow', count: wanted.count } };
+    });
+  }
+
   async delete(id: string, options: ChangeOptions = {}): ReturnType<PartitionedCatalog['delete']> {
     const { clock, latestMs } = this.#with;
     const deleted = await this.#run(id, options, (stored) => {
@@ -201,13 +218,16 @@ export class PartitionedLogs implements PartitionedCatalog {
   async #run(
     id: string,
     options: Cancellation,
-    decide: (stored: StoredPartitioned) => Decision,
+    decide: (stored: StoredPartitioned) => Decision | Promise<Decision>,
   ): Promise<PartitionedLog> {
     const plan = async () => {
       const stored = await this.#tasks.finish(id, options);
       if (stored === undefined) throw notFound(`with the id "${id}"`);
-      const { log, task } = decide(stored);
-      return { result: log, ...(task && { transaction: transactionOf(await this.#tasks.begin(stored, log, task)) }) };
+      const { log, task } = await decide(stored);
+      return {
+        result: targetOf(log, task ?? {}),
+        ...(task && { transaction: transactionOf(await this.#tasks.begin(stored, log, task)) }),
+      };
     };
     const log = await transact(this.#with.store, plan, options);
     await afterDecision(log.name, this.#tasks.finish(id));

@@ -6,10 +6,12 @@ import { logsPerTurn } from '../records/catalog-records.js';
 import type { Cancellation, PartitionedLog } from '../records/catalog-types.js';
 import {
   type PartitionedRecord,
+  partitionAt,
   readPartitioned,
   recordChange,
   type StoredPartitioned,
   type Task,
+  targetOf,
 } from '../records/partitioned-records.js';
 import { joined, type Part, transact, transactionOf } from '../records/transact.js';
 import type { PartitionChanges } from './partition-changes.js';
@@ -46,7 +48,7 @@ export class Tasks {
   async begin(before: StoredPartitioned | undefined, log: PartitionedLog, wanted: Omit<Task, 'next'>): Promise<Part> {
     const task = { ...wanted, next: 0 };
     const checks = await this.#check(log, task);
-    if (log.count <= stepPartitions) {
+    if (targetOf(log, task).count <= stepPartitions) {
       const { part, after } = await this.#step(log, task);
       if (after?.task === undefined) return joined([checks, part, recordChange(before, after)]);
     }
@@ -87,23 +89,25 @@ export class Tasks {
 
   async #check(log: PartitionedLog, task: Task): Promise<Part> {
     const { changes, clock } = this.#with;
-    return joined(await mapPartitions(log, clock, (index) => changes.check(log, task, index)));
+    const all = targetOf(log, task);
+    return joined(await mapPartitions(all, clock, (index) => changes.check(all, task, index)));
   }
 
   async #step(
     log: PartitionedLog,
     task: Task,
   ): Promise<{ readonly part: Part; readonly after: PartitionedRecord | undefined }> {
-    const end = Math.min(task.next + stepPartitions, log.count);
+    const all = targetOf(log, task);
+    const end = Math.min(task.next + stepPartitions, all.count);
     const parts: Part[] = [];
     let { next } = task;
     for (let operations = 0; next < end && operations < stepOperationsMax; next += 1) {
-      const change = await this.#with.changes.plan(log, task, next);
+      const change = await this.#with.changes.plan(all, task, partitionAt(log, { ...task, next }));
       parts.push(change);
       if (change.hasMore) break;
       operations += change.operations.length;
     }
-    return { part: joined(parts), after: next < log.count ? { log, task: { ...task, next } } : finished(log, task) };
+    return { part: joined(parts), after: next < all.count ? { log, task: { ...task, next } } : finished(all, task) };
   }
 }
 

@@ -98,6 +98,8 @@ const logRecord = z.looseObject({
       index: z.number(),
       count: z.number(),
       hash: z.enum(partitionHashes),
+      earlierCounts: z.array(z.number()).exactOptional(),
+      generationEnds: z.array(z.number()).exactOptional(),
       isDeletedWithAll: z.boolean().exactOptional(),
     })
     .exactOptional(),

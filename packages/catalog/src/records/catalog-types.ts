@@ -53,6 +53,11 @@ export interface LogPartition extends Partitioning {
   /** The id of the partitioned log. */
   readonly of: string;
   readonly index: number;
+  /**
+   * For each of `earlierCounts`: the records that this count has sent here are before this offset.
+   * The last ones are missing until the partition is fenced (`generation-ends.ts`).
+   */
+  readonly generationEnds?: readonly number[];
   /** It was deleted with the partitioned log, and comes back with it. */
   readonly isDeletedWithAll?: boolean;
 }
@@ -238,6 +243,15 @@ export interface WantedPartitions {
   readonly isExclusive?: boolean | undefined;
 }
 
+/** More partitions for a log. */
+export interface WantedGrowth {
+  readonly count: number;
+  /** Allows a count that is no multiple of the present one. Keys then lose their order. */
+  readonly isUnordered?: boolean | undefined;
+  /** Makes all checks, and changes nothing. */
+  readonly isDryRun?: boolean | undefined;
+}
+
 export interface OpenedPartitions {
   /** Absent if the partitions are ordinary logs, as in earlier releases. Their hash is `crc32`. */
   readonly partitioned?: PartitionedLog;
@@ -286,6 +300,8 @@ export interface PartitionedCatalog {
     options?: Cancellation,
   ): Promise<PartitionedLog>;
   change(id: string, settings: Partial<LogSettings>, options?: ChangeOptions): Promise<PartitionedLog>;
+  /** Adds partitions, unless the log has this count already. Does not wait for the fences. */
+  grow(id: string, wanted: WantedGrowth, options?: Cancellation): Promise<PartitionedLog>;
   delete(id: string, options?: ChangeOptions): Promise<PartitionedLog & Pick<DeletedLog, 'isSealPending'>>;
   undelete(id: string, as?: string, options?: NameOptions): Promise<PartitionedLog>;
   purge(id: string, options?: Cancellation): Promise<PartitionedLog>;

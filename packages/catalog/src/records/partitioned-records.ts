@@ -1,4 +1,4 @@
-import { isLogName, partitionHashes, partitionsMax } from '@commitlog/api';
+import { countsOf, isLogName, partitionHashes, partitionsMax } from '@commitlog/api';
 import type { SystemStore } from '@commitlog/cluster';
 import type { KeyValue, Operation } from '@commitlog/kv';
 import * as z from 'zod';
@@ -16,8 +16,8 @@ export const partitionedPrefixes = {
 
 /** A change of a partitioned log that has not reached all partitions yet. */
 export interface Task {
-  readonly kind: 'create' | 'adopt' | 'change' | 'delete' | 'undelete' | 'purge';
-  /** The partitions below this number are done. */
+  readonly kind: 'create' | 'adopt' | 'change' | 'grow' | 'delete' | 'undelete' | 'purge';
+  /** This many partitions are done: see {@link partitionAt}. */
   readonly next: number;
   /** The names are reserved, but another log may have taken one just before. */
   readonly isTentative?: boolean;
@@ -25,6 +25,8 @@ export interface Task {
   readonly isForced?: boolean;
   /** For `change`: the settings to replace. */
   readonly changed?: readonly (keyof LogSettings)[];
+  /** For `grow`: the new count. The log gets it with the last step. */
+  readonly count?: number;
   /** For `undelete`: the name under which the log was deleted. */
   readonly formerName?: string;
 }
@@ -45,17 +47,19 @@ const parse = parserOf(
     name: z.string(),
     count: z.number(),
     hash: z.enum(partitionHashes),
+    earlierCounts: z.array(z.number()).exactOptional(),
     settings: settingsRecord,
     contentType: z.string().exactOptional(),
     createdMs: z.number(),
     deletedMs: z.number().exactOptional(),
     task: z
       .looseObject({
-        kind: z.enum(['create', 'adopt', 'change', 'delete', 'undelete', 'purge']),
+        kind: z.enum(['create', 'adopt', 'change', 'grow', 'delete', 'undelete', 'purge']),
         next: z.number(),
         isTentative: z.boolean().exactOptional(),
         isForced: z.boolean().exactOptional(),
         changed: z.array(z.enum(['replicas', 'retention', 'compaction', 'kafka'])).exactOptional(),
+        count: z.number().exactOptional(),
         formerName: z.string().exactOptional(),
       })
       .exactOptional(),
@@ -92,7 +96,7 @@ export async function findPartitioned(
 
 /** Whether a log exists for clients. */
 export function isUsable({ log, task }: PartitionedRecord): boolean {
-  return log.deletedMs === undefined && (task === undefined || task.kind === 'change');
+  return log.deletedMs === undefined && (task === undefined || task.kind === 'change' || task.kind === 'grow');
 }
 
 /** Whether a log can be undeleted. */
@@ -147,8 +151,41 @@ export function partitionedNameOf({ name, partition }: Pick<CatalogLog, 'name' |
   return partition && name.slice(0, name.lastIndexOf('/'));
 }
 
-export function placeIn({ id, count, hash }: PartitionedLog, index: number): LogPartition {
-  return { of: id, index, count, hash };
+/** @param before the place that the same log has had. It keeps the ends of its generations */
+export function placeIn(
+  all: PartitionedLog,
+  index: number,
+  before?: Pick<LogPartition, 'generationEnds'>,
+): LogPartition {
+  const { id, count, hash, earlierCounts } = all;
+  const growth = earlierCounts && {
+    earlierCounts,
+    generationEnds: before?.generationEnds?.slice(0, earlierCounts.length) ?? [],
+  };
+  return { of: id, index, count, hash, ...growth };
+}
+
+/** Whether a partition still accepts the keys of an earlier generation. */
+export function lacksEnds({ earlierCounts = [], generationEnds = [] }: LogPartition): boolean {
+  return generationEnds.length < earlierCounts.length;
+}
+
+/** A place whose earlier generations all end at this offset, or before. */
+export function endedAt(place: LogPartition, endOffset: number): LogPartition {
+  const { index, earlierCounts, generationEnds: known = [] } = place;
+  const endOf = (count: number, generation: number): number =>
+    index < count ? Math.min(known[generation] ?? endOffset, endOffset) : 0;
+  return earlierCounts === undefined ? place : { ...place, generationEnds: earlierCounts.map(endOf) };
+}
+
+/** The log with all partitions that a task concerns. */
+export function targetOf(log: PartitionedLog, { count }: Pick<Task, 'count'>): PartitionedLog {
+  return count === undefined ? log : { ...log, count, earlierCounts: countsOf(log) };
+}
+
+/** The partition that a task does next. New ones come first, so that each moved key has one. */
+export function partitionAt(log: PartitionedLog, { next, count }: Pick<Task, 'next' | 'count'>): number {
+  return count === undefined ? next : (log.count + next) % count;
 }
 
 /** Begins the errors of calls that need one log. */

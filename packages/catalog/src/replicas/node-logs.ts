@@ -18,6 +18,7 @@ import { JoinedStore } from '../records/joined-store.js';
 import type { PendingSeal } from '../records/pending-seals.js';
 import { AwaitedGroups } from './awaited-groups.js';
 import { CatchUp } from './catch-up.js';
+import { GenerationEnds } from './generation-ends.js';
 import { LogChanges } from './log-changes.js';
 import { LogLoads } from './log-loads.js';
 import type { HostedLogInit } from './replica-opener.js';
@@ -82,6 +83,7 @@ export class NodeLogs {
   readonly #placer: Placer;
   readonly #sweeper: TaskSweeper;
   readonly #loads: LogLoads;
+  readonly #generationEnds: GenerationEnds;
   readonly #logger: Logger;
   readonly #clock: Clock;
   readonly #isRemoved: () => boolean;
@@ -151,6 +153,7 @@ export class NodeLogs {
       ...{ clock: catalogClock, latestMs, isClockTrusted },
       isPartitioning: () => features.has('partitionedLogs'),
       hasHyphenParts: () => features.has('hyphenParts'),
+      hasGrowth: () => features.has('growth'),
       hasTopics: () => features.has('kafka'),
       hasLaterCompaction: () => features.has('laterCompaction'),
     });
@@ -166,10 +169,16 @@ export class NodeLogs {
     this.nodeRecords = new NodeRecords({ store });
     this.changes = new LogChanges({ clock });
     const mark = new CompleteMark(init.dir.slice(0, init.dir.lastIndexOf('/')), components);
+    this.#generationEnds = new GenerationEnds({
+      ...{ store, clock, logger },
+      leaderOf: (partition) => this.replicas.leaderOf(partition),
+      isLeader: () => system.isLeader,
+    });
     this.replicas = new Replicas(init, {
       ...{ ...components, store, catalog, nodes, changes: this.changes },
       defaultLog: { id: defaultId, log },
       beforeLoss: () => mark.clear(),
+      onLog: (changed) => this.#generationEnds.note(changed),
     });
     this.catchUp = new CatchUp({
       ...{ log, mark, clock, logger },
@@ -286,6 +295,7 @@ export class NodeLogs {
     this.catchUp.stop();
     this.sealer.stop();
     this.#sweeper.stop();
+    this.#generationEnds.stop();
     await this.replicas.close();
   }
 

@@ -37,6 +37,8 @@ export interface ReplicasComponents
   readonly beforeLoss?: () => Promise<void>;
   /** Told about each change of a log in the catalog. */
   readonly changes: Pick<LogChanges, 'ring'>;
+  /** Called with each log at the start, and after each change. */
+  readonly onLog?: (log: CatalogLog) => void;
   /** The log `default`, which every node has, and which this class neither opens nor closes. */
   readonly defaultLog: { readonly id: string; readonly log: ReplicatedLog };
 }
@@ -265,6 +267,7 @@ export class Replicas {
         for await (const entry of catalog.watch({ signal })) {
           const ring = (): void => changes.ring(entry.log.id);
           this.#noteCarried(entry.log);
+          this.#with.onLog?.(entry.log);
           // Most logs have no replicas of their own.
           if (!this.#isOurs(entry)) {
             ring();

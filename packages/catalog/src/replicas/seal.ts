@@ -4,7 +4,7 @@ import type { CatalogLog } from '../records/catalog-types.js';
 
 /*
  * A seal tells the replicas of a log that it was deleted, also on nodes whose copy of the catalog
- * is old. It is the log's metadata, and contains the `sealRevision` of the log's record. It stops
+ * is old. It is in the log's metadata, and contains the `sealRevision` of the log's record. It stops
  * the requests that have found an earlier record. So the record that `undelete` writes lifts it.
  */
 
@@ -15,7 +15,10 @@ export function sealRevisionOf(metadata: string): number {
 
 /** The metadata with a seal. A delayed seal does not replace a later one. */
 export function withSeal(metadata: string, revision: number): string {
-  return JSON.stringify({ sealRevision: Math.max(sealRevisionOf(metadata), revision) });
+  return JSON.stringify({
+    ...JSON.parse(metadata || '{}'),
+    sealRevision: Math.max(sealRevisionOf(metadata), revision),
+  });
 }
 
 /** Whether the metadata tells of a deletion that a record of the catalog lacks. */

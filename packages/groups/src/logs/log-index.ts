@@ -1,4 +1,5 @@
-import { defaultLog } from '@commitlog/api';
+import { ancestorsOf, defaultLog, partitionName } from '@commitlog/api';
+import type { LogPartition } from '@commitlog/catalog';
 import {
   decodeLog,
   isForksOnly,
@@ -10,6 +11,7 @@ import {
 import type { SystemStore } from '@commitlog/cluster';
 import { type KeyValue, KvError } from '@commitlog/kv';
 import { type Clock, type Logger, sleep, Wakeup } from '@commitlog/runtime';
+import type { Predecessor } from '../state/group.js';
 import { partitionKey, type Topic } from '../state/kafka-holdings.js';
 
 /** A log that exists, as groups need to know it. */
@@ -26,7 +28,7 @@ export interface IndexedLog {
   readonly partitioned?: string | undefined;
   readonly partitions?: number | undefined;
   /** The id of that partitioned log, and its own number there. */
-  readonly place?: { readonly of: string; readonly index: number } | undefined;
+  readonly place?: Pick<LogPartition, 'of' | 'index' | 'earlierCounts' | 'generationEnds'> | undefined;
   readonly isCompacted?: boolean;
   /** Changes when the log is recovered. */
   readonly recovery?: string | undefined;
@@ -94,6 +96,17 @@ export class LogIndex {
   partitionKeyOf(id: string): string | undefined {
     const log = this.#logs.get(id);
     return log && partitionKey(log.place?.of ?? id, log.place?.index ?? 0);
+  }
+
+  predecessorsOf(id: string): readonly Predecessor[] {
+    const { place, partitioned = '', partitions: count = 0 } = this.#logs.get(id) ?? {};
+    if (place?.earlierCounts === undefined) return [];
+    return ancestorsOf(place.index, { ...place, count }).flatMap(({ index, generation }) =>
+      this.named(partitionName(partitioned, index)).map((ancestor) => ({
+        log: ancestor.id,
+        endOffset: ancestor.place?.generationEnds?.[generation] ?? Number.POSITIVE_INFINITY,
+      })),
+    );
   }
 
   /** The first partition that a partitioned log lacks. Takes constant time if there is none. */

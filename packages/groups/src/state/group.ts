@@ -80,6 +80,18 @@ export interface WantedStart {
   readonly from: From;
 }
 
+/** A partition with earlier records of another one's keys. They are before `endOffset`. */
+export interface Predecessor {
+  readonly log: string;
+  readonly endOffset: number;
+}
+
+/** What a group asks about logs. */
+export interface GroupLogs extends Topics {
+  /** Only a partition that a growth has added has any. Deleted ones are left out. */
+  predecessorsOf(log: string): readonly Predecessor[];
+}
+
 interface Member {
   readonly id: string;
   contact: Contact;
@@ -114,6 +126,7 @@ export class Group {
   /** The revision of the store that created the group. */
   readonly createRevision: number;
   readonly #memberTimeoutMs: number;
+  readonly #logs: GroupLogs;
   readonly #cursors: Cursors;
   readonly #members: Map<string, Member> = new Map();
   /** The member that should have each log. */
@@ -135,13 +148,14 @@ export class Group {
     { roster, ...stored }: StoredParts,
     nowMs: number,
     memberTimeoutMs: number,
-    topics: Topics,
+    logs: GroupLogs,
   ) {
+    this.#logs = logs;
     this.#memberTimeoutMs = memberTimeoutMs;
     this.name = name;
     this.createdMs = record.createdMs;
     this.record = record;
-    this.kafka = new KafkaMembers(roster, topics, nowMs);
+    this.kafka = new KafkaMembers(roster, logs, nowMs);
     this.createRevision = createRevision;
     this.#cursors = new Cursors(stored);
     for (const [log, { owner }] of stored.cursors) {
@@ -207,7 +221,7 @@ export class Group {
     for (const [log, to] of this.#free) {
       const stored = this.cursors.get(log) ?? firstCursor(this.record);
       const start = this.#checked.has(log) ? stored.cursor : this.#starts.get(log);
-      if (start === undefined) continue;
+      if (start === undefined || this.#mustWait(log)) continue;
       const cursor = mustCheckGap(this.reportOf(to), stored) ? Math.min(start, stored.cursor) : start;
       this.#cursors.change(log, {
         ...orphaned(stored),
@@ -237,6 +251,8 @@ export class Group {
     const isHeld = (log: string): boolean =>
       report?.held.some((held) => held.log === log && this.owns(id, log, held.epoch)) === true;
     for (const log of logs) {
+      // After a reset of a predecessor.
+      if (this.#mustWait(log)) continue;
       // A member must learn that it has a log before it can release it for the next owner. It must
       // also learn of a reset, to stop waiting for a handler that hangs.
       if (this.#plan.get(log) === id || !isHeld(log)) found.push([log, this.cursors.get(log)!]);
@@ -265,7 +281,8 @@ export class Group {
 
   /** The free logs whose next owner needs to know where to begin. */
   wantedStarts(): readonly WantedStart[] {
-    return [...this.#free].map(([log, to]) => {
+    const unknown = [...this.#free].filter(([log]) => !this.#starts.has(log) && !this.#checked.has(log));
+    return unknown.map(([log, to]) => {
       const stored = this.cursors.get(log);
       const { from } = this.#members.get(to)!.report!;
       return { log, from, ...(stored && { cursor: stored.cursor }) };
@@ -380,6 +397,14 @@ export class Group {
   /** A group that is used by more than Kafka clients never expires. */
   #keep(): void {
     if (this.record.kafkaUsedMs !== undefined) this.record = { ...this.record, kafkaUsedMs: undefined };
+  }
+
+  /** Whether the group still has to process earlier records of a partition's keys. */
+  #mustWait(partition: string): boolean {
+    return this.#logs.predecessorsOf(partition).some(({ log, endOffset }) => {
+      const { cursor = 0, owner = '' } = this.cursors.get(log) ?? {};
+      return cursor < endOffset && (this.#plan.has(log) || this.#members.has(owner));
+    });
   }
 
   #member(id: string, nowMs: number): Member {

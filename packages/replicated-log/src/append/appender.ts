@@ -15,6 +15,7 @@ import type { BatchTerms, Judgement, Opening, Reign } from './reign.js';
 export interface DataToAppend extends BatchTerms {
   readonly batch: Buffer;
   readonly expectedMetadata: string | undefined;
+  readonly refusalIfNew?: Error | undefined;
   /** The batch contains an HTTP request. */
   readonly isRequest?: boolean;
   readonly link?: ChainLink | undefined;
@@ -412,23 +413,21 @@ function judgementByContent(log: AppendedLog, wanted: Wanted, reign: Reign): Jud
   if (wanted.kind !== 'data') return { kind: 'propose' };
   const { batch, expectedMetadata = log.state.metadata, isRequest } = wanted;
   if (expectedMetadata !== log.state.metadata) return { kind: 'refuse', error: metadataMismatch() };
-  return bounded(log, batch, isRequest ? reign.judgeRequest(batch) : reign.judge(batch, wanted));
+  const judgement = isRequest ? reign.judgeRequest(batch) : reign.judge(batch, wanted);
+  // A batch that is in the log already keeps its result, even if the rules are stricter now.
+  const error = judgement.kind === 'propose' ? (wanted.refusalIfNew ?? sizeRefusalOf(log, batch)) : undefined;
+  // A newer leader may have appended an earlier copy, or raised the limit. With `after`, this
+  // member first confirms that it is still the leader.
+  return error === undefined ? judgement : { kind: 'refuse', error, after: Promise.resolve() };
 }
 
-/**
- * Refuses a new batch that is larger than the log accepts. A batch that is in the log already keeps
- * its result, even if the limit is lower now.
- */
-function bounded(log: AppendedLog, batch: Buffer, judgement: Judgement): Judgement {
+function sizeRefusalOf(log: AppendedLog, batch: Buffer): ReplicatedLogError | undefined {
   // Another client may send a batch that compression has made longer.
   const actual = Math.max(plainLengthOf(batch), batch.length);
   const expected = log.bytesMax();
-  if (judgement.kind !== 'propose' || actual <= expected) return judgement;
+  if (actual <= expected) return undefined;
   const message = `the batch has ${actual} bytes, and this log accepts at most ${expected}: nothing was appended`;
-  const error = new ReplicatedLogError('too-large', message, { expected, actual });
-  // A newer leader may have appended an earlier copy, or raised the limit. With `after`, this
-  // member first confirms that it is still the leader.
-  return { kind: 'refuse', error, after: Promise.resolve() };
+  return new ReplicatedLogError('too-large', message, { expected, actual });
 }
 
 function batchOf(wanted: Wanted, registration: Registration | undefined, state: LogState): Buffer {

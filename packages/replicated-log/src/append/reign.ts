@@ -43,7 +43,7 @@ export type Judgement =
    */
   | {
       readonly kind: 'refuse';
-      readonly error: ReplicatedLogError | RequestRefusal;
+      readonly error: Error;
       readonly after?: Promise<unknown>;
     };
 

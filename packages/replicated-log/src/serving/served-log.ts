@@ -36,6 +36,8 @@ export interface AppendOptions {
    * applied another one. That includes every change that was answered before the call.
    */
   readonly expectedMetadata?: string | undefined;
+  /** The append fails with this error, unless it is a retry of a batch that is in the log. */
+  readonly refusalIfNew?: Error | undefined;
   /** The subject that appends, for which the batch's producer was opened. Default: empty. */
   readonly subject?: string;
   /**
@@ -309,8 +311,17 @@ export class ServedLog {
     if (expectedOffset !== undefined) requireInteger('expectedOffset', expectedOffset);
     const sequenceBits = options.registersProducer ? (options.sequenceBits ?? sequenceBitsDefault) : undefined;
     if (sequenceBits !== undefined) requireShort('subject', subject);
-    const { beginsAnywhere, chain } = options;
-    const data = { batch, subject, expectedOffset, expectedMetadata, sequenceBits, beginsAnywhere, link: chain?.add() };
+    const { beginsAnywhere, refusalIfNew, chain } = options;
+    const data = {
+      batch,
+      subject,
+      expectedOffset,
+      expectedMetadata,
+      sequenceBits,
+      beginsAnywhere,
+      refusalIfNew,
+      link: chain?.add(),
+    };
     const appended = await this.#with.appender.append(data, signal);
     const { baseOffset, term, appendTime, isDuplicate } = appended;
     return { baseOffset, term, appendTime, isDuplicate, offset: baseOffset, time: appendTime };
@@ -325,9 +336,13 @@ export class ServedLog {
    */
   async appendRequest(
     batch: Buffer,
-    { expectedMetadata, signal }: Pick<AppendOptions, 'expectedMetadata' | 'signal'> = {},
+    {
+      expectedMetadata,
+      refusalIfNew,
+      signal,
+    }: Pick<AppendOptions, 'expectedMetadata' | 'refusalIfNew' | 'signal'> = {},
   ): Promise<RequestResult> {
-    const wanted = { batch, subject: '', expectedOffset: undefined, expectedMetadata, isRequest: true };
+    const wanted = { batch, subject: '', expectedOffset: undefined, expectedMetadata, refusalIfNew, isRequest: true };
     try {
       const { baseOffset } = await this.#with.appender.append(wanted, signal);
       return { outcome: 'appended', end: baseOffset + countOf(batch), isClosed: changeOf(batch)?.close ?? false };

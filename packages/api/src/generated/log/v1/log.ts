@@ -134,7 +134,14 @@ export interface AppendRequest {
    * failed. This keeps batches without a producer in order when they are sent again. Servers of
    * earlier releases ignore this field.
    */
-  needsPrevious?: boolean | undefined;
+  needsPrevious?:
+    | boolean
+    | undefined;
+  /**
+   * Also append keys that have moved to another partition because the log has grown. They lose
+   * their order. Absent: such a batch gets LOG_NOT_FOUND, with `problem: key-moved`.
+   */
+  allowsMovedKeys?: boolean | undefined;
 }
 
 export interface AppendResponse {
@@ -356,7 +363,25 @@ export interface OpenProducerResponse {
     | string
     | undefined;
   /** Only for a partition: its id. */
-  logId?: string | undefined;
+  logId?:
+    | string
+    | undefined;
+  /**
+   * Only if the partitioned log has grown. A client that has chosen this log by an earlier count
+   * may append: the log refuses the keys that have moved.
+   */
+  growth?: Growth | undefined;
+}
+
+/** The past of a partitioned log that has grown. Each count that it has had is a generation. */
+export interface Growth {
+  /** Oldest first, without the present one. */
+  earlierCounts: number[];
+  /**
+   * Only in the description of a partition: the offset at which each of these generations ends in
+   * it. The last ones are missing until a quorum of its replicas has confirmed the change.
+   */
+  generationEnds: bigint[];
 }
 
 function createBaseRecord(): Record {
@@ -976,6 +1001,7 @@ function createBaseAppendRequest(): AppendRequest {
     logId: undefined,
     registersProducer: undefined,
     needsPrevious: undefined,
+    allowsMovedKeys: undefined,
   };
 }
 
@@ -1004,6 +1030,9 @@ export const AppendRequest: MessageFns<AppendRequest> = {
     }
     if (message.needsPrevious !== undefined) {
       writer.uint32(128).bool(message.needsPrevious);
+    }
+    if (message.allowsMovedKeys !== undefined) {
+      writer.uint32(136).bool(message.allowsMovedKeys);
     }
     return writer;
   },
@@ -1077,6 +1106,14 @@ export const AppendRequest: MessageFns<AppendRequest> = {
             message.needsPrevious = reader.bool();
             continue;
           }
+          case 17: {
+            if (tag !== 136) {
+              break;
+            }
+
+            message.allowsMovedKeys = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1103,6 +1140,7 @@ export const AppendRequest: MessageFns<AppendRequest> = {
     message.logId = object.logId ?? undefined;
     message.registersProducer = object.registersProducer ?? undefined;
     message.needsPrevious = object.needsPrevious ?? undefined;
+    message.allowsMovedKeys = object.allowsMovedKeys ?? undefined;
     return message;
   },
 };
@@ -2044,6 +2082,7 @@ function createBaseOpenProducerResponse(): OpenProducerResponse {
     partitions: undefined,
     hash: undefined,
     logId: undefined,
+    growth: undefined,
   };
 }
 
@@ -2075,6 +2114,9 @@ export const OpenProducerResponse: MessageFns<OpenProducerResponse> = {
     }
     if (message.logId !== undefined) {
       writer.uint32(130).string(message.logId);
+    }
+    if (message.growth !== undefined) {
+      Growth.encode(message.growth, writer.uint32(138).fork()).join();
     }
     return writer;
   },
@@ -2148,6 +2190,14 @@ export const OpenProducerResponse: MessageFns<OpenProducerResponse> = {
             message.logId = reader.string();
             continue;
           }
+          case 17: {
+            if (tag !== 138) {
+              break;
+            }
+
+            message.growth = Growth.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2176,6 +2226,107 @@ export const OpenProducerResponse: MessageFns<OpenProducerResponse> = {
     message.partitions = object.partitions ?? undefined;
     message.hash = object.hash ?? undefined;
     message.logId = object.logId ?? undefined;
+    message.growth = (object.growth !== undefined && object.growth !== null)
+      ? Growth.fromPartial(object.growth)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseGrowth(): Growth {
+  return { earlierCounts: [], generationEnds: [] };
+}
+
+export const Growth: MessageFns<Growth> = {
+  encode(message: Growth, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.earlierCounts.length !== 0) {
+      writer.uint32(82).fork();
+      for (const v of message.earlierCounts) {
+        writer.uint32(v);
+      }
+      writer.join();
+    }
+    if (message.generationEnds.length !== 0) {
+      writer.uint32(90).fork();
+      for (const v of message.generationEnds) {
+        if (BigInt.asUintN(64, v) !== v) {
+          throw new globalThis.Error("a value provided in array field generationEnds of type uint64 is too large");
+        }
+        writer.uint64(v);
+      }
+      writer.join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Growth {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGrowth();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag === 80) {
+              message.earlierCounts.push(reader.uint32());
+
+              continue;
+            }
+
+            if (tag === 82) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.earlierCounts.push(reader.uint32());
+              }
+
+              continue;
+            }
+
+            break;
+          }
+          case 11: {
+            if (tag === 88) {
+              message.generationEnds.push(reader.uint64() as bigint);
+
+              continue;
+            }
+
+            if (tag === 90) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.generationEnds.push(reader.uint64() as bigint);
+              }
+
+              continue;
+            }
+
+            break;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<Growth>, I>>(base?: I): Growth {
+    return Growth.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<Growth>, I>>(object: I): Growth {
+    const message = createBaseGrowth();
+    message.earlierCounts = object.earlierCounts?.map((e) => e) || [];
+    message.generationEnds = object.generationEnds?.map((e) => BigInt(e)) || [];
     return message;
   },
 };

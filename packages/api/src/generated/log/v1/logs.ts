@@ -3,6 +3,7 @@
 
 /* eslint-disable */
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
+import { Growth } from "./log.js";
 
 /** State of a log. */
 export enum LogState {
@@ -161,6 +162,7 @@ export interface LogPartition {
   /** As in PartitionedLogDescription. */
   partitions: number;
   hash: string;
+  growth?: Growth | undefined;
 }
 
 /**
@@ -171,7 +173,7 @@ export interface PartitionedLogDescription {
   name: string;
   /** Random and unique. */
   id: string;
-  /** Number of partitions. It never changes. */
+  /** Number of partitions. GrowPartitionedLog raises it. */
   partitions: number;
   /**
    * A record belongs to the partition whose number is the hash of its key modulo `partitions`.
@@ -193,7 +195,11 @@ export interface PartitionedLogDescription {
     | undefined;
   /** As in LogDescription. */
   compaction?: Compaction | undefined;
-  kafka?: KafkaSettings | undefined;
+  kafka?:
+    | KafkaSettings
+    | undefined;
+  /** Only for a log that has grown. */
+  growth?: Growth | undefined;
 }
 
 /** A log whose first records are those of another one. */
@@ -566,6 +572,32 @@ export interface ChangePartitionedLogRequest {
 
 export interface ChangePartitionedLogResponse {
   partitioned: PartitionedLogDescription | undefined;
+}
+
+export interface GrowPartitionedLogRequest {
+  name: string;
+  /** The new number: a multiple of the present one, up to 1,024. */
+  partitions: number;
+  /** Allows any higher number. Consumers can then get a key's new records before its earlier ones. */
+  unordered: boolean;
+  /** Returns LOG_NOT_FOUND if the log with this name has another id. Absent: any id. */
+  id?:
+    | string
+    | undefined;
+  /** Makes all checks, and changes nothing. */
+  dryRun: boolean;
+}
+
+export interface GrowPartitionedLogResponse {
+  partitioned: PartitionedLogDescription | undefined;
+}
+
+export interface CountPartitionsRequest {
+  name: string;
+}
+
+export interface CountPartitionsResponse {
+  partitions: number;
 }
 
 /** As DeleteLogRequest. */
@@ -1634,7 +1666,7 @@ export const LogForks: MessageFns<LogForks> = {
 };
 
 function createBaseLogPartition(): LogPartition {
-  return { name: "", id: "", index: 0, partitions: 0, hash: "" };
+  return { name: "", id: "", index: 0, partitions: 0, hash: "", growth: undefined };
 }
 
 export const LogPartition: MessageFns<LogPartition> = {
@@ -1653,6 +1685,9 @@ export const LogPartition: MessageFns<LogPartition> = {
     }
     if (message.hash !== "") {
       writer.uint32(114).string(message.hash);
+    }
+    if (message.growth !== undefined) {
+      Growth.encode(message.growth, writer.uint32(122).fork()).join();
     }
     return writer;
   },
@@ -1710,6 +1745,14 @@ export const LogPartition: MessageFns<LogPartition> = {
             message.hash = reader.string();
             continue;
           }
+          case 15: {
+            if (tag !== 122) {
+              break;
+            }
+
+            message.growth = Growth.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1732,6 +1775,9 @@ export const LogPartition: MessageFns<LogPartition> = {
     message.index = object.index ?? 0;
     message.partitions = object.partitions ?? 0;
     message.hash = object.hash ?? "";
+    message.growth = (object.growth !== undefined && object.growth !== null)
+      ? Growth.fromPartial(object.growth)
+      : undefined;
     return message;
   },
 };
@@ -1750,6 +1796,7 @@ function createBasePartitionedLogDescription(): PartitionedLogDescription {
     forks: undefined,
     compaction: undefined,
     kafka: undefined,
+    growth: undefined,
   };
 }
 
@@ -1796,6 +1843,9 @@ export const PartitionedLogDescription: MessageFns<PartitionedLogDescription> = 
     }
     if (message.kafka !== undefined) {
       KafkaSettings.encode(message.kafka, writer.uint32(170).fork()).join();
+    }
+    if (message.growth !== undefined) {
+      Growth.encode(message.growth, writer.uint32(178).fork()).join();
     }
     return writer;
   },
@@ -1909,6 +1959,14 @@ export const PartitionedLogDescription: MessageFns<PartitionedLogDescription> = 
             message.kafka = KafkaSettings.decode(reader, reader.uint32());
             continue;
           }
+          case 22: {
+            if (tag !== 178) {
+              break;
+            }
+
+            message.growth = Growth.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1949,6 +2007,9 @@ export const PartitionedLogDescription: MessageFns<PartitionedLogDescription> = 
       : undefined;
     message.kafka = (object.kafka !== undefined && object.kafka !== null)
       ? KafkaSettings.fromPartial(object.kafka)
+      : undefined;
+    message.growth = (object.growth !== undefined && object.growth !== null)
+      ? Growth.fromPartial(object.growth)
       : undefined;
     return message;
   },
@@ -5033,6 +5094,276 @@ export const ChangePartitionedLogResponse: MessageFns<ChangePartitionedLogRespon
   },
 };
 
+function createBaseGrowPartitionedLogRequest(): GrowPartitionedLogRequest {
+  return { name: "", partitions: 0, unordered: false, id: undefined, dryRun: false };
+}
+
+export const GrowPartitionedLogRequest: MessageFns<GrowPartitionedLogRequest> = {
+  encode(message: GrowPartitionedLogRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(82).string(message.name);
+    }
+    if (message.partitions !== 0) {
+      writer.uint32(88).uint32(message.partitions);
+    }
+    if (message.unordered !== false) {
+      writer.uint32(96).bool(message.unordered);
+    }
+    if (message.id !== undefined) {
+      writer.uint32(106).string(message.id);
+    }
+    if (message.dryRun !== false) {
+      writer.uint32(112).bool(message.dryRun);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GrowPartitionedLogRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGrowPartitionedLogRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.partitions = reader.uint32();
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.unordered = reader.bool();
+            continue;
+          }
+          case 13: {
+            if (tag !== 106) {
+              break;
+            }
+
+            message.id = reader.string();
+            continue;
+          }
+          case 14: {
+            if (tag !== 112) {
+              break;
+            }
+
+            message.dryRun = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<GrowPartitionedLogRequest>, I>>(base?: I): GrowPartitionedLogRequest {
+    return GrowPartitionedLogRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<GrowPartitionedLogRequest>, I>>(object: I): GrowPartitionedLogRequest {
+    const message = createBaseGrowPartitionedLogRequest();
+    message.name = object.name ?? "";
+    message.partitions = object.partitions ?? 0;
+    message.unordered = object.unordered ?? false;
+    message.id = object.id ?? undefined;
+    message.dryRun = object.dryRun ?? false;
+    return message;
+  },
+};
+
+function createBaseGrowPartitionedLogResponse(): GrowPartitionedLogResponse {
+  return { partitioned: undefined };
+}
+
+export const GrowPartitionedLogResponse: MessageFns<GrowPartitionedLogResponse> = {
+  encode(message: GrowPartitionedLogResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.partitioned !== undefined) {
+      PartitionedLogDescription.encode(message.partitioned, writer.uint32(82).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GrowPartitionedLogResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGrowPartitionedLogResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.partitioned = PartitionedLogDescription.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<GrowPartitionedLogResponse>, I>>(base?: I): GrowPartitionedLogResponse {
+    return GrowPartitionedLogResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<GrowPartitionedLogResponse>, I>>(object: I): GrowPartitionedLogResponse {
+    const message = createBaseGrowPartitionedLogResponse();
+    message.partitioned = (object.partitioned !== undefined && object.partitioned !== null)
+      ? PartitionedLogDescription.fromPartial(object.partitioned)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseCountPartitionsRequest(): CountPartitionsRequest {
+  return { name: "" };
+}
+
+export const CountPartitionsRequest: MessageFns<CountPartitionsRequest> = {
+  encode(message: CountPartitionsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(82).string(message.name);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CountPartitionsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCountPartitionsRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<CountPartitionsRequest>, I>>(base?: I): CountPartitionsRequest {
+    return CountPartitionsRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<CountPartitionsRequest>, I>>(object: I): CountPartitionsRequest {
+    const message = createBaseCountPartitionsRequest();
+    message.name = object.name ?? "";
+    return message;
+  },
+};
+
+function createBaseCountPartitionsResponse(): CountPartitionsResponse {
+  return { partitions: 0 };
+}
+
+export const CountPartitionsResponse: MessageFns<CountPartitionsResponse> = {
+  encode(message: CountPartitionsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.partitions !== 0) {
+      writer.uint32(80).uint32(message.partitions);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CountPartitionsResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCountPartitionsResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.partitions = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<CountPartitionsResponse>, I>>(base?: I): CountPartitionsResponse {
+    return CountPartitionsResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<CountPartitionsResponse>, I>>(object: I): CountPartitionsResponse {
+    const message = createBaseCountPartitionsResponse();
+    message.partitions = object.partitions ?? 0;
+    return message;
+  },
+};
+
 function createBaseDeletePartitionedLogRequest(): DeletePartitionedLogRequest {
   return { name: "", unchangedSince: undefined };
 }
@@ -5790,7 +6121,8 @@ export const LogsDefinition = {
     /**
      * Creates a partitioned log: the logs `orders/0`, `orders/1` and so on for the name `orders`.
      * That needs the permission `admin` for each. If it exists, any permission for one of them is
-     * enough. Returns ALREADY_EXISTS if it differs from the request, or lacks a partition.
+     * enough. Returns ALREADY_EXISTS if it differs from the request, or lacks a partition. A log
+     * that has grown also accepts its earlier counts: use the count of the response.
      */
     createPartitionedLog: {
       isAddedLater: true,
@@ -5857,6 +6189,40 @@ export const LogsDefinition = {
       requestType: ChangePartitionedLogRequest as typeof ChangePartitionedLogRequest,
       requestStream: false,
       responseType: ChangePartitionedLogResponse as typeof ChangePartitionedLogResponse,
+      responseStream: false,
+      options: {
+        _unknownFields: {
+          407290: [new Uint8Array([13, 97, 117, 116, 104, 101, 110, 116, 105, 99, 97, 116, 101, 100]) as Uint8Array],
+        },
+      },
+    },
+    /**
+     * Adds partitions. No record moves. Succeeds if the log has this number already. Needs `admin`
+     * for the new partitions, too.
+     */
+    growPartitionedLog: {
+      isAddedLater: true,
+      name: "GrowPartitionedLog",
+      requestType: GrowPartitionedLogRequest as typeof GrowPartitionedLogRequest,
+      requestStream: false,
+      responseType: GrowPartitionedLogResponse as typeof GrowPartitionedLogResponse,
+      responseStream: false,
+      options: {
+        _unknownFields: {
+          407290: [new Uint8Array([13, 97, 117, 116, 104, 101, 110, 116, 105, 99, 97, 116, 101, 100]) as Uint8Array],
+        },
+      },
+    },
+    /**
+     * Returns only the number of partitions, which costs little. A client that follows all partitions
+     * asks regularly, to find new ones. Needs any permission for one of them.
+     */
+    countPartitions: {
+      isAddedLater: true,
+      name: "CountPartitions",
+      requestType: CountPartitionsRequest as typeof CountPartitionsRequest,
+      requestStream: false,
+      responseType: CountPartitionsResponse as typeof CountPartitionsResponse,
       responseStream: false,
       options: {
         _unknownFields: {

@@ -1,0 +1,69 @@
+import { ApiError } from './errors.js';
+import { isPartitionHash, type Partitioning, partitionName, partitionOf } from './partitioning.js';
+
+/*
+ * What servers and clients agree on for a partitioned log that has grown. Each count that it has
+ * had is a generation, numbered from 0. See docs/internals/growth.md.
+ */
+
+/** A partition that had the keys of another one, until the end of a generation. */
+export interface Ancestor {
+  readonly index: number;
+  readonly generation: number;
+}
+
+/** The number of partitions in each generation. */
+export function countsOf({ earlierCounts = [], count }: Omit<Partitioning, 'hash'>): readonly number[] {
+  return [...earlierCounts, count];
+}
+
+/** The reverse of {@link countsOf}. */
+export function partitioningOf(counts: readonly number[], hash: Partitioning['hash']): Partitioning {
+  return { count: counts.at(-1)!, hash, ...(counts.length > 1 && { earlierCounts: counts.slice(0, -1) }) };
+}
+
+/** The partition of a key in each generation. */
+export function homesOf(key: Uint8Array | string, partitioning: Partitioning): readonly number[] {
+  return countsOf(partitioning).map((count) => partitionOf(key, { count, hash: partitioning.hash }));
+}
+
+/** Whether a key has belonged to a partition, and now belongs to another one. */
+export function hasMoved(key: Uint8Array | string, index: number, partitioning: Partitioning): boolean {
+  return partitionOf(key, partitioning) !== index && homesOf(key, partitioning).includes(index);
+}
+
+/**
+ * The partitions with the earlier records of a partition's keys. To get each key in order, begin
+ * the partition after the end of that generation in each of them. A count that is no multiple of
+ * the one before has taken keys from all partitions, and gives no order.
+ */
+export function ancestorsOf(partition: number, partitioning: Omit<Partitioning, 'hash'>): readonly Ancestor[] {
+  const counts = countsOf(partitioning);
+  const ancestors: Ancestor[] = [];
+  for (let generation = counts.length - 2, index = partition; generation >= 0; generation -= 1) {
+    const count = counts[generation]!;
+    if (index < count) continue;
+    if (counts[generation + 1]! % count !== 0) break;
+    index %= count;
+    ancestors.push({ index, generation });
+  }
+  return ancestors;
+}
+
+/** Refuses a batch with a key that has moved. Released SDKs fail at once after this code. */
+export function keyMoved(name: string, index: number, partitioning: Partitioning): ApiError {
+  const { count, hash } = partitioning;
+  const log = partitionName(name, index);
+  const message = `"${name}" has grown to ${count} partitions, and a key has moved out of "${log}": nothing was appended. Append to "${name}", and restart a program with an earlier SDK`;
+  const counts = countsOf(partitioning).join();
+  return new ApiError('LOG_NOT_FOUND', message, {
+    metadata: { log, problem: 'key-moved', partitioned: name, partition: index, counts, hash },
+  });
+}
+
+/** What an error from {@link keyMoved} tells of the log; `undefined` for any other error. */
+export function growthIn(error: unknown): Partitioning | undefined {
+  const { problem, counts, hash } = error instanceof ApiError ? error.metadata : ({} as ApiError['metadata']);
+  if (problem !== 'key-moved' || counts === undefined || !isPartitionHash(hash)) return undefined;
+  return partitioningOf(counts.split(',').map(Number), hash);
+}
