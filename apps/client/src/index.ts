@@ -58,6 +58,7 @@ export type {
   CompactOptions,
   DeletedLog,
   ListOptions,
+  LogChange,
   LogDescription,
   LogDetails,
   LogFork,
@@ -71,7 +72,7 @@ export type {
   PartitionHash,
   Retention,
 } from './public/logs.js';
-export type { Producer, ProducerSettings } from './public/producer.js';
+export type { KeyedRecord, PartitionedProducer, Producer, ProducerSettings } from './public/producer.js';
 export type {
   InPartition,
   PartitionedReading,

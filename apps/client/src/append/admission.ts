@@ -8,7 +8,7 @@ import type { Unsent } from './unsent.js';
  * Number of open appends above which a producer waits. An open append takes about 1 kB besides its
  * record, so that many small records need more memory than `pendingBytesMax`.
  */
-const entriesMax = 65_536;
+export const entriesMax = 65_536;
 /** Maximum number of appends that wait for space in memory. */
 const outsideMax = 1_000_000;
 
@@ -56,7 +56,11 @@ export class Admission {
 
   /** Refuses further appends because one has failed. This replaces the error of a close. */
   fail(cause: CommitlogError): void {
-    const message = `another append of this producer failed: ${cause.message}`;
-    this.#end = new CommitlogError('PRODUCER_FAILED', message, { outcome: 'not-applied', cause });
+    this.#end = producerFailed(cause);
   }
+}
+
+export function producerFailed(cause: CommitlogError): CommitlogError {
+  const message = `another append of this producer failed: ${cause.message}`;
+  return new CommitlogError('PRODUCER_FAILED', message, { outcome: 'not-applied', cause });
 }

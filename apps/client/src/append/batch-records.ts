@@ -1,5 +1,5 @@
 import { inspect } from 'node:util';
-import type { RecordInput } from '@commitlog/record';
+import { nullHeader, type RecordInput } from '@commitlog/record';
 import { invalidCall } from '../failures.js';
 import type { Codec } from '../public/codec.js';
 import { encodeRecord, LogRecord, type NewRecord, type Tombstone } from '../public/record.js';
@@ -35,6 +35,32 @@ export function recordsOf<T>(
     throw invalidCall(`records[${encoded.length}]: ${(cause as Error).message}`, cause);
   }
   return encoded;
+}
+
+/** @throws CommitlogError `INVALID_ARGUMENT` */
+export function requireKey(key: unknown, field = 'key'): Uint8Array | string {
+  if (typeof key === 'string' || key instanceof Uint8Array) return key;
+  throw invalidCall(`${field}: expected text or bytes, which select the partition, got ${String(key)}`);
+}
+
+export function requireKeys(records: readonly RecordInput[]): void {
+  const at = records.findIndex(({ key }) => !(key instanceof Uint8Array));
+  if (at !== -1) requireKey(records[at]!.key, `records[${at}]: key`);
+}
+
+/** An upper limit for the size of an encoded record, in bytes. */
+export function sizeOf({ value, key, headers = [] }: RecordInput): number {
+  // A program without types may omit a value or a header's key. The producer refuses such a record.
+  const headerBytes = headers.reduce(
+    (sum, header) => sum + 3 * (header.key?.length ?? 0) + (header.value?.length ?? 0) + 16,
+    0,
+  );
+  return (value?.length ?? 0) + (key?.length ?? 0) + headerBytes + 48;
+}
+
+export function isDeletion({ value, headers = [] }: RecordInput): boolean {
+  // A program without types may omit the value. The producer refuses such a record.
+  return value?.length === 0 && headers.some(({ key }) => key === nullHeader);
 }
 
 /** Refuses unknown fields: they are a misplaced option, or data that belongs in the value. */

@@ -61,6 +61,13 @@ export class Callers {
     entry.reject(error);
   }
 
+  /** Another sender will report the outcome. */
+  passOn(entry: PendingAppend): void {
+    this.#end(entry);
+    // As in `reject`.
+    entry.promise.catch(ignore);
+  }
+
   /** Notes the error of an append, which may become the {@link failure}. */
   remember(error: CommitlogError): void {
     if (error.code === 'CLOSED') return;

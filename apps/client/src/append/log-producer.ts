@@ -1,9 +1,9 @@
+import type { RecordInput } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { closed, invalidCall, rejected } from '../failures.js';
 import type { Codec } from '../public/codec.js';
 import { optionsCheck } from '../public/options.js';
-import type { Producer } from '../public/producer.js';
 import {
   type Appended,
   type AppendedBatch,
@@ -16,8 +16,19 @@ import {
 import { recordsOf } from './batch-records.js';
 import type { Sender } from './sender.js';
 
-export interface LogProducerComponents<T> {
-  readonly sender: Sender;
+type SenderState = 'pendingBytes' | 'hasRoom' | 'end' | 'failure';
+
+/** The sender of one log, or those of all partitions. */
+export interface ProducerSender<One, Many>
+  extends Pick<Sender, SenderState | 'open' | 'idle' | 'onProgress' | 'failed' | 'close' | 'abandon'> {
+  append(record: RecordInput): Promise<One>;
+  appendBatch(records: readonly RecordInput[]): Promise<Many>;
+  /** Resolves when the appends so far are settled. Absent if the last one settles last. */
+  flushed?(): Promise<void>;
+}
+
+export interface LogProducerComponents<T, One, Many> {
+  readonly sender: ProducerSender<One, Many>;
   readonly codec: Codec<T>;
   readonly clock: Pick<Clock, 'wallMs'>;
   /** Called when the producer is over and its connection can be closed. */
@@ -27,15 +38,15 @@ export interface LogProducerComponents<T> {
 const requireRecordOptions = optionsCheck<RecordOptions>('key', 'headers', 'producerTimeMs');
 
 /** A producer with a sender of its own. */
-export class LogProducer<T> implements Producer<T> {
+export class LogProducer<T, One extends Appended = Appended, Many extends One | readonly One[] = One & AppendedBatch> {
   readonly name: string | undefined;
-  readonly #with: LogProducerComponents<T>;
-  #last: Promise<Appended | undefined> = Promise.resolve(undefined);
+  readonly #with: LogProducerComponents<T, One, Many>;
+  #last: Promise<One | readonly One[] | undefined> = Promise.resolve(undefined);
   #ready: Promise<void> | undefined;
   #writable: WritableStream<T> | undefined;
   #closing: Promise<void> | undefined;
 
-  constructor(name: string | undefined, components: LogProducerComponents<T>) {
+  constructor(name: string | undefined, components: LogProducerComponents<T, One, Many>) {
     this.name = name;
     this.#with = components;
   }
@@ -56,7 +67,7 @@ export class LogProducer<T> implements Producer<T> {
     return this.#with.sender.open();
   }
 
-  append(value: T, options?: RecordOptions): Promise<Appended> {
+  append(value: T, options?: RecordOptions): Promise<One> {
     const { sender, codec, clock } = this.#with;
     if (sender.end?.code === 'CLOSED') return this.#refuseClosed(sender.end);
     try {
@@ -68,7 +79,7 @@ export class LogProducer<T> implements Producer<T> {
     }
   }
 
-  appendBatch(records: readonly (NewRecord<T> | Tombstone)[], options?: unknown): Promise<AppendedBatch> {
+  appendBatch(records: readonly (NewRecord<T> | Tombstone)[], options?: unknown): Promise<Many> {
     const { sender, codec, clock } = this.#with;
     if (sender.end?.code === 'CLOSED') return this.#refuseClosed(sender.end);
     try {
@@ -80,11 +91,12 @@ export class LogProducer<T> implements Producer<T> {
     }
   }
 
-  async flush(): Promise<Appended | undefined> {
+  async flush(): Promise<One | undefined> {
     const last = this.#last;
     try {
+      await this.#with.sender.flushed?.();
       const appended = await last;
-      if (this.#failure === undefined) return appended;
+      if (this.#failure === undefined) return [appended].flat().at(-1) as One | undefined;
     } catch (error) {
       throw this.#failure ?? error;
     }
@@ -105,7 +117,7 @@ export class LogProducer<T> implements Producer<T> {
       },
       close: () => this.close(),
       abort: async (reason) => {
-        this.#abandon(reason);
+        this.abort(reason);
       },
     });
     return this.#writable;
@@ -122,7 +134,7 @@ export class LogProducer<T> implements Producer<T> {
   }
 
   /** Remembers the append for which `flush` waits. */
-  #asLast<Result extends Appended>(appended: Promise<Result>): Promise<Result> {
+  #asLast<Result extends One | Many>(appended: Promise<Result>): Promise<Result> {
     this.#last = appended;
     return appended;
   }
@@ -156,19 +168,14 @@ export class LogProducer<T> implements Producer<T> {
       await this.flush();
     } finally {
       // The sender reports a failure before the outcome of earlier batches.
-      await this.#whenSettled();
+      await this.#with.sender.idle();
       // A pending `open` would continue, and could fence the next producer with this name.
       this.#with.sender.abandon(closed('the producer'));
       this.#with.onOver();
     }
   }
 
-  async #whenSettled(): Promise<void> {
-    const { sender } = this.#with;
-    while (sender.pending > 0) await new Promise<void>((resolve) => sender.onProgress(resolve));
-  }
-
-  #abandon(reason: unknown): void {
+  abort(reason: unknown): void {
     this.#with.sender.abandon(new CommitlogError('ABORTED', 'the producer was aborted', { cause: reason }));
     this.#with.onOver();
   }

@@ -19,17 +19,20 @@ import type { Appended, AppendedBatch } from '../public/record.js';
 export interface PendingAppend {
   /** The caller's promise. */
   readonly promise: Promise<Appended>;
-  readonly resolve: (appended: Appended | AppendedBatch | (Appended & InPartition)) => void;
+  /** A promise stands for an append that was routed again. */
+  readonly resolve: (appended: Appended | AppendedBatch | (Appended & InPartition) | Promise<unknown>) => void;
   readonly reject: (error: CommitlogError) => void;
   /** Number of records, at least 1. */
   readonly count: number;
   /** Whether the caller also gets the offset of the first record. */
   readonly wantsFirstOffset: boolean;
-  /** The number of the partition, if the caller also gets that. */
+  /** The number of the partition, if a router has chosen it. The caller also gets that. */
   readonly partition: number | undefined;
   /** Start time by the monotonic clock. */
   readonly sinceMs: number;
-  /** Unsubscribes from the signal that can cancel the append. */
+  /** Cancels the append. */
+  signal: AbortSignal | undefined;
+  /** Unsubscribes from that signal. */
   unlink: (() => void) | undefined;
   /** Whether the promise has settled. */
   isOver: boolean;
@@ -48,7 +51,7 @@ export function pendingAppend(
   let resolve!: PendingAppend['resolve'];
   let reject!: PendingAppend['reject'];
   const promise = new Promise<Appended>((resolved, rejected) => {
-    resolve = resolved;
+    resolve = resolved as PendingAppend['resolve'];
     reject = rejected;
   });
   return {
@@ -59,11 +62,26 @@ export function pendingAppend(
     wantsFirstOffset,
     partition,
     sinceMs,
+    signal: undefined,
     unlink: undefined,
     isOver: false,
     batch: undefined,
     trace: undefined,
   };
+}
+
+interface Unpacked {
+  readonly entry: PendingAppend;
+  readonly records: readonly RecordInput[];
+}
+
+function unpacked(entries: readonly PendingAppend[], bytes: Buffer): readonly Unpacked[] {
+  const all = [...records(bytes)];
+  let end = 0;
+  return entries.flatMap((entry) => {
+    end += entry.count;
+    return entry.isOver ? [] : { entry, records: all.slice(end - entry.count, end) };
+  });
 }
 
 /** Builders for reuse. A busy partitioned log needs one for each partition. */
@@ -185,6 +203,11 @@ export class PendingBatch {
     this.#withoutThoseOver(bytes);
   }
 
+  /** The records of each caller that still waits. An unfinished batch is empty afterwards. */
+  unpack(): readonly Unpacked[] {
+    return this.hasWaiting ? unpacked(this.entries, this.#bytes ?? this.#builder!.build()) : [];
+  }
+
   /** Releases the builder for other batches. */
   drop(): void {
     this.#builder?.clear();
@@ -201,14 +224,9 @@ export class PendingBatch {
   #withoutThoseOver(bytes: Buffer): void {
     const entries = this.entries.splice(0);
     this.#settledCount = 0;
-    const all = [...records(bytes)];
-    let at = 0;
     // With another base time, the remaining records might not all fit.
     this.#builder!.clear(baseTimeOf(bytes));
-    for (const entry of entries) {
-      if (!entry.isOver) this.add(all.slice(at, at + entry.count), entry);
-      at += entry.count;
-    }
+    for (const each of unpacked(entries, bytes)) this.add(each.records, each.entry);
   }
 
   #release(): void {

@@ -1,4 +1,4 @@
-import { ApiError } from '@commitlog/api/client';
+import { ApiError, growthIn, hasMoved } from '@commitlog/api/client';
 import { isTombstone, type RecordView, records } from '@commitlog/record';
 import { isUnmarkedJsonRefusal } from '../earlier-releases.js';
 import type { PendingAppend, PendingBatch } from './pending.js';
@@ -23,6 +23,15 @@ export function invalidAppendsOf(batch: PendingBatch): Map<PendingAppend, ApiErr
     if (invalid.size > 0) return invalid;
   }
   return new Map();
+}
+
+/** The appends of a finished batch that have caused an error of `keyMoved`. */
+export function movedAppendsOf(batch: PendingBatch, refusal: ApiError): readonly PendingAppend[] {
+  const [partitioning, index] = [growthIn(refusal)!, Number(refusal.metadata.partition)];
+  const moved = batch
+    .unpack()
+    .filter((each) => each.records.some(({ key }) => key && hasMoved(key, index, partitioning)));
+  return moved.map(({ entry }) => entry);
 }
 
 function appendsBreaking(

@@ -1,9 +1,9 @@
-import type { ApiError } from '@commitlog/api/client';
+import { type ApiError, growthIn } from '@commitlog/api/client';
 import type { CommitlogError } from '../errors.js';
 import { isWorthWaiting, refused } from '../failures.js';
 import type { Callers } from './callers.js';
 import type { PendingAppend, PendingBatch } from './pending.js';
-import { invalidAppendsOf } from './record-refusal.js';
+import { invalidAppendsOf, movedAppendsOf } from './record-refusal.js';
 import type { SenderComponents, SenderSettings } from './sender-components.js';
 import type { Unsent } from './unsent.js';
 
@@ -50,6 +50,7 @@ export class Refusals {
       batch.isMaybe = true;
       return 'give-up-producer';
     }
+    if (growthIn(error) !== undefined) return 'retry';
     if (!isWorthWaiting(error)) {
       batch.refusal = error;
       return 'give-up-producer';
@@ -109,6 +110,19 @@ export class Refusals {
     }
     reject(unsent.outside());
     unsent.removeEmpty();
+  }
+
+  /**
+   * Rejects the appends with a key that has moved, if the program has chosen their partition. A
+   * router finds the new partition of the others.
+   *
+   * @returns their error, if there are any
+   */
+  rejectMoved(batch: PendingBatch, refusal: ApiError): CommitlogError | undefined {
+    const chosen = movedAppendsOf(batch, refusal).filter(({ partition }) => partition === undefined);
+    const error = refused(refusal, 'not-applied');
+    for (const entry of chosen) this.#with.callers.reject(entry, error);
+    return chosen.length === 0 ? undefined : error;
   }
 
   /** Rejects all appends that are not in flight. */

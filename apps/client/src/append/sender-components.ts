@@ -1,4 +1,4 @@
-import type { ApiError } from '@commitlog/api/client';
+import type { ApiError, Partitioning } from '@commitlog/api/client';
 import type { RecordInput } from '@commitlog/record';
 import type { Clock, Random } from '@commitlog/runtime';
 import type { CommitlogError } from '../errors.js';
@@ -54,6 +54,13 @@ export interface Wire {
    * Cancels all requests: their results are not reported. The next call goes to the current leader.
    */
   reset(): void;
+}
+
+/** Chooses a sender by the keys of records. */
+export interface SenderRouter {
+  readonly partitioning: Partitioning;
+  /** The log may have more partitions than the router knows. */
+  grown(found: Partitioning): void;
 }
 
 export interface SenderSettings {

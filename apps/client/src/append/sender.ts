@@ -1,4 +1,4 @@
-import { ApiError } from '@commitlog/api/client';
+import { ApiError, growthIn } from '@commitlog/api/client';
 import type { RecordInput } from '@commitlog/record';
 import type { Timer } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
@@ -13,7 +13,13 @@ import { LimitRefresh } from './limit-refresh.js';
 import { Openers } from './openers.js';
 import { type PendingBatch, pendingAppend } from './pending.js';
 import { Refusals } from './refusals.js';
-import type { BatchPosition, ProducerIdentity, SenderComponents, SenderSettings } from './sender-components.js';
+import type {
+  BatchPosition,
+  ProducerIdentity,
+  SenderComponents,
+  SenderRouter,
+  SenderSettings,
+} from './sender-components.js';
 import { fixedTimeouts, type Timeouts } from './timeouts.js';
 import { type NewAppend, Unsent } from './unsent.js';
 
@@ -54,6 +60,8 @@ type Phase = 'closed' | 'opening' | 'ready' | 'draining' | 'waiting' | 'over';
  * its outcome is known. {@link Refusals} and {@link Deadlines} decide which appends fail.
  */
 export class Sender {
+  /** Set if the log is a partition, and gets records by their keys. */
+  router: SenderRouter | undefined;
   readonly #settings: SenderSettings;
   readonly #with: SenderComponents;
   /** Appends without a sequence. */
@@ -82,6 +90,7 @@ export class Sender {
   /** Whether the stream has sent any response. An earlier error concerns the stream itself. */
   #hasAnswered = false;
   #watchers: (() => void)[] = [];
+  #onRecalled: ((appends: readonly NewAppend[]) => void) | undefined;
   readonly #openers: Openers;
   readonly #limitRefresh: LimitRefresh;
   readonly #resume = (): void => this.#pump();
@@ -153,8 +162,13 @@ export class Sender {
   }
 
   /** Appends one or more records in the same batch, like {@link append}. */
-  appendBatch(records: readonly RecordInput[], expectedOffset?: number, signal?: AbortSignal): Promise<AppendedBatch> {
-    return this.#append(records, true, expectedOffset, signal) as Promise<AppendedBatch>;
+  appendBatch(
+    records: readonly RecordInput[],
+    expectedOffset?: number,
+    signal?: AbortSignal,
+    partition?: number,
+  ): Promise<AppendedBatch> {
+    return this.#append(records, true, expectedOffset, signal, partition) as Promise<AppendedBatch>;
   }
 
   /**
@@ -174,6 +188,17 @@ export class Sender {
   /** Calls `watcher` once, when an append settles or the sender ends. */
   onProgress(watcher: () => void): void {
     this.#watchers.push(watcher);
+  }
+
+  /** Resolves when no append is open. */
+  async idle(): Promise<void> {
+    while (this.pending > 0) await new Promise<void>((resolve) => this.onProgress(resolve));
+  }
+
+  /** Sends no new batch until those in flight are settled, and then gives up all other appends. */
+  recall(onRecalled: (appends: readonly NewAppend[]) => void): void {
+    this.#onRecalled = onRecalled;
+    this.#afterSettling();
   }
 
   /** Accepts no more appends. Earlier appends continue. */
@@ -349,7 +374,7 @@ export class Sender {
       this.#openingSinceMs = this.#with.clock.monotonicMs();
       this.#with.wire.open();
     }
-    while (this.#phase === 'ready') {
+    while (this.#phase === 'ready' && this.#onRecalled === undefined) {
       const batch = this.#unsent.batches[0];
       if (batch === undefined || !this.#inFlight.maySend(batch, this.#identity!, isUrgent)) return;
       if (this.#limitRefresh.delays(batch)) return;
@@ -420,11 +445,30 @@ export class Sender {
       this.#phase = 'ready';
       return;
     }
+    if (growthIn(this.#trouble) !== undefined) {
+      this.#keyMoved(this.#trouble!);
+      return;
+    }
     if (!this.#inFlight.batches.some(({ isMaybe }) => isMaybe)) {
       // Every copy of these batches was refused, so their sequences are free.
       this.#requeue(this.#inFlight.takeRefused());
     }
     this.#retryLater();
+  }
+
+  /** The log refuses every copy of the first batch in flight, and so has none of the later ones. */
+  #keyMoved(refusal: ApiError): void {
+    const batches = this.#inFlight.takeRefused();
+    // A late copy of a later batch could fit the sequences, if they were used again.
+    if (batches.some(({ isMaybe }) => isMaybe)) this.#identity = undefined;
+    const failure = this.#refusals.rejectMoved(batches[0]!, refusal);
+    for (const batch of batches) this.#with.observer?.settled?.(batch, refused(refusal, 'not-applied'));
+    this.#requeue(batches);
+    if (failure !== undefined && this.#settings.mode === 'stream') this.#fail(failure);
+    this.#retryLater();
+    // The refusal shows that no other process has the name yet. The next append reports a failure.
+    if (this.#settings.isNamed) this.open().catch(() => {});
+    this.router?.grown(growthIn(refusal)!);
   }
 
   /**
@@ -502,6 +546,13 @@ export class Sender {
 
   /** Uses the space that settled appends have left, and stops timers that are no longer needed. */
   #afterSettling(): void {
+    const onRecalled = this.#inFlight.isEmpty ? this.#onRecalled : undefined;
+    if (onRecalled !== undefined) {
+      this.#onRecalled = undefined;
+      const appends = this.#unsent.takeAppends();
+      for (const { entry } of appends) this.#callers.passOn(entry);
+      onRecalled(appends);
+    }
     this.#unsent.fill();
     this.#schedulePump();
     if (this.#callers.waiting === 0) {

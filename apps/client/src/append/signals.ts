@@ -14,6 +14,7 @@ export class Signals {
   link(entry: PendingAppend, signal: AbortSignal): void {
     const entries = this.#entries.get(signal) ?? this.#listen(signal);
     entries.add(entry);
+    entry.signal = signal;
     entry.unlink = () => {
       entries.delete(entry);
       if (entries.size > 0 || this.#entries.get(signal) !== entries) return;

@@ -113,6 +113,19 @@ export class Unsent {
     return { batches: this.#batches.splice(0), outside };
   }
 
+  /** Removes everything, and returns the appends whose callers still wait, oldest first. */
+  takeAppends(): readonly NewAppend[] {
+    const inside = this.#batches.splice(0).flatMap((batch) => {
+      this.#bytes -= batch.byteLength;
+      const appends = batch.unpack().map((each) => ({ ...each, expectedOffset: batch.expectedOffset }));
+      batch.drop();
+      return appends;
+    });
+    const outside = [...this.#outside].filter(({ entry }) => !entry.isOver);
+    this.#outside.clear();
+    return [...inside, ...outside];
+  }
+
   #admit(append: NewAppend): void {
     const { records, expectedOffset, entry } = append;
     try {

@@ -4,6 +4,7 @@ import type { Clock, Timer } from '@commitlog/runtime';
 import type { Directory } from '../cluster/directory.js';
 import type { Compression } from '../public/settings.js';
 import type { LogCalls } from '../shared/shared-calls.js';
+import { hasGrownFrom } from './key-router.js';
 import type { Sender } from './sender.js';
 import type { BatchPosition, Wire } from './sender-components.js';
 import type { ClientTurns, Turn, Turns } from './turns.js';
@@ -14,6 +15,8 @@ export interface ProducerWireInit {
   /** The producer's name. */
   readonly name: string;
   readonly deadlineMs: number;
+  /** As in `AppendRequest`. Default: false. */
+  readonly allowsMovedKeys?: boolean | undefined;
   /** Default: `none`. */
   readonly compression?: Compression | undefined;
   /**
@@ -94,7 +97,7 @@ export class ProducerWire implements Wire {
   }
 
   get partitionCount(): number | undefined {
-    return this.#partitioning?.count;
+    return (this.#sender?.router?.partitioning ?? this.#partitioning)?.count;
   }
 
   get trouble(): ApiError | undefined {
@@ -139,7 +142,8 @@ export class ProducerWire implements Wire {
     const opened = client.openProducer(request, settings).then((response) => {
       this.#partitioning ??= directory.partitioning;
       // A group checks the id of its output instead.
-      if (owner === undefined) requirePartitioning(log, this.#partitioning, response);
+      if (owner === undefined)
+        requirePartitioning(log, this.#sender?.router?.partitioning ?? this.#partitioning, response);
       return response;
     });
     Promise.all([opened, known]).then(
@@ -180,6 +184,7 @@ export class ProducerWire implements Wire {
     void stream.write({
       log: this.#init.log,
       group: this.#init.owner?.group,
+      allowsMovedKeys: this.#init.allowsMovedKeys,
       batch: this.#init.compression === 'lz4' && this.#with.directory.acceptsLz4 ? compressBatch(batch) : batch,
       expectedOffset: expectedOffset === undefined ? undefined : BigInt(expectedOffset),
     });
@@ -372,10 +377,13 @@ function unsaid(): ApiError {
 function requirePartitioning(
   log: string,
   expected: Partitioning | undefined,
-  { partitions, hash }: logV1.OpenProducerResponse,
+  { partitions, hash, growth }: logV1.OpenProducerResponse,
 ): void {
   if (expected === undefined || partitions === undefined) return;
-  if (partitions === expected.count && hash === expected.hash) return;
+  const found = { count: partitions, hash, ...growth } as Partitioning;
+  // The partition refuses the keys that have moved since.
+  if (hasGrownFrom(expected, found)) return;
   const message = `expected "${log}" to be one of ${expected.count} partitions by ${expected.hash}, but it is now one of ${partitions} by ${hash}: call \`partitioned\` again`;
-  throw new ApiError('LOG_NOT_FOUND', message);
+  // A growth may not have reached this partition yet.
+  throw new ApiError(hasGrownFrom(found, expected) ? 'UNAVAILABLE' : 'LOG_NOT_FOUND', message);
 }

@@ -1,5 +1,7 @@
 import type { groupsV1, logsV1, Partitioning, ServiceClient } from '@commitlog/api/client';
 import { KeyOrder } from '../append/key-order.js';
+import { hasGrownFrom } from '../append/key-router.js';
+import { KeyRouters } from '../append/key-routers.js';
 import { Sender } from '../append/sender.js';
 import type { SenderObserver, SenderSettings } from '../append/sender-components.js';
 import { ProducerWire, type ProducerWireInit } from '../append/wire.js';
@@ -51,6 +53,8 @@ export interface OpenReading {
 /** How long `close` waits for a change to a log or group that has begun, in ms. */
 const keepOpenMsMax = 1000;
 
+const independent = { mode: 'independent', isNamed: false, settleMs: 0 } as const;
+
 /**
  * The senders and reads of one log. A client's first scope owns the connections, which all its
  * scopes use in the same way. Closing it closes the client.
@@ -64,6 +68,7 @@ export class LogScope {
   readonly first: LogScope;
   /** Shared by all scopes of a client. */
   readonly keyOrder: KeyOrder;
+  readonly routers: KeyRouters;
   readonly #calls: LogCalls;
   /** The scopes that use the connections of this one, including those that are closing. */
   readonly #others = new Set<LogScope>();
@@ -72,6 +77,7 @@ export class LogScope {
   readonly #senders = new Map<Sender, ProducerWire>();
   readonly #readings = new Set<OpenReading>();
   #appends: Sender | undefined;
+  #strayAppends: Sender | undefined;
   /** What must end before the connections are closed. */
   readonly #closings: (() => Promise<void>)[] = [];
   /** See {@link keepOpenFor}. */
@@ -86,6 +92,8 @@ export class LogScope {
     this.components = components;
     this.first = first ?? this;
     this.keyOrder = first?.keyOrder ?? new KeyOrder();
+    this.routers =
+      first?.routers ?? new KeyRouters((log, partitioning) => this.of(log).useAsPartition(partitioning).appends);
     this.connections = first?.connections ?? new Connections(init, components);
     this.directory = this.connections.openDirectory(init.log, () => this.#senders.size > 0);
     this.#calls = this.connections.calls.callsOf(this.directory);
@@ -167,30 +175,40 @@ export class LogScope {
   }
 
   /** Notes that the log is a partition. Records that were divided in another way are refused. */
-  useAsPartition(partitioning: Partitioning): void {
-    const { count, hash } = this.directory.partitioning ?? partitioning;
+  useAsPartition(partitioning: Partitioning): this {
     // Appends that still wait stay with the former sender.
-    if (count !== partitioning.count || hash !== partitioning.hash) this.#appends = undefined;
+    if (!hasGrownFrom(this.directory.partitioning ?? partitioning, partitioning)) this.#appends = undefined;
     this.directory.partitioning = partitioning;
+    return this;
   }
 
   /** The sender for appends without a producer. */
   get appends(): Sender {
-    this.#appends ??= this.openSender(this.#drawName(), { mode: 'independent', isNamed: false, settleMs: 0 }).sender;
+    this.#appends ??= this.openSender(undefined, independent).sender;
     return this.#appends;
+  }
+
+  /** The same for the tombstones of keys that belong to another partition. */
+  get strayAppends(): Sender {
+    this.#strayAppends ??= this.openSender(undefined, { ...independent, allowsMovedKeys: true }).sender;
+    return this.#strayAppends;
   }
 
   /** @throws CommitlogError `CLOSED` */
   openSender(
     name: string | undefined,
-    { owner, ...how }: Pick<SenderSettings, 'mode' | 'isNamed' | 'settleMs'> & Pick<ProducerWireInit, 'owner'>,
+    {
+      owner,
+      allowsMovedKeys,
+      ...how
+    }: Pick<SenderSettings, 'mode' | 'isNamed' | 'settleMs'> & Pick<ProducerWireInit, 'owner' | 'allowsMovedKeys'>,
   ): OpenSender {
     if (this.#isClosed) throw closed('the log', { outcome: 'not-applied' });
     const { clock, backgroundClock, random, defer, senderObserver } = this.components;
     const { log, deadlineMs, pendingBytesMax, compression } = this.init;
     const producer = name ?? this.#drawName();
     const { connections, directory } = this;
-    const init = { log, name: producer, deadlineMs, owner, compression };
+    const init = { log, name: producer, deadlineMs, owner, allowsMovedKeys, compression };
     const nextAttempt = () => connections.nextAttempt();
     const { turns, timeouts } = connections;
     const wire = new ProducerWire(init, { client: this.#calls, directory, turns, clock, backgroundClock, nextAttempt });
@@ -239,12 +257,14 @@ export class LogScope {
     // Handlers that are running may still append and read.
     if (this.#closings.length > 0) await Promise.all(this.#closings.map((close) => close()));
     if (this.#begun.size > 0) await this.#waitFor(this.#begun, this.init.deadlineMs);
+    const routing = this.first === this ? this.routers.close() : [];
+    if (routing.length > 0) await this.#waitFor(routing, this.init.deadlineMs);
     this.#isClosed = true;
     for (const sender of this.#senders.keys()) sender.close('the log');
     await Promise.all([...this.#others].map((other) => other.close()));
     for (const reading of [...this.#readings]) reading.end('disconnected');
     for (const [sender, wire] of this.#senders) {
-      while (sender.pending > 0) await new Promise<void>((resolve) => sender.onProgress(resolve));
+      if (sender.pending > 0) await sender.idle();
       sender.abandon(closed('the log'));
       wire.close();
     }

@@ -109,14 +109,14 @@ export class ConnectedWorld implements GroupWorld {
     if (id !== undefined && id !== found.partitioned?.id) throw nameLost(id);
     // By id, because a new log with this name may divide keys in another way.
     const logs = found.logs.map((each) => ({ log: each.log, logId: each.id }));
-    if (found.partitioned?.compaction === undefined) return { hash: found.hash, logs };
+    if (found.partitioned?.compaction === undefined) return { hash: found.partitioning.hash, logs };
     const strays = new StrayDeletions({ name, logs: logs.map(({ log }) => log) }, this.#scope);
     const findStray = async (key: Uint8Array, home: number): Promise<readonly number[]> => {
       const { found: partitions, warning } = await strays.find(key, home);
       if (warning !== undefined) this.#scope.components.warn?.(warning);
       return partitions;
     };
-    return { hash: found.hash, logs, findStray };
+    return { hash: found.partitioning.hash, logs, findStray };
   }
 
   async get(log: string, offset: number, id?: string): Promise<Pick<RecordView, 'headers'>> {

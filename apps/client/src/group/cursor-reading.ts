@@ -66,6 +66,10 @@ export class CursorReading<T> implements Reading<T> {
     return this.#reading?.nextOffset ?? this.#place?.cursor;
   }
 
+  get passedOffset(): number | undefined {
+    return this.#place?.cursor;
+  }
+
   get lag(): number | undefined {
     return this.#reading?.lag;
   }

@@ -1,6 +1,7 @@
 import { inspect } from 'node:util';
 import { partitionOf } from '@commitlog/api/client';
-import { nullHeader, type RecordInput, replayGroupOf } from '@commitlog/record';
+import { type RecordInput, replayGroupOf } from '@commitlog/record';
+import { isDeletion } from '../append/batch-records.js';
 import { CommitlogError } from '../errors.js';
 import { GroupOutput } from './group-output.js';
 import type { LogWorker } from './log-worker.js';
@@ -237,9 +238,4 @@ function batchesOf(routes: readonly Pick<Result & Route, 'record' | 'partition'>
     batches.get(partition)!.push(record);
   }
   return batches;
-}
-
-function isDeletion({ value, headers = [] }: RecordInput): boolean {
-  // A program without types may omit the value. The producer refuses such a record.
-  return value?.length === 0 && headers.some(({ key }) => key === nullHeader);
 }

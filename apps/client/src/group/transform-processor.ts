@@ -2,6 +2,7 @@ import { Buffer } from 'node:buffer';
 import { inspect } from 'node:util';
 import { isTombstone, type RecordInput, type RecordView } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
+import { sizeOf } from '../append/batch-records.js';
 import { CommitlogError } from '../errors.js';
 import type { Codec } from '../public/codec.js';
 import type { HandlerContext, OutputRecord, TransformOutput } from '../public/handler.js';
@@ -272,14 +273,4 @@ function copyOf({ value, key, headers, time }: RecordInput): RecordInput {
 /** Returns other values unchanged, so that the producer refuses invalid ones. */
 function copyOfBytes<B>(bytes: B): B | Uint8Array {
   return bytes instanceof Uint8Array ? Buffer.from(bytes) : bytes;
-}
-
-/** An upper limit for the size of an encoded record, in bytes. */
-function sizeOf({ value, key, headers = [] }: RecordInput): number {
-  // A program without types may omit a value or a header's key. The producer refuses such a record.
-  const headerBytes = headers.reduce(
-    (sum, header) => sum + 3 * (header.key?.length ?? 0) + (header.value?.length ?? 0) + 16,
-    0,
-  );
-  return (value?.length ?? 0) + (key?.length ?? 0) + headerBytes + 48;
 }

@@ -1,5 +1,3 @@
-import { Buffer } from 'node:buffer';
-import { inspect } from 'node:util';
 import { isLogName, logNameProblem } from '@commitlog/api/client';
 import { recordsOf } from '../append/batch-records.js';
 import { LogProducer } from '../append/log-producer.js';
@@ -14,7 +12,6 @@ import { named } from '../logs/log-messages.js';
 import { LogsClient } from '../logs/logs-client.js';
 import { withNullWarning } from '../logs/null-values.js';
 import { createPartitioned, openPartitioned } from '../logs/partitions-client.js';
-import { StrayDeletions } from '../logs/stray-deletions.js';
 import { type Codec, requireCodec } from '../public/codec.js';
 import type {
   Commitlog,
@@ -29,13 +26,12 @@ import type { Groups } from '../public/groups.js';
 import type { Logs, PartitionedLogSettings } from '../public/logs.js';
 import { optionsCheck, requireSignal } from '../public/options.js';
 import type { Producer, ProducerSettings } from '../public/producer.js';
-import type { InPartition, ReadFrom, Reading, ReadOptions } from '../public/reading.js';
+import type { Reading, ReadOptions } from '../public/reading.js';
 import {
   type AppendBatchOptions,
   type Appended,
   type AppendedBatch,
   type AppendOptions,
-  copyOfRecord,
   type LogRecord,
   type NewRecord,
   type Position,
@@ -48,16 +44,16 @@ import { lookUpKey } from '../read/key-lookup.js';
 import { LogReading } from '../read/log-reading.js';
 import { ConnectedLogs } from '../table/connected-logs.js';
 import { LogTable } from '../table/log-table.js';
+import {
+  hasRecordOptions,
+  requireAppendOptions,
+  requireBatchOptions,
+  requireFrom,
+  requireOffset,
+  senderSettingsOf,
+} from './call-options.js';
 import { Partitions } from './partitioned-log.js';
 
-const requireAppendOptionNames = optionsCheck<AppendOptions>(
-  'expectedOffset',
-  'key',
-  'headers',
-  'producerTimeMs',
-  'signal',
-);
-const requireProducerSettings = optionsCheck<ProducerSettings>('name');
 const requireReadOptions = optionsCheck<ReadOptions>('from', 'cursor', 'consistency', 'atLeast', 'logId');
 const requireGetOptions = optionsCheck<GetOptions>('logId');
 const requireLookupOptions = optionsCheck<LookupOptions<unknown>>('maxBytes');
@@ -88,11 +84,6 @@ export class LogHandle<T> implements Commitlog<T> {
   }
 
   append(value: T, options: AppendOptions = {}): Promise<Appended> {
-    return this.#append(value, options);
-  }
-
-  /** @param partition is added to the result */
-  #append(value: T, options: AppendOptions, partition?: number): Promise<Appended> {
     try {
       requireAppendOptions(options);
       const { expectedOffset, signal } = options;
@@ -103,7 +94,7 @@ export class LogHandle<T> implements Commitlog<T> {
         hasRecordOptions(options) ? options : undefined,
         components.clock.wallMs(),
       );
-      return appends.append(record, expectedOffset, signal, partition);
+      return appends.append(record, expectedOffset, signal);
     } catch (error) {
       return rejected(error);
     }
@@ -114,14 +105,7 @@ export class LogHandle<T> implements Commitlog<T> {
     options: AppendBatchOptions = {},
   ): Promise<AppendedBatch> {
     try {
-      // An offset or a second list of records would be ignored.
-      if (typeof options !== 'object' || Array.isArray(options)) {
-        throw invalidCall(`options: expected { expectedOffset?, signal? }, got ${inspect(options, { depth: 0 })}`);
-      }
-      requireAppendOptions(options);
-      if (hasRecordOptions(options)) {
-        throw invalidCall('key, headers and producerTimeMs belong to each record: write [{ value, key }]');
-      }
+      requireBatchOptions(options);
       const { components, appends } = this.#scope;
       const encoded = recordsOf(records, this.#encoder, components.clock.wallMs());
       return appends.appendBatch(encoded, options.expectedOffset, options.signal);
@@ -143,16 +127,9 @@ export class LogHandle<T> implements Commitlog<T> {
   }
 
   producer(settings: ProducerSettings = {}): Producer<T> {
-    requireProducerSettings(settings);
-    this.#scope.components.unknownOptions?.check('producer', settings);
-    const { name, settleMs = 0 } = settings;
-    if (name !== undefined) requireName(name);
-    requireOffset('settleMs', settleMs);
-    const { sender, release } = this.#scope.openSender(name, {
-      mode: 'stream',
-      isNamed: name !== undefined,
-      settleMs,
-    });
+    const how = senderSettingsOf(settings, this.#scope);
+    const { name } = settings;
+    const { sender, release } = this.#scope.openSender(name, how);
     const { clock } = this.#scope.components;
     return new LogProducer(name, { sender, codec: this.#encoder, clock, onOver: release });
   }
@@ -273,34 +250,11 @@ export class LogHandle<T> implements Commitlog<T> {
     if (partitions === undefined && Object.values(settings ?? {}).some((value) => value !== undefined)) {
       throw invalidCall('partitions: expected a number, because settings are for creating the log');
     }
-    const { hash, logs, partitioned } = await (partitions === undefined
+    const opened = await (partitions === undefined
       ? openPartitioned(this.#scope, name)
       : createPartitioned(this.#scope, name, partitions, settings));
-    for (const { log } of logs) this.#scope.of(log).useAsPartition({ count: logs.length, hash });
-    const directories = logs.map(({ log }) => this.#scope.of(log).directory);
-    const names = logs.map(({ log }) => log);
-    const strays = partitioned?.compaction && new StrayDeletions({ name, logs: names }, this.#scope.first);
-    const handles = names.map((log) => new LogHandle(this.#scope.of(log), this.#codec));
-    return new Partitions<T>(
-      { name, hash, ids: logs.map(({ id }) => id) },
-      {
-        logs: handles,
-        directories,
-        strays,
-        client: this.#scope.first,
-        append: (partition, value, options) =>
-          handles[partition]!.#append(value, options, partition) as Promise<Appended & InPartition>,
-        prepare: (partition, value, options) => handles[partition]!.#prepare(value, options),
-      },
-    );
-  }
-
-  #prepare(value: T, options: AppendOptions): () => Promise<Appended> {
-    requireAppendOptions(options);
-    const { expectedOffset, signal } = options;
-    const { components, appends } = this.#scope;
-    const record = copyOfRecord(recordOf(this.#encoder, value, options, components.clock.wallMs()));
-    return () => appends.append(record, expectedOffset, signal);
+    const handleOf = (partition: LogScope): Commitlog<T> => new LogHandle(partition, this.#codec);
+    return new Partitions({ name, opened, codec: this.#codec }, { client: this.#scope.first, handleOf });
   }
 
   async table<U = T>(name: string, options: TableOptions<U> = {}): Promise<Table<U>> {
@@ -351,49 +305,4 @@ export class LogHandle<T> implements Commitlog<T> {
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
-}
-
-/** @throws CommitlogError `INVALID_ARGUMENT` */
-function requireAppendOptions(options: AppendOptions): void {
-  requireAppendOptionNames(options);
-  if (options.expectedOffset !== undefined) requireOffset('expectedOffset', options.expectedOffset);
-  requireSignal(options.signal);
-}
-
-function hasRecordOptions({ key, headers, producerTimeMs }: AppendOptions): boolean {
-  return key !== undefined || headers !== undefined || producerTimeMs !== undefined;
-}
-
-/** @throws CommitlogError `INVALID_ARGUMENT` */
-function requireOffset(name: string, value: unknown): void {
-  if (isCount(value)) return;
-  throw invalidCall(`${name}: expected a whole number from 0 to 2^53 − 1, got ${String(value)}`);
-}
-
-function isCount(value: unknown): boolean {
-  return typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;
-}
-
-function requireFrom(from: ReadFrom): void {
-  if (from === 'start' || from === 'end') return;
-  if (typeof from === 'object' && from !== null) {
-    if ('lineage' in from && from.lineage !== undefined && typeof from.lineage !== 'string') {
-      throw invalidCall(`from.lineage: expected that of an earlier read, got ${inspect(from.lineage)}`);
-    }
-    const count = 'offset' in from ? from.offset : 'last' in from ? from.last : undefined;
-    if (isCount(count) || ('time' in from && Number.isSafeInteger(from.time))) return;
-  }
-  throw invalidCall(
-    `from: expected 'start', 'end', { offset }, { time } or { last }, each a whole number, got ${JSON.stringify(from)}`,
-  );
-}
-
-/** The log accepts names of at most 256 bytes without NUL. */
-function requireName(name: string): void {
-  if (typeof name !== 'string') throw invalidCall(`name: expected text, got ${inspect(name)}`);
-  const bytes = Buffer.byteLength(name);
-  if (bytes >= 1 && bytes <= 256 && !name.includes('\0')) return;
-  throw invalidCall(
-    `the name of a producer must have 1 to 256 bytes without NUL, got ${bytes}: ${JSON.stringify(name.slice(0, 40))}`,
-  );
 }

@@ -1,11 +1,17 @@
 import { inspect } from 'node:util';
-import { type PartitionHash, type Partitioning, partitionOf } from '@commitlog/api/client';
-import type { KeyedWrite } from '../append/key-order.js';
-import type { Directory } from '../cluster/directory.js';
+import { countsOf, type PartitionHash, partitionName, partitionOf } from '@commitlog/api/client';
+import type { RecordInput } from '@commitlog/record';
+import { isDeletion, recordsOf, requireKey, requireKeys } from '../append/batch-records.js';
+import { allWritten, KeyRouter, type Placed } from '../append/key-router.js';
+import { LogProducer } from '../append/log-producer.js';
+import { PartitionSenders } from '../append/partition-senders.js';
 import type { LogScope } from '../connection/log-scope.js';
-import { CommitlogError } from '../errors.js';
-import { invalidCall, rejected } from '../failures.js';
-import type { StrayDeletions } from '../logs/stray-deletions.js';
+import { closed, invalidCall, rejected } from '../failures.js';
+import { withNullWarning } from '../logs/null-values.js';
+import { PartitionWatch } from '../logs/partition-watch.js';
+import type { OpenPartitions } from '../logs/partitions-client.js';
+import { StrayDeletions } from '../logs/stray-deletions.js';
+import type { Codec } from '../public/codec.js';
 import type {
   AppendStray,
   Commitlog,
@@ -14,93 +20,99 @@ import type {
   KeyedAppendOptions,
   PartitionedLog,
 } from '../public/commitlog.js';
-import { optionsCheck, requireOptions, requireSignal } from '../public/options.js';
-import type { InPartition, PartitionedReading, PartitionedReadOptions, ReadOptions } from '../public/reading.js';
-import type { Appended } from '../public/record.js';
+import { optionsCheck } from '../public/options.js';
+import type { KeyedRecord, PartitionedProducer, ProducerSettings } from '../public/producer.js';
+import type { PartitionedReading, PartitionedReadOptions, Reading, ReadOptions } from '../public/reading.js';
+import { type AppendBatchOptions, copyOfRecord, recordOf, tombstoneOf } from '../public/record.js';
 import { PartitionsReading } from '../read/partitions-reading.js';
+import { requireAppendOptions, requireBatchOptions, senderSettingsOf } from './call-options.js';
 
 const requireReadOptions = optionsCheck<PartitionedReadOptions>('offsets');
 
-export interface PartitionsInit {
+export interface PartitionsInit<T> {
   readonly name: string;
-  readonly hash: PartitionHash;
-  /** The ids of the partitions. */
-  readonly ids: readonly string[];
+  readonly opened: OpenPartitions;
+  readonly codec: Codec<T>;
 }
 
-/** Each list has one entry for each partition. */
 export interface PartitionsComponents<T> {
-  readonly logs: readonly Commitlog<T>[];
-  readonly directories: readonly Pick<Directory, 'partitioning'>[];
-  /** Only for a compacted log. */
-  readonly strays: StrayDeletions | undefined;
-  readonly client: Pick<LogScope, 'keyOrder' | 'finishBeforeClose' | 'components'>;
-  readonly append: (partition: number, value: T, options: KeyedAppendOptions) => Promise<Appended & InPartition>;
-  /** Encodes a record for a later append, because the program may change the value meanwhile. */
-  readonly prepare: (partition: number, value: T, options: KeyedAppendOptions) => () => Promise<Appended>;
+  readonly client: LogScope;
+  readonly handleOf: (partition: LogScope) => Commitlog<T>;
 }
 
 /** Appends to the partition of a key, and reads all partitions. */
 export class Partitions<T> implements PartitionedLog<T> {
   readonly name: string;
   readonly hash: PartitionHash;
-  readonly partitions: readonly Commitlog<T>[];
-  readonly #partitioning: Partitioning;
-  readonly #ids: readonly string[];
-  readonly #directories: PartitionsComponents<T>['directories'];
+  readonly #client: LogScope;
+  readonly #handleOf: PartitionsComponents<T>['handleOf'];
+  readonly #encoder: Codec<T>;
+  readonly #router: KeyRouter;
+  /** Only for a compacted log. */
   readonly #strays: StrayDeletions | undefined;
-  readonly #client: PartitionsComponents<T>['client'];
-  readonly #append: PartitionsComponents<T>['append'];
-  readonly #prepare: PartitionsComponents<T>['prepare'];
+  /** The newest description that a read has found. */
+  #opened: OpenPartitions;
+  #partitions: readonly Commitlog<T>[] = [];
 
-  constructor(
-    { name, hash, ids }: PartitionsInit,
-    { logs, directories, strays, client, append, prepare }: PartitionsComponents<T>,
-  ) {
+  constructor({ name, opened, codec }: PartitionsInit<T>, { client, handleOf }: PartitionsComponents<T>) {
+    const { partitioned, partitioning, logs } = opened;
     this.name = name;
-    this.hash = hash;
-    this.partitions = logs;
-    this.#partitioning = { count: logs.length, hash };
-    this.#ids = ids;
-    this.#directories = directories;
-    this.#strays = strays;
+    this.hash = partitioning.hash;
     this.#client = client;
-    this.#append = append;
-    this.#prepare = prepare;
+    this.#handleOf = handleOf;
+    this.#opened = opened;
+    this.#encoder = withNullWarning(codec, name, client);
+    this.#router = client.routers.sharedBy(name, partitioned?.id, partitioning);
+    this.#strays = partitioned?.compaction && new StrayDeletions({ name, logs: logs.map(({ log }) => log) }, client);
+    this.#addHandles();
+  }
+
+  get partitions(): readonly Commitlog<T>[] {
+    if (this.#partitions.length < this.#router.partitioning.count) this.#addHandles();
+    return this.#partitions;
   }
 
   partitionOf(key: Uint8Array | string): Commitlog<T> {
     return this.partitions[this.#numberOf(key)]!;
   }
 
-  append(value: T, options: KeyedAppendOptions): Promise<Appended & InPartition> {
+  append(value: T, options: KeyedAppendOptions): Promise<Placed> {
     try {
-      const key = options?.key;
-      const partition = this.#numberOf(key);
-      if (!this.#client.keyOrder.mustWait(this.name, key)) return this.#append(partition, value, options);
-      const write = this.#prepare(partition, value, options);
-      return withPartition(partition, this.#inOrder({ key, signal: options.signal, isDeletion: false }, write));
+      const key = requireKey(options?.key);
+      requireAppendOptions(options);
+      return this.#append(key, recordOf(this.#encoder, value, options, this.#nowMs), options);
     } catch (error) {
       return rejected(error);
     }
   }
 
-  delete(key: Uint8Array | string, options: DeleteOptions = {}): Promise<Appended & InPartition> {
+  appendBatch(given: readonly KeyedRecord<T>[], options: AppendBatchOptions = {}): Promise<readonly Placed[]> {
     try {
-      const partition = this.#numberOf(key);
-      const log = this.partitions[partition]!;
-      const strays = this.#strays;
-      if (strays === undefined) return withPartition(partition, log.delete(key, options));
-      requireOptions(options);
-      requireSignal(options.signal);
-      const record = { ...options, key: typeof key === 'string' ? key : Uint8Array.from(key) };
-      const deleted = this.#inOrder({ key, signal: options.signal, isDeletion: true }, async () => {
-        const appended = await log.delete(record.key, record);
-        const { warning } = await strays.delete(record, partition);
-        if (warning !== undefined) this.#client.components.warn?.(warning);
-        return appended;
-      });
-      return withPartition(partition, deleted);
+      requireBatchOptions(options);
+      if (options.expectedOffset !== undefined) {
+        throw invalidCall('expectedOffset belongs to one partition: use `partitionOf(key).appendBatch`');
+      }
+      const records = recordsOf(given, this.#encoder, this.#nowMs);
+      requireKeys(records);
+      const isAlone = (record: RecordInput): boolean =>
+        isDeletion(record) || this.#client.keyOrder.mustWait(this.name, record.key!);
+      if (this.#strays === undefined || !records.some(isAlone))
+        return this.#router.appendBatch(records, options.signal);
+      const writes = records.map((record) =>
+        isDeletion(record) ? this.#delete(record, options) : this.#append(record.key!, record, options),
+      );
+      return allWritten(writes, (places) => places);
+    } catch (error) {
+      return rejected(error);
+    }
+  }
+
+  delete(key: Uint8Array | string, options: DeleteOptions = {}): Promise<Placed> {
+    try {
+      requireKey(key);
+      requireAppendOptions(options);
+      const { headers, producerTimeMs } = options;
+      return this.#delete(tombstoneOf({ key, headers, producerTimeMs }, this.#nowMs), options);
     } catch (error) {
       return rejected(error);
     }
@@ -110,36 +122,106 @@ export class Partitions<T> implements PartitionedLog<T> {
     return (await this.#strays?.delete(options, this.#numberOf(options.key), append)) ?? { tombstones: 0 };
   }
 
-  #inOrder(what: Omit<KeyedWrite, 'log'>, write: () => Promise<Appended>): Promise<Appended> {
-    return this.#client.finishBeforeClose(this.#client.keyOrder.run({ ...what, log: this.name }, write));
+  producer(settings: ProducerSettings = {}): PartitionedProducer<T> {
+    const client = this.#client;
+    const how = senderSettingsOf(settings, client);
+    if (client.isClosed) throw closed('the log', { outcome: 'not-applied' });
+    const releases: (() => void)[] = [];
+    const router = new KeyRouter(this.#router.partitioning, (partition) => {
+      const { sender, release } = client.of(partitionName(this.name, partition)).openSender(settings.name, how);
+      releases.push(release);
+      return sender;
+    });
+    client.routers.add(router);
+    const onOver = (): void => {
+      client.routers.delete(router);
+      for (const release of releases) release();
+    };
+    const deleteStrays = (records: readonly RecordInput[]): Promise<unknown> =>
+      Promise.all(records.filter(isDeletion).map((tombstone) => this.#deleteStrays(tombstone)));
+    const sender = new PartitionSenders(
+      { pendingBytesMax: client.init.pendingBytesMax, isNamed: how.isNamed },
+      { router, deleteStrays: this.#strays && deleteStrays },
+    );
+    return new LogProducer(settings.name, { sender, codec: this.#encoder, clock: client.components.clock, onOver });
   }
 
   read(options: PartitionedReadOptions = {}): PartitionedReading<T> {
     this.#requireForAll(options);
-    const { offsets, lineages, limit, signal, follow = false } = options;
-    const readings = this.partitions.map((log, partition) => {
-      const offset = offsets?.[partition];
-      return log.read({
+    const { offsets = [], lineages, limit, signal, follow = false, consistency } = options;
+    const watch = new PartitionWatch(this.name, this.#opened, this.#client);
+    const read = (partition: number, isNew: boolean): Reading<T> => {
+      const { partitioning, logs } = watch.current;
+      if (logs.length > this.#opened.logs.length) this.#opened = watch.current;
+      this.#router.grown(partitioning);
+      const offset = offsets[partition];
+      // The read that has reached the offsets may not have known this partition.
+      const isUnknown =
+        offsets.length > 0 && countsOf(partitioning).some((count) => offsets.length <= count && count <= partition);
+      return this.partitions[partition]!.read({
         ...options,
-        logId: this.#ids[partition],
+        logId: logs[partition]!.id,
+        ...((isNew || isUnknown) && !('time' in Object(options.from)) && { from: 'start' }),
         ...(offset !== undefined && { from: { offset, lineage: lineages?.[partition] ?? undefined } }),
         // Node.js warns of a signal with many listeners.
         ...(signal instanceof AbortSignal && { signal: AbortSignal.any([signal]) }),
       });
-    });
-    return new PartitionsReading({ name: this.name, readings, follow, limit, signal });
+    };
+    return new PartitionsReading(
+      { name: this.name, follow, limit, signal, confirmsEnd: consistency !== 'committed' },
+      { watch, read, clock: this.#client.components.backgroundClock },
+    );
+  }
+
+  get #nowMs(): number {
+    return this.#client.components.clock.wallMs();
+  }
+
+  #addHandles(): void {
+    const { partitioning } = this.#router;
+    const handleOf = (at: number): Commitlog<T> =>
+      this.#handleOf(this.#client.of(partitionName(this.name, at)).useAsPartition(partitioning));
+    this.#partitions = Array.from({ length: partitioning.count }, (_, at) => this.#partitions[at] ?? handleOf(at));
+  }
+
+  #append(key: Uint8Array | string, record: RecordInput, options: AppendBatchOptions): Promise<Placed> {
+    if (this.#client.keyOrder.mustWait(this.name, key)) return this.#inOrder(record, options, false);
+    return this.#router.append(key, record, options.expectedOffset, options.signal);
+  }
+
+  #delete(tombstone: RecordInput, options: AppendBatchOptions): Promise<Placed> {
+    return this.#strays ? this.#inOrder(tombstone, options, true) : this.#append(tombstone.key!, tombstone, options);
+  }
+
+  /** Writes after the earlier deletions of the key have reached all partitions. */
+  #inOrder(given: RecordInput, { expectedOffset, signal }: AppendBatchOptions, deletes: boolean): Promise<Placed> {
+    // The program may change the bytes meanwhile.
+    const record = copyOfRecord(given);
+    const key = record.key!;
+    const write = async (): Promise<Placed> => {
+      const placed = await this.#router.append(key, record, expectedOffset, signal);
+      if (deletes) await this.#deleteStrays(record, signal);
+      return placed;
+    };
+    const client = this.#client;
+    const written = client.finishBeforeClose(
+      client.keyOrder.run({ log: this.name, key, signal, isDeletion: deletes }, write),
+    );
+    // Avoid an unhandled rejection when no caller awaits this promise.
+    written.catch(() => {});
+    return written;
+  }
+
+  async #deleteStrays({ key, headers, time }: RecordInput, signal?: AbortSignal): Promise<void> {
+    const options = { key: key!, headers, producerTimeMs: time, signal } as KeyedAppendOptions;
+    const { warning } = await this.deleteStray(options);
+    if (warning !== undefined) this.#client.components.warn?.(warning);
   }
 
   #numberOf(key: Uint8Array | string): number {
-    if (typeof key !== 'string' && !(key instanceof Uint8Array)) {
-      throw invalidCall(`key: expected text or bytes, which select the partition, got ${String(key)}`);
-    }
-    const partition = partitionOf(key, this.#partitioning);
-    // The results of `partitioned` share their producers, which check only the latest one.
-    const { count, hash } = this.#directories[partition]!.partitioning!;
-    if (count === this.partitions.length && hash === this.hash) return partition;
-    const message = `"${this.name}" now has ${count} partitions by ${hash}: call \`partitioned\` again`;
-    throw new CommitlogError('LOG_NOT_FOUND', message, { outcome: 'not-applied' });
+    const { partitioning, end } = this.#router;
+    if (end?.code === 'LOG_NOT_FOUND') throw end;
+    return partitionOf(requireKey(key), partitioning);
   }
 
   /** Refuses options that make sense for only one log. */
@@ -159,11 +241,4 @@ export class Partitions<T> implements PartitionedLog<T> {
     if (Array.isArray(offsets) && offsets.length <= count && offsets.every(isValid)) return;
     throw invalidCall(`offsets: expected a list of up to ${count} offsets, by partition, got ${inspect(offsets)}`);
   }
-}
-
-function withPartition(partition: number, write: Promise<Appended>): Promise<Appended & InPartition> {
-  const written = write.then((appended) => ({ ...appended, partition }));
-  // Avoid an unhandled rejection when no caller awaits this promise.
-  written.catch(() => {});
-  return written;
 }

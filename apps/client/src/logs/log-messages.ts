@@ -8,8 +8,10 @@ import { invalid } from '../failures.js';
 import type {
   CompactionRun,
   CompactionStatus,
+  LogChange,
   LogDescription,
   LogFork,
+  LogPartition,
   LogSettings,
   LogState,
   NameOptions,
@@ -34,7 +36,7 @@ export function forceOf({ force }: NameOptions): boolean | undefined {
 }
 
 /** Checks the result of a function. Its `maxAge` replaces a `maxAgeMs` copied from the log. */
-export function returnedSettings(settings: LogSettings): LogSettings {
+export function returnedSettings(settings: LogChange): LogChange {
   if (settings instanceof Promise) throw invalid('expected settings, got a promise: use a function that is not async');
   if (settings?.retention?.maxAge === undefined) return settings;
   const { maxAgeMs: _, ...retention } = settings.retention;
@@ -165,7 +167,15 @@ export function described(log: logsV1.LogDescription | undefined): LogDescriptio
     ...(log.forks && { forks: log.forks }),
     ...(deleteTimeMs !== undefined && { deleteTimeMs: Number(deleteTimeMs) }),
     ...(deadLettersOf !== undefined && { deadLettersOf }),
-    ...(partition !== undefined && { partition: { ...partition, hash: partition.hash as PartitionHash } }),
+    ...(partition !== undefined && { partition: placeOf(partition) }),
+  };
+}
+
+function placeOf({ hash, growth, ...place }: logsV1.LogPartition): LogPartition {
+  return {
+    ...place,
+    hash: hash as PartitionHash,
+    ...(growth && { generationEnds: growth.generationEnds.map(Number) }),
   };
 }
 
@@ -174,6 +184,7 @@ export function describedPartitioned(log: logsV1.PartitionedLogDescription | und
   const { name, id, partitions, hash, replicas, retention, contentType, createTimeMs, deleteTimeMs } = log;
   return {
     ...{ name, id, replicas, contentType, partitions, hash: hash as PartitionHash },
+    ...(log.growth && { earlierPartitions: log.growth.earlierCounts }),
     state: deleteTimeMs === undefined ? 'active' : 'deleted',
     ...(log.forks && { forks: log.forks }),
     retention: retentionOf(retention),

@@ -11,9 +11,9 @@ import type {
   CompactOptions,
   DeletedLog,
   ListOptions,
+  LogChange,
   LogDescription,
   LogDetails,
-  LogSettings,
   Logs,
   NameOptions,
   NewLogSettings,
@@ -22,6 +22,7 @@ import { optionsCheck, requireOptions } from '../public/options.js';
 import { requireSettings } from '../public/settings.js';
 import type { Token, TokenSettings } from '../public/tokens.js';
 import { compactLogs } from './compaction-runs.js';
+import { grow, type PlannedChange, requireGrowth } from './growth.js';
 import { type LogKind, type LogsService, partitionedLogs, plainLogs } from './log-kinds.js';
 import {
   compactionStatusOf,
@@ -107,8 +108,9 @@ export class LogsClient implements Logs {
 
   async change(name: string, settings: Parameters<Logs['change']>[1]): Promise<LogDescription> {
     this.#scope.components.unknownOptions?.check('logs.change', settings);
-    const requestOf = (wanted: LogSettings): logsV1.ChangeLogRequest => {
+    const requestOf = (wanted: LogChange): logsV1.ChangeLogRequest => {
       requireSettings(wanted, "{ retention: { maxAge: '30d' } }");
+      requireGrowth(wanted);
       const { compact } = wanted;
       const enablesCompaction = typeof compact === 'boolean' ? compact : compact?.enable;
       return { log: named(name), ...wireSettings(wanted), enablesCompaction };
@@ -116,19 +118,22 @@ export class LogsClient implements Logs {
     const describe = this.#describer(name);
     // Refuse wrong arguments before the first call.
     requestOf(typeof settings === 'function' ? {} : settings);
-    const readCondition = async (how: CallTimeout): Promise<{ kind: LogKind; request: logsV1.ChangeLogRequest }> => {
+    const readCondition = async (how: CallTimeout): Promise<PlannedChange> => {
       const { kind, log, revision } = await describe(how);
       const wanted = typeof settings === 'function' ? returnedSettings(settings(log)) : settings;
       const request = { ...requestOf(wanted), unchangedSince: revision };
       if (wanted.compact === false && log.compaction !== undefined) {
         throw invalid(`compact: "${name}" is compacted, which cannot be turned off. A long minAge keeps its records`);
       }
-      return { kind, request };
+      const { partitions = log.partitions, unordered = false, dryRun = false } = wanted;
+      if (partitions === log.partitions) return { kind, request };
+      return { kind, request, growth: { name, id: log.id, partitions: partitions!, unordered, dryRun } };
     };
     return await this.#call(
-      (client, how, { kind, request }) => {
+      async (client, how, { kind, request, growth }) => {
+        if (growth !== undefined) return await grow(client, { growth, request }, how);
         const changed = kind.change(client, request, how);
-        return request.enablesCompaction ? requireEnabledCompaction(changed) : changed;
+        return await (request.enablesCompaction ? requireEnabledCompaction(changed) : changed);
       },
       { readCondition },
     );

@@ -4,7 +4,8 @@ import {
   ApiError,
   isPartitionHash,
   type logsV1,
-  type PartitionHash,
+  type Partitioning,
+  partitioningOf,
   partitionName,
   partitionsMax,
 } from '@commitlog/api/client';
@@ -22,7 +23,9 @@ import { forceOf, named, requireCompaction, wireSettings } from './log-messages.
 export interface OpenPartitions {
   /** Absent if the partitions are ordinary logs. */
   readonly partitioned?: logsV1.PartitionedLogDescription | undefined;
-  readonly hash: PartitionHash;
+  readonly partitioning: Partitioning;
+  /** By partition: where each earlier generation ends in it, as far as that is decided. */
+  readonly generationEnds: readonly (readonly number[])[];
   readonly logs: readonly logsV1.LogDescription[];
 }
 
@@ -61,14 +64,14 @@ export async function openPartitioned(scope: LogScope, name: string): Promise<Op
   const request = { name: named(name) };
   const call = (how: CallTimeout) => scope.logs.describePartitionedLog(request, how);
   const feature = 'open a partitioned log without its number of partitions';
-  return whole(name, await askAnyServer(scope, call, { feature, isShortRead: true }));
+  return wholePartitions(name, await askAnyServer(scope, call, { feature, isShortRead: true }));
 }
 
 /** As {@link openPartitioned}, but returns `undefined` if no partitioned log has this name. */
 export async function findPartitioned(scope: LogScope, name: string): Promise<OpenPartitions | undefined> {
   const call = (how: CallTimeout) => describePartitioned(scope, name, how);
   const found = await askAnyServer(scope, call, { feature: 'find logs', isShortRead: true });
-  return found && whole(name, found);
+  return found && wholePartitions(name, found);
 }
 
 export async function adoptPartitions(
@@ -103,7 +106,7 @@ export function isMissingOrDenied(error: unknown): error is ApiError {
   return error instanceof ApiError && (error.code === 'LOG_NOT_FOUND' || error.code === 'PERMISSION_DENIED');
 }
 
-function whole(name: string, response: logsV1.DescribePartitionedLogResponse): OpenPartitions {
+export function wholePartitions(name: string, response: logsV1.DescribePartitionedLogResponse): OpenPartitions {
   const [first, ...others] = response.missing;
   if (first === undefined) return opened(response);
   throw partitionMissing(name, first, others.length);
@@ -115,13 +118,15 @@ export function partitionMissing(name: string, first: number, others = 0): Commi
   return new CommitlogError('LOG_NOT_FOUND', message, { partition: first });
 }
 
-function opened({ partitioned, logs }: Omit<OpenPartitions, 'hash'>): OpenPartitions {
+function opened({ partitioned, logs }: Pick<OpenPartitions, 'partitioned' | 'logs'>): OpenPartitions {
   const hash = partitioned?.hash ?? 'crc32';
-  if (isPartitionHash(hash)) return { partitioned, hash, logs };
+  const counts = [...(partitioned?.growth?.earlierCounts ?? []), logs.length];
+  const generationEnds = logs.map(({ partition }) => partition?.growth?.generationEnds.map(Number) ?? []);
+  if (isPartitionHash(hash)) return { partitioned, logs, partitioning: partitioningOf(counts, hash), generationEnds };
   throw new CommitlogError('UNSUPPORTED', `this client does not know the hash ${inspect(hash)} of the log: upgrade it`);
 }
 
-function requirePartitioning(partitions: number, settings: PartitionedLogSettings): void {
+export function requirePartitioning(partitions: number, settings: PartitionedLogSettings): void {
   if (!(Number.isSafeInteger(partitions) && partitions >= 1 && partitions <= partitionsMax)) {
     throw invalid(`partitions: expected a whole number from 1 to ${partitionsMax}, got ${inspect(partitions)}`);
   }

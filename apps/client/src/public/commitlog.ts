@@ -4,7 +4,7 @@ import type { Codec } from './codec.js';
 import type { Consumer, ConsumerSettings } from './consumer.js';
 import type { Groups } from './groups.js';
 import type { Logs, PartitionedLogSettings, PartitionHash } from './logs.js';
-import type { Producer, ProducerSettings } from './producer.js';
+import type { KeyedRecord, PartitionedProducer, Producer, ProducerSettings } from './producer.js';
 import type { InPartition, PartitionedReading, PartitionedReadOptions, Reading, ReadOptions } from './reading.js';
 import type {
   AppendBatchOptions,
@@ -206,10 +206,10 @@ export interface PartitionedLog<T> {
   /** For example `orders`, with the partitions `orders/0`, `orders/1` and so on. */
   readonly name: string;
   readonly hash: PartitionHash;
-  /** The logs, in the order of their numbers. */
+  /** The logs, in the order of their numbers. Appends and reads find those that are added later. */
   readonly partitions: readonly Commitlog<T>[];
 
-  /** The log that has the records with this key. */
+  /** The log that gets the records with this key. After a growth, earlier ones may be in another. */
   partitionOf(key: Uint8Array | string): Commitlog<T>;
 
   /**
@@ -218,6 +218,20 @@ export interface PartitionedLog<T> {
    * @throws CommitlogError (rejected) as {@link Commitlog.append} does
    */
   append(value: T, options: KeyedAppendOptions): Promise<Appended & InPartition>;
+
+  /**
+   * Appends each record to the partition of its key. The records of a key keep their order. It is
+   * not atomic: if only some records are appended, the error has the outcome `unknown`.
+   *
+   * @returns the position of each record
+   */
+  appendBatch(
+    records: readonly KeyedRecord<T>[],
+    options?: Pick<AppendOptions, 'signal'>,
+  ): Promise<readonly (Appended & InPartition)[]>;
+
+  /** For a stream of records, with backpressure. */
+  producer(settings?: ProducerSettings): PartitionedProducer<T>;
 
   /**
    * Appends a tombstone to the partition of its key, as {@link Commitlog.delete} does. In a

@@ -120,7 +120,7 @@ export interface AdoptOptions {
   readonly hash?: PartitionHash;
 }
 
-/** The place of a log in a partitioned log. All fields but `index` describe the latter. */
+/** The place of a log in a partitioned log. `name` and `id` are those of the latter. */
 export interface LogPartition {
   readonly name: string;
   readonly id: string;
@@ -128,6 +128,23 @@ export interface LogPartition {
   readonly index: number;
   readonly partitions: number;
   readonly hash: PartitionHash;
+  /**
+   * Only after a growth. For each of `earlierPartitions`: the offset at which the records end that
+   * this number has sent here. The last ones are missing until a quorum has confirmed the growth.
+   */
+  readonly generationEnds?: readonly number[];
+}
+
+export interface LogChange extends LogSettings {
+  /**
+   * Adds partitions to a partitioned log: a multiple of the present number, up to 1,024. A running
+   * `read` or table of an earlier SDK misses the new partitions, so upgrade those programs first.
+   */
+  readonly partitions?: number | undefined;
+  /** Allows any higher number. Consumers can then get a key's new records before earlier ones. */
+  readonly unordered?: boolean | undefined;
+  /** @internal Only checks that the log can get these partitions. */
+  readonly dryRun?: boolean | undefined;
 }
 
 /** Settings of a log. */
@@ -182,6 +199,8 @@ export interface LogDescription {
   readonly deadLettersOf?: string;
   /** Only for a partitioned log: the number of its partitions. */
   readonly partitions?: number;
+  /** Only for a partitioned log that has grown: its former numbers of partitions, oldest first. */
+  readonly earlierPartitions?: readonly number[];
   /** Only for a partitioned log. */
   readonly hash?: PartitionHash;
   /** Only for a partition. */
@@ -249,7 +268,7 @@ export interface Logs {
    * again if the log changes meanwhile, possibly with its own result. So it must not compute
    * relative values, such as half of a limit.
    */
-  change(name: string, settings: LogSettings | ((log: LogDescription) => LogSettings)): Promise<LogDescription>;
+  change(name: string, settings: LogChange | ((log: LogDescription) => LogChange)): Promise<LogDescription>;
   /**
    * Removes the oldest records of a log, on all of its servers.
    *

@@ -1,3 +1,4 @@
+import type { InPartition } from './reading.js';
 import type { Appended, AppendedBatch, NewRecord, RecordOptions, Tombstone } from './record.js';
 
 export interface ProducerSettings {
@@ -79,4 +80,21 @@ export interface Producer<T> {
    */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
+}
+
+/** A record for a partitioned log. */
+export type KeyedRecord<T> = (NewRecord<T> & { readonly key: Uint8Array | string }) | Tombstone;
+
+/**
+ * A {@link Producer} for all partitions of a log. The records of each key are in order, without a
+ * gap. The first failure ends the producer, and may stop the partitions at different records.
+ * `pendingBytesMax` applies to all partitions together.
+ */
+export interface PartitionedProducer<T> extends Omit<Producer<T>, 'append' | 'appendBatch' | 'flush' | 'writable'> {
+  append(value: T, options: RecordOptions & { readonly key: Uint8Array | string }): Promise<Appended & InPartition>;
+  /** As `PartitionedLog.appendBatch`. */
+  appendBatch(records: readonly KeyedRecord<T>[]): Promise<readonly (Appended & InPartition)[]>;
+  flush(): Promise<(Appended & InPartition) | undefined>;
+  /** @internal Ends the producer at once. */
+  abort(reason: unknown): void;
 }

@@ -119,6 +119,9 @@ export interface Reading<T> extends AsyncIterable<LogRecord<T>> {
    */
   readonly saveError?: CommitlogError | undefined;
 
+  /** @internal As `nextOffset`, but also before a read from a time has found a record. */
+  readonly passedOffset?: number | undefined;
+
   /** Ends the read. A pending `next()` resolves as done. */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
@@ -135,15 +138,18 @@ export interface PartitionedReadOptions
   extends Pick<ReadOptions, 'cursor' | 'follow' | 'limit' | 'consistency' | 'signal'> {
   /** Where to begin in each partition. Default `'start'`. */
   readonly from?: Exclude<ReadFrom, { readonly offset: number }>;
-  /** The first offset to read, by partition. Partitions without one begin at `from`. */
+  /**
+   * The first offset to read, by partition. Partitions without one begin at `from`, or at their
+   * start if a growth has added them after the last one in this list.
+   */
   readonly offsets?: readonly (number | undefined)[];
   /** With `offsets`: those of the read that has reached them. Fails if a partition went back. */
   readonly lineages?: readonly (string | undefined | null)[] | undefined;
 }
 
 /**
- * Reads all partitions, each as a {@link Reading} does. Records of different partitions have no
- * order. If one partition fails, the read throws an error with its number as `partition`.
+ * Reads all partitions, each as a {@link Reading} does. It includes those that are added meanwhile.
+ * Different keys have no order. If a partition fails, the error has its number as `partition`.
  */
 export interface PartitionedReading<T>
   extends AsyncIterable<LogRecord<T> & InPartition>,

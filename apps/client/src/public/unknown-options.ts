@@ -6,7 +6,7 @@ import type {
   AdoptOptions,
   CompactOptions,
   ListOptions,
-  LogSettings,
+  LogChange,
   Logs,
   NewLogSettings,
   PartitionedLogSettings,
@@ -28,7 +28,7 @@ interface OptionsOf {
   readonly partitioned: PartitionedLogSettings;
   readonly table: TableOptions<unknown>;
   readonly 'logs.create': NewLogSettings;
-  readonly 'logs.change': LogSettings;
+  readonly 'logs.change': LogChange;
   readonly 'logs.compact': CompactOptions;
   readonly 'logs.adopt': AdoptOptions;
   readonly 'logs.list': ListOptions;
@@ -98,7 +98,7 @@ const known: { readonly [Call in keyof OptionsOf]: Record<keyof NonNullable<Opti
     hash: true,
     force: true,
   },
-  'logs.change': { replicas: true, retention: true, compact: true },
+  'logs.change': { replicas: true, retention: true, compact: true, partitions: true, unordered: true, dryRun: true },
   'logs.compact': { signal: true, onProgress: true },
   'logs.adopt': { partitions: true, hash: true },
   'logs.list': { prefix: true, deleted: true, forkSources: true, partitioned: true },

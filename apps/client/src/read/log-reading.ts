@@ -44,8 +44,12 @@ export class LogReading<T> implements Reading<T> {
     return this.#nextOffset ?? this.#stream.nextOffset;
   }
 
+  get passedOffset(): number | undefined {
+    return this.nextOffset ?? this.#stream.skippedOffset;
+  }
+
   get lag(): number | undefined {
-    const nextOffset = this.nextOffset ?? this.#stream.skippedOffset;
+    const nextOffset = this.passedOffset;
     const { endOffset } = this.#stream;
     return nextOffset === undefined || endOffset === undefined ? undefined : Math.max(0, endOffset - nextOffset);
   }

@@ -1,39 +1,62 @@
+import { type Clock, sleep } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { aborted, invalid } from '../failures.js';
+import type { PartitionWatch } from '../logs/partition-watch.js';
 import type { InPartition, PartitionedReading, Reading } from '../public/reading.js';
 import type { LogRecord, RecordBatch } from '../public/record.js';
 import { Changes } from '../waiting/changes.js';
+import { PartitionOrder } from './partition-order.js';
 
-export interface PartitionsReadingInit<T> {
+export interface PartitionsReadingInit {
   /** Name of the partitioned log. */
   readonly name: string;
-  /** One for each partition. None has started. */
-  readonly readings: readonly Reading<T>[];
+  /** Whether the read fails if it cannot make sure that it has seen all partitions. */
+  readonly confirmsEnd: boolean;
   readonly follow: boolean;
   readonly limit: number | undefined;
   readonly signal: AbortSignal | undefined;
 }
 
+export interface PartitionsReadingComponents<T> {
+  readonly watch: Pick<PartitionWatch, 'current' | 'tryRefresh' | 'refresh' | 'follow'>;
+  /** Returns a read that has not started. @param isNew all its records are newer than this read */
+  readonly read: (partition: number, isNew: boolean) => Reading<T>;
+  readonly clock: Clock;
+}
+
+/** How often partitions that wait for others look at those. An empty response gives no item. */
+const checkEveryMs = 20;
 /** Number of partitions that a read without `follow` reads at a time. Limits its memory. */
 const openMax = 32;
 
 /** Merges the reads of all partitions. Those with records take turns. */
 export class PartitionsReading<T> implements PartitionedReading<T> {
-  readonly #init: PartitionsReadingInit<T>;
+  readonly #init: PartitionsReadingInit;
+  readonly #with: PartitionsReadingComponents<T>;
+  /** One for each partition. */
+  readonly #readings: Reading<T>[] = [];
+  readonly #order = new PartitionOrder();
+  /** By partition, as of the last check. Infinite once its read has ended. */
+  readonly #passedOffsets: number[] = [];
   readonly #changes = new Changes();
+  readonly #stop = new AbortController();
+  #failure: CommitlogError | undefined;
   #isTaken = false;
+  #isChecking = false;
   #closing: Promise<unknown> | undefined;
 
-  constructor(init: PartitionsReadingInit<T>) {
+  constructor(init: PartitionsReadingInit, components: PartitionsReadingComponents<T>) {
     this.#init = init;
+    this.#with = components;
+    this.#addPartitions(false);
   }
 
   get lineages(): readonly (string | undefined)[] {
-    return this.#init.readings.map(({ lineage }) => lineage);
+    return this.#readings.map(({ lineage }) => lineage);
   }
 
   get saveError(): CommitlogError | undefined {
-    return this.#init.readings.find(({ saveError }) => saveError !== undefined)?.saveError;
+    return this.#readings.find(({ saveError }) => saveError !== undefined)?.saveError;
   }
 
   [Symbol.asyncIterator](): AsyncIterator<LogRecord<T> & InPartition, undefined> {
@@ -48,7 +71,8 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
   }
 
   async close(): Promise<void> {
-    this.#closing ??= Promise.all(this.#init.readings.map((reading) => reading.close()));
+    this.#stop.abort();
+    this.#closing ??= Promise.all(this.#readings.map((reading) => reading.close()));
     this.#changes.notify();
     await this.#closing;
   }
@@ -62,7 +86,7 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
   ): AsyncIterator<I & InPartition, undefined> {
     if (this.#isTaken) throw invalid('a read can be iterated only once: start another one');
     this.#isTaken = true;
-    const items = this.#merged(this.#init.readings.map((reading) => itemsOf(reading)[Symbol.asyncIterator]()));
+    const items = this.#merged(itemsOf);
     return {
       next: () => {
         const next = items.next();
@@ -79,13 +103,15 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
   }
 
   async *#merged<I extends object>(
-    sources: readonly AsyncIterator<I>[],
+    itemsOf: (reading: Reading<T>) => AsyncIterable<I>,
   ): AsyncGenerator<I & InPartition, undefined, undefined> {
     const { follow, limit = Number.POSITIVE_INFINITY, signal } = this.#init;
     /** At most one answer for each partition, in the order of their arrival. */
     const answers: { readonly partition: number; readonly next: Promise<IteratorResult<I>> }[] = [];
+    const sources: AsyncIterator<I>[] = [];
     const ask = (partition: number): void => {
-      const next = sources[partition]!.next();
+      sources[partition] ??= itemsOf(this.#readings[partition]!)[Symbol.asyncIterator]();
+      const next = sources[partition].next();
       const arrived = (): void => {
         answers.push({ partition, next });
         this.#changes.notify();
@@ -93,15 +119,29 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
       next.then(arrived, arrived);
     };
     try {
-      for (let started = 0, ended = 0, count = 0; ended < sources.length && count < limit; ) {
-        for (; started < sources.length && (follow || started < ended + openMax); started += 1) ask(started);
-        while (answers.length === 0 && this.#closing === undefined) await this.#changes.next();
-        if (this.#closing !== undefined) break;
+      let isConfirmed = await this.#begin();
+      for (let open = 0, count = 0; count < limit && this.#closing === undefined; ) {
+        const { ready } = this.#order;
+        for (; ready.length > 0 && (follow || open < openMax); open += 1) ask(ready.shift()!);
+        if (this.#failure !== undefined) throw this.#failure;
+        if (open === 0 && isConfirmed) break;
+        if (open === 0) {
+          await this.#with.watch.refresh();
+          this.#addPartitions(false);
+          isConfirmed = true;
+          continue;
+        }
+        if (answers.length === 0) {
+          await this.#changes.next();
+          continue;
+        }
         if (signal?.aborted) throw aborted(signal);
         const { partition, next } = answers.shift()!;
         const { done, value } = await next.catch((cause: CommitlogError) => this.#failed(partition, cause));
         if (done) {
-          ended += 1;
+          open -= 1;
+          this.#passedOffsets[partition] = Number.POSITIVE_INFINITY;
+          this.#addPartitions(true);
           continue;
         }
         yield Object.assign(value, { partition });
@@ -114,6 +154,49 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
     }
     return undefined;
   }
+
+  /** Finds the partitions that the handle does not know yet. @returns whether that is enough */
+  async #begin(): Promise<boolean> {
+    const { watch } = this.#with;
+    const { signal } = this.#stop;
+    const refreshed = watch.tryRefresh(signal).then((isAnswered) => {
+      this.#addPartitions(false);
+      return isAnswered;
+    });
+    // Otherwise a partition could end before the last records of a key that continues in another.
+    if (!this.#init.follow) return (await refreshed) || !this.#init.confirmsEnd;
+    const following = { signal, isWaiting: () => this.#order.isWaiting, onChange: () => this.#addPartitions(true) };
+    refreshed.then(() => watch.follow(following)).catch(this.#fail);
+    return true;
+  }
+
+  #addPartitions(areNew: boolean): void {
+    if (this.#stop.signal.aborted) return;
+    const { watch, read } = this.#with;
+    while (this.#readings.length < watch.current.logs.length) this.#readings.push(read(this.#readings.length, areNew));
+    this.#order.update(watch.current, this.#passedOffsets);
+    this.#changes.notify();
+    if (this.#isTaken && !this.#isChecking) this.#checkWhileWaiting().catch(this.#fail);
+  }
+
+  /** In a timer, each item that a read has passed is among the answers, or was returned. */
+  async #checkWhileWaiting(): Promise<void> {
+    const { signal } = this.#stop;
+    this.#isChecking = true;
+    while (this.#order.isWaiting && !signal.aborted) {
+      await sleep(checkEveryMs, this.#with.clock, signal);
+      for (const [partition, { passedOffset = 0 }] of this.#readings.entries()) {
+        this.#passedOffsets[partition] = Math.max(this.#passedOffsets[partition] ?? 0, passedOffset);
+      }
+      this.#addPartitions(true);
+    }
+    this.#isChecking = false;
+  }
+
+  readonly #fail = (error: CommitlogError): void => {
+    this.#failure ??= error;
+    this.#changes.notify();
+  };
 
   #failed(partition: number, cause: CommitlogError): never {
     const { code, message, retryable, offset, start, end, logWentBack } = cause;

@@ -12,7 +12,7 @@ import { Backoff } from '../waiting/backoff.js';
 import { Changes } from '../waiting/changes.js';
 import { ChangeFeed, type RowChange } from './change-feed.js';
 import { bytesOfKey, bytesOfRow, type Row } from './rows.js';
-import type { TableLogs } from './table-logs.js';
+import type { TableLogs, Written } from './table-logs.js';
 import { TableSource } from './table-source.js';
 
 export interface LogTableSettings<T> {
@@ -169,6 +169,7 @@ export class LogTable<T> implements Table<T> {
         ...{ clock, random },
         onChange: (change) => this.#report(change),
         onProgress: () => this.#progressed(source),
+        onOutdated: () => void this.#loadAgain(),
         onError: (error) => {
           // After other errors, a partition that is shown tries again by itself.
           if (source !== this.#shown || error.code === 'LOG_NOT_FOUND') void this.#openAgain(error);
@@ -184,6 +185,10 @@ export class LogTable<T> implements Table<T> {
   async #openAgain(error: CommitlogError): Promise<void> {
     if (this.#shown === undefined) return this.#finish(error);
     this.#lost = error;
+    await this.#loadAgain();
+  }
+
+  async #loadAgain(): Promise<void> {
     this.#newest!.stop();
     await sleep(this.#backoff.nextMs(), this.#with.clock, this.#stop.signal);
     if (this.#end === undefined) await this.#open();
@@ -219,24 +224,27 @@ export class LogTable<T> implements Table<T> {
         throw invalidCall(`key: ${shownKey(key)} has an unpaired surrogate, which UTF-8 cannot represent`);
       const { clock } = this.#with;
       const source = this.#newest!;
-      const home = source.logs.partitionOf(bytes);
-      await this.#append(home, encode(bytes, clock.wallMs()));
+      const { partition: home, ...place } = await source.logs.append(encode(bytes, clock.wallMs()));
+      await this.#untilRead(home, place);
+      // After a growth, a later write of the key may be in its next partition.
+      const homes = source.generations.homesOf(bytes);
+      const kept = [home, ...homes.slice(homes.indexOf(home))];
       // A producer with another partitioner has written the key elsewhere. That value would hide
       // this one if its leader's clock is ahead, and return when this one is deleted.
-      const others = (source.shown?.allOf(key) ?? []).filter(({ partition }) => partition !== home);
+      const others = (source.shown?.allOf(key) ?? []).filter(({ partition }) => !kept.includes(partition));
       if (source !== this.#newest) return;
-      await Promise.all(
-        others.map(({ partition }) => this.#append(partition, tombstoneOf({ key: bytes }, clock.wallMs()))),
-      );
+      const tombstone = tombstoneOf({ key: bytes }, clock.wallMs());
+      const deleteIn = async ({ partition }: Row): Promise<void> =>
+        this.#untilRead(partition, await source.logs.logs[partition]!.append(tombstone));
+      await Promise.all(others.map(deleteIn));
     })();
     // As for an append, a failure that the program does not await does not end the process.
     written.catch(() => {});
     return written;
   }
 
-  /** Appends a record, and waits until the table has read it or is closed. */
-  async #append(partition: number, record: RecordInput): Promise<void> {
-    const { offset, logId } = await this.#newest!.logs.logs[partition]!.append(record);
+  /** Waits until the table has read a record, or is closed. */
+  async #untilRead(partition: number, { offset, logId }: Written): Promise<void> {
     const isRead = (): boolean => {
       const shown = this.#shown!.partitions[partition];
       // The append goes to a new log with the name even before the table knows of it.

@@ -1,9 +1,11 @@
 import type { CompactionView, RecordInput } from '@commitlog/record';
+import type { Following } from '../logs/partition-watch.js';
+import type { OpenPartitions } from '../logs/partitions-client.js';
 import type { StoredBatch } from '../read/stream.js';
 
 /** What a table needs from the cluster. All methods fail with a `CommitlogError`. */
 export interface TableLogs {
-  /** Opens the logs that have the table's name now, and closes those of the previous call. */
+  /** Opens the logs that have the table's name now, and closes others. */
   open(): Promise<OpenLogs>;
   /** Calls `end` when the client is closed. */
   onDisconnected(end: () => void): void;
@@ -14,15 +16,27 @@ export interface TableLogs {
 export interface OpenLogs {
   /** One log, or the partitions of a partitioned log in order. */
   readonly logs: readonly TableLog[];
-  /** The partition that appends with this key go to. */
-  partitionOf(key: Uint8Array): number;
+  /** Only for a partitioned log. */
+  readonly layout?: TableLayout;
+  /** Appends to the partition of the record's key. That may be a new one, after those in `logs`. */
+  append(record: RecordInput): Promise<Written & { readonly partition: number }>;
+  /** Reports the logs again when their layout may have changed, until the signal is aborted. */
+  follow?(how: Omit<Following, 'onChange'> & { readonly onChange: (logs: OpenLogs) => void }): Promise<void>;
+}
+
+export type TableLayout = Pick<OpenPartitions, 'partitioning' | 'generationEnds'>;
+
+export interface Written {
+  readonly offset: number;
+  /** The id of the log that has got the record, unless that is `default`. */
+  readonly logId: string | undefined;
 }
 
 export interface TableLog {
   /** Without `follow`, the read includes all records that were committed when it began. */
   read(how: TableRead): TableBatches;
-  /** @returns also the id of the log that has got the record, unless that is `default` */
-  append(record: RecordInput): Promise<{ readonly offset: number; readonly logId: string | undefined }>;
+  /** Also takes a key that belongs to another partition. */
+  append(record: RecordInput): Promise<Written>;
 }
 
 export interface TableRead {

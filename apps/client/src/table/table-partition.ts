@@ -4,6 +4,7 @@ import { CommitlogError } from '../errors.js';
 import { wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
 import { Backoff } from '../waiting/backoff.js';
+import type { Generations } from './generations.js';
 import { bytesOfRow, keyOf, type Row } from './rows.js';
 import type { TableBatches, TableLog, TableRead } from './table-logs.js';
 
@@ -13,6 +14,11 @@ export interface TablePartitionComponents {
   readonly random: Random;
   /** Whether the partition may keep this size of rows that later records may replace or delete. */
   readonly hasRoomFor: (bytes: number) => boolean;
+  readonly generations: Pick<Generations, 'hasGrown' | 'turnOf' | 'reached'>;
+  /** Only in a log that has grown: a record was applied. */
+  readonly onRecord: (key: Buffer, offset: number) => void;
+  /** Only in such a log: all partitions must load again, because they replace each other's rows. */
+  readonly onOutdated: () => void;
   /** The row of a key in `rows` has changed. */
   readonly onChange: (key: string) => void;
   /** A batch was read, or the partition has caught up. @param addedBytes may be negative */
@@ -77,7 +83,23 @@ export class TablePartition {
     return this.#fold.currentBytes;
   }
 
-  start(): void {
+  /** The row of a key among the records so far, also while the partition loads. */
+  rowOf(key: string): Row | undefined {
+    return this.#fold.rows.get(key);
+  }
+
+  /** A record in another partition has replaced a row. @returns the bytes that this frees */
+  drop(key: string): number {
+    const fold = this.#fold;
+    const bytes = bytesOfRow(key, fold.rows.get(key));
+    this.#put(key, undefined);
+    fold.currentBytes = Math.min(fold.currentBytes, fold.bytes);
+    return bytes;
+  }
+
+  /** @param isShown shows each record at once: the partition continues rows that are shown */
+  start(isShown = false): void {
+    if (isShown) this.#shown = this.#fold;
     void this.#run();
   }
 
@@ -127,8 +149,10 @@ export class TablePartition {
   /** Returns early if the log must be loaded again, and with `full` if rows must be dropped. */
   async #read({ follow }: { readonly follow: boolean }): Promise<'full' | undefined> {
     const fold = this.#fold;
+    const { generations } = this.#with;
     const batches = this.#batchesFrom(fold.next, follow);
     for await (const batch of batches) {
+      if (generations.hasGrown) await generations.turnOf(this.#index, batch.firstOffset, this.#stop.signal);
       if (this.#stop.signal.aborted) return undefined;
       this.logId ??= batches.logId;
       const view = batches.compaction;
@@ -140,6 +164,7 @@ export class TablePartition {
       this.#trim(batches.trimmedOffset);
       this.#apply(batch);
       fold.next = { offset: batch.nextOffset, lineage: batches.lineage };
+      generations.reached(this.#index, batch.nextOffset);
       const isAtEnd = batch.nextOffset === batches.endOffset;
       fold.currentBytes = isAtEnd ? fold.bytes : Math.min(fold.currentBytes, fold.bytes);
       this.#with.onProgress(fold.bytes - bytesBefore);
@@ -193,6 +218,7 @@ export class TablePartition {
         ? undefined
         : { partition, offset, timeMs, value: record.value.toString('latin1') };
       this.#put(keyOf(key), row);
+      if (this.#with.generations.hasGrown) this.#with.onRecord(key, offset);
     }
   }
 
@@ -205,6 +231,8 @@ export class TablePartition {
   }
 
   #loadAgain(): undefined {
+    if (this.#with.generations.hasGrown) this.#with.onOutdated();
+    this.#with.generations.reached(this.#index, 0);
     const { bytes } = this.#fold;
     this.#fold = emptyFold();
     this.#with.onProgress(-bytes);

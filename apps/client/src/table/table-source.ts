@@ -1,6 +1,8 @@
+import { countsOf } from '@commitlog/api/client';
 import type { CommitlogError } from '../errors.js';
 import type { RowChange } from './change-feed.js';
-import { ShownRows } from './rows.js';
+import { Generations } from './generations.js';
+import { keyOf, ShownRows } from './rows.js';
 import type { OpenLogs } from './table-logs.js';
 import { TablePartition, type TablePartitionComponents } from './table-partition.js';
 
@@ -11,7 +13,8 @@ export interface TableLimits {
   readonly spareBytes: number;
 }
 
-export interface TableSourceComponents extends Pick<TablePartitionComponents, 'clock' | 'random' | 'onError'> {
+export interface TableSourceComponents
+  extends Pick<TablePartitionComponents, 'clock' | 'random' | 'onError' | 'onOutdated'> {
   /** Called once all partitions have loaded, for each row that is shown from then on. */
   readonly onChange: (change: RowChange) => void;
   /** A batch was read, or a partition has caught up. */
@@ -20,30 +23,22 @@ export interface TableSourceComponents extends Pick<TablePartitionComponents, 'c
 
 /** The content of a table from one log or partitioned log. A new log with its name gets another. */
 export class TableSource {
-  readonly logs: OpenLogs;
-  readonly partitions: readonly TablePartition[];
+  logs: OpenLogs;
+  readonly partitions: TablePartition[] = [];
+  readonly generations: Generations;
   /** `undefined` until all partitions have loaded. */
   shown: ShownRows | undefined;
   /** Size of the rows. Of a partition that loads again, only the new ones count. */
   bytes = 0;
   readonly #limits: TableLimits;
+  readonly #stop = new AbortController();
   readonly #with: TableSourceComponents;
 
   constructor(limits: TableLimits, logs: OpenLogs, components: TableSourceComponents) {
-    const { maxBytes, spareBytes } = limits;
     this.#limits = limits;
     this.logs = logs;
     this.#with = components;
-    this.partitions = logs.logs.map(
-      (log, index) =>
-        new TablePartition(index, {
-          ...{ ...components, log },
-          // Each partition keeps a share, so that it advances while others fill the room.
-          hasRoomFor: (bytes) => this.bytes <= maxBytes + spareBytes || bytes <= spareBytes / logs.logs.length,
-          onChange: (key) => this.#changed(key, index),
-          onProgress: (addedBytes) => this.#progressed(addedBytes),
-        }),
-    );
+    this.generations = new Generations(logs.layout);
   }
 
   get isTooLarge(): boolean {
@@ -56,11 +51,56 @@ export class TableSource {
   }
 
   start(): void {
-    for (const partition of this.partitions) partition.start();
+    this.#addPartitions();
+    const { signal } = this.#stop;
+    this.logs
+      .follow?.({ signal, isWaiting: () => this.generations.isWaiting, onChange: (logs) => this.#update(logs) })
+      .catch(() => {
+        // Opening the log again shows the error.
+        if (!signal.aborted) this.#with.onOutdated();
+      });
   }
 
   stop(): void {
+    this.#stop.abort();
     for (const partition of this.partitions) partition.stop();
+    this.generations.wake();
+  }
+
+  #update(logs: OpenLogs): void {
+    const counts = countsOf(logs.layout!.partitioning).filter((count) => count >= this.partitions.length);
+    // Keys have also moved to known partitions, whose records may be applied already.
+    if (counts.some((count, at) => count % (counts[at - 1] ?? 1) !== 0)) {
+      this.#with.onOutdated();
+      return;
+    }
+    this.logs = logs;
+    this.generations.update(logs.layout);
+    this.#addPartitions();
+  }
+
+  #addPartitions(): void {
+    const { maxBytes, spareBytes } = this.#limits;
+    const { partitions, generations } = this;
+    for (const log of this.logs.logs.slice(partitions.length)) {
+      const index = partitions.length;
+      const partition = new TablePartition(index, {
+        ...{ ...this.#with, log, generations },
+        // Each partition keeps a share, so that it advances while others fill the room.
+        hasRoomFor: (bytes) => this.bytes <= maxBytes + spareBytes || bytes <= spareBytes / partitions.length,
+        onRecord: (key, offset) => this.#replace(key, index, offset),
+        onChange: (key) => this.#changed(key, index),
+        onProgress: (addedBytes) => this.#progressed(addedBytes),
+      });
+      partitions.push(partition);
+      partition.start(this.shown !== undefined);
+    }
+  }
+
+  #replace(bytes: Buffer, partition: number, offset: number): void {
+    const key = keyOf(bytes);
+    const rows = this.generations.replacedBy(bytes, { partition, offset }, (home) => this.partitions[home]!.rowOf(key));
+    for (const row of rows) this.bytes -= this.partitions[row.partition]!.drop(key);
   }
 
   #changed(key: string, partition: number): void {

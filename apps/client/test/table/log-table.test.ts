@@ -127,7 +127,8 @@ class World extends ModelWorld {
     });
     const open = async () => {
       if (this.partitions.length === 0) throw notFound;
-      return { logs: this.partitions.map(logOf), partitionOf: () => 0 };
+      const logs = this.partitions.map(logOf);
+      return { logs, append: async (record: RecordInput) => ({ ...(await logs[0]!.append(record)), partition: 0 }) };
     };
     const logs = { open, onDisconnected() {}, close: async () => {} };
     return new LogTable(

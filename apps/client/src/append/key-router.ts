@@ -1,0 +1,177 @@
+import { countsOf, type Partitioning, partitioningOf, partitionOf } from '@commitlog/api/client';
+import type { RecordInput } from '@commitlog/record';
+import { CommitlogError } from '../errors.js';
+import { rejected } from '../failures.js';
+import type { InPartition } from '../public/reading.js';
+import type { Appended } from '../public/record.js';
+import type { Sender } from './sender.js';
+import type { SenderRouter } from './sender-components.js';
+import type { NewAppend } from './unsent.js';
+
+export type Placed = Appended & InPartition;
+
+/**
+ * Gives each record to the sender of its key's partition, and keeps each key in order while the log
+ * grows. After a growth, a sender keeps getting its former keys until its batches in flight are
+ * settled. Then its waiting records are routed again, oldest first.
+ */
+export class KeyRouter implements SenderRouter {
+  readonly #open: (partition: number, partitioning: Partitioning) => Sender;
+  readonly #senders: Map<number, Sender> = new Map();
+  /** The senders that still have records of an earlier count, with that count. */
+  readonly #behind: Map<number, number> = new Map();
+  #partitioning: Partitioning;
+  #end: CommitlogError | undefined;
+
+  /** @param open is called at the first use of a partition */
+  constructor(partitioning: Partitioning, open: (partition: number, partitioning: Partitioning) => Sender) {
+    this.#partitioning = partitioning;
+    this.#open = open;
+  }
+
+  get partitioning(): Partitioning {
+    return this.#partitioning;
+  }
+
+  /** Those that were used so far. */
+  get senders(): readonly Sender[] {
+    return [...this.#senders.values()];
+  }
+
+  /** The error that new records get. */
+  get end(): CommitlogError | undefined {
+    return this.#end;
+  }
+
+  get isIdle(): boolean {
+    return this.senders.every(({ pending }) => pending === 0);
+  }
+
+  senderOf(partition: number): Sender {
+    let sender = this.#senders.get(partition);
+    if (sender === undefined) {
+      sender = this.#open(partition, this.#partitioning);
+      sender.router = this;
+      this.#senders.set(partition, sender);
+    }
+    return sender;
+  }
+
+  /** @param key that of the record. Short text is faster to hash than its bytes */
+  append(
+    key: Uint8Array | string,
+    record: RecordInput,
+    expectedOffset?: number,
+    signal?: AbortSignal,
+  ): Promise<Placed> {
+    if (this.#end !== undefined) return rejected(this.#end);
+    const partition = this.#partitionOf(key);
+    return this.senderOf(partition).append(record, expectedOffset, signal, partition) as Promise<Placed>;
+  }
+
+  /** Appends one batch to each partition that has any of the keys. @returns each record's place */
+  appendBatch(records: readonly RecordInput[], signal?: AbortSignal): Promise<readonly Placed[]> {
+    return this.#end === undefined ? this.#appendParts(records, signal) : rejected(this.#end);
+  }
+
+  grown(found: Partitioning): void {
+    const before = this.#partitioning;
+    const added = countsOf(found).filter((count) => count > before.count);
+    if (added.length === 0) return;
+    this.#partitioning = partitioningOf([...countsOf(before), ...added], before.hash);
+    const current = [...this.#senders].filter(([partition]) => !this.#behind.has(partition));
+    for (const [partition] of current) this.#behind.set(partition, before.count);
+    for (const [partition, sender] of current) {
+      sender.recall((appends) => {
+        this.#behind.delete(partition);
+        for (const append of appends) append.entry.resolve(this.#appendAgain(append, sender));
+      });
+    }
+  }
+
+  /** Opens the partitions again that the program has closed. */
+  forgetClosed(): void {
+    for (const [partition, { end }] of this.#senders) if (end !== undefined) this.#senders.delete(partition);
+  }
+
+  /** Refuses new records. Earlier ones may still need other partitions, until {@link idle}. */
+  close(error: CommitlogError): void {
+    this.#end ??= error;
+  }
+
+  async idle(): Promise<void> {
+    while (!this.isIdle) for (const sender of this.senders) await sender.idle();
+  }
+
+  #partitionOf(key: Uint8Array | string): number {
+    if (this.#behind.size > 0) {
+      for (const count of countsOf(this.#partitioning)) {
+        const former = partitionOf(key, { count, hash: this.#partitioning.hash });
+        if ((this.#behind.get(former) ?? Number.POSITIVE_INFINITY) <= count) return former;
+      }
+    }
+    return partitionOf(key, this.#partitioning);
+  }
+
+  #appendParts(records: readonly RecordInput[], signal: AbortSignal | undefined): Promise<readonly Placed[]> {
+    const parts = new Map<number, number[]>();
+    for (const [at, { key }] of records.entries()) {
+      const partition = this.#partitionOf(key!);
+      if (parts.get(partition)?.push(at) === undefined) parts.set(partition, [at]);
+    }
+    const places = new Array<Placed>(records.length);
+    const appendPart = async ([partition, positions]: [number, number[]]): Promise<void> => {
+      const part = positions.map((at) => records[at]!);
+      const last: Appended | Placed[] = await this.senderOf(partition).appendBatch(part, undefined, signal, partition);
+      for (const [number, at] of positions.entries()) {
+        // A part that was routed again has a place for each record.
+        places[at] = Array.isArray(last)
+          ? last[number]!
+          : { ...last, partition, offset: last.offset + number + 1 - part.length };
+      }
+    };
+    return allWritten([...parts].map(appendPart), () => places);
+  }
+
+  /** Hands the records to their senders before it returns. */
+  async #appendAgain(
+    { entry, records, expectedOffset }: NewAppend,
+    former: Sender,
+  ): Promise<Appended | readonly Placed[]> {
+    const { signal, wantsFirstOffset: isBatch } = entry;
+    const [record] = records as [RecordInput];
+    // The program has chosen the partition itself.
+    if (entry.partition === undefined) {
+      return await (isBatch
+        ? former.appendBatch(records, expectedOffset, signal)
+        : former.append(record, expectedOffset, signal));
+    }
+    if (isBatch) return await this.#appendParts(records, signal);
+    const partition = this.#partitionOf(record.key!);
+    if (expectedOffset !== undefined && partition !== entry.partition) {
+      const message = `expectedOffset is for partition ${entry.partition}, but the log has grown, and the key has moved to partition ${partition}: read that one, and try again`;
+      throw new CommitlogError('LOG_NOT_FOUND', message, { outcome: 'not-applied', partition });
+    }
+    return await this.senderOf(partition).append(record, expectedOffset, signal, partition);
+  }
+}
+
+/** Waits for all writes of one call. Its error is `not-applied` only if that is true of each. */
+export function allWritten<W, R>(writes: readonly Promise<W>[], resultOf: (results: W[]) => R): Promise<R> {
+  const written = Promise.allSettled(writes).then(async (results) => {
+    const errors = results.flatMap((each) => (each.status === 'rejected' ? [each.reason as CommitlogError] : []));
+    const [cause] = errors;
+    if (cause === undefined) return resultOf(await Promise.all(writes));
+    if (errors.length === writes.length && errors.every(({ outcome }) => outcome === cause.outcome)) throw cause;
+    const message = `${cause.message}; other records of this call may be in their partitions`;
+    throw new CommitlogError(cause.code, message, { outcome: 'unknown', cause });
+  });
+  // Avoid an unhandled rejection when no caller awaits this promise.
+  written.catch(() => {});
+  return written;
+}
+
+/** Whether a log may have grown from one partitioning to another, or has both. */
+export function hasGrownFrom({ count, hash }: Partitioning, later: Partitioning): boolean {
+  return hash === later.hash && countsOf(later).includes(count);
+}

@@ -1,0 +1,129 @@
+import type { RecordInput } from '@commitlog/record';
+import type { CommitlogError } from '../errors.js';
+import { closed, rejected } from '../failures.js';
+import { entriesMax, producerFailed } from './admission.js';
+import { requireKey, requireKeys, sizeOf } from './batch-records.js';
+import type { KeyRouter, Placed } from './key-router.js';
+import type { ProducerSender } from './log-producer.js';
+
+export interface PartitionSendersInit {
+  /** For all partitions together. */
+  readonly pendingBytesMax: number;
+  readonly isNamed: boolean;
+}
+
+export interface PartitionSendersComponents {
+  readonly router: KeyRouter;
+  /** Only for a compacted log: deletes the key of a tombstone from the other partitions. */
+  readonly deleteStrays?: ((records: readonly RecordInput[]) => Promise<unknown>) | undefined;
+}
+
+/** Makes the senders of all partitions one producer: they share a limit, and fail together. */
+export class PartitionSenders implements ProducerSender<Placed, readonly Placed[]> {
+  pendingBytes = 0;
+  failure: CommitlogError | undefined;
+  readonly #init: PartitionSendersInit;
+  readonly #with: PartitionSendersComponents;
+  /** Each resolves when its append has settled. */
+  readonly #pending: Set<Promise<void>> = new Set();
+  readonly #watchers: (() => void)[] = [];
+  /** The number of partitions at the last `open`. */
+  #openedCount = 0;
+
+  constructor(init: PartitionSendersInit, components: PartitionSendersComponents) {
+    this.#init = init;
+    this.#with = components;
+  }
+
+  get hasRoom(): boolean {
+    return this.pendingBytes < this.#init.pendingBytesMax && this.#pending.size < entriesMax;
+  }
+
+  get end(): CommitlogError | undefined {
+    return this.#with.router.end;
+  }
+
+  async open(): Promise<void> {
+    if (this.end !== undefined) throw this.end;
+    const { router } = this.#with;
+    this.#openedCount = router.partitioning.count;
+    await Promise.all(Array.from({ length: this.#openedCount }, (_, partition) => router.senderOf(partition).open()));
+  }
+
+  append(record: RecordInput): Promise<Placed> {
+    const key = requireKey(record.key);
+    return this.#counted([record], (router) => router.append(key, record));
+  }
+
+  appendBatch(records: readonly RecordInput[]): Promise<readonly Placed[]> {
+    requireKeys(records);
+    return this.#counted(records, (router) => router.appendBatch(records));
+  }
+
+  async flushed(): Promise<void> {
+    await Promise.all(this.#pending);
+  }
+
+  idle(): Promise<void> {
+    return this.flushed();
+  }
+
+  onProgress(watcher: () => void): void {
+    this.#watchers.push(watcher);
+  }
+
+  failed(error: CommitlogError): void {
+    if (this.failure !== undefined) return;
+    const { router } = this.#with;
+    this.failure = router.senders.find(({ failure }) => failure !== undefined)?.failure ?? error;
+    this.#close(producerFailed(this.failure));
+    for (const sender of router.senders) sender.failed(this.failure);
+  }
+
+  close(what: string): void {
+    this.#close(closed(what, { outcome: 'not-applied' }));
+  }
+
+  abandon(error: CommitlogError): void {
+    this.#close(error);
+    for (const sender of this.#with.router.senders) sender.abandon(error);
+  }
+
+  #close(error: CommitlogError): void {
+    this.#with.router.close(error);
+    this.#progressed();
+  }
+
+  #counted<Result>(records: readonly RecordInput[], append: (router: KeyRouter) => Promise<Result>): Promise<Result> {
+    if (this.end !== undefined) return rejected(this.end);
+    const { router, deleteStrays } = this.#with;
+    this.#claimName();
+    const stored = append(router);
+    const appended = deleteStrays === undefined ? stored : stored.then(() => deleteStrays(records)).then(() => stored);
+    const bytes = records.reduce((sum, record) => sum + sizeOf(record), 0);
+    const over = (): void => {
+      this.pendingBytes -= bytes;
+      this.#pending.delete(settled);
+      this.#claimName();
+      this.#progressed();
+    };
+    const settled = appended.then(over, (error: CommitlogError) => {
+      this.failed(error);
+      over();
+    });
+    this.pendingBytes += bytes;
+    this.#pending.add(settled);
+    return appended;
+  }
+
+  /** A name that was opened in a partition much later could fence the producer's successor. */
+  #claimName(): void {
+    if (!this.#init.isNamed || this.#openedCount === this.#with.router.partitioning.count) return;
+    // An append to such a partition reports the failure.
+    this.open().catch(() => {});
+  }
+
+  #progressed(): void {
+    for (const watcher of this.#watchers.splice(0)) watcher();
+  }
+}

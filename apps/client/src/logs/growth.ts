@@ -1,0 +1,43 @@
+import { inspect } from 'node:util';
+import type { ApiError, logsV1 } from '@commitlog/api/client';
+import type { CallTimeout } from '../connection/any-server.js';
+import type { LogScope } from '../connection/log-scope.js';
+import { featureMissing, isOfEarlierRelease } from '../earlier-releases.js';
+import { invalid } from '../failures.js';
+import type { LogChange, LogDescription } from '../public/logs.js';
+import { type LogKind, partitionedLogs } from './log-kinds.js';
+import { describedPartitioned } from './log-messages.js';
+import { requirePartitioning } from './partitions-client.js';
+
+/** The requests of one attempt at `logs.change`. */
+export interface PlannedChange {
+  readonly kind: LogKind;
+  readonly request: logsV1.ChangeLogRequest;
+  readonly growth?: logsV1.GrowPartitionedLogRequest;
+}
+
+/** @throws CommitlogError `INVALID_ARGUMENT` */
+export function requireGrowth({ partitions, unordered = false }: LogChange): void {
+  if (partitions !== undefined) requirePartitioning(partitions, {});
+  if (typeof unordered !== 'boolean') throw invalid(`unordered: expected true or false, got ${inspect(unordered)}`);
+}
+
+/** Changes the other settings first: a growth cannot be undone if they are refused. */
+export async function grow(
+  service: LogScope['logs'],
+  { growth, request }: Required<Omit<PlannedChange, 'kind'>>,
+  how: CallTimeout,
+): Promise<LogDescription> {
+  if (request.enablesCompaction) throw invalid('partitions and compact: a compacted log cannot grow, so give only one');
+  const ask = async (dryRun: boolean): Promise<LogDescription> => {
+    const { partitioned } = await service.growPartitionedLog({ ...growth, dryRun }, how).catch((error: ApiError) => {
+      throw isOfEarlierRelease(error) ? featureMissing('add partitions', error) : error;
+    });
+    return describedPartitioned(partitioned);
+  };
+  if (!growth.dryRun && (request.replicas ?? request.retention ?? request.compaction) !== undefined) {
+    await ask(true);
+    await partitionedLogs.change(service, request, how);
+  }
+  return await ask(growth.dryRun);
+}

@@ -1,0 +1,25 @@
+import { ancestorsOf } from '@commitlog/api/client';
+import type { OpenPartitions } from '../logs/partitions-client.js';
+
+/** Decides when a read begins each partition, so that it returns the records of a key in order. */
+export class PartitionOrder {
+  /** The partitions that may begin, and have not. */
+  readonly ready: number[] = [];
+  #waiting: number[] = [];
+  #count = 0;
+
+  get isWaiting(): boolean {
+    return this.#waiting.length > 0;
+  }
+
+  /** @param passedOffsets by partition: the records before it are returned, or not wanted */
+  update({ partitioning, generationEnds }: OpenPartitions, passedOffsets: readonly number[]): void {
+    for (; this.#count < partitioning.count; this.#count += 1) this.#waiting.push(this.#count);
+    const mayBegin = (partition: number): boolean =>
+      ancestorsOf(partition, partitioning).every(
+        ({ index, generation }) =>
+          (passedOffsets[index] ?? 0) >= (generationEnds[index]![generation] ?? Number.POSITIVE_INFINITY),
+      );
+    for (const partition of this.#waiting.splice(0)) (mayBegin(partition) ? this.ready : this.#waiting).push(partition);
+  }
+}

@@ -1,0 +1,79 @@
+import { homesOf } from '@commitlog/api/client';
+import { Changes } from '../waiting/changes.js';
+import type { Row } from './rows.js';
+import type { TableLayout } from './table-logs.js';
+
+/**
+ * In a log that has grown, a record replaces the row of its key in a former partition. So all
+ * partitions finish a generation before any of them applies a record of the next one.
+ */
+export class Generations {
+  #layout: TableLayout | undefined;
+  /** By partition: the records before this offset are applied. */
+  readonly #offsets: number[] = [];
+  readonly #changes = new Changes();
+  /** The number of generations that all partitions have finished. */
+  #finished = 0;
+
+  /** @param layout absent for a log without partitions */
+  constructor(layout: TableLayout | undefined) {
+    this.#layout = layout;
+  }
+
+  get hasGrown(): boolean {
+    return this.#layout?.partitioning.earlierCounts !== undefined;
+  }
+
+  get isWaiting(): boolean {
+    return this.#finished < (this.#layout?.partitioning.earlierCounts?.length ?? 0);
+  }
+
+  update(layout: TableLayout | undefined): void {
+    this.#layout = layout;
+    this.#advance();
+  }
+
+  reached(partition: number, offset: number): void {
+    this.#offsets[partition] = offset;
+    this.#advance();
+  }
+
+  /** Resolves when the batch at this offset may be applied, or after an abort and {@link wake}. */
+  async turnOf(partition: number, offset: number, signal: AbortSignal): Promise<void> {
+    this.reached(partition, offset);
+    while (this.#generationOf({ partition, offset }) > this.#finished && !signal.aborted) await this.#changes.next();
+  }
+
+  wake(): void {
+    this.#changes.notify();
+  }
+
+  /** The partition of a key in each generation. */
+  homesOf(key: Uint8Array): readonly number[] {
+    return this.#layout === undefined ? [0] : homesOf(key, this.#layout.partitioning);
+  }
+
+  /** The rows in other partitions that a record replaces. */
+  replacedBy(key: Uint8Array, record: Place, rowIn: (partition: number) => Row | undefined): readonly Row[] {
+    const generation = this.#generationOf(record);
+    const homes = generation === 0 ? [] : this.homesOf(key);
+    if (homes[generation] !== record.partition) return [];
+    const rows = homes.slice(0, generation).flatMap((home) => rowIn(home) ?? []);
+    return rows.filter((row) => this.#generationOf(row) < generation);
+  }
+
+  #generationOf({ partition, offset }: Place): number {
+    return this.#layout!.generationEnds[partition]!.findLastIndex((end) => end <= offset) + 1;
+  }
+
+  #advance(): void {
+    const isFinished = (ends: readonly number[], partition: number): boolean =>
+      (this.#offsets[partition] ?? 0) >= (ends[this.#finished] ?? Number.POSITIVE_INFINITY);
+    while (this.isWaiting && this.#layout!.generationEnds.every(isFinished)) {
+      this.#finished += 1;
+      this.wake();
+    }
+  }
+}
+
+type Place = Pick<Row, 'partition' | 'offset'>;

@@ -1,0 +1,176 @@
+import { createTestCluster, type TestCluster } from '@commitlog/agent';
+import { partitionOf } from '@commitlog/api/client';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { type Commitlog, connect, type LogRecord, text } from '../../src/index.js';
+
+let cluster: TestCluster;
+let admin: Commitlog<string>;
+const keys = Array.from({ length: 48 }, (_, at) => `k${at}`);
+const patience = { timeout: 60_000 };
+const homeOf = (key: string, count: number) => partitionOf(key, { count, hash: 'crc32' });
+const [staying, moving] = [0, 1].map((home) => keys.find((key) => homeOf(key, 2) === home)!) as [string, string];
+
+function open(settings = {}) {
+  return connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: 60_000, ...settings });
+}
+
+async function newClient(settings = {}) {
+  const client = await open(settings);
+  onTestFinished(() => client.close());
+  return client;
+}
+
+async function all<I>(items: AsyncIterable<I>): Promise<I[]> {
+  const found: I[] = [];
+  for await (const item of items) found.push(item);
+  return found;
+}
+
+function valuesByKey(records: readonly LogRecord<string>[]) {
+  const byKey = new Map(keys.map((key) => [key, [] as number[]]));
+  for (const { key, value } of records) byKey.get(String(key))!.push(Number(value));
+  return [...byKey.values()];
+}
+
+beforeAll(async () => {
+  cluster = await createTestCluster({ nodes: 3 });
+  admin = await open();
+});
+afterAll(async () => {
+  await admin.close();
+  await cluster.stop();
+});
+
+test.each(['append', 'appendBatch', 'producer'])('%s keeps each key in order while the log grows', async (way) => {
+  const log = await (await newClient()).partitioned(way, 2);
+  const stale = await (await newClient()).partitioned(way);
+  const reader = await newClient();
+  const followed: LogRecord<string>[] = [];
+  const reading = (await reader.partitioned(way)).read({ follow: true });
+  const following = (async () => {
+    for await (const record of reading) followed.push(record);
+  })();
+  const producer = log.producer({ name: 'shop' });
+  const write = (value: string) =>
+    way === 'appendBatch'
+      ? log.appendBatch(keys.map((key) => ({ key, value })))
+      : Promise.all(keys.map((key) => (way === 'append' ? log : producer).append(value, { key })));
+
+  const rounds = [write('0')];
+  await rounds[0];
+  for (const partitions of [4, 20]) {
+    const growing = admin.logs.change(way, { partitions });
+    // Several rounds are in flight, until one has reached a new partition.
+    do rounds.push(write(String(rounds.length)));
+    while (!(await rounds.at(-4))?.some(({ partition }) => partition >= partitions / 2));
+    await growing;
+  }
+  const places = await Promise.all(rounds);
+  await producer.close();
+
+  const expected = keys.map(() => [...rounds.keys()]);
+  const read = await all(stale.read());
+  expect(valuesByKey(read)).toEqual(expected);
+  const acknowledged = read.map(({ key, value }) => places[Number(value)]![keys.indexOf(String(key))]);
+  expect(acknowledged).toEqual(
+    read.map(({ partition, offset, term, timeMs }) => ({ partition, offset, term, timeMs })),
+  );
+  const handled: LogRecord<string>[] = [];
+  const consumer = reader.consumer({ group: way, logs: way });
+  const running = consumer.run((record) => void handled.push(record));
+  await vi.waitFor(() => expect([followed.length, handled.length]).toEqual([read.length, read.length]), patience);
+  await Promise.all([reading.close(), following, consumer.close(), running]);
+  expect(valuesByKey(followed)).toEqual(expected);
+  expect(valuesByKey(handled)).toEqual(expected);
+});
+
+/** Resolves when the former partitions refuse the keys that have moved. */
+async function grow(name: string, partitions: number) {
+  await admin.logs.change(name, { partitions, unordered: true });
+  await all((await admin.partitioned(name)).read());
+}
+
+test('close waits for a record that needs a new partition', async () => {
+  const client = await newClient();
+  const log = await client.partitioned('closing', 1);
+  await grow('closing', 2);
+  const appended = log.append('tea', { key: moving });
+  await client.close();
+  expect(await appended).toMatchObject({ partition: 1, offset: 0 });
+});
+
+test('refuses only the moved key if the program chooses the partition or the offset', async () => {
+  const log = await (await newClient()).partitioned('chosen', 1);
+  await log.append('tea', { key: moving });
+  await grow('chosen', 2);
+  const refusal = { code: 'LOG_NOT_FOUND', outcome: 'not-applied' };
+  await expect(log.append('milk', { key: moving, expectedOffset: 1 })).rejects.toMatchObject(refusal);
+  const [moved, stayed] = [moving, staying].map((key) => admin.log('chosen/0').append('wine', { key }));
+  await expect(moved).rejects.toMatchObject({ ...refusal, message: expect.stringContaining('grown to 2') });
+  expect(await stayed).toMatchObject({ offset: 1 });
+});
+
+test('a read with a cursor or with offsets continues in the new partitions', async () => {
+  const log = await (await newClient()).partitioned('resumed', 1);
+  await log.append('0', { key: moving });
+  await all(log.read({ cursor: 'resumed' }));
+  await log.append('1', { key: moving });
+  await grow('resumed', 2);
+  await (await admin.partitioned('resumed', 1)).append('2', { key: moving });
+  for (const options of [{ cursor: 'resumed' }, { offsets: [1], from: 'end' as const }]) {
+    expect(await all(log.read(options))).toMatchObject([{ value: '1' }, { value: '2', partition: 1 }]);
+  }
+});
+
+test.each([4, 3])('a table follows a growth from 2 to %i partitions, also with deletions', async (count) => {
+  const name = `table-${count}`;
+  const log = await admin.partitioned(name, 2);
+  await log.appendBatch(keys.map((key) => ({ key, value: 'old' })));
+  const running = await (await newClient()).table(name);
+  await grow(name, count);
+  await Promise.all(keys.slice(0, 16).map((key) => running.set(key, 'new')));
+  await Promise.all(keys.slice(32).map((key) => log.delete(key)));
+
+  const expected = new Map(keys.slice(0, 32).map((key, at) => [key, at < 16 ? 'new' : 'old']));
+  await vi.waitFor(() => expect(new Map(running)).toEqual(expected), patience);
+  expect(new Map(await (await newClient()).table(name))).toEqual(expected);
+});
+
+test('a producer limits the memory of all partitions together, and stops at its first failure', async () => {
+  const producer = (await (await newClient({ pendingBytesMax: 2 ** 21 })).partitioned('limited', 4)).producer();
+  const value = 'x'.repeat(100_000);
+  for (const key of keys) {
+    await producer.ready;
+    expect(producer.pendingBytes).toBeLessThan(2 ** 21);
+    void producer.append(value, { key });
+  }
+  await producer.flush();
+  expect(producer.pendingBytes).toBe(0);
+  await expect(producer.append('tea', {} as never)).rejects.toThrow('key: expected');
+  await expect(producer.append('tea', { key: 'a' })).rejects.toMatchObject({ code: 'PRODUCER_FAILED' });
+  await expect(producer.close()).rejects.toThrow('key: expected');
+});
+
+test('appendBatch says whether a part of it may be appended', async () => {
+  const log = await admin.partitioned('parts', 2, { contentType: 'application/json' });
+  const valid = { key: staying, value: '1' };
+  await expect(log.appendBatch([valid, { value: '2' } as never])).rejects.toThrow('records[1]: key');
+  await expect(log.appendBatch([{ key: moving, value: 'tea' }])).rejects.toMatchObject({ outcome: 'not-applied' });
+  await expect(log.appendBatch([valid, { key: moving, value: 'tea' }])).rejects.toMatchObject({ outcome: 'unknown' });
+  expect(await all(log.read())).toMatchObject([{ value: '1' }]);
+});
+
+test('explains each change that is refused, and makes no part of it', async () => {
+  const { logs } = admin;
+  await logs.create('plain');
+  await logs.create('kept', { partitions: 2, compact: true });
+  await logs.create('wide', { partitions: 2 });
+  expect(await logs.change('wide', { partitions: 4, replicas: 1 })).toMatchObject({ earlierPartitions: [2] });
+  await expect(logs.change('plain', { partitions: 2 })).rejects.toThrow('log create NEW --partitions 2');
+  await expect(logs.change('kept', { partitions: 4 })).rejects.toThrow('NEW --compact --partitions 4');
+  await expect(logs.change('wide', { compact: true })).rejects.toThrow('NEW --compact --partitions 4');
+  await expect(logs.change('wide', { partitions: 2 })).rejects.toThrow('cannot have fewer');
+  await expect(logs.change('wide', { partitions: 6, replicas: 3 })).rejects.toThrow('--unordered');
+  await expect(logs.change('wide/1', { partitions: 8 })).rejects.toThrow('change "wide" instead');
+  expect(await logs.describe('wide')).toMatchObject({ partitions: 4, replicas: 1 });
+});
