@@ -7,6 +7,7 @@ import type {
   CompactOptions,
   ListOptions,
   LogChange,
+  LogSettings,
   Logs,
   NewLogSettings,
   PartitionedLogSettings,
