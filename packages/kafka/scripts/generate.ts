@@ -47,6 +47,7 @@ const offered: Readonly<Record<string, Versions>> = {
   DescribeCluster: [0, 1],
   DescribeProducers: [0, 0],
   SaslAuthenticate: [0, 2],
+  CreatePartitions: [0, 3],
   DeleteGroups: [0, 2],
   IncrementalAlterConfigs: [0, 1],
   OffsetDelete: [0, 0],

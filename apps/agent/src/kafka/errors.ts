@@ -39,6 +39,7 @@ export function kafkaErrorOf(error: unknown): KafkaError {
     return new KafkaError('INVALID_RECORD', error.message);
   }
   if (error.metadata.field === 'compaction') return new KafkaError('INVALID_CONFIG', error.message);
+  if (error.metadata.field === 'partitions') return new KafkaError('INVALID_PARTITIONS', error.message);
   return new KafkaError(codes[error.code] ?? 'REQUEST_TIMED_OUT', error.message);
 }
 

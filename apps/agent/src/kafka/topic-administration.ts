@@ -13,19 +13,26 @@ import { logOf, requireTopicName, type Topic } from './topics.js';
 type NewTopic = RequestOf<'CreateTopics'>['topics'][number];
 type Numbers = Pick<NewTopic, 'numPartitions' | 'replicationFactor'>;
 type CreatedTopic = NonNullable<ResponseOf<'CreateTopics'>['topics']>[number];
+type TopicToGrow = RequestOf<'CreatePartitions'>['topics'][number];
 type TopicToDelete = RequestOf<'DeleteTopics'>['topics'][number];
 
 /** Stands for the default of a number, and as an offset for the end of a log. */
 const unset = -1;
 const trimsMax = 64;
 
-/** Creates and deletes topics, and removes their oldest records. All of this needs `admin`. */
+/** Creates, grows and deletes topics, and removes their oldest records. All of this needs `admin`. */
 export function topicAdministrationHandlers(client: KafkaClient, components: TopicConfigsComponents): Handlers {
   return {
     async CreateTopics({ topics: items, timeoutMs, validateOnly }) {
       const handle = (topic: NewTopic, session: Session) => create(topic, validateOnly, session, components);
       const outcomes = await outcomesOf({ items, keyOf: ({ name }) => name, timeoutMs, handle }, client, components);
       return { topics: outcomes.map(([{ name }, outcome]) => ({ name, ...outcome })) };
+    },
+
+    async CreatePartitions({ topics: items, timeoutMs, validateOnly }) {
+      const handle = (topic: TopicToGrow, session: Session) => grow(topic, validateOnly, session, client);
+      const outcomes = await outcomesOf({ items, keyOf: ({ name }) => name, timeoutMs, handle }, client, components);
+      return { results: outcomes.map(([{ name }, outcome]) => ({ name, ...outcome })) };
     },
 
     async DeleteTopics({ topics: items, timeoutMs }) {
@@ -80,6 +87,45 @@ async function create(
   if (isDryRun) return answer;
   const { partitioned } = await logs.partitioned.open(name, { count, hash: 'murmur2', settings, isExclusive: true });
   return { ...answer, topicId: partitioned!.id };
+}
+
+/** Kafka accepts any higher count, so one that is no multiple needs no consent here. */
+async function grow(
+  { name, count, assignments }: TopicToGrow,
+  isDryRun: boolean,
+  { logs, permissions }: Session,
+  { topics }: KafkaClient,
+): Promise<undefined> {
+  const topic = await topics.find(name, { isCurrent: true });
+  permissions.requireAll('admin', topic);
+  const present = topic.logs.length;
+  requireHigher(name, count, present);
+  // Some clients send an empty list for none.
+  if (assignments?.length) requireAssignments(assignments, count - present, topic.settings);
+  await logs.partitioned.grow(topic, { count, isUnordered: true, isDryRun });
+}
+
+/** The first two messages are Kafka's, because programs tell these cases apart by the text. */
+function requireHigher(name: string, count: number, present: number): void {
+  const refusal = (message: string): KafkaError => new KafkaError('INVALID_PARTITIONS', message);
+  if (count === present) throw refusal(`Topic already has ${present} partition(s).`);
+  if (count < present) {
+    throw refusal(`The topic ${name} currently has ${present} partition(s); ${count} would not be an increase.`);
+  }
+  if (count > partitionsMax) throw refusal(`expected at most ${partitionsMax} partitions, found ${count}`);
+}
+
+/** Only checks them: the cluster chooses the nodes. An even number is rounded up, as at creation. */
+function requireAssignments(
+  assignments: NonNullable<TopicToGrow['assignments']>,
+  added: number,
+  { replicas }: Topic['settings'],
+): void {
+  const isValid = (ids: readonly number[]): boolean =>
+    ids.length > 0 && [replicas - 1, replicas].includes(ids.length) && new Set(ids).size === ids.length;
+  if (assignments.length === added && assignments.every(({ brokerIds }) => isValid(brokerIds))) return;
+  const message = `expected one assignment for each of the ${added} new partitions, with ${replicas} different brokers`;
+  throw new KafkaError('INVALID_REPLICA_ASSIGNMENT', message);
 }
 
 async function remove(

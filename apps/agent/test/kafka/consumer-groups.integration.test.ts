@@ -54,6 +54,29 @@ async function member(group: string, id = 'a') {
   };
 }
 
+it('assigns new partitions, which only a group from before the growth begins at 0', async () => {
+  const { partitioned } = sessionOn(coordinator()).logs;
+  await partitioned.open('growing', { count: 2 });
+  const admin = await connected(kafkajs(cluster.kafkaBrokers).admin());
+  const { connection, join, beat } = await member('early');
+  const partitions = [{ partitionIndex: 1, committedOffset: 7n, committedLeaderEpoch: -1, committedMetadata: '' }];
+  const commit = (group: string) =>
+    offsetCommitV9.api.async(connection, group, -1, '', null, [{ name: 'growing', partitions }]);
+  const offsetsOf = async (groupId: string) => {
+    const [topic] = await admin.fetchOffsets({ groupId });
+    return Object.fromEntries(topic!.partitions.map(({ partition, offset }) => [partition, offset]));
+  };
+  await commit('early');
+  const { memberEpoch } = await join(['growing']);
+  await partitioned.grow({ name: 'growing' }, { count: 3, isUnordered: true });
+  await commit('late');
+  expect((await beat(memberEpoch)).assignment!.topicPartitions).toMatchObject([{ partitions: [0, 1, 2] }]);
+  expect([await offsetsOf('early'), await offsetsOf('late')]).toEqual([{ 1: '7', 2: '0' }, { 1: '7' }]);
+  await beat(-1);
+  await admin.deleteGroups(['early', 'late']);
+  await partitioned.delete('growing');
+});
+
 it('assigns by the ids of Metadata, checks epochs, and shows the group to all tools', async () => {
   const { connection, metadata, join, beat } = await member('billing');
   const { memberEpoch, assignment } = await join(['default', 'orders'], null, 'range');

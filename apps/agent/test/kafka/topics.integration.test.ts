@@ -357,3 +357,24 @@ it('does not tell a client without a rule whether a topic exists', async () => {
   const { results } = await handlersOn('n1', () => false)('DescribeConfigs', { resources });
   expect(codesOf(results)).toEqual(['TOPIC_AUTHORIZATION_FAILED', 'TOPIC_AUTHORIZATION_FAILED']);
 });
+
+it('adds partitions, and refuses as Kafka does', async () => {
+  await create('growing', {}, { numPartitions: 2 });
+  await create('keys', { 'cleanup.policy': 'compact' });
+  const grow = async (wanted: object, call = handlersOn('n2')) => {
+    const topics = [{ name: 'growing', count: 4, assignments: null, ...wanted }];
+    return codesOf((await call('CreatePartitions', { topics, validateOnly: true })).results)[0];
+  };
+  for (const wanted of [{ count: 2 }, { count: -1 }, { count: 1025 }, { name: 'keys' }, { name: 'default' }]) {
+    expect(await grow(wanted)).toBe('INVALID_PARTITIONS');
+  }
+  expect(await grow({ name: 'absent' })).toBe('UNKNOWN_TOPIC_OR_PARTITION');
+  expect(await grow({ assignments: assigned([1, 2, 3]) })).toBe('INVALID_REPLICA_ASSIGNMENT');
+  expect(await grow({ assignments: assigned([1, 2, 3], [3, 2, 1]) })).toBe('NONE');
+  const limited = handlersOn('n2', (log) => log !== 'growing/3');
+  expect(await grow({}, limited)).toBe('TOPIC_AUTHORIZATION_FAILED');
+
+  await (await admin()).createPartitions({ topicPartitions: [{ topic: 'growing', count: 3 }], timeout: 60_000 });
+  const { partitioned } = await session().logs.partitioned.describe('growing');
+  expect(partitioned).toMatchObject({ count: 3, earlierCounts: [2] });
+});

@@ -1,5 +1,6 @@
 import { type Clock, type Timer, untilAborted } from '@commitlog/runtime';
 import type { IndexedLog, LogIndex } from '../logs/log-index.js';
+import { isNewer } from '../logs/subscriptions.js';
 import type { Rounds } from '../rounds/rounds.js';
 import { type Reply, unknownMember } from '../state/classic-members.js';
 import type { Group } from '../state/group.js';
@@ -156,23 +157,23 @@ export class KafkaGroups {
 
   /**
    * The offsets of a group by the ids of the logs. A group that does not exist has none.
+   * A partition that was added to one of its topics has 0, so that `latest` skips no record.
    *
    * @param reader a member with the new protocol, whose epoch is checked
    */
   async committed(name: string, reader?: MemberClaim): Promise<ReadonlyMap<string, Committed>> {
     const { index } = this.#with;
-    const cursors = await this.#run(name, {
-      change: (group) => {
-        if (reader !== undefined) group?.kafka.requireReader(reader);
-        return [...(group?.cursors ?? [])];
+    const commits = await this.#run(name, {
+      change: (group): readonly Commit[] => {
+        if (group === undefined) return [];
+        if (reader !== undefined) group.kafka.requireReader(reader);
+        return [
+          ...Array.from(group.cursors, ([log, { cursor, metadata = '' }]) => ({ log, offset: cursor, metadata })),
+          ...addedPartitions(group, index).map(({ id }) => ({ log: id, offset: 0, metadata: '' })),
+        ];
       },
     });
-    return new Map(
-      cursors.map(([log, { cursor, metadata = '' }]) => [
-        log,
-        { log, offset: cursor, metadata, indexed: index.get(log) },
-      ]),
-    );
+    return new Map(commits.map((commit) => [commit.log, { ...commit, indexed: index.get(commit.log) }]));
   }
 
   /**
@@ -291,6 +292,21 @@ export class KafkaGroups {
 function existing(group: Group | undefined): Group {
   if (group === undefined) throw unknownMember();
   return group;
+}
+
+/** The partitions without a cursor that are newer than a group, and than one with a cursor. */
+function addedPartitions(group: Group, index: LogIndex): readonly IndexedLog[] {
+  const firstAdded = new Map<string, number>();
+  for (const id of group.cursors.keys()) {
+    const { partitioned = '', place } = index.get(id) ?? {};
+    const count = place?.earlierCounts?.find((each) => each > place.index);
+    if (count !== undefined) firstAdded.set(partitioned, Math.min(count, firstAdded.get(partitioned) ?? count));
+  }
+  return [...firstAdded].flatMap(([name, first]) =>
+    index
+      .named(name)
+      .filter((log) => (log.place?.index ?? 0) >= first && isNewer(log, group) && !group.cursors.has(log.id)),
+  );
 }
 
 function growthBy({ log, offset, metadata }: Commit, { cursors }: Group): number {

@@ -277,8 +277,10 @@ export class AssignedMembers {
 
   /** @returns whether the members or their topics had changed */
   #renewPlan(nowMs: number): boolean {
-    const isCurrent = ([name, topic]: [string, Topic | undefined]): boolean =>
-      this.#topics.topicOf(name)?.id === topic?.id;
+    const isCurrent = ([name, topic]: [string, Topic | undefined]): boolean => {
+      const found = this.#topics.topicOf(name);
+      return found?.id === topic?.id && found?.partitions === topic?.partitions;
+    };
     if (this.#planned !== undefined && [...this.#planned].every(isCurrent)) return false;
     const members = this.#members.all;
     const names = new Set(members.flatMap(({ profile }) => topicsOf(profile)));

@@ -799,6 +799,28 @@ export const apis: Readonly<Record<keyof WireRequests, Api>> = {
       { name: "sessionLifetimeMs", versions: [1,2], default: 0, type: "int64" },
     ],
   },
+  CreatePartitions: {
+    key: 37, versions: [0,3], flexibleFrom: 2,
+    request: [
+      { name: "topics", isArray: true, type: [
+        { name: "name", type: "string" },
+        { name: "count", type: "int32" },
+        { name: "assignments", isArray: true, nullableFrom: 0, type: [
+          { name: "brokerIds", isArray: true, type: "int32" },
+        ] },
+      ] },
+      { name: "timeoutMs", type: "int32" },
+      { name: "validateOnly", type: "bool" },
+    ],
+    response: [
+      { name: "throttleTimeMs", type: "int32" },
+      { name: "results", isArray: true, type: [
+        { name: "name", type: "string" },
+        { name: "errorCode", type: "int16" },
+        { name: "errorMessage", nullableFrom: 0, default: null, type: "string" },
+      ] },
+    ],
+  },
   DeleteGroups: {
     key: 42, versions: [0,2], flexibleFrom: 2,
     request: [

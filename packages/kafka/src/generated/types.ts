@@ -344,6 +344,17 @@ export interface WireRequests {
   SaslAuthenticate: {
     readonly authBytes: Buffer;
   };
+  CreatePartitions: {
+    readonly topics: readonly {
+      readonly name: string;
+      readonly count: number;
+      readonly assignments: readonly {
+        readonly brokerIds: readonly number[];
+      }[] | null;
+    }[];
+    readonly timeoutMs: number;
+    readonly validateOnly: boolean;
+  };
   DeleteGroups: {
     readonly groupsNames: readonly string[];
   };
@@ -933,6 +944,15 @@ export interface WireResponses {
     readonly authBytes?: Uint8Array | undefined;
     /** Versions 1 to 2. Default 0. */
     readonly sessionLifetimeMs?: number | undefined;
+  };
+  CreatePartitions: {
+    readonly throttleTimeMs?: number | undefined;
+    readonly results?: readonly {
+      readonly name?: string | undefined;
+      readonly errorCode?: number | undefined;
+      /** Default null. */
+      readonly errorMessage?: string | null | undefined;
+    }[] | undefined;
   };
   DeleteGroups: {
     readonly throttleTimeMs?: number | undefined;
