@@ -1,3 +1,4 @@
+import { type ApiChannel, ApiError } from '@commitlog/api';
 import type { NodeState, Nodes, Zones } from '@commitlog/catalog';
 import type { Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
@@ -60,6 +61,19 @@ export class Fleet {
 
   find(name: string): SimulatedNode | undefined {
     return this.nodes.find(({ node }) => node === name);
+  }
+
+  /** Tries until a node answers. The caller limits the time. */
+  async onAnyNode<T>(call: (channel: ApiChannel) => Promise<T>): Promise<T> {
+    const { world } = this.#with;
+    for (;;) {
+      try {
+        return await call(world.random.pick(this.nodes).channel);
+      } catch (error) {
+        if (!(error instanceof ApiError)) throw error;
+      }
+      await world.wait(100);
+    }
   }
 
   /** Starts a new node. The first one creates the cluster. */

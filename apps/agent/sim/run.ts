@@ -5,6 +5,7 @@ import { Administrator } from './administrator.js';
 import { Checks } from './checks.js';
 import { Faults } from './faults.js';
 import { Fleet } from './fleet.js';
+import { drawGrowthPlan, GrowthRun, growthStates } from './growth/growth-run.js';
 import { dayMs, KnownLog } from './known-log.js';
 import { LogUser } from './log-user.js';
 import type { SimulatedNode } from './node.js';
@@ -35,9 +36,10 @@ const absentMs = 5000;
 
 /** One run of a cluster. `seed` determines everything that happens in it. */
 export async function runSeed(seed: string, components: RunComponents): Promise<RunResult> {
-  const sometimes = new Sometimes(states);
+  const sometimes = new Sometimes([...states, ...growthStates]);
   // These have small clusters of their own.
   const sideRuns = [
+    { name: 'growth', plan: drawGrowthPlan(seed), Run: GrowthRun },
     { name: 'space', plan: drawSpacePlan(seed), Run: SpaceRun },
     { name: 'order', plan: drawOrderPlan(seed), Run: OrderRun },
     { name: 'overload', plan: drawOverloadPlan(seed), Run: OverloadRun },

@@ -1,10 +1,12 @@
 import type { Mutant } from '@commitlog/simulation/mutants';
+import { growthMutants } from './growth-mutants.js';
 
 /**
  * Planted bugs in the catalog, the placement and the replicas of logs, and in the Raft groups of a
  * node. Their patches name files below the root of the repository.
  */
 export const mutants: readonly Mutant[] = [
+  ...growthMutants,
   {
     name: 'lost-replica-created-again',
     trap: 'a replica whose directory is missing is created again, and votes without its promises',

@@ -1,4 +1,4 @@
-import { type ApiChannel, ApiError, defaultLog, logsV1, logV1 } from '@commitlog/api';
+import { type ApiChannel, defaultLog, logsV1, logV1 } from '@commitlog/api';
 import type { LogSettings } from '@commitlog/catalog';
 import { batches as batchesIn, records } from '@commitlog/record';
 import type { World } from '@commitlog/simulation/cluster';
@@ -63,20 +63,13 @@ export class Writer {
     this.#with.world.violated('nothing lost', `log "${this.name}": ${what}`);
   }
 
-  /** Tries until a node answers. The caller limits the time. */
-  async #onAnyNode<T>(call: (channel: ApiChannel) => Promise<T>): Promise<T> {
-    const { world, fleet } = this.#with;
+  /** Creates the log first. */
+  #onAnyNode<T>(call: (channel: ApiChannel) => Promise<T>): Promise<T> {
     const creation = logsV1.CreateLogRequest.fromPartial({ log: this.name, replicas: this.settings.replicas });
-    for (;;) {
-      const { channel } = world.random.pick(fleet.nodes);
-      try {
-        if (this.#sent === 0 && this.name !== defaultLog)
-          await channel.client(logsV1.LogsDefinition).createLog(creation, settings);
-        return await call(channel);
-      } catch (error) {
-        if (!(error instanceof ApiError)) throw error;
-      }
-      await world.wait(100);
-    }
+    return this.#with.fleet.onAnyNode(async (channel) => {
+      if (this.#sent === 0 && this.name !== defaultLog)
+        await channel.client(logsV1.LogsDefinition).createLog(creation, settings);
+      return await call(channel);
+    });
   }
 }
