@@ -466,8 +466,8 @@ export class Sender {
     this.#requeue(batches);
     if (failure !== undefined && this.#settings.mode === 'stream') this.#fail(failure);
     this.#retryLater();
-    // The refusal shows that no other process has the name yet. The next append reports a failure.
-    if (this.#settings.isNamed) this.open().catch(() => {});
+    // At once, before another process takes the name. The next append reports a failure.
+    this.open().catch(() => {});
     this.router?.grown(growthIn(refusal)!);
   }
 

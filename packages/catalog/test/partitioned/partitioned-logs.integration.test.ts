@@ -63,6 +63,7 @@ const tasks: Record<
   create: [async () => '', (of) => of.open('orders', { count: many }), { ...named, 'orders created 3': many }],
   adopt: [createOrdinary, (of) => of.adopt('orders', { count: many }), { ...named, 'orders created 3': many }],
   change: [create, (of, id) => of.change(id, { replicas: 5 }), { ...named, 'orders created 5': many }],
+  grow: [create, (of, id) => of.grow(id, { count: 2 * many }), { ...named, 'orders created 3': 2 * many }],
   delete: [create, (of, id) => of.delete(id), { logs: 1, deleted: 1, 'orders deleted 3': many }],
   undelete: [createDeleted, (of, id) => of.undelete(id, 'old'), { ...named, 'old created 3': many }],
   purge: [createDeleted, (of, id) => of.purge(id), {}],

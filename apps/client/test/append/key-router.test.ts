@@ -1,0 +1,115 @@
+import { ApiError, hasMoved, keyMoved, partitioningOf } from '@commitlog/api';
+import { baseSequenceOf, producerEpochOf, records } from '@commitlog/record';
+import { expect, test } from 'vitest';
+import { KeyRouter } from '../../src/append/key-router.js';
+import { Sender } from '../../src/append/sender.js';
+import type { BatchPosition, SenderSettings } from '../../src/append/sender-components.js';
+import { SeededRandom, VirtualClock } from './network.js';
+import { openSender } from './scripted-wire.js';
+
+/** Partitions behind connections that break. The batches of a broken one still arrive, late. */
+class GrowingLog {
+  readonly clock = new VirtualClock();
+  readonly counts = [2];
+  /** The records of all partitions, in the order in which they were accepted. */
+  readonly stored: { key: string; number: number; partition: number; offset: number }[] = [];
+  refusals = 0;
+
+  constructor(readonly random: SeededRandom) {}
+
+  senderOf(partition: number, mode: SenderSettings['mode']): Sender {
+    const { clock, random } = this;
+    const producer = { epoch: -1, nextSequence: 0, known: new Map<number, BatchPosition>() };
+    let stream: Buffer[] = [];
+    let offset = 0;
+    const judge = (batch: Buffer): BatchPosition | ApiError => {
+      const [sequence, views] = [baseSequenceOf(batch), [...records(batch)]];
+      const partitioning = partitioningOf(this.counts, 'crc32');
+      if (producerEpochOf(batch) !== producer.epoch) return new ApiError('PRODUCER_FENCED', '');
+      if (sequence !== producer.nextSequence) return producer.known.get(sequence) ?? new ApiError('SEQUENCE_GAP', '');
+      if (views.some(({ key }) => hasMoved(key!, partition, partitioning))) {
+        this.refusals += 1;
+        return keyMoved('orders', partition, partitioning);
+      }
+      producer.known.set(sequence, { baseOffset: offset, term: 1, timeMs: 0 });
+      producer.nextSequence += views.length;
+      for (const { key, value } of views) {
+        this.stored.push({ key: `${key}`, number: value.readUInt16BE(), partition, offset: offset++ });
+      }
+      return producer.known.get(sequence)!;
+    };
+    const reset = () => {
+      for (const batch of stream) clock.after(random.below(100), () => void judge(batch));
+      stream = [];
+    };
+    const send = (batch: Buffer) => {
+      const own = stream;
+      own.push(Buffer.from(batch));
+      clock.after(1 + random.below(20), () => {
+        if (own !== stream) return;
+        if (random.below(5) > 0) return sender.answered(judge(own.shift()!));
+        reset();
+        sender.broke(new ApiError('UNAVAILABLE', 'the connection broke'));
+      });
+    };
+    const open = () =>
+      clock.after(1, () => {
+        Object.assign(producer, { epoch: producer.epoch + 1, nextSequence: 0, known: new Map() });
+        sender.opened({ producerId: 7, producerEpoch: producer.epoch, inFlightMax: 64 });
+      });
+    const sender: Sender = new Sender(
+      { deadlineMs: 60_000, pendingBytesMax: 300_000, mode, isNamed: mode === 'stream', settleMs: 0 },
+      { wire: { batchBytesMax: 2 ** 20, open, send, reset }, clock, random, defer: (work) => clock.after(0, work) },
+    );
+    return sender;
+  }
+}
+
+test.each([
+  { mode: 'independent', later: [4, 16] },
+  { mode: 'stream', later: [4, 16] },
+  { mode: 'independent', later: [4, 6] },
+] as const)('appends each record once and in order: $mode, $later partitions', async ({ mode, later }) => {
+  for (let seed = 0; seed < 15; seed += 1) {
+    const log = new GrowingLog(new SeededRandom(seed));
+    const { random, clock } = log;
+    const router = new KeyRouter({ count: 2, hash: 'crc32' }, (partition) => log.senderOf(partition, mode));
+    let count = 0;
+    const next = () => {
+      // A large batch does not wait for the one in flight.
+      const value = Buffer.alloc(random.below(2) === 0 ? 2 : 66_000);
+      value.writeUInt16BE(count++);
+      return { key: Buffer.from('abcdef'[random.below(6)]!), value, time: 0 };
+    };
+    const writes = [];
+    for (let turn = 0; turn < 30; turn += 1) {
+      if (turn === 8 || turn === 16) log.counts.push(later[turn / 8 - 1]!);
+      const record = next();
+      writes.push(
+        random.below(3) > 0 ? router.append(record.key, record) : router.appendBatch([record, next(), next()]),
+      );
+      await clock.pass(random.below(6));
+    }
+    await clock.pass(60_000);
+
+    const places = (await Promise.all(writes)).flat().map(({ partition, offset }) => ({ partition, offset }));
+    const inCallOrder = log.stored.toSorted((one, other) => one.number - other.number);
+    expect(inCallOrder, `seed ${seed}`).toMatchObject(places);
+    const byKey = (all: typeof log.stored) => all.toSorted((one, other) => one.key.localeCompare(other.key));
+    expect(byKey(log.stored), `seed ${seed}`).toEqual(byKey(inCallOrder));
+    expect(log.refusals).toBeGreaterThan(0);
+  }
+});
+
+test.each([false, true])('opens a new epoch only if a refused batch has a late copy: %s', async (hasCopy) => {
+  const { sender, wire, clock, opened } = openSender();
+  const router = new KeyRouter({ count: 1, hash: 'crc32' }, (at) => (at === 0 ? sender : openSender().sender));
+  void router.append('a', { key: Buffer.from('a'), value: Buffer.from('tea'), time: 0 });
+  await clock.pass(0);
+  opened();
+  if (hasCopy) sender.broke(new ApiError('UNAVAILABLE', 'the connection broke'));
+  await clock.pass(200);
+  sender.answered(keyMoved('orders', 0, partitioningOf([1, 2], 'crc32')));
+  await clock.pass(200);
+  expect([wire.opens, sender.pending, router.senderOf(1).pending]).toEqual([hasCopy ? 2 : 1, 0, 1]);
+});
