@@ -15,7 +15,6 @@ interface KnownFailure {
 
 /** The tests that cannot pass here, by their number. */
 const knownFailures: Readonly<Record<string, KnownFailure>> = {
-  '0011': { cause: 'it changes a topic to `compact`', kafkaPasses: true },
   '0044': { cause: 'it needs CreatePartitions', kafkaPasses: true },
   '0069': { cause: 'it needs CreatePartitions', kafkaPasses: true },
   '0077': { cause: 'it expects compaction by the settings of segments', kafkaPasses: true },

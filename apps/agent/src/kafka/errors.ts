@@ -1,5 +1,6 @@
 import { ApiError, type ApiErrorCode } from '@commitlog/api';
 import { KafkaError, type KafkaErrorCode } from '@commitlog/kafka';
+import { records } from '@commitlog/record';
 
 const codes: Readonly<Partial<Record<ApiErrorCode, KafkaErrorCode>>> = {
   INVALID_REQUEST: 'INVALID_REQUEST',
@@ -51,6 +52,21 @@ export function readErrorOf(error: unknown): KafkaError {
   const { code, message } = kafkaErrorOf(error);
   const isPassing = code === 'REQUEST_TIMED_OUT' || code === 'NOT_ENOUGH_REPLICAS';
   return new KafkaError(isPassing ? 'NOT_LEADER_OR_FOLLOWER' : code, message);
+}
+
+/** A small compressed batch can have millions of records. This is librdkafka's default limit. */
+const recordErrorsMax = 10_000;
+
+/** The records for whose missing key a compacted topic has refused a batch (KIP-467). */
+export function recordErrorsOf(error: unknown, batch: Buffer): { readonly batchIndex: number }[] {
+  if (!(error instanceof ApiError && error.metadata.problem === 'no-key')) return [];
+  const errors: { readonly batchIndex: number }[] = [];
+  let batchIndex = 0;
+  for (const { key } of records(batch)) {
+    if (key === undefined && errors.push({ batchIndex }) === recordErrorsMax) break;
+    batchIndex += 1;
+  }
+  return errors;
 }
 
 /** A denial concerns one topic. Other errors of a lookup stay ApiErrors, and end the request. */

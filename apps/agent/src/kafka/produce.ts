@@ -10,7 +10,7 @@ import {
 import { randomProducerId } from '@commitlog/replicated-log';
 import type { Clock, Random } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
-import { kafkaErrorOf } from './errors.js';
+import { kafkaErrorOf, recordErrorsOf } from './errors.js';
 import { type Admitted, FailedBatches } from './failed-batches.js';
 import { Pace } from './pace.js';
 import { recordRulesOf } from './topic-settings.js';
@@ -150,6 +150,7 @@ class Appends {
     const { index } = queued;
     const observe = this.#with.observeAppend();
     const number = sequenceNumberOf(records);
+    let batch: Buffer | undefined;
     try {
       queued.admitted = this.#failures.admit(queued.partition, number);
       if (topic instanceof KafkaError) throw topic;
@@ -161,7 +162,7 @@ class Appends {
         const message = `expected a batch of at most ${batchBytesMax} bytes, found ${records.length}: raise max.message.bytes of "${topic.name}"`;
         throw new KafkaError('MESSAGE_TOO_LARGE', message);
       }
-      const batch = fromKafkaBatch(records, { batchBytesMax: this.#with.batchBytesMax(), quota });
+      batch = fromKafkaBatch(records, { batchBytesMax: this.#with.batchBytesMax(), quota });
       queued.log = log;
       const options = number && { registersProducer: true, needsPrevious: queued.admitted.needsPrevious };
       // Kafka's clients never choose another partition for a batch.
@@ -175,7 +176,8 @@ class Appends {
       // Java's producer starts again only if it learns the start of the log.
       const log = error.code === 'UNKNOWN_PRODUCER_ID' ? queued.log : undefined;
       const info = log === undefined ? undefined : await session.logs.info({ log }).catch(() => undefined);
-      queued.answer = { index, ...error.fields, logStartOffset: info?.startOffset };
+      const recordErrors = batch && recordErrorsOf(cause, batch);
+      queued.answer = { index, ...error.fields, recordErrors, logStartOffset: info?.startOffset };
     }
   }
 }

@@ -110,11 +110,14 @@ it('asks before a trim of live keys, and warns a script', async () => {
 
 it('makes an existing log compacted only after it has asked', async () => {
   await run('log create later --retention 7d');
-  await fetch(`${node.url()}/streams/later`, {
-    method: 'POST',
-    body: 'x',
-    headers: { 'content-type': 'application/octet-stream' },
-  });
+  const producer = { 'producer-id': 'p', 'producer-epoch': '0', 'producer-seq': '0' };
+  const post = () =>
+    fetch(`${node.url()}/streams/later`, {
+      method: 'POST',
+      body: 'x',
+      headers: { 'content-type': 'application/octet-stream', ...producer },
+    });
+  await post();
   await run('produce --log later --format ndjson', people);
   expect((await run('log change later --min-age 1h')).err).toContain('log change later --compact');
   expect(await run('log change later --compact')).toMatchObject({
@@ -124,6 +127,8 @@ it('makes an existing log compacted only after it has asked', async () => {
   const typing = { input: [Buffer.from('later\n')], isTerminal: true };
   expect(await run('log change later --compact --tombstone-age 2d', typing)).toMatchObject({ status: 0 });
   expect((await run('log compact later')).out).toContain('kept 3 of 4 records');
+  // The retry of a stored request needs no key.
+  expect((await post()).status).toBe(204);
   expect((await run('consume --log later')).out).toBe('x\n1\n3\n');
   expect(lastLine((await run('log change later --compact --json')).out)).toMatchObject({
     compaction: { tombstoneMs: 172_800_000 },
