@@ -107,7 +107,7 @@ async function buildPrograms() {
         setup(build) {
           build.onResolve({ filter: /^node:zlib$/ }, ({ path }) => ({ path, namespace: 'zlib' }));
           build.onLoad({ filter: /./, namespace: 'zlib' }, () => ({
-            contents: `${requireNode} export const { crc32, gunzipSync } = process.getBuiltinModule('node:zlib');`,
+            contents: `${requireNode} export const { crc32, deflateSync, gunzipSync, inflateSync } = process.getBuiltinModule('node:zlib');`,
           }));
         },
       },

@@ -10,6 +10,7 @@ import { kafkaSides } from './configuration/kafka-sides.js';
 import type { Configuration } from './configuration/settings.js';
 import { type DescriptorShares, descriptorSharesOf } from './connection-limits.js';
 import { consoleRoutes } from './console/routes.js';
+import { clusterRecords } from './http/cluster-records.js';
 import { HttpGateway } from './http/http-gateway.js';
 import type { KafkaListener } from './kafka/listener.js';
 import type { KafkaSockets } from './kafka/sockets.js';
@@ -314,6 +315,7 @@ export class Agent {
     const access = new HttpAccess(configuration, { ...this.#security!, clock, logger });
     this.#http = await HttpGateway.start(configuration, {
       ...{ ...this.#with, store: node.streams, tls: this.#security!.tls },
+      records: clusterRecords(node.broker, this.#with.clock),
       connectionsMax: this.#shares.httpConnectionsMax,
       authorize: (visit) => access.authorize(visit),
       isPublic: (log) => access.isPublic(log),

@@ -42,6 +42,7 @@ export class Broker {
       admission,
       uses: this.#uses,
       unansweredBytes: { sdk: 0, others: 0 },
+      followed: { partitions: 0 },
       attempts: new OpenAttempts(),
       leaders: new LogLeaders(routed),
       reader,

@@ -2,6 +2,7 @@ import { type ApiError, defaultLog, requireLogName } from '@commitlog/api';
 import type { RequestResult } from '@commitlog/replicated-log';
 import type { AppendCall, Appended, AppendOptions, ProducerAnswer, ProducerRequest } from './calls/append-types.js';
 import type { Call, Caller } from './calls/call.js';
+import type { FeedOptions, FeedPage } from './calls/feed-types.js';
 import { type Action, type LogName, namesIn, Permissions, type SessionOptions } from './calls/permissions.js';
 import type {
   FoundKey,
@@ -15,6 +16,7 @@ import type {
   TimedOffset,
   WantedTime,
 } from './calls/read-types.js';
+import { follow } from './feeds/feed.js';
 import { LogAdministration } from './log-administration.js';
 import { logsOfKey } from './reads/key-lookups.js';
 import { Appends, type AppendsComponents } from './requests/appends.js';
@@ -28,6 +30,7 @@ import { NameResolver } from './routing/name-resolver.js';
 export type SessionComponents = AppendsComponents &
   StreamsComponents & {
     readonly leaders: LogLeaders;
+    readonly followed: { partitions: number };
     readonly keys: { find(logs: readonly string[], lookup: KeyLookup, caller: Caller): Promise<FoundKey | undefined> };
     readonly strayKeys: { find(log: string, search: StrayKeySearch, caller: Caller): Promise<FoundStrayKeys> };
     readonly times: { find(call: Call, time: WantedTime, caller: Caller): Promise<TimedOffset | undefined> };
@@ -159,6 +162,17 @@ export class Session {
   read(call: Call, options: ReadOptions): AsyncIterable<Slice> {
     const log = this.permissions.require('consume', call.log);
     return this.#with.reader.read({ ...call, log }, withoutAliases(options), this.#caller);
+  }
+
+  /**
+   * Follows a log of any kind, or all partitions of a partitioned log, for a reader that keeps only
+   * one position. Needs `consume` for all of them. The first page has no records.
+   */
+  follow(name: string, options: FeedOptions): AsyncIterable<FeedPage> {
+    const { permissions, names } = this;
+    const { logs, reader, uses, followed, clock } = this.#with;
+    const components = { caller: this.#caller, permissions, names, logs, reader, uses, followed, clock };
+    return follow(requireLogName(name), options, components);
   }
 
   /**

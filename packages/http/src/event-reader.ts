@@ -1,7 +1,15 @@
 import type { Clock } from '@commitlog/runtime';
 import type { FastifyReply } from 'fastify';
 import type { Visitor } from './access.js';
-import { expired, keepAlive, type PageEvents, pageEvents, reconnectAfter } from './event-stream.js';
+import {
+  expired,
+  keepAlive,
+  keepAliveMs,
+  type PageEvents,
+  pageEvents,
+  reconnectAfter,
+  reconnectMs,
+} from './event-stream.js';
 import type { LiveRead, LiveReads } from './live-reads.js';
 import type { Caller, Page, StreamStore } from './stream-store.js';
 import type { TailPage, TailReader, Tails } from './tails.js';
@@ -30,11 +38,6 @@ export interface EventRequest {
   readonly visitor: Visitor;
   readonly caller: Caller;
 }
-
-/** Proxies often end a connection that has been silent for a minute. */
-const keepAliveMs = 15_000;
-/** After the planned end of a response. By default, browsers wait for 3 seconds or more. */
-const reconnectMs = 500;
 
 /**
  * Sends a stream as server-sent events. A reader that takes its data slowly leaves the tail, and

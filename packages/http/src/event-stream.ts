@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { isJson } from '@commitlog/runtime';
+import type { FastifyReply } from 'fastify';
 import { isText } from './content-type.js';
 import { formatEventId, formatOffset, refusedSuffix } from './offset.js';
 import { bodyOf } from './responses.js';
@@ -16,6 +17,24 @@ export const eventHeaders: Readonly<Record<string, string>> = {
   'cache-control': 'no-cache, no-store, no-transform',
   'x-accel-buffering': 'no',
 };
+
+export const eventsMsDefault = 60_000;
+/** Proxies often end a connection that has been silent for a minute. */
+export const keepAliveMs = 15_000;
+/** After the planned end of a response. By default, browsers wait for 3 seconds or more. */
+export const reconnectMs = 500;
+
+/** Takes a response from Fastify, and writes the headers for events. */
+export function beginEvents(reply: FastifyReply, isStopped: () => boolean): FastifyReply['raw'] {
+  reply.hijack();
+  reply.raw.writeHead(200, { ...(reply.getHeaders() as Record<string, string>), ...eventHeaders });
+  // With the header `Connection: close`, Node.js's `fetch` would take a response that breaks off
+  // for a whole one. So only a server that stops closes the connection after the response.
+  const { httpVersionMajor, socket } = reply.request.raw;
+  return reply.raw.once('finish', () => {
+    if (isStopped() && httpVersionMajor === 1) socket.destroySoon();
+  });
+}
 
 /** Tells an `EventSource` how long to wait after the end of a response. Other clients skip it. */
 export function reconnectAfter(delayMs: number): Buffer {

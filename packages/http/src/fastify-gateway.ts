@@ -8,8 +8,9 @@ import { eventHeaders, reconnectAfter, refusal } from './event-stream.js';
 import { HttpError, httpErrorOf, retryAfter } from './http-error.js';
 import { refusedSuffix } from './offset.js';
 import { runPipelinedInOrder } from './pipelining.js';
+import { RecordRoutes } from './record-routes.js';
 import { endedRequest, onRequestEnd } from './request-end.js';
-import { lastEventIdOf, streamPaths } from './requests.js';
+import { eventsPath, lastEventIdOf, streamPaths, valuesPath } from './requests.js';
 import type { Gateway, GatewayComponents, GatewaySettings } from './settings.js';
 import { StreamRoutes } from './stream-routes.js';
 
@@ -28,12 +29,13 @@ const refusedShare = 0.1;
 
 /** Creates the server of a gateway, which does not listen yet. */
 export function createFastifyGateway(settings: GatewaySettings, components: GatewayComponents): Gateway {
-  const { clock, isTrustedOrigin = () => false, onFailure = () => {}, onEnded } = components;
+  const { clock, records, isTrustedOrigin = () => false, onFailure = () => {}, onEnded } = components;
   const { connectionsMax = 10_000 } = settings;
   const server = createServer(settings);
   const connections = new Set<Socket>();
   const sessions = new Set<ServerHttp2Session>();
   const routes = new StreamRoutes(settings, components);
+  const recordRoutes = records && new RecordRoutes(settings, { ...components, records });
   const requestMsMax = Math.min(transferMsMax + routes.liveMsMax, delayMsMax);
 
   server.server.maxConnections = connectionsMax + Math.min(Math.ceil(connectionsMax * refusedShare), 100);
@@ -74,6 +76,7 @@ export function createFastifyGateway(settings: GatewaySettings, components: Gate
   });
   server.addHook('preClose', (done) => {
     routes.stop();
+    recordRoutes?.stop();
     // HTTP/2 clients keep idle connections open. They finish their requests, and connect elsewhere.
     for (const session of sessions) session.close();
     done();
@@ -95,6 +98,10 @@ export function createFastifyGateway(settings: GatewaySettings, components: Gate
       url: `${path}*`,
       handler: (request: FastifyRequest, reply: FastifyReply) => routes.answer(request, reply),
     });
+  }
+  if (recordRoutes !== undefined) {
+    server.get(`${eventsPath}*`, (request, reply) => recordRoutes.sendEvents(request, reply));
+    server.get(`${valuesPath}*`, (request, reply) => recordRoutes.sendValue(request, reply));
   }
   components.routes?.(server);
 
@@ -141,6 +148,8 @@ const exposedHeaders = [
   'stream-expires-at',
   'stream-sse-data-encoding',
   'record-partition',
+  'record-offset',
+  'record-missing',
   'producer-epoch',
   'producer-seq',
   'producer-expected-seq',
@@ -190,10 +199,13 @@ function refuse(reply: FastifyReply, error: unknown, onFailure: (error: unknown)
 /** The refusal for an `EventSource` that reconnects. Any other status than 200 ends it silently. */
 function asEvents({ status, message, headers }: HttpError, request: FastifyRequest): Buffer | string | undefined {
   const id = lastEventIdOf(request);
-  if (id === undefined) return undefined;
+  const isEventSource = request.headers.accept === 'text/event-stream';
+  // Clients of Durable Streams expect the status for their first request.
+  if (id === undefined && !(isEventSource && request.url.startsWith(eventsPath))) return undefined;
   const retryAfterS = Number(headers['retry-after']);
   if (retryAfterS > 0) return reconnectAfter(retryAfterS * 1000);
+  if (id === undefined) return undefined;
   const isPositionGone = status === 400 || status === 404 || status === 410;
-  const isUntold = request.headers.accept === 'text/event-stream' && !id.endsWith(refusedSuffix);
+  const isUntold = isEventSource && !id.endsWith(refusedSuffix);
   return isPositionGone && isUntold ? refusal(id, status, message) : undefined;
 }

@@ -15,6 +15,7 @@ export { type Body, BodyMemory, readBody } from './body.js';
 export { StreamError, type StreamErrorCode } from './errors.js';
 export { createGateway } from './gateway.js';
 export { MemoryStreamStore } from './memory-store.js';
+export type { FoundValue, KeyedRecord, RecordPage, RecordStore, RecordsStart } from './record-store.js';
 export type { EndedRequest } from './request-end.js';
 export type { Gateway, GatewayComponents, GatewaySettings, TlsIdentity } from './settings.js';
 export type {

@@ -1,9 +1,9 @@
 import type { FastifyReply, FastifyRequest, RawReplyDefaultExpression, RawServerBase } from 'fastify';
-import { streamPaths } from './requests.js';
+import { eventsPath, streamPaths, valuesPath } from './requests.js';
 
 /** A request that is over, for metrics. */
 export interface EndedRequest {
-  /** `follow` is a long poll or server-sent events. `other` is not part of the protocol. */
+  /** `follow` is a long poll or server-sent events. `other` is any other page. */
   readonly operation: 'create' | 'append' | 'read' | 'follow' | 'describe' | 'delete' | 'other';
   /** 499, as in nginx, if the client has gone before the response began. */
   readonly status: number;
@@ -36,6 +36,8 @@ const operations: ReadonlyMap<string, EndedRequest['operation']> = new Map([
 ]);
 
 function operationOf({ method, url, query }: FastifyRequest): EndedRequest['operation'] {
+  if (method === 'GET' && url.startsWith(eventsPath)) return 'follow';
+  if (method === 'GET' && url.startsWith(valuesPath)) return 'read';
   if (!streamPaths.some((path) => url.startsWith(path))) return 'other';
   if (method === 'GET' && (query as { readonly live?: unknown }).live !== undefined) return 'follow';
   return operations.get(method) ?? 'other';

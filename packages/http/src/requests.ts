@@ -9,6 +9,9 @@ import type { Append, Fork, NewStream, ProducerRequest } from './stream-store.js
 
 /** The paths below which the streams are. The second one is that of the protocol's test suite. */
 export const streamPaths = ['/streams/', '/v1/stream/'] as const;
+/** Below these paths, records have their keys. */
+export const eventsPath = '/events/';
+export const valuesPath = '/values/';
 
 type RequestHeaders = FastifyRequest['headers'];
 
@@ -50,9 +53,10 @@ export function readRequest(request: FastifyRequest): ReadRequest {
 }
 
 /** An `EventSource` reconnects to its first URL, so this id replaces the offset in it. */
-export function lastEventIdOf({ method, headers, query }: FastifyRequest): string | undefined {
+export function lastEventIdOf({ method, url, headers, query }: FastifyRequest): string | undefined {
   const id = single(headers, 'last-event-id');
-  return id && method === 'GET' && (query as Record<string, unknown>).live === 'sse' ? id : undefined;
+  const wantsEvents = (): boolean => url.startsWith(eventsPath) || (query as Record<string, unknown>).live === 'sse';
+  return id && method === 'GET' && wantsEvents() ? id : undefined;
 }
 
 function positionAfter(eventId: string): Position {
@@ -163,9 +167,13 @@ export function appendOf(headers: RequestHeaders, body: Buffer): Append {
 export function keyOf(headers: RequestHeaders): Buffer | undefined {
   // Node.js gives each byte of a header as one character.
   const text = single(headers, 'record-key');
-  if (text === undefined) return undefined;
+  return text === undefined ? undefined : decodeKey('Record-Key', text);
+}
+
+/** @param text with one character for each byte. @throws HttpError 400 */
+export function decodeKey(field: string, text: string): Buffer {
   if (/%(?![\da-f]{2})/i.test(text) || !isUtf8(Buffer.from(text, 'latin1'))) {
-    throw new HttpError(400, 'Record-Key must be percent-encoded, as by encodeURIComponent: write "%" as %25');
+    throw new HttpError(400, `${field} must be percent-encoded, as by encodeURIComponent: write "%" as %25`);
   }
   const decoded = text.replace(/%(..)/g, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
   return Buffer.from(decoded, 'latin1');

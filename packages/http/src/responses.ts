@@ -54,7 +54,7 @@ export function pageResponse(page: Page, from: number | 'end', isPublic: boolean
 }
 
 /** A browser does not render a stream as a page. Other sites can embed only media. */
-function contentHeaders({ contentType }: StreamSettings): Headers {
+export function contentHeaders({ contentType }: StreamSettings): Headers {
   return {
     'content-type': contentType,
     ...(!isPlain(contentType) && { 'content-disposition': 'attachment; filename="stream"' }),

@@ -2,6 +2,7 @@ import type { Buffer } from 'node:buffer';
 import type { Clock } from '@commitlog/runtime';
 import type { FastifyInstance } from 'fastify';
 import type { Authorize } from './access.js';
+import type { RecordStore } from './record-store.js';
 import type { EndedRequest } from './request-end.js';
 import type { StreamStore } from './stream-store.js';
 
@@ -49,6 +50,8 @@ export interface GatewaySettings {
 
 export interface GatewayComponents {
   readonly store: StreamStore;
+  /** With it, the gateway also serves `/events/<name>` and `/values/<name>`. */
+  readonly records?: RecordStore;
   readonly authorize: Authorize;
   readonly clock: Clock;
   /** Whether everyone may read a stream, so that shared caches may keep it. Default: no. */

@@ -2,18 +2,18 @@ import { Buffer } from 'node:buffer';
 import { type Clock, isError } from '@commitlog/runtime';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { StreamAction, Visitor } from './access.js';
+import { type Admitted, admit, clientGone } from './admission.js';
 import { BodyMemory, readBody, requireUnencoded } from './body.js';
 import { isText } from './content-type.js';
 import { StreamError } from './errors.js';
 import { EventReader } from './event-reader.js';
-import { eventHeaders } from './event-stream.js';
+import { beginEvents, eventsMsDefault } from './event-stream.js';
 import { HttpError } from './http-error.js';
 import { LiveReads } from './live-reads.js';
 import { nextPage } from './long-poll.js';
 import { nextCursor } from './offset.js';
 import { needsPartition, routedAppend } from './partition-routing.js';
 import { publicUrlOf } from './proxy-headers.js';
-import { onRequestEnd } from './request-end.js';
 import {
   appendOf,
   keyOf,
@@ -25,20 +25,16 @@ import {
 } from './requests.js';
 import { appendResponse, pageResponse, type Response, stateHeaders } from './responses.js';
 import type { GatewayComponents, GatewaySettings } from './settings.js';
-import type { Caller, Page, Partitions, StreamStore } from './stream-store.js';
+import type { Page, Partitions, StreamStore } from './stream-store.js';
 import { Tails } from './tails.js';
 
 /** A request with the client that sent it. */
-interface Call {
+interface Call extends Admitted {
   readonly name: string;
   /** For a POST with a key to a partitioned log: the stream that gets it. */
   readonly partition: string | undefined;
   readonly request: FastifyRequest;
   readonly reply: FastifyReply;
-  readonly visitor: Visitor;
-  readonly caller: Caller;
-  /** Runs `work` when the request is over: at once if it is already. */
-  readonly atEnd: (work: () => void) => void;
 }
 
 /** Answers the requests of the protocol. */
@@ -60,7 +56,12 @@ export class StreamRoutes {
     this.#store = store;
     this.#clock = clock;
     this.#with = components;
-    const { bodyBytesMax = 8_388_608, readBytesMax = 1_048_576, longPollMs = 20_000, eventsMs = 60_000 } = settings;
+    const {
+      bodyBytesMax = 8_388_608,
+      readBytesMax = 1_048_576,
+      longPollMs = 20_000,
+      eventsMs = eventsMsDefault,
+    } = settings;
     this.#settings = { bodyBytesMax, readBytesMax, longPollMs, eventsMs };
     this.#bodyMemory = new BodyMemory(settings.largeBodiesBytesMax ?? 67_108_864);
     this.#liveReads = new LiveReads(clock);
@@ -99,25 +100,10 @@ export class StreamRoutes {
 
   /** @throws HttpError if the client may not send such a request */
   async #admit(request: FastifyRequest, reply: FastifyReply): Promise<Call> {
-    const { method, headers, ip: remoteAddress } = request;
-    const gone = this.#goneOf(request);
-    let isOver = false;
-    const ends: (() => void)[] = [];
-    const atEnd = (work: () => void): void => {
-      if (isOver) work();
-      else ends.push(work);
-    };
-    onRequestEnd(reply, (isAnswered) => {
-      isOver = true;
-      for (const end of ends) end();
-      if (!isAnswered) gone.abort(clientGone);
-    });
-    const visitor = await this.#with.authorize({ method, headers, remoteAddress });
-    if ('status' in visitor) throw new HttpError(visitor.status, visitor.reason, visitor.headers);
-    atEnd(() => visitor.done());
+    const { method, headers } = request;
+    const { visitor, caller, atEnd } = await admit(reply, headers, this.#goneOf(request), this.#with);
     const { '*': name } = request.params as { '*': string };
     if (name === '') throw new HttpError(404, `the name of the stream is missing: use ${streamPaths[0]}<name>`);
-    const caller = { subject: visitor.subject, signal: gone.signal, visitor };
     const key = method === 'POST' ? keyOf(headers) : undefined;
     const partition = key && (await this.#store.partitionsOf?.(name, { isCurrent: true }, caller))?.of(key);
     const call = { name, partition, request, reply, visitor, caller, atEnd };
@@ -277,20 +263,10 @@ export class StreamRoutes {
     throw createdAgain(name);
   }
 
-  #sendEvents({ name, request, reply, visitor, caller }: Call, { cursor }: ReadRequest, page: Page): undefined {
+  #sendEvents({ name, reply, visitor, caller }: Call, { cursor }: ReadRequest, page: Page): undefined {
     caller.signal.throwIfAborted();
-    reply.hijack();
-    reply.raw.writeHead(200, {
-      ...(reply.getHeaders() as Record<string, string>),
-      ...eventHeaders,
-      ...(!isText(page.contentType) && { 'stream-sse-data-encoding': 'base64' }),
-    });
-    // With the header `Connection: close`, Node.js's `fetch` would take a response that breaks off
-    // for a whole one. So only a server that stops closes the connection after the response.
-    const { httpVersionMajor, socket } = request.raw;
-    reply.raw.once('finish', () => {
-      if (this.#isStopped && httpVersionMajor === 1) socket.destroySoon();
-    });
+    if (!isText(page.contentType)) reply.header('stream-sse-data-encoding', 'base64');
+    beginEvents(reply, () => this.#isStopped);
     const from = page.next - page.values.length;
     const components = {
       store: this.#store,
@@ -308,12 +284,6 @@ export class StreamRoutes {
 const emptyBody = Buffer.alloc(0);
 /** Delay before a refused request is closed, so that the response reaches the client first. */
 const closeAfterMs = 1000;
-
-/**
- * An error made in advance: a stack trace for each request costs time. It has a status, so that it
- * is not reported as a failure of the server.
- */
-const clientGone = new HttpError(400, 'the client has closed the connection');
 
 const actions: Readonly<Record<string, StreamAction>> = {
   GET: 'consume',

@@ -61,6 +61,7 @@ export type {
   DataSlice as Batches,
   DataSlice,
 } from './read/data-slices.js';
+export { lineageOf, parseLineage } from './read/lineage.js';
 export type { ReadFrom, ReadOptions } from './read/reader.js';
 export { ReplicatedLog } from './replicated-log.js';
 export type { RetentionSettings } from './retention/retention.js';

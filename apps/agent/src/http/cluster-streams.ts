@@ -32,7 +32,7 @@ export interface ClusterStreamsComponents {
 }
 
 /** Time limit of a request. An election takes less. */
-const requestMsMax = 20_000;
+export const requestMsMax = 20_000;
 
 /** The logs of the cluster, as streams of the HTTP gateway. */
 export class ClusterStreams implements StreamStore {

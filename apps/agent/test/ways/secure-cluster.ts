@@ -1,4 +1,4 @@
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { appendFile, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { Agent as HttpsAgent, request } from 'node:https';
 import { tmpdir } from 'node:os';
@@ -34,6 +34,7 @@ export async function secureCluster() {
   const ca = await readFile(path('ca/ca.crt'));
   await writeFile(path('policy.csv'), policy);
   await writeFile(path('keyring'), `${'ab'.repeat(32)}\n`, { mode: 0o600 });
+  await writeFile(path('tokens'), `${'cd'.repeat(32)}\n`, { mode: 0o600 });
 
   const agents: Agent[] = [];
   for (const nodeId of ['n1', 'n2', 'n3', 'n4']) {
@@ -46,6 +47,7 @@ export async function secureCluster() {
       ...{ listen: any, 'external.listen': any, 'admin-addr': any, 'http.addr': any, 'data-dir': path(nodeId) },
       ...{ 'gossip.keyring': path('keyring'), 'gossip.profile': 'local', 'voter.stable-for': '100 ms' },
       'kafka.listen': any,
+      'http.token-keys': path('tokens'),
       'small-log.max-bytes': '64 KiB',
       ...(agents.length === 0 ? { bootstrap: true } : { join: [agents[0]!.address] }),
     } as const;
@@ -68,6 +70,9 @@ export async function secureCluster() {
 
   return {
     agents,
+    /** Of the subject `app`. */
+    tls,
+    addRule: (rule: string) => appendFile(path('policy.csv'), `${rule}\n`),
     client<S extends ServiceDefinition>(target: string, service: S, subject: 'app' | 'root' = 'app') {
       const key = `${subject} ${target}`;
       if (!channels.has(key)) {

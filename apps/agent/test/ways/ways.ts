@@ -180,6 +180,14 @@ export const reads = {
     const events = [...body.matchAll(/event: ?data\n((?:data:.*\n)+)/g)];
     return events.flatMap(([, data]) => valuesIn(String(Buffer.from(data!.replaceAll('data:', ''), encoding))));
   },
+  async 'events with keys'(target) {
+    let body = '';
+    for await (const part of await get(target, `/events/${target.log}`)) {
+      body += part;
+      if (body.includes('event: ready')) break;
+    }
+    return [...body.matchAll(/"value":"(\d+)"/g)].map(([, value]) => value!);
+  },
   async 'Kafka Fetch'({ cluster, agent, log }, count) {
     const wire = await cluster.kafka(agent);
     const values: string[] = [];

@@ -36,6 +36,17 @@ it('erases one key, and says what stays', async () => {
   }
 });
 
+it('gets one key, and tells a missing key from an exhausted budget', async () => {
+  await run('log create people --compact');
+  await run('produce --log people --format ndjson', people);
+  await run('produce --log people --key ada --tombstone');
+  expect(await run('get --log people bob')).toMatchObject({ status: 0, out: '3\n' });
+  expect(lastLine((await run('get --log people --base64 Ym9i --json')).out)).toMatchObject({ offset: 2, value: '3' });
+  expect(await run('get --log people ada')).toMatchObject({ status: 1, out: '' });
+  expect(await run('get --log people eve --max-bytes 1B')).toMatchObject({ status: 4, out: '' });
+  expect((await fetch(`${node.url()}/values/people?key=ada`)).headers.get('record-missing')).toBe('true');
+});
+
 it('reports what the minimum age holds back in all partitions, until it is changed', async () => {
   await run('log create aged --compact --partitions 2 --min-age 1h --tombstone-age 2d');
   await run('produce --log aged --format ndjson', people);

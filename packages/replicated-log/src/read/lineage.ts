@@ -26,7 +26,7 @@ export function lineageOf(term: number, appendTimeMs: number): string {
 
 /** See `ServedLog.hasLost`. */
 export async function hasLost(log: Log, offset: number, lineage: string, signal?: AbortSignal): Promise<boolean> {
-  const { term, appendTimeMs } = parsed(lineage);
+  const { term, appendTimeMs } = parseLineage(lineage);
   if (offset <= log.firstOffset || (lineage === log.lineage && offset <= log.endOffset)) return false;
   // Without the record, any recovery counts as a loss. The lost members may have had more terms.
   const isOfLaterGroup = (found: number): boolean => found > term + laterTerms / 2;
@@ -42,12 +42,13 @@ export async function hasLost(log: Log, offset: number, lineage: string, signal?
     if (!(error instanceof ReplicatedLogError)) throw error;
     if (error.code === 'out-of-range') return offset > error.end!;
     // Damage before the offset must not stop a reader.
-    if (error.code === 'damaged' && !isOfLaterGroup(parsed(log.lineage).term)) return false;
+    if (error.code === 'damaged' && !isOfLaterGroup(parseLineage(log.lineage).term)) return false;
     throw error;
   }
 }
 
-function parsed(lineage: string): { readonly term: number; readonly appendTimeMs: number } {
+/** The reverse of {@link lineageOf}. @throws ReplicatedLogError `invalid` */
+export function parseLineage(lineage: string): { readonly term: number; readonly appendTimeMs: number } {
   const [, term, time] = /^(\d{1,16})-(\d{1,16})$/.exec(lineage) ?? [];
   if (term !== undefined) return { term: Number(term), appendTimeMs: Number(time) };
   const message = `lineage: expected that of an earlier read, got ${inspect(lineage, { maxStringLength: 40 })}`;

@@ -1,0 +1,193 @@
+import { setMaxListeners } from 'node:events';
+import { ApiError } from '@commitlog/api';
+import type { CatalogLog } from '@commitlog/catalog';
+import { type Clock, hasErrorCode, TaskLimit } from '@commitlog/runtime';
+import type { Caller } from '../calls/call.js';
+import type { FeedOptions, FeedPage, FeedPages } from '../calls/feed-types.js';
+import type { Permissions } from '../calls/permissions.js';
+import type { LogReader } from '../reads/log-reader.js';
+import type { StreamUses } from '../requests/stream-uses.js';
+import { missingLog } from '../routing/missing-log.js';
+import type { Freshness, NameResolver } from '../routing/name-resolver.js';
+import type { Logs } from '../routing/routes.js';
+import { formatPosition, type Place, parsePosition, placeAt } from './feed-position.js';
+import { PageBuffer } from './page-buffer.js';
+import { PartitionFeed } from './partition-feed.js';
+
+export interface FeedComponents {
+  readonly caller: Caller;
+  readonly permissions: Permissions;
+  readonly names: NameResolver;
+  readonly logs: () => Pick<Logs, 'catalog'> | undefined;
+  readonly reader: Pick<LogReader, 'read'>;
+  readonly uses: Pick<StreamUses, 'hold'>;
+  readonly clock: Clock;
+  /** Of all feeds of the node. */
+  readonly followed: { partitions: number };
+}
+
+/** Each followed partition has an open read. */
+const followedMax = 20_000;
+/** Number of partitions of a feed that catch up at a time. */
+const turnsMax = 8;
+/** Memory for the last slices of all partitions of a feed. */
+const idleBytesMax = 8 * 1024 * 1024;
+/** Interval at which a feed looks for new partitions and lost permissions. */
+const checkMs = 1000;
+
+/** See `Session.follow`. */
+export async function* follow(name: string, options: FeedOptions, components: FeedComponents): FeedPages {
+  let reset: string | undefined;
+  for (let { after } = options; ; after = undefined) {
+    try {
+      return yield* new Feed(name, components).pages({ ...options, after }, reset);
+    } catch (error) {
+      if (!hasErrorCode(error, 'OFFSET_OUT_OF_RANGE')) throw error;
+      reset = (error as ApiError).message;
+    }
+  }
+}
+
+/** The records of all partitions of a log in one sequence, until the reader must start over. */
+class Feed {
+  readonly #name: string;
+  readonly #with: FeedComponents;
+  readonly #ended = new AbortController();
+  /** With the signal of `#ended`. */
+  readonly #caller: Caller;
+  readonly #buffer: PageBuffer;
+  readonly #turns = new TaskLimit(turnsMax);
+  readonly #started = new Map<number, PartitionFeed>();
+  /** These two have one entry for each partition. */
+  #logs: readonly CatalogLog[] = [];
+  #places: Place[] = [];
+
+  constructor(name: string, components: FeedComponents) {
+    this.#name = name;
+    this.#with = components;
+    this.#caller = { ...components.caller, signal: this.#ended.signal };
+    this.#buffer = new PageBuffer(components);
+    setMaxListeners(0, this.#ended.signal);
+  }
+
+  async *pages(options: FeedOptions, reset: string | undefined): FeedPages {
+    const { caller, uses, followed } = this.#with;
+    const end = (): void => this.#ended.abort(caller.signal.reason);
+    caller.signal.throwIfAborted();
+    caller.signal.addEventListener('abort', end);
+    let release: (() => void) | undefined;
+    try {
+      await this.#findLogs('current');
+      // Only a log without partitions has a time to live.
+      release = uses.hold(this.#logs[0]!);
+      this.#places = await this.#firstPlaces(options);
+      yield { ...this.#pageOf([], false), reset };
+      yield* this.#laterPages();
+    } finally {
+      caller.signal.removeEventListener('abort', end);
+      end();
+      release?.();
+      followed.partitions -= this.#logs.length;
+    }
+  }
+
+  async *#laterPages(): FeedPages {
+    const { clock, permissions } = this.#with;
+    const { signal } = this.#ended;
+    let [checkedMs, wasReady] = [clock.monotonicMs(), false];
+    for (;;) {
+      if (clock.monotonicMs() - checkedMs >= checkMs) {
+        await this.#findLogs('known');
+        checkedMs = clock.monotonicMs();
+      }
+      signal.throwIfAborted();
+      this.#startPartitions();
+      const records = this.#buffer.take();
+      for (const at of new Set(records.map(({ partition }) => partition)))
+        permissions.require('consume', this.#logs[at]!.name);
+      const isReady: boolean = !wasReady && this.#logs.every((_, at) => this.#started.get(at)?.hasCaughtUp);
+      wasReady ||= isReady;
+      if (records.length > 0 || isReady) yield this.#pageOf(records, isReady);
+      else await this.#buffer.filled.next(checkMs, signal);
+    }
+  }
+
+  /** The places match only while the buffer is empty. */
+  #pageOf(records: FeedPage['records'], isReady: boolean): FeedPage {
+    return { records, position: formatPosition(this.#places, idsOf(this.#logs)), isReady };
+  }
+
+  /** Also checks the permissions. */
+  async #findLogs(freshness: Freshness): Promise<void> {
+    const { names, permissions, followed, caller } = this.#with;
+    const catalog = this.#with.logs()?.catalog;
+    const named = await names.find(this.#name, freshness);
+    permissions.requireAll('consume', named ?? { name: this.#name });
+    const logs: CatalogLog[] = [];
+    for (const name of named?.logs ?? [this.#name]) {
+      const entry = named && (await names.entryOf(name, named.partitioned));
+      if (entry === undefined) throw await missingLog(name, caller, catalog);
+      logs.push(entry.log);
+    }
+    if (catalog !== undefined) await permissions.requireSourceOf(logs[0]!, catalog);
+    if (this.#logs.some(({ id }, at) => id !== logs[at]?.id)) throw createdAgain(this.#name);
+    const added = logs.length - this.#logs.length;
+    if (followed.partitions + added > followedMax) {
+      const message = `the readers of this node follow ${followed.partitions} of at most ${followedMax} partitions: try again later, or on another node`;
+      throw new ApiError('OVERLOADED', message, { retryAfterMs: 5000 });
+    }
+    followed.partitions += added;
+    this.#logs = logs;
+    this.#places = this.#withNewPartitions(this.#places);
+  }
+
+  /** A reader needs all records of a partition that was added after its start. */
+  #withNewPartitions(places: readonly Place[]): Place[] {
+    return this.#logs.map((_, at) => places[at] ?? placeAt(0));
+  }
+
+  async #firstPlaces({ from, after }: FeedOptions): Promise<Place[]> {
+    if (after !== undefined) {
+      const places = parsePosition(after, idsOf(this.#logs));
+      if (places === undefined) throw createdAgain(this.#name);
+      return this.#withNewPartitions(places);
+    }
+    if (from === 'start') return this.#logs.map(() => placeAt(undefined));
+    return await Promise.all(this.#logs.map((log) => this.#turns.run(() => this.#endOf(log))));
+  }
+
+  async #endOf({ name: log, id: logId }: CatalogLog): Promise<Place> {
+    const options = { from: 'end', linearizable: true, acceptsGaps: true, failover: 'node' } as const;
+    for await (const slice of this.#with.reader.read({ log, logId }, options, this.#caller)) {
+      const { nextOffset, lineage, compaction, trimmedOffset = 0 } = slice;
+      return { ...placeAt(nextOffset, lineage), ...(compaction && { trimmedOffset }) };
+    }
+    throw new ApiError('UNAVAILABLE', `the read of log "${log}" has ended early: try again`);
+  }
+
+  #startPartitions(): void {
+    if (this.#started.size === this.#logs.length) return;
+    const { reader, clock } = this.#with;
+    const components = { reader, clock, caller: this.#caller, buffer: this.#buffer, turns: this.#turns };
+    for (const [partition, log] of this.#logs.entries()) {
+      if (this.#started.has(partition)) continue;
+      const settings = {
+        log,
+        partition,
+        place: this.#places[partition]!,
+        idleBytesMax: idleBytesMax / this.#logs.length,
+      };
+      const feed = new PartitionFeed(settings, components);
+      this.#started.set(partition, feed);
+      feed.run().catch((error: unknown) => this.#ended.abort(error));
+    }
+  }
+}
+
+function idsOf(logs: readonly CatalogLog[]): readonly string[] {
+  return logs.map(({ id }) => id);
+}
+
+function createdAgain(name: string): ApiError {
+  return new ApiError('OFFSET_OUT_OF_RANGE', `the log "${name}" was created again, or restored`);
+}

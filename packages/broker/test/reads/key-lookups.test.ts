@@ -1,0 +1,64 @@
+import { offsetOutOfRange } from '@commitlog/api';
+import { encodeBatch, records, stampBatch } from '@commitlog/record';
+import { SimulatedClock } from '@commitlog/simulation';
+import { expect, it } from 'vitest';
+import type { ReadOptions } from '../../src/index.js';
+import { KeyLookups, type KeyLookupsComponents } from '../../src/reads/key-lookups.js';
+import { caller } from '../test-broker.js';
+
+/** A log with a record for each key. Compaction has removed those that are `undefined`. */
+function logOf(keys: (string | undefined)[]) {
+  const log = { start: 0, historyEnd: 0, readRecords: 0, beforeScan() {} };
+  async function* read(_: unknown, { from }: ReadOptions) {
+    if (from !== 'end') log.beforeScan();
+    const first = from === 'end' ? keys.length : from === 'start' ? log.start : (from as { offset: number }).offset;
+    if (first < log.start) throw offsetOutOfRange(first, { start: log.start, end: keys.length });
+    const state = { endOffset: keys.length, compaction: { historyEnd: log.historyEnd } };
+    yield { bytes: Buffer.alloc(0), nextOffset: first, ...state };
+    for (const [offset, key] of keys.entries()) {
+      if (offset < first || key === undefined) continue;
+      const bytes = encodeBatch([{ key: Buffer.from(key), value: Buffer.alloc(100) }]);
+      stampBatch(bytes, { index: offset + 1, term: 1, baseOffset: offset, appendTime: 0 });
+      log.readRecords += 1;
+      yield { bytes, nextOffset: offset + 1, ...state };
+    }
+  }
+  const components = { reader: { read }, features: { has: () => false }, clock: new SimulatedClock() };
+  const lookups = new KeyLookups(components as unknown as KeyLookupsComponents);
+  const offsetOf = async (key: string, bytesMax?: number) => {
+    const found = await lookups.find(['state'], { key: Buffer.from(key), bytesMax }, caller);
+    return found && [...records(found.batch)][0]!.offset;
+  };
+  return { log, offsetOf };
+}
+
+const numbered = (length: number): (string | undefined)[] => Array.from({ length }, (_, at) => `k${at}`);
+
+it('finds the newest record of each key that a trim has left', async () => {
+  const keys = [...numbered(100), 'k50', 'k50', ''];
+  const { log, offsetOf } = logOf(keys);
+  log.start = 10;
+  for (const [at, key] of keys.entries())
+    expect(await offsetOf(key!)).toBe(at < 10 ? undefined : keys.lastIndexOf(key));
+});
+
+it('reads little for a recent key, and each record once for a missing one', async () => {
+  const { log, offsetOf } = logOf(numbered(500));
+  expect([await offsetOf('k490'), log.readRecords]).toEqual([490, 16]);
+  expect([await offsetOf('k'), log.readRecords]).toEqual([undefined, 516]);
+});
+
+it('fails when its budget ends before the answer', async () => {
+  const { offsetOf } = logOf(numbered(500));
+  expect(await offsetOf('k470', 10_000)).toBe(470);
+  await expect(offsetOf('k1', 10_000)).rejects.toMatchObject({ code: 'RESOURCE_EXHAUSTED' });
+});
+
+it('finds a key that is replaced and compacted during the search', async () => {
+  const keys = numbered(100);
+  const { log, offsetOf } = logOf(keys);
+  log.beforeScan = () => {
+    if (log.readRecords > 0) [keys[3], keys[100], log.historyEnd] = [undefined, 'k3', 101];
+  };
+  expect(await offsetOf('k3')).toBe(100);
+});
