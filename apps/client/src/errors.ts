@@ -54,7 +54,10 @@ export type CommitlogErrorCode =
    * an operator has made room.
    */
   | 'NO_SPACE'
-  /** The cluster has its maximum number of logs, or of groups and cursors: delete some. */
+  /**
+   * The cluster has its maximum number of logs, or of groups and cursors: delete some. Or a lookup
+   * has used its `maxBytes`.
+   */
   | 'LIMIT_REACHED'
   /** The call did not finish within the deadline. The message and `cause` name the last problem. */
   | 'DEADLINE_EXCEEDED'

@@ -27,6 +27,6 @@ export function needsPartition(name: string, { first, last }: Partitions): HttpE
   const names = first === last ? `"${first}"` : `"${first}" to "${last}"`;
   return new HttpError(
     400,
-    `"${name}" is a partitioned log: POST to it with the header Record-Key, or use one of its partitions, ${names}`,
+    `"${name}" is a partitioned log: POST to it with the header Record-Key, follow it at /events/${name}, or use one of its partitions, ${names}`,
   );
 }

@@ -31,7 +31,7 @@ const failover = 'node' as const;
  */
 export function requireReadable({ name, settings }: CatalogLog): void {
   if (settings.compaction === undefined) return;
-  const message = `"${name}" is compacted, so HTTP can neither read nor fork it: use the SDK, the command line or a Kafka client`;
+  const message = `"${name}" is compacted, so it cannot be read or forked as a stream: follow it at /events/${name}, or get one key at /values/${name}?key=<key>`;
   throw new StreamError('invalid', message);
 }
 
