@@ -1,6 +1,6 @@
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
-import { logsV1 } from '@commitlog/api';
+import { homesOf, logsV1 } from '@commitlog/api';
 import { type Commitlog, connect, json } from '@commitlog/client';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { type SecureCluster, secureCluster } from '../../apps/agent/test/ways/secure-cluster.js';
@@ -63,6 +63,22 @@ describe('events', () => {
       expect(pairsOf(page.records).sort()).toEqual([`a=${node}`, `d=${node}`]);
       id = page.id;
     }
+  });
+
+  it('keep a key in order when its log grows, during a connection or between two', async () => {
+    const log = await client.partitioned('growing', 1);
+    const live = await open('growing');
+    const { id } = await live('ready');
+    // These need several events, so a new partition could overtake them.
+    await Promise.all([0, 1, 2].map((at) => log.append(bytes(`${at}`.padEnd(300_000)), { key: 'a' })));
+    await client.logs.change('growing', { partitions: 2 });
+    expect(await client.lookup('growing', 'a')).toMatchObject({ log: 'growing/0', offset: 2 });
+    await (await client.partitioned('growing')).append(bytes('3'), { key: 'a' });
+    expect(await client.lookup('growing', 'a')).toMatchObject({ log: 'growing/1', offset: 0 });
+    for (const until of [live, await open('growing', 1, id)]) {
+      expect((await until(4)).records.map(({ value }) => Number(value))).toEqual([0, 1, 2, 3]);
+    }
+    expect(pairsOf((await (await open('growing/1'))('ready')).records)).toEqual(['a=3']);
   });
 
   it('keep bytes, line breaks and deletions while their log becomes compacted', async () => {
@@ -134,6 +150,17 @@ describe('a lookup', () => {
     await log.delete(key);
     expect(await client.lookup('customers', key)).toBeUndefined();
     expect(await statusOf('/values/customers?key=a+%2F%ff')).toBe(404);
+  });
+
+  it('finds the newest record of a key that has returned to an earlier partition', async () => {
+    const key = [...'abcdefghijklmnop'].find(
+      (each) => `${homesOf(each, { earlierCounts: [1, 2], count: 3, hash: 'crc32' })}` === '0,1,0',
+    )!;
+    for (const count of [1, 2]) {
+      await (await client.partitioned('uneven', count)).append(bytes(`${count}`), { key });
+      await client.logs.change('uneven', { partitions: count + 1, unordered: true });
+    }
+    expect(await client.lookup('uneven', key)).toMatchObject({ log: 'uneven/1' });
   });
 
   it('tells a missing key from a missing log or permission', async () => {

@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events';
-import { ApiError } from '@commitlog/api';
+import { ApiError, ancestorsOf } from '@commitlog/api';
 import type { CatalogLog } from '@commitlog/catalog';
 import { type Clock, hasErrorCode, TaskLimit } from '@commitlog/runtime';
 import type { Caller } from '../calls/call.js';
@@ -165,12 +165,21 @@ class Feed {
     throw new ApiError('UNAVAILABLE', `the read of log "${log}" has ended early: try again`);
   }
 
+  /** After a growth, the earlier records of a partition's keys are in its ancestors. */
+  #mayBegin({ partition }: CatalogLog): boolean {
+    return (partition ? ancestorsOf(partition.index, partition) : []).every(({ index, generation }) => {
+      const end = this.#logs[index]?.partition?.generationEnds?.[generation];
+      // A partition that is followed by its own name has nothing to wait for.
+      return this.#logs.length === 1 || (end !== undefined && (this.#places[index]!.offset ?? 0) >= end);
+    });
+  }
+
   #startPartitions(): void {
     if (this.#started.size === this.#logs.length) return;
     const { reader, clock } = this.#with;
     const components = { reader, clock, caller: this.#caller, buffer: this.#buffer, turns: this.#turns };
     for (const [partition, log] of this.#logs.entries()) {
-      if (this.#started.has(partition)) continue;
+      if (this.#started.has(partition) || !this.#mayBegin(log)) continue;
       const settings = {
         log,
         partition,

@@ -1,6 +1,6 @@
-import { ApiError, partitionOf } from '@commitlog/api';
+import { ApiError, homesOf } from '@commitlog/api';
 import type { Features } from '@commitlog/api/peer';
-import { baseOffsetOf, batchBytesMaxLargest, batches } from '@commitlog/record';
+import { appendTimeOf, baseOffsetOf, batchBytesMaxLargest, batches } from '@commitlog/record';
 import { batchWithin, RecordWalk } from '@commitlog/record/format';
 import { hasErrorCode, sleep, TaskLimit } from '@commitlog/runtime';
 import type { Call, Caller } from '../calls/call.js';
@@ -44,9 +44,10 @@ interface Scanned {
   readonly firstOffset: number;
 }
 
-/** The logs that can have the newest record of a key. */
+/** The logs that a key has belonged to, the present one first. */
 export function logsOfKey({ logs, partitioned }: NamedLogs, key: Uint8Array): readonly string[] {
-  return partitioned === undefined ? logs : [logs[partitionOf(key, partitioned)]!];
+  const homes = partitioned === undefined ? [0] : homesOf(key, partitioned);
+  return homes.flatMap((home, generation) => (home === homes[generation - 1] ? [] : logs[home]!)).reverse();
 }
 
 /** Finds the newest record of a key. Logs have no index of keys, so it reads from their ends. */
@@ -64,12 +65,17 @@ export class KeyLookups {
       const message = `expected a budget from 1 byte to 4 GiB, got ${bytesMax} bytes`;
       throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'max_bytes' } });
     }
-    for (const log of logs) {
+    let newest: FoundKey | undefined;
+    const distinct = new Set(logs);
+    for (const log of distinct) {
       const attempt = (limited: Caller): Promise<Buffer | undefined> => this.#onReplica(log, key, bytesMax, limited);
       const batch = await repeatUntilDeadline(log, caller, this.#with, attempt);
-      if (batch !== undefined) return { log, batch };
+      if (batch === undefined) continue;
+      if (distinct.size === logs.length) return { log, batch };
+      // An unordered growth has brought the key back to a partition, whose record may be older.
+      if (newest === undefined || appendTimeOf(batch) > appendTimeOf(newest.batch)) newest = { log, batch };
     }
-    return undefined;
+    return newest;
   }
 
   #onReplica(log: string, key: Uint8Array, bytesMax: number, caller: Caller): Promise<Buffer | undefined> {
