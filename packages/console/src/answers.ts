@@ -113,7 +113,7 @@ export interface RecordsAnswer {
 }
 
 /**
- * Response to `console/search`: the records that contain a text, in as much of a log as the budget
+ * Response to `console/search`: the records that match a filter, in as much of a log as the budget
  * of one request allows. `console/download` has whole records, as `consume` prints them in JSON.
  */
 export interface SearchAnswer<Found = ShownRecord> extends Pick<RecordsAnswer, 'logId' | 'lineage'> {
@@ -129,6 +129,18 @@ export interface SearchedRange {
   readonly from: number;
   readonly to: number;
   readonly end: number;
+}
+
+/** Response to `console/values`: the newest records of the keys that are not deleted. */
+export interface ValuesAnswer {
+  /** First the key that equals the search, then the others from the last changed one. */
+  readonly records: readonly ShownRecord[];
+  /** Whether a higher `limit` gives more. */
+  readonly hasMore: boolean;
+  /** Number of older offsets that were not read. */
+  readonly unread: number;
+  /** Whether the key that equals the search may be among them. Default: false. */
+  readonly isKeyUnknown?: boolean;
 }
 
 export interface ShownRecord {
@@ -174,6 +186,10 @@ export interface ShownNode {
   readonly isLeader: boolean;
   /** The node runs with another data directory. The records and votes of this one are lost. */
   readonly isDataLost: boolean;
+  /** Number of logs besides `default` that it stores. Absent if the catalog is unknown. */
+  readonly replicas?: number;
+  /** Number of those that it leads. Absent if the node does not report it. */
+  readonly leaders?: number;
   /** Absent if the node does not answer, or does not vote. */
   readonly isDiskFull?: boolean;
   /** The file system of its data directory. Absent if the node does not report it. */
@@ -241,6 +257,8 @@ export interface ShownCursor {
 export interface ActionResults {
   readonly 'create-log': object;
   readonly 'change-log': object;
+  readonly 'grow-log': object;
+  readonly 'compact-log': object;
   readonly 'trim-log': {
     /** Offset of the oldest record that is left. */
     readonly start: number;

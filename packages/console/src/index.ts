@@ -23,5 +23,6 @@ export type {
   ShownNode,
   ShownRecord,
   ShownSettings,
+  ValuesAnswer,
 } from './answers.js';
 export { consolePage } from './console-page.js';

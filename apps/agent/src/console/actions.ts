@@ -3,9 +3,10 @@ import type { LogSettings } from '@commitlog/broker';
 import type { ActionResults } from '@commitlog/console';
 import { byteUnits, parseQuantity, timeUnits, type Units } from '@commitlog/runtime';
 import { appendRecord } from './append.js';
+import { requestRuns } from './compaction.js';
 import { deleteGroup, resetGroup } from './cursors.js';
 import { namedLog } from './named-log.js';
-import { invalid, type Parameters, wholeNumber } from './parameters.js';
+import { invalid, isSet, type Parameters, wholeNumber } from './parameters.js';
 import { replayGroup } from './replay.js';
 import type { ConsoleRequest } from './request.js';
 
@@ -30,9 +31,16 @@ export const actions: Actions = {
   },
   'change-log': async (request) => {
     const { parameters, session } = request;
-    await session.logs.update(await namedLog(request, 'admin'), ({ retention }) => settingsOf(parameters, retention));
+    await session.logs.update(await namedLog(request, 'admin'), (before) => settingsOf(parameters, before));
     return {};
   },
+  'grow-log': async ({ parameters, session }) => {
+    const { log: name = '', 'log-id': id } = parameters;
+    const flags = { isUnordered: isSet(parameters, 'unordered'), isDryRun: isSet(parameters, 'dry-run') };
+    await session.logs.partitioned.grow({ name, id }, { count: wholeNumber(parameters, 'partitions'), ...flags });
+    return {};
+  },
+  'compact-log': requestRuns,
   'trim-log': async ({ parameters, session }) => {
     const { log = '', 'log-id': logId } = parameters;
     return { start: await session.logs.trim({ log, logId }, wholeNumber(parameters, 'before')) };
@@ -65,16 +73,17 @@ async function createPartitioned(request: ConsoleRequest): Promise<ActionResults
   return {};
 }
 
-/** @param before the limits that stay if no parameter changes them */
-function settingsOf(parameters: Parameters, before: LogSettings['retention'] = {}): Partial<LogSettings> {
+/** @param before has the limits and ages that stay if no parameter changes them */
+function settingsOf(parameters: Parameters, before?: LogSettings): Partial<LogSettings> {
   const { replicas, retention: age, 'max-bytes': size } = parameters;
-  const maxAgeMs = age === undefined ? before.maxAgeMs : limitOf(parameters, 'retention', timeUnits);
-  const maxBytes = size === undefined ? before.maxBytes : limitOf(parameters, 'max-bytes', byteUnits);
+  const maxAgeMs = age === undefined ? before?.retention.maxAgeMs : limitOf(parameters, 'retention', timeUnits);
+  const maxBytes = size === undefined ? before?.retention.maxBytes : limitOf(parameters, 'max-bytes', byteUnits);
   const retention = { ...(maxAgeMs !== undefined && { maxAgeMs }), ...(maxBytes !== undefined && { maxBytes }) };
   return {
     // The catalog checks the values.
     ...(replicas !== undefined && { replicas: wholeNumber(parameters, 'replicas') as LogSettings['replicas'] }),
     ...((age !== undefined || size !== undefined) && { retention }),
+    ...(isSet(parameters, 'compact') && { compaction: before?.compaction ?? {} }),
   };
 }
 

@@ -1,9 +1,31 @@
+import { ApiError } from '@commitlog/api';
 import type { CatalogLog } from '@commitlog/broker';
 import type { ShownCompaction } from '@commitlog/console';
-import { exactText, timeUnits, untilAborted } from '@commitlog/runtime';
+import { exactText, sleep, timeUnits, untilAborted } from '@commitlog/runtime';
 import type { LogRow } from './log-figures.js';
-import { inTurns } from './named-log.js';
+import { eachPartition, inTurns, namedLog } from './named-log.js';
 import type { ConsoleRequest } from './request.js';
+
+/** Replicas need a moment after compaction was turned on. */
+const retries = { everyMs: 200, forMs: 10_000 };
+
+/** Asks the leader of each partition for a run, and does not wait for its end. */
+export async function requestRuns(request: ConsoleRequest): Promise<object> {
+  const { session, context, clock } = request;
+  const log = await namedLog(request, 'admin');
+  const endMs = clock.monotonicMs() + retries.forMs;
+  await eachPartition(log, request, async (call) => {
+    for (;;) {
+      try {
+        return await session.logs.compact(call);
+      } catch (error) {
+        if (!(error instanceof ApiError) || error.retry === 'no' || clock.monotonicMs() >= endMs) throw error;
+      }
+      await untilAborted(sleep(retries.everyMs, clock), context.signal);
+    }
+  });
+  return {};
+}
 
 /** The settings and the last run of a compacted log. Those of partitions are summed. */
 export async function compactionOf(

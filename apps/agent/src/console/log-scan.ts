@@ -9,6 +9,8 @@ export interface ScanOptions {
   readonly from: ReadOptions['from'] | undefined;
   /** The offset at which it ends. Default: the present end of the log. */
   readonly before: number | undefined;
+  /** Number of offsets in the first step back. Default: 4,096. */
+  readonly firstWidth?: number;
 }
 
 /** Limits how long one step blocks the node. A single batch may be larger. */
@@ -42,13 +44,18 @@ export class LogScan {
   }
 
   /** @throws ApiError */
-  static async open(call: Call, { from, before }: ScanOptions, session: Pick<Session, 'read'>): Promise<LogScan> {
+  static async open(
+    call: Call,
+    { from, before, firstWidth }: ScanOptions,
+    session: Pick<Session, 'read'>,
+  ): Promise<LogScan> {
     const first = await readSome(session, call, { from: from ?? 'start' }, { recordsMax: 1, bytesMax: 1 });
     const start = first.records[0]?.offset ?? first.next;
     const end = before ?? Math.max(first.end, start);
     const bounds = { start: Math.min(start, end), end, isBackward: from === undefined };
     const scan = new LogScan({ ...call, logId: first.logId }, bounds, session);
     if (!bounds.isBackward) scan.lineage = first.lineage;
+    if (firstWidth !== undefined) scan.#width = firstWidth;
     return scan;
   }
 

@@ -42,6 +42,8 @@ export async function nodesOf(request: ConsoleRequest): Promise<NodesAnswer> {
       ...{ id, address, isLeader, isDataLost },
       role: roles[role] ?? 'not a member',
       health: healthName(health),
+      ...(logs && !isDataLost && { replicas: logs.nodes?.find(({ nodeId }) => nodeId === id)?.replicas ?? 0 }),
+      ...(own?.ledLogs !== undefined && { leaders: own.ledLogs }),
       ...(own && { isDiskFull: own.isDiskFull }),
       ...(own?.diskFreeBytes !== undefined && {
         disk: { usedBytes: Number(own.diskUsedBytes), freeBytes: Number(own.diskFreeBytes) },

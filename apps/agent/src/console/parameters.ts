@@ -1,5 +1,5 @@
 import { ApiError } from '@commitlog/api';
-import type { ReadOptions } from '@commitlog/broker';
+import type { NamedLogs, ReadOptions } from '@commitlog/broker';
 
 /** The parameters of a request. The functions here throw ApiError `INVALID_REQUEST`. */
 export type Parameters = Readonly<Record<string, string | undefined>>;
@@ -22,22 +22,38 @@ export function wholeNumber(parameters: Parameters, name: string): number {
   throw invalid(name, `expected a whole number, got "${text.slice(0, 100)}"`);
 }
 
-/** One offset for each partition, separated by commas. */
-export function offsetsOf(parameters: Parameters, name: string, count: number): number[] | undefined {
+/** Whether a flag is given. */
+export function isSet(parameters: Parameters, name: string): boolean {
+  const text = parameters[name] ?? 'false';
+  if (text === 'true' || text === 'false') return text === 'true';
+  throw invalid(name, `expected true or false, got "${text.slice(0, 100)}"`);
+}
+
+type Partitions = Pick<NamedLogs, 'logs' | 'partitioned'>;
+
+/** One offset for each partition, separated by commas. Those that were added since then get 0. */
+export function offsetsOf(
+  parameters: Parameters,
+  name: string,
+  { logs, partitioned }: Partitions,
+): number[] | undefined {
+  const count = logs.length;
   const texts = parameters[name]?.split(',');
-  if (texts !== undefined && texts.length !== count) {
+  if (texts === undefined) return undefined;
+  if (texts.length !== count && !partitioned?.earlierCounts?.includes(texts.length)) {
     const expected = count === 1 ? 'one offset' : `an offset for each of the ${count} partitions`;
     throw invalid(name, `expected ${expected}, got ${texts.length}`);
   }
-  return texts?.map((text) => wholeNumber({ [name]: text }, name));
+  return logs.map((_, at) => wholeNumber({ [name]: texts[at] ?? '0' }, name));
 }
 
 /** Where each partition is read from, by `offset` or `timeMs`; `undefined` without both. */
-export function placesOf(parameters: Parameters, count: number): ReadOptions['from'][] | undefined {
+export function placesOf(parameters: Parameters, log: Partitions): ReadOptions['from'][] | undefined {
+  const count = log.logs.length;
   if (parameters.offset === 'start') return new Array(count).fill('start');
   if (parameters.timeMs !== undefined) return new Array(count).fill({ time: wholeNumber(parameters, 'timeMs') });
   const lineages = parameters.lineage?.split(',');
-  return offsetsOf(parameters, 'offset', count)?.map((offset, at) => ({
+  return offsetsOf(parameters, 'offset', log)?.map((offset, at) => ({
     offset,
     lineage: lineages?.[at] || undefined,
   }));

@@ -23,7 +23,7 @@ export async function recordsOf(request: ConsoleRequest): Promise<RecordsAnswer>
   const log = await namedLog(request, 'consume');
   const { partitioned } = log;
   const count = log.logs.length;
-  const places = placesOf(parameters, count);
+  const places = placesOf(parameters, log);
   const last = parameters.last === undefined ? undefined : wholeNumber(parameters, 'last');
   if (places === undefined && last === undefined) throw invalid('offset', 'expected offset, last or timeMs');
   const shareOf = (whole: number): number => Math.ceil(whole * Math.min(sharesMax / count, 1));

@@ -14,6 +14,7 @@ import { parametersIn } from './parameters.js';
 import { recordsOf } from './records.js';
 import type { Answer, ConsoleRequest } from './request.js';
 import { downloadOf, searchOf } from './search.js';
+import { valuesOf } from './values.js';
 
 export interface ConsoleComponents
   extends Omit<ConsoleRequest, 'parameters' | 'session' | 'context' | 'host' | 'searches'> {
@@ -29,6 +30,7 @@ const queries: Readonly<Record<string, Answer>> = {
   records: recordsOf,
   search: searchOf,
   download: downloadOf,
+  values: valuesOf,
   groups: groupsOf,
   group: groupOf,
   nodes: nodesOf,
@@ -40,7 +42,7 @@ const longDeadlineMs = 30_000;
 /** Without a leader, a query soon answers with what this node knows. */
 const leaderlessDeadlineMs = 2000;
 const bodyBytesMax = 1024 * 1024;
-/** Number of searches and downloads that a node works on at the same time. */
+/** Number of searches, downloads and lists of values that a node works on at the same time. */
 const searchesMax = 4;
 
 /** Serves the console at `/console`, the data that it shows, and its actions. */
@@ -62,7 +64,7 @@ export function consoleRoutes({
       return reply.headers(headers).header('cache-control', 'no-cache').type('text/html; charset=utf-8').send(html);
     });
     const serve = (method: 'GET' | 'POST', what: string, answer: Answer): void => {
-      const isQuick = what in queries && answer !== searchOf && answer !== downloadOf;
+      const isQuick = what in queries && !['search', 'download', 'values'].includes(what);
       server.route({
         method,
         url: `/console/${what}`,

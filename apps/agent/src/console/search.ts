@@ -1,16 +1,19 @@
-import { Buffer } from 'node:buffer';
 import type { SearchAnswer } from '@commitlog/console';
 import type { RecordView } from '@commitlog/record';
 import { sleep } from '@commitlog/runtime';
 import { LogScan } from './log-scan.js';
 import { eachPartition, namedLog } from './named-log.js';
-import { invalid, offsetsOf, placesOf } from './parameters.js';
-import { inTimeOrder, isText, shownRecord, wholeRecord } from './record-forms.js';
+import { offsetsOf, type Parameters, placesOf } from './parameters.js';
+import { fieldFilter, textFilter } from './record-filters.js';
+import { inTimeOrder, shownRecord, wholeRecord } from './record-forms.js';
 import type { ConsoleRequest } from './request.js';
 
 /** A request ends after the step that reaches one of these limits. */
-const budget = { ms: 2000, readBytes: 128 * 1024 * 1024, foundBytes: 4 * 1024 * 1024 };
-const textLengthMax = 1000;
+export const budget: Readonly<Record<'ms' | 'readBytes' | 'foundBytes', number>> = {
+  ms: 2000,
+  readBytes: 128 * 1024 * 1024,
+  foundBytes: 4 * 1024 * 1024,
+};
 
 interface Purpose<Found> {
   readonly recordsMax: number;
@@ -33,7 +36,7 @@ export function downloadOf(request: ConsoleRequest): Promise<SearchAnswer<object
 }
 
 /**
- * Finds the records that contain the parameter `text`, between `offset` or `timeMs` and `before`.
+ * Finds the records that match `text` and `fields`, between `offset` or `timeMs` and `before`.
  * Without a beginning, it goes back from the end. The partitions take turns.
  *
  * @throws ApiError
@@ -45,9 +48,8 @@ async function search<Found extends object>(
   const { parameters, context, session, clock } = request;
   context.signal.throwIfAborted();
   const log = await namedLog(request, 'consume');
-  const count = log.logs.length;
-  const matches = matcherOf(parameters.text ?? '');
-  const [places, ends] = [placesOf(parameters, count), offsetsOf(parameters, 'before', count)];
+  const matches = matcherOf(parameters);
+  const [places, ends] = [placesOf(parameters, log), offsetsOf(parameters, 'before', log)];
   const parts = await eachPartition(log, request, async (call, partition) => {
     const options = { from: places?.[partition], before: ends?.[partition] };
     return { partition, scan: await LogScan.open(call, options, session), found: [] as Found[] };
@@ -55,8 +57,11 @@ async function search<Found extends object>(
   const endMs = clock.monotonicMs() + budget.ms;
   const spent = { records: 0, readBytes: 0, foundBytes: 0 };
   const hasRoom = (): boolean => spent.records < recordsMax && spent.foundBytes < budget.foundBytes;
+  // Keys move to partitions with higher numbers. One after the other, a file has each key in order.
+  const takesTurns = isShared || log.partitioned?.earlierCounts === undefined;
+  const waiting = parts.filter(({ scan }) => scan.remaining > 0);
   // A partition that has had no turn in the previous request tends to have the most left.
-  const waiting = parts.filter(({ scan }) => scan.remaining > 0).sort((a, b) => b.scan.remaining - a.scan.remaining);
+  if (takesTurns) waiting.sort((a, b) => b.scan.remaining - a.scan.remaining);
   for (let part = waiting.shift(); part !== undefined; part = waiting.shift()) {
     const { scan, partition, found } = part;
     const shareEnd = isShared ? spent.records + recordsMax / (waiting.length + 1) : recordsMax;
@@ -68,7 +73,7 @@ async function search<Found extends object>(
       spent.foundBytes += JSON.stringify(form).length;
       return hasRoom() && spent.records < shareEnd;
     });
-    if (scan.remaining > 0) waiting.push(part);
+    if (scan.remaining > 0) waiting.splice(takesTurns ? waiting.length : 0, 0, part);
     if (!hasRoom() || spent.readBytes >= budget.readBytes || clock.monotonicMs() >= endMs) break;
     // Reads from memory never wait, and would hold up appends.
     await sleep(0, clock);
@@ -83,17 +88,9 @@ async function search<Found extends object>(
   };
 }
 
-/** Ignores case. Bytes that the page shows in hexadecimal are also found in that form. */
-function matcherOf(text: string): (record: RecordView) => boolean {
-  if (text.length > textLengthMax)
-    throw invalid('text', `expected at most ${textLengthMax} characters, got ${text.length}`);
-  if (text === '') return () => true;
-  const wanted = text.toLowerCase();
-  const binary = /^([\da-f]{2} ?)+$/.test(wanted) ? Buffer.from(wanted.replaceAll(' ', ''), 'hex') : undefined;
-  const has = (bytes: Buffer | undefined): boolean => {
-    if (bytes === undefined) return false;
-    if (bytes.toString().toLowerCase().includes(wanted)) return true;
-    return binary !== undefined && bytes.includes(binary) && !isText(bytes);
-  };
-  return (record) => has(record.key) || has(record.value) || record.headers.some(({ value }) => has(value));
+function matcherOf(parameters: Parameters): (record: RecordView) => boolean {
+  const [hasText, hasFields] = [textFilter(parameters, 'text'), fieldFilter(parameters)];
+  return (record) =>
+    (hasText(record.key) || hasText(record.value) || record.headers.some(({ value }) => hasText(value))) &&
+    hasFields(record.value);
 }

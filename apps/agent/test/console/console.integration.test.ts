@@ -238,7 +238,7 @@ it('a token for one log shows and changes nothing else, although its creator may
   expect(await answerTo('/console/groups', {}, isChat)).toEqual({ groups: [{ name: 'chat' }], next: '' });
   expect(await answerTo('/console/groups', {}, () => false)).toEqual({ groups: [], next: '' });
   const refused = { statusCode: 401, message: '"root" may not admin on log "orders"' };
-  for (const action of ['create-log', 'change-log', 'trim-log', 'delete-log']) {
+  for (const action of ['create-log', 'change-log', 'compact-log', 'trim-log', 'delete-log']) {
     await expect(answerTo(`/console/${action}`, { log: 'orders', before: 1 }, isChat)).rejects.toMatchObject(refused);
   }
   for (const [what, action] of Object.entries({ search: 'consume', download: 'consume', 'append-log': 'produce' })) {
@@ -267,6 +267,7 @@ it('lets the broker check all partitions of a log, and audits its denial', async
   const needed = {
     records: 'consume',
     search: 'consume',
+    values: 'consume',
     download: 'consume',
     'append-log': 'produce',
     'change-log': 'admin',
@@ -326,4 +327,27 @@ it('the admin address links to the console, under the name that the browser has 
   expect(await locationOf('http://[::]:7656', '[::1]:7655')).toBe('http://[::1]:7656/console');
   expect(await locationOf('http://0.0.0.0:7656', '<b> x')).toBe('http://0.0.0.0:7656/console');
   expect(await ask('/console', undefined)).toMatchObject({ status: 404, body: expect.stringContaining('--http-addr') });
+});
+
+it('the console compacts and grows logs, and shows current values', async () => {
+  const { get, act } = await startAgent();
+  await act('create-log?log=shop/-a&partitions=2');
+  for (const record of ['key=a&value=1', 'key=d&value=2', 'key=a&value=3'])
+    await act(`append-log?log=shop/-a&${record}`);
+  await expect.poll(() => get('nodes')).toMatchObject({ nodes: [{ replicas: 2, leaders: 2 }] });
+  expect(await get('values?log=shop/-a&limit=9')).toMatch(/^400 .*expected a compacted log/);
+  expect(await act('change-log?log=shop/-a&compact=yes')).toMatch(/^400 .*expected true or false/);
+  expect(await act('change-log?log=shop/-a&compact=true')).toEqual({});
+  expect(await get('values?log=shop/-a&limit=9&key=A')).toMatchObject({ records: [{ value: { text: '3' } }] });
+  expect(await act('compact-log?log=shop/-a')).toEqual({});
+  await expect
+    .poll(() => get('log?log=shop/-a'), { timeout: 60_000 })
+    .toMatchObject({ compaction: { last: { recordsBefore: 3, recordsAfter: 2 } } });
+
+  await act('create-log?log=orders&partitions=2');
+  expect(await act('grow-log?log=orders&partitions=3')).toMatch(/^400 .*expected a multiple of 2/);
+  expect(await act('grow-log?log=orders&partitions=8&dry-run=true')).toEqual({});
+  expect(await act('grow-log?log=orders&partitions=3&unordered=true')).toEqual({});
+  // A page that follows the log continues with the new partition.
+  expect(await get('records?log=orders&offset=0,0')).toMatchObject({ offsets: [0, 0, 0] });
 });

@@ -18,6 +18,7 @@ class Partitions {
   start = 0;
   /** Compaction has left only each of this number of batches, and the last one. */
   keptEvery = 1;
+  earlierCounts: number[] | undefined;
   onStep = (): void => {};
   readonly #values: readonly string[][];
   #nowMs = 0;
@@ -27,7 +28,9 @@ class Partitions {
   }
 
   request(parameters: Parameters): ConsoleRequest {
-    const partitioned = { find: async () => ({ id: 'a', name: 'orders', count: this.#values.length }) };
+    const partitioned = {
+      find: async () => ({ id: 'a', name: 'orders', count: this.#values.length, earlierCounts: this.earlierCounts }),
+    };
     const catalog = { partitioned, find: async (id: string) => ({ log: { id, partition: { of: 'a' } } }) };
     const { names, permissions } = brokerWith({ logs: () => ({ catalog }) }).session(caller);
     const after = (_ms: number, run: () => void) => {
@@ -130,4 +133,11 @@ it('the pages of a partitioned log have each record once, in the order of time',
   expect(values.map((_, partition) => offsetsIn(all, partition))).toEqual(values.map((each) => [...each.keys()]));
   const times = all.map(({ timeMs }) => timeMs);
   expect(times).toEqual(times.toSorted((one, other) => one - other));
+});
+
+it('a download of a log that has grown finishes the former partition of a key first', async () => {
+  const log = new Partitions(valuesOf(9000, 1), valuesOf(9001, 1));
+  log.earlierCounts = [1];
+  const { ranges } = await downloadOf(log.request({ offset: 'start' }));
+  expect(ranges.map(({ to }) => to)).toEqual([9000, 1000]);
 });

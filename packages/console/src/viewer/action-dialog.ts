@@ -40,7 +40,6 @@ class ActionDialog {
       { submit: submitted, input: () => this.#changed() },
       element('h2', { id: 'action-title' }, title),
       ...asked.map(rowOf),
-      element('p', { class: 'hint' }, 'The same on the command line:'),
       this.#command,
       this.#message,
       element('div', { class: 'bar' }, this.#cancel, this.#submit),
@@ -59,7 +58,12 @@ class ActionDialog {
     for (const { controls, isHidden } of this.#action.fields ?? []) {
       controls[0]!.closest('label')!.hidden = isHidden?.() ?? false;
     }
-    this.#command.replaceChildren(commandLine(commandOf(this.#action)));
+    const command = commandOf(this.#action);
+    this.#command.replaceChildren(
+      element('p', { class: 'hint' }, 'The same on the command line:'),
+      commandLine(command),
+    );
+    this.#command.hidden = command === '';
     this.#say('');
   }
 
@@ -74,6 +78,8 @@ class ActionDialog {
     try {
       if (warning !== undefined) {
         const lost = await warning(call);
+        // The visitor has changed a value meanwhile, so this warning may be the wrong one.
+        if (JSON.stringify(parametersOf(this.#action)) !== JSON.stringify(parameters)) return;
         this.#isWarned = true;
         this.#say(lost, true);
         // A second press of the same key must not confirm what the visitor has not read.

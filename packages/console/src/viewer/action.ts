@@ -24,7 +24,7 @@ export interface Action {
   readonly fields?: readonly Field[];
   /** Text of the button. */
   readonly label: string;
-  /** The command that does the same, if it has another form. */
+  /** The command that does the same, if it has another form. Empty: there is none. */
   readonly command?: (parameters: Parameters) => string;
   /** Says what will be lost. The visitor has to agree. */
   readonly warning?: (call: ActionCall) => Promise<string>;
@@ -51,6 +51,10 @@ export function commandOf(action: Action): string {
   if (action.command !== undefined) return action.command(parametersOf(action));
   const [verb, kind] = action.name.split('-') as [string, string];
   const { [kind]: subject = '', ...options } = parametersOf(action);
-  const flags = Object.entries(options).flatMap(([option, value]) => [`--${option}`, value]);
+  const isFlag = (option: string) => action.fields?.some((field) => field.option === option && field.isFlag);
+  const flags = Object.entries(options).flatMap(([option, value]) => [
+    `--${option}`,
+    ...(isFlag(option) ? [] : [value]),
+  ]);
   return commandText(kind, verb, subject === '' ? 'NAME' : subject, ...flags);
 }

@@ -10,6 +10,8 @@ export interface Field {
   readonly controls: readonly HTMLElement[];
   /** Empty: the option is left out. */
   readonly value: () => string;
+  /** Whether the option takes no value on the command line. Default: false. */
+  readonly isFlag?: boolean;
   /** Whether the values of other fields leave this one without a meaning. Default: false. */
   readonly isHidden?: () => boolean;
 }
@@ -28,6 +30,12 @@ export function requiredField(option: string, label: string, attributes: Attribu
 export function textField(option: string, label: string, attributes: Attributes = {}): Field {
   const input = element('input', { ...plain, ...attributes });
   return { option, label, controls: [input], value: () => input.value };
+}
+
+/** A box that the visitor may check. */
+export function flagField(option: string, label: string): Field {
+  const box = element('input', { type: 'checkbox' });
+  return { option, label, controls: [box], isFlag: true, value: () => (box.checked ? 'true' : '') };
 }
 
 /** A field for a limit. Empty means that there is none. Only a change counts. */

@@ -3,10 +3,11 @@ import type { Action } from './action.js';
 import { addressOf } from './address.js';
 import { commandText } from './command.js';
 import { element } from './dom.js';
-import { choiceField, limitField, requiredField, textField } from './fields.js';
+import { choiceField, flagField, limitField, requiredField, textField } from './fields.js';
 import { type Parameters, withLogId } from './server.js';
 import { countText, recordsText, sizeText } from './shown.js';
 
+const partitionsMax = 1024;
 const replicas = { 1: '1', 3: '3', 5: '5' };
 const types = ['application/json', 'text/plain', 'application/octet-stream'];
 
@@ -14,7 +15,13 @@ const types = ['application/json', 'text/plain', 'application/octet-stream'];
 export function createLog(prefix: string): Action {
   const type = element('input', { list: 'types', placeholder: 'application/octet-stream' });
   const list = element('datalist', { id: 'types' }, ...types.map((value) => element('option', { value })));
-  const count = textField('partitions', 'Partitions', { type: 'number', min: '1', max: '1024', placeholder: 'none' });
+  const count = textField('partitions', 'Partitions', {
+    type: 'number',
+    min: '1',
+    max: `${partitionsMax}`,
+    placeholder: 'none',
+  });
+  const compact = flagField('compact', 'Compact it by key');
   return {
     name: 'create-log',
     title: 'New log',
@@ -27,9 +34,13 @@ export function createLog(prefix: string): Action {
       },
       { option: 'content-type', label: 'Type of the values', controls: [type, list], value: () => type.value.trim() },
       choiceField('replicas', 'Nodes that store it', { '': 'default', ...replicas }),
+      compact,
       limitField('retention', 'Keep records for'),
       limitField('max-bytes', 'Maximum size on a node'),
-      { ...limitField('ttl', 'Delete it when unused for', { none: 'never' }), isHidden: () => count.value() !== '' },
+      {
+        ...limitField('ttl', 'Delete it when unused for', { none: 'never' }),
+        isHidden: () => count.value() !== '' || compact.value() !== '',
+      },
     ],
     label: 'Create',
     run: async ({ parameters, server, signal }) => {
@@ -71,6 +82,77 @@ function lossesOf({ retention = 'unlimited', 'max-bytes': maxBytes = 'unlimited'
   if (retention !== 'unlimited') losses.push(`Records older than ${retention} will be deleted for good.`);
   if (maxBytes !== 'unlimited') losses.push(`The oldest records beyond ${maxBytes} will be deleted for good.`);
   return losses;
+}
+
+/** @param before the number of partitions that it has */
+export function growLog(log: string, { logId }: ShownSettings, before: number): Action {
+  const range = { min: `${before + 1}`, max: `${partitionsMax}`, value: `${Math.min(2 * before, partitionsMax)}` };
+  const count = requiredField('partitions', `Partitions (now ${countText(before)})`, { type: 'number', ...range });
+  const isMultiple = (): boolean => Number(count.value()) % before === 0;
+  const disorder = `This is no multiple of ${before}, so a consumer can get a key's new records before its earlier ones.`;
+  const warnings = [
+    'No record moves, and the number cannot be lowered again. A log that has grown cannot become compacted.',
+    "Kafka's clients get no order across the change. Access rules and tokens that name single partitions do not cover the new ones.",
+    '',
+    'Upgrade programs with an SDK up to 0.1.0 first. Their groups continue, but:',
+    '• their running reads and tables miss the new partitions, without an error',
+    '• their producers and transforms fail until they are restarted',
+  ];
+  return {
+    name: 'change-log',
+    title: `Add partitions to ${log}`,
+    subject: log,
+    fields: [count, { ...flagField('unordered', 'Give up the order of each key'), isHidden: isMultiple }],
+    label: 'Add',
+    warning: async ({ parameters, server, signal }) => {
+      if (!isMultiple() && !parameters.unordered) throw new Error(`${disorder} Enter a multiple, or check the box.`);
+      await server.act('grow-log', withLogId({ ...parameters, 'dry-run': 'true' }, logId), signal);
+      return [...(isMultiple() ? [] : [disorder, '']), ...warnings].join('\n');
+    },
+    run: async ({ parameters, server, signal }) => {
+      await server.act('grow-log', withLogId(parameters, logId), signal);
+      return `The log ${log} now has ${countText(Number(parameters.partitions), 'partition')}.`;
+    },
+  };
+}
+
+export function enableCompaction(log: string, { logId, retention, maxBytes }: ShownSettings): Action {
+  const warnings = [
+    'Compaction removes each record whose key has a newer one, also if a group has not read it yet. It may begin at once, and cannot be turned off. Earlier records without a key stay.',
+    '',
+    'From then on, these are refused:',
+    '• reads and forks by the Durable Streams protocol (HTTP)',
+    "• reads and groups of SDKs and commands from before compaction, and gRPC's Consume and ConsumeStream",
+    '• new records without a key, and dead letters',
+    '• more partitions',
+  ];
+  if (retention ?? maxBytes) warnings.push('', 'The limits of this log still remove the newest record of a key.');
+  return {
+    name: 'change-log',
+    title: `Keep only the newest record of each key in ${log}`,
+    subject: log,
+    label: 'Turn on',
+    command: () => commandText('log', 'change', log, '--compact'),
+    warning: async () => warnings.join('\n'),
+    run: async ({ server, signal }) => {
+      await server.act('change-log', withLogId({ log, compact: 'true' }, logId), signal);
+      return `Turned on compaction for the log ${log}.`;
+    },
+  };
+}
+
+export function compactLog(log: string, { logId }: ShownSettings): Action {
+  return {
+    name: 'compact-log',
+    title: `Compact ${log} now`,
+    subject: log,
+    label: 'Compact',
+    warning: async () => 'Replaced and deleted values will be removed for good, also if a group has not read them yet.',
+    run: async ({ parameters, server, signal }) => {
+      await server.act('compact-log', withLogId(parameters, logId), signal);
+      return `Asked for a run of compaction on ${log}. "Last compaction" shows its result.`;
+    },
+  };
 }
 
 export function trimLog(log: string, settings: ShownSettings): Action {

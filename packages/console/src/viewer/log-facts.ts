@@ -3,10 +3,10 @@ import type { Action } from './action.js';
 import { type ActionDialogComponents, actionButton } from './action-dialog.js';
 import { addressOf } from './address.js';
 import { element, fill } from './dom.js';
-import { changeLog, deleteLog, trimLog } from './log-actions.js';
+import { changeLog, compactLog, deleteLog, enableCompaction, growLog, trimLog } from './log-actions.js';
 import { deadLettersOf, logColumns, logLink, logRow, recordCountOf } from './log-rows.js';
 import { appendRecord, downloadRecords } from './record-actions.js';
-import type { RecordList } from './record-list.js';
+import type { Filter } from './record-search.js';
 import { RequestError } from './server.js';
 import { countText, recordsText, sizeText, timeText } from './shown.js';
 import { type Cell, Table } from './table.js';
@@ -22,7 +22,9 @@ const risks: Readonly<Record<NonNullable<LogAnswer['risk']>, string>> = {
 };
 
 interface LogFactsComponents extends ActionDialogComponents {
-  readonly records: Pick<RecordList, 'text' | 'offerOffsets'>;
+  /** The search that a download begins with. */
+  readonly filter: () => Filter;
+  readonly onAnswer: (log: LogAnswer) => void;
 }
 
 /** Size, settings and readers of a log, and what the visitor can change. */
@@ -40,11 +42,10 @@ export class LogFacts {
   readonly #risk = element('p', { role: 'status', class: 'problem' });
   #answer: LogAnswer | undefined;
 
-  constructor(name: string, { server, onDone, records }: LogFactsComponents) {
+  constructor(name: string, { onDone, ...components }: LogFactsComponents) {
     this.#name = name;
     this.#with = {
-      server,
-      records,
+      ...components,
       onDone: (...done) => {
         this.#polling.restart();
         onDone(...done);
@@ -79,18 +80,25 @@ export class LogFacts {
     fill(this.#count, countText(partitions?.length ?? 0, 'partition'));
     this.#table.show(partitions?.map(logRow) ?? []);
     this.#partitions.hidden = partitions === undefined;
-    this.#with.records.offerOffsets(partitions === undefined);
+    this.#with.onAnswer(answer);
   }
 
-  #buttonsFor({ settings, mayAppend, mayRead, partitions, partitionOf }: LogAnswer): Cell[] {
+  #buttonsFor({ settings, mayAppend, mayRead, partitions, partitionOf, isCompacted }: LogAnswer): Cell[] {
     const name = this.#name;
     const offer = (isOffered: boolean | undefined, label: string, action: (log: LogAnswer) => Action): Cell =>
       isOffered ? actionButton(label, () => action(this.#answer!), this.#with) : '';
     const mayChange = settings?.isFixed === false;
     return [
       offer(mayAppend, 'Append', appendRecord),
-      offer(mayRead, 'Download', (log) => downloadRecords(log, this.#with.records.text)),
+      offer(mayRead, 'Download', (log) => downloadRecords(log, this.#with.filter())),
       offer(mayChange, 'Change', (log) => changeLog(name, log.settings!)),
+      offer(mayChange && !isCompacted && partitions !== undefined, 'Add partitions', (log) =>
+        growLog(name, log.settings!, log.partitions!.length),
+      ),
+      offer(mayChange && isCompacted, 'Compact now', (log) => compactLog(name, log.settings!)),
+      offer(mayChange && !isCompacted && partitionOf === undefined, 'Turn on compaction', (log) =>
+        enableCompaction(name, log.settings!),
+      ),
       offer(settings && partitions === undefined, 'Delete old records', (log) => trimLog(name, log.settings!)),
       // Without one of its partitions, a log could not take some keys.
       offer(mayChange && partitionOf === undefined, 'Delete the log', (log) => deleteLog(name, log.settings!)),

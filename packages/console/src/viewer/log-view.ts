@@ -1,21 +1,35 @@
 import type { ActionDialogComponents } from './action-dialog.js';
-import type { Address } from './address.js';
-import { element } from './dom.js';
+import { type Address, addressOf } from './address.js';
+import { element, fill } from './dom.js';
 import { LogFacts } from './log-facts.js';
 import { RecordList } from './record-list.js';
 import { RequestError } from './server.js';
+import { ValueList } from './value-list.js';
 import type { View } from './view.js';
 
-/** A log: its state, and its records. */
+/** A log: its state, and its records or current values. */
 export class LogView implements View {
   readonly root: HTMLElement;
   readonly #facts: LogFacts;
-  readonly #records: RecordList;
+  readonly #list: RecordList | ValueList;
 
   constructor(name: string, address: Address, components: ActionDialogComponents) {
-    this.#records = new RecordList(name, address, components.server);
-    this.#facts = new LogFacts(name, { ...components, records: this.#records });
-    this.root = element('section', {}, this.#facts.root, this.#records.root);
+    const showsValues = address.parameters.get('show') === 'values';
+    const records = showsValues ? undefined : new RecordList(name, address, components.server);
+    this.#list = records ?? new ValueList(name, address, components.server);
+    const tab = (label: string, show: string, isCurrent: boolean): HTMLElement =>
+      element('a', { href: addressOf(['log', name], { show }), 'aria-current': isCurrent ? 'page' : 'false' }, label);
+    const links = [tab('Records', '', !showsValues), tab('Current values', 'values', showsValues)];
+    const tabs = element('nav', { class: 'tabs', 'aria-label': 'Content of the log' });
+    this.#facts = new LogFacts(name, {
+      ...components,
+      filter: () => records?.filter ?? { text: '', fields: '' },
+      onAnswer: ({ partitions, isCompacted }) => {
+        records?.offerOffsets(partitions === undefined);
+        fill(tabs, ...(isCompacted || showsValues ? links : []));
+      },
+    });
+    this.root = element('section', {}, this.#facts.root, tabs, this.#list.root);
   }
 
   /** Both parts stop when one of them fails. */
@@ -23,11 +37,11 @@ export class LogView implements View {
     const stopped = new AbortController();
     const either = AbortSignal.any([signal, stopped.signal]);
     try {
-      await Promise.all([this.#facts.run(either), this.#records.run(either)]);
+      await Promise.all([this.#facts.run(either), this.#list.run(either)]);
     } catch (error) {
       stopped.abort();
       // The log was deleted or trimmed. A new log with its name must not continue this list.
-      if (error instanceof RequestError) this.#records.reset();
+      if (error instanceof RequestError) this.#list.reset();
       // The facts may be available without the records: to an administrator who may not read them,
       // or without a quorum. They can take long then, so the first error is shown at once.
       this.#facts.refresh(signal).catch(() => {});

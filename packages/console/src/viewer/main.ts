@@ -96,7 +96,7 @@ function show(): void {
   document.title = `${view.root.querySelector('h1')!.textContent} · Commitlog`;
   const [what = ''] = address.path;
   const part = { log: '', group: 'groups' }[what] ?? what;
-  for (const link of document.querySelectorAll('nav a')) {
+  for (const link of document.querySelectorAll('header nav a')) {
     link.setAttribute('aria-current', link.getAttribute('href') === `#/${part}` ? 'page' : 'false');
   }
   // That page says the same.

@@ -15,7 +15,17 @@ export class NodesView implements View {
   readonly #polling = new Polling(everyMs);
   readonly #sentence = element('p', { role: 'status' });
   readonly #table = new Table(
-    ['Node', 'Address', 'Role', 'Health', 'Disk', { number: 'Used' }, { number: 'Free' }],
+    [
+      'Node',
+      'Address',
+      'Role',
+      'Health',
+      { number: 'Replicas' },
+      { number: 'Leaders' },
+      'Disk',
+      { number: 'Used' },
+      { number: 'Free' },
+    ],
     'There are no nodes.',
   );
   readonly #atRisk = element('p');
@@ -30,6 +40,11 @@ export class NodesView implements View {
       element('h1', {}, 'Nodes'),
       this.#sentence,
       this.#table.root,
+      element(
+        'p',
+        { class: 'note' },
+        'Replicas and leaders count the logs and partitions that a node stores and leads. The role is that in the log "default".',
+      ),
       this.#atRisk,
       element('p', {}, this.#timeline),
     );
@@ -67,7 +82,15 @@ function diskOf({ disk, isDiskFull }: ShownNode): Cell[] {
 
 function rowOf(node: ShownNode, at: number): Row {
   const { id, address, role, health, isLeader, isDataLost, isDiskFull } = node;
-  const cells = [id, address, isLeader ? 'leader' : role, isDataLost ? 'data lost' : health, ...diskOf(node)];
+  const counts = [node.replicas, node.leaders].map((count) => (count === undefined ? '–' : countText(count)));
+  const cells = [
+    id,
+    address,
+    isLeader ? 'leader' : role,
+    isDataLost ? 'data lost' : health,
+    ...counts,
+    ...diskOf(node),
+  ];
   // A node with a new disk is listed twice.
   return { key: String(at), cells, health: isDiskFull === true ? 'full' : health };
 }

@@ -4,6 +4,7 @@ import { commandText } from './command.js';
 import { element } from './dom.js';
 import { placeField, requiredField, textField } from './fields.js';
 import { shellWord, visibleJson } from './invisible.js';
+import type { Filter } from './record-search.js';
 import { AccessError, type Parameters, RequestError, withLogId } from './server.js';
 import { countText, recordsText, sizeText } from './shown.js';
 
@@ -43,19 +44,21 @@ export function appendRecord({ name: log, partitions, logId, isCompacted = false
   };
 }
 
-/** @param search the text that the visitor has searched for */
-export function downloadRecords({ name: log, partitions }: LogAnswer, search: string): Action {
+/** @param filter the search of the visitor */
+export function downloadRecords({ name: log, partitions }: LogAnswer, filter: Filter): Action {
   return {
     name: 'download-log',
     title: `Download records of ${log}`,
     subject: log,
     fields: [
       placeField('from', 'From', partitions === undefined ? ['start', 'offset', 'time'] : ['start', 'time']),
-      textField('text', 'Key or text contains', { value: search, placeholder: 'anything' }),
+      textField('text', 'Key or text contains', { value: filter.text, placeholder: 'anything' }),
+      textField('fields', 'JSON fields', { value: filter.fields, placeholder: 'anything' }),
       requiredField('limit', 'Records at most', { value: '100000', inputmode: 'numeric', pattern: '[1-9][0-9]*' }),
     ],
     label: 'Download',
-    command: ({ from = 'start', text, limit = 'NUMBER' }) => {
+    command: ({ from = 'start', text, fields, limit = 'NUMBER' }) => {
+      if (fields !== undefined) return '';
       const words = ['consume', '--log', log, '--from', from, '--format', 'ndjson'];
       if (text === undefined) return commandText(...words, '--limit', limit);
       return `${commandText(...words)} | grep -iF -m ${shellWord(limit)} -e ${shellWord(text)}`;
@@ -79,12 +82,16 @@ async function collect(
   log: string,
   { parameters, server, signal, onProgress }: ActionCall,
 ): Promise<{ readonly file: Blob; readonly count: number; readonly isComplete: boolean }> {
-  const { from = 'start', text = '' } = parameters;
+  const { from = 'start', text = '', fields } = parameters;
   const limit = Number(parameters.limit);
   let place: Parameters = /^(start|\d+)$/.test(from) ? { offset: from } : { timeMs: String(Date.parse(from)) };
   let file = new Blob();
   for (let count = 0; ; ) {
-    const { records, ranges, logId } = await server.get('download', { log, text, ...place }, signal);
+    const { records, ranges, logId } = await server.get(
+      'download',
+      { log, text, ...(fields && { fields }), ...place },
+      signal,
+    );
     const lines = records.slice(0, limit - count).map((record) => `${visibleJson(record)}\n`);
     file = new Blob([file, lines.join('')], { type: 'application/x-ndjson' });
     if (file.size > downloadBytesMax) {

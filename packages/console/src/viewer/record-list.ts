@@ -1,9 +1,9 @@
 import type { ShownRecord } from '../answers.js';
 import { type Address, remember } from './address.js';
 import { element, fill } from './dom.js';
-import { recordRow } from './record-row.js';
-import { RecordSearch } from './record-search.js';
-import { type Parameters, type Server, withLogId } from './server.js';
+import { recordRow, withHeadings } from './record-row.js';
+import { type Filter, RecordSearch } from './record-search.js';
+import { type Parameters, RequestError, type Server, withLogId } from './server.js';
 import { countText, recordsText, zoneName } from './shown.js';
 import { aborted, pause } from './view.js';
 
@@ -34,6 +34,13 @@ export class RecordList {
     'aria-label': 'Key or text contains',
     'data-search': true,
   });
+  readonly #fields = element('input', {
+    class: 'fields',
+    placeholder: 'JSON fields: status = paid and total > 100',
+    'aria-label': 'JSON fields',
+    autocapitalize: 'off',
+    spellcheck: 'false',
+  });
   readonly #isLive = element('input', { type: 'checkbox' });
   readonly #status = element('p', { role: 'status' });
   readonly #ranges = element('ul');
@@ -60,6 +67,7 @@ export class RecordList {
     this.#offset.value = parameters.get('offset') ?? '';
     this.#time.value = parameters.get('time') ?? '';
     this.#filter.value = parameters.get('filter') ?? '';
+    this.#fields.value = parameters.get('fields') ?? '';
     this.#isLive.checked = parameters.get('live') !== 'no';
     this.#fromChanged();
     const read = (event: Event): void => {
@@ -78,18 +86,19 @@ export class RecordList {
         this.#offset,
         this.#time,
         this.#filter,
+        this.#fields,
         element('label', { class: 'check' }, this.#isLive, 'Live'),
         element('button', { type: 'submit' }, 'Read'),
       ),
       element('div', { class: 'bar' }, this.#status, this.#more),
       this.#details,
-      this.#records,
+      withHeadings(this.#records),
     );
   }
 
-  /** The text that the visitor searches for. */
-  get text(): string {
-    return this.#filter.value;
+  /** The filter that the visitor has typed. */
+  get filter(): Filter {
+    return { text: this.#filter.value, fields: this.#fields.value.trim() };
   }
 
   /** Partitions have no offsets in common. */
@@ -106,17 +115,22 @@ export class RecordList {
         else if (!this.#isComplete) await this.#read(this.#next ?? this.#start(), either);
         await aborted(either);
       } catch (error) {
-        if (!either.aborted) throw error;
+        if (either.aborted) continue;
+        if (!(error instanceof RequestError && error.message.startsWith('fields:'))) throw error;
+        // Only another filter can succeed.
+        fill(this.#status, element('span', { class: 'problem' }, `JSON ${error.message}`));
+        await aborted(either);
       }
     }
   }
 
   /** Removes the records. Reading starts again at the place that the visitor has chosen. */
   reset(): void {
-    const { text } = this;
+    const { text, fields } = this.filter;
+    const isSearch = text !== '' || fields !== '';
     const from = this.#from.value === '' ? undefined : this.#start();
-    this.#search = text === '' ? undefined : new RecordSearch({ log: this.#log, text }, from, this.#server);
-    this.#more.textContent = text === '' ? 'More' : 'Search further';
+    this.#search = isSearch ? new RecordSearch({ log: this.#log, text, fields }, from, this.#server) : undefined;
+    this.#more.textContent = isSearch ? 'Search further' : 'More';
     this.#details.hidden = true;
     this.#next = undefined;
     this.#isComplete = false;
@@ -238,6 +252,7 @@ export class RecordList {
       offset: from === 'offset' ? this.#offset.value : '',
       time: from === 'time' ? this.#time.value : '',
       filter: this.#filter.value,
+      fields: this.#fields.value,
       live: this.#isLive.checked ? '' : 'no',
     });
   }

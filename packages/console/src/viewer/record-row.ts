@@ -4,6 +4,13 @@ import { commandLine, commandText } from './command.js';
 import { element } from './dom.js';
 import { bytesText, foldedOut, sizeText, timeText } from './shown.js';
 
+/** Puts headings above a list of rows. The columns of partitions and keys appear when needed. */
+export function withHeadings(list: HTMLElement): HTMLElement {
+  const columns = { part: 'Partition', offset: 'Offset', time: 'Time', key: 'Key', content: 'Value' };
+  const headings = Object.entries(columns).map(([column, text]) => element('span', { class: column }, text));
+  return element('div', { class: 'record-table' }, element('div', { class: 'headings' }, ...headings), list);
+}
+
 /** A record on one line, which opens to the whole record. */
 export function recordRow(record: ShownRecord, name: string): HTMLElement {
   const { offset, timeMs, key, value, partition, isTombstone } = record;
@@ -14,12 +21,10 @@ export function recordRow(record: ShownRecord, name: string): HTMLElement {
     element(
       'summary',
       {},
-      ...(partition === undefined
-        ? []
-        : [element('span', { class: 'badge', title: `Partition ${partition}` }, `/${partition}`)]),
+      ...(partition === undefined ? [] : [element('span', { class: 'part', title: 'Partition' }, `${partition}`)]),
       element('span', { class: 'offset', title: 'Offset' }, String(offset)),
-      element('time', {}, timeText(timeMs)),
-      ...(key === undefined ? [] : [element('b', {}, bytesText(key).slice(0, 100))]),
+      element('time', { class: 'time' }, timeText(timeMs)),
+      element('b', { class: 'key' }, key === undefined ? '' : bytesText(key).slice(0, 100)),
       isTombstone
         ? element('span', { class: 'badge', title: 'This record deletes its key' }, 'tombstone')
         : element('span', { class: 'value' }, bytesText(value).slice(0, 500)),

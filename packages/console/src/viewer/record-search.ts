@@ -2,6 +2,9 @@ import type { SearchedRange, ShownRecord } from '../answers.js';
 import { type Parameters, type Server, withLogId } from './server.js';
 import { countText, recordsText } from './shown.js';
 
+/** A text that a record contains, and conditions on its JSON fields. Each may be empty. */
+export type Filter = Readonly<Record<'text' | 'fields', string>>;
+
 /** A search on the server. Each request widens the range that was searched. */
 export class RecordSearch {
   readonly #wanted: Parameters;
@@ -15,8 +18,8 @@ export class RecordSearch {
   #found = 0;
 
   /** @param from where to begin; `undefined` to go back from the newest record */
-  constructor(wanted: { readonly log: string; readonly text: string }, from: Parameters | undefined, server: Server) {
-    this.#wanted = wanted;
+  constructor({ fields, ...wanted }: Filter & { readonly log: string }, from: Parameters | undefined, server: Server) {
+    this.#wanted = { ...wanted, ...(fields && { fields }) };
     this.#from = from;
     this.#server = server;
   }
@@ -56,27 +59,24 @@ export class RecordSearch {
     if (this.#ranges.length === 0) return this.#ask(this.#from ?? {}, signal, (range) => range);
     if (!this.isBackward) return this.newer(signal);
     const before = this.#ranges.map(({ from }) => from).join();
-    return this.#ask({ before }, signal, ({ start, from }, at) => ({ ...this.#ranges[at]!, start, from }));
+    return this.#ask({ before }, signal, ({ start, from }) => ({ start, from }));
   }
 
   /** Searches the records after the range. */
   newer(signal: AbortSignal): Promise<readonly ShownRecord[]> {
     const offset = this.#ranges.map(({ to }) => to).join();
-    return this.#ask({ offset, lineage: this.#lineage }, signal, ({ to, end }, at) => ({
-      ...this.#ranges[at]!,
-      to,
-      end,
-    }));
+    return this.#ask({ offset, lineage: this.#lineage }, signal, ({ to, end }) => ({ to, end }));
   }
 
   async #ask(
     place: Parameters,
     signal: AbortSignal,
-    widened: (range: SearchedRange, partition: number) => SearchedRange,
+    widened: (range: SearchedRange) => Partial<SearchedRange>,
   ): Promise<readonly ShownRecord[]> {
     const parameters = withLogId({ ...this.#wanted, ...place }, this.#logId);
     const { records, ranges, logId, lineage = '' } = await this.#server.get('search', parameters, signal);
-    this.#ranges = ranges.map(widened);
+    // The log may have got more partitions.
+    this.#ranges = ranges.map((range, at) => ({ ...range, ...this.#ranges[at], ...widened(range) }));
     this.#logId = logId;
     if (place.before === undefined) this.#lineage = lineage;
     this.#found += records.length;

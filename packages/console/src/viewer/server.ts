@@ -7,6 +7,7 @@ import type {
   NodesAnswer,
   RecordsAnswer,
   SearchAnswer,
+  ValuesAnswer,
 } from '../answers.js';
 
 interface Answers {
@@ -15,6 +16,7 @@ interface Answers {
   readonly records: RecordsAnswer;
   readonly search: SearchAnswer;
   readonly download: SearchAnswer<object>;
+  readonly values: ValuesAnswer;
   readonly groups: GroupsAnswer;
   readonly group: GroupAnswer;
   readonly nodes: NodesAnswer;

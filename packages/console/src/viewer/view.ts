@@ -8,9 +8,12 @@ export interface View {
 /** Repeats a request for as long as a view is open. */
 export class Polling {
   readonly #everyMs: number;
+  readonly #pauseFactor: number;
   #wake = new AbortController();
 
-  constructor(everyMs: number) {
+  /** @param pauseFactor a pause is at least this many times as long as the request before it */
+  constructor(everyMs: number, pauseFactor = 2) {
+    this.#pauseFactor = pauseFactor;
     this.#everyMs = everyMs;
   }
 
@@ -31,7 +34,7 @@ export class Polling {
         if (!either.aborted) throw error;
       }
       // A node that takes long, as for many partitions, is asked less often.
-      await pause(Math.max(this.#everyMs, 2 * (performance.now() - beganMs)), either);
+      await pause(Math.max(this.#everyMs, this.#pauseFactor * (performance.now() - beganMs)), either);
     }
   }
 }

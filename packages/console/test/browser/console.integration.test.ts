@@ -75,7 +75,15 @@ class ManyLogs {
       const nodes = ['n1', 'n2', 'n3'].map((id, at) => {
         const node = { id, address: `10.0.0.${at + 1}:7654`, role: 'voter', health: 'alive' } as const;
         const disk = { usedBytes: 2 ** 30, freeBytes: 3 * 2 ** 30 };
-        return { ...node, disk, isLeader: at === 0, isDiskFull: false, isDataLost: !this.isWell && at === 2 };
+        return {
+          ...node,
+          disk,
+          replicas: 12,
+          leaders: 4,
+          isLeader: at === 0,
+          isDiskFull: false,
+          isDataLost: !this.isWell && at === 2,
+        };
       });
       const timeline = 'http://127.0.0.1:7655/timeline';
       const atRisk = { logs: this.isWell ? [] : ['chat/42'], count: this.isWell ? 0 : 8 };
@@ -217,7 +225,7 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     const page = await open();
     await page.getByRole('link', { name: 'Nodes' }).press('Enter');
     await page.getByText(sentence).waitFor();
-    expect(await page.getByRole('row', { name: 'n1' }).textContent()).toMatch(/leader.*25 %1 GiB3 GiB/);
+    expect(await page.getByRole('row', { name: 'n1' }).textContent()).toMatch(/leaderalive12425 %1 GiB3 GiB/);
     const timeline = page.getByRole('link', { name: 'Timeline' });
     expect(await timeline.getAttribute('href')).toBe('http://127.0.0.1:7655/timeline');
     log.isWell = false;
@@ -612,6 +620,81 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     expect(await page.locator('.figures').textContent()).toContain('≤ 9');
     expect(await page.locator('.records summary').textContent()).toContain(`${markup}tombstone`);
     await picture(page, 'console-compacted');
+    await page.close();
+  });
+
+  test('filters by JSON fields, below headings for the columns that the records have', async () => {
+    const page = await open();
+    const found = { records: [log.records[0]], ranges: [{ start: 0, from: 0, to: 2, end: 2 }] };
+    await page.route('**/console/search?*', (route) => {
+      const isValid = new URL(route.request().url()).searchParams.get('fields') === 'text = hello';
+      return route.fulfill(isValid ? { json: found } : { status: 400, body: 'fields: expected conditions' });
+    });
+    await page.goto(`${url}#/log/chat%2F42?live=no&fields=text`);
+    await page.getByText('JSON fields: expected conditions').waitFor();
+    await page.getByLabel('JSON fields').fill('text = hello');
+    await page.keyboard.press('Enter');
+    await page.getByText('Found 1 record.').waitFor();
+    expect(await page.locator('.headings :visible').allTextContents()).toEqual(['Offset', 'Time', 'Key', 'Value']);
+    const leftOf = async (selector: string) => (await page.locator(selector).boundingBox())!.x;
+    expect(await leftOf('.headings .content')).toBe(await leftOf('.records .value'));
+    await page.close();
+  });
+
+  test('replaces the current values, and removes them when the server fails', async () => {
+    const page = await open();
+    let records = log.records.slice(0, 2);
+    await page.route('**/console/values?*', (route) =>
+      route.fulfill(
+        records.length > 0 ? { json: { records, hasMore: true, unread: 0 } } : { status: 503, body: 'no leader' },
+      ),
+    );
+    await page.goto(`${url}#/log/chat%2F42?show=values`);
+    await page.getByText(markup).click();
+    records = records.slice(1);
+    await page.getByRole('button', { name: 'More' }).click();
+    await page.getByText('1 key, the last changed first.').waitFor();
+    expect(await page.locator('.records .key').allTextContents()).toEqual(['bob']);
+    expect(await page.locator('.records pre').isVisible()).toBe(true);
+    records = [];
+    await page.getByText('no leader').waitFor();
+    expect(await page.locator('.records li').count()).toBe(0);
+    await page.close();
+  });
+
+  test('warns about readers before it turns on compaction', async () => {
+    const page = await open();
+    await page.getByRole('link', { name: 'chat/42' }).click();
+    await page.getByRole('button', { name: 'Turn on compaction' }).click();
+    await page.getByRole('button', { name: 'Turn on…' }).click();
+    await page.getByText(/these are refused.*limits of this log/s).waitFor();
+    expect(log.actions).toEqual([]);
+    await page.getByRole('button', { name: 'Turn on', exact: true }).click();
+    await page.getByText('Turned on compaction').waitFor();
+    expect(log.actions.splice(0)).toEqual(['change-log?log=chat/42&compact=true&log-id=a1']);
+    await page.close();
+  });
+
+  test('adds partitions after a warning, and gives up the order only by choice', async () => {
+    const page = await open();
+    const settings = { logId: 'a1', isFixed: false, replicas: 1, nodes: [], contentType: 'text/plain' };
+    const answer: LogAnswer = { name: 'o', groups: [], partitions: [{ name: 'o/0' }, { name: 'o/1' }], settings };
+    await page.route('**/console/log?*', (route) => route.fulfill({ json: answer }));
+    await page.goto(`${url}#/log/o`);
+    await page.getByRole('button', { name: 'Add partitions' }).click();
+    const choice = page.getByLabel('Give up the order');
+    expect(await choice.isVisible()).toBe(false);
+    await page.getByLabel('Partitions (now 2)').fill('3');
+    await page.keyboard.press('Enter');
+    await page.getByText('Enter a multiple, or check the box.').waitFor();
+    await choice.check();
+    expect(await page.locator('dialog code').textContent()).toBe('commitlog log change o --partitions 3 --unordered');
+    await page.getByRole('button', { name: 'Add…' }).click();
+    await page.getByText(/no multiple of 2.*miss the new partitions/s).waitFor();
+    expect(log.actions.splice(0)).toEqual(['grow-log?log=o&partitions=3&unordered=true&dry-run=true&log-id=a1']);
+    await page.getByRole('button', { name: 'Add', exact: true }).click();
+    await page.getByText('now has 3 partitions').waitFor();
+    expect(log.actions.splice(0)).toEqual(['grow-log?log=o&partitions=3&unordered=true&log-id=a1']);
     await page.close();
   });
 
