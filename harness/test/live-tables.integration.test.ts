@@ -1,3 +1,4 @@
+import { connect as connectHttp2 } from 'node:http2';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { homesOf, logsV1 } from '@commitlog/api';
@@ -22,18 +23,20 @@ afterAll(async () => {
   await cluster.stop();
 });
 
-const get = (url: string, node = 0, headers = {}) => cluster.http(cluster.agents[node]!, 'GET', url, headers);
+const get = (url: string, node = 0) => cluster.http(cluster.agents[node]!, 'GET', url);
 const statusOf = async (url: string) => (await get(url)).resume().statusCode;
 const bytes = (value: string) => Buffer.from(value);
 const pairsOf = (records: Shown[]) => records.map(({ key, value }) => `${key}=${value}`);
 
-/** Connects as an `EventSource` does. */
+/** Connects as an `EventSource` does over TLS. */
 async function open(path: string, node = 0, lastId?: string) {
-  const response = await get(`/events/${path}`, node, {
+  const session = connectHttp2(cluster.agents[node]!.httpUrl!, { ca: cluster.tls.ca });
+  const response = session.request({
+    ':path': `/events/${path}`,
     accept: 'text/event-stream',
     ...(lastId && { 'last-event-id': lastId }),
   });
-  onTestFinished(() => void response.destroy());
+  onTestFinished(() => session.destroy());
   const lines = createInterface(response)[Symbol.asyncIterator]();
   /** Reads up to an event of a type, or a number of records. */
   return async (wanted: string | number) => {
@@ -46,7 +49,7 @@ async function open(path: string, node = 0, lastId?: string) {
       if (fields.event === 'records') records.push(...JSON.parse(fields.data!));
       if (fields.event === wanted || records.length === wanted) return { records, id: fields.id!, data: fields.data };
     }
-    throw new Error(`expected ${wanted}, but the response with the status ${response.statusCode} has ended`);
+    throw new Error(`expected ${wanted}, but the response has ended`);
   };
 }
 
