@@ -1,7 +1,7 @@
 import { ApiError, type groupsV1, type Principal } from '@commitlog/api';
 import { groupRuleName } from '@commitlog/auth/server';
 import { anyAction } from '@commitlog/broker/internal';
-import { ownCopy, partitionNames } from '@commitlog/catalog/internal';
+import { ownCopy } from '@commitlog/catalog/internal';
 import type { SystemStore } from '@commitlog/cluster';
 import { pagesOf, revisionOf } from '@commitlog/cluster/internal';
 import type { KeyValue } from '@commitlog/kv';
@@ -383,9 +383,7 @@ export class GroupAdministration {
   #named(names: readonly string[]): readonly IndexedLog[] {
     const { index } = this.#with;
     const logs = names.flatMap((name) => {
-      const [first] = index.named(name);
-      const wanted = first?.partitioned === name ? partitionNames(name, first.partitions!) : [name];
-      const missing = wanted.find((each) => index.named(each).length === 0);
+      const missing = index.named(name).length === 0 ? name : index.missingPartitionOf(name);
       if (missing === undefined) return index.named(name);
       throw new ApiError('LOG_NOT_FOUND', `there is no log "${missing}"`, { metadata: { log: missing } });
     });

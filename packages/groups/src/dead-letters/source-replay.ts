@@ -89,7 +89,8 @@ export class SourceReplay {
             baseSequence: replayed,
             batchBytesMax: batchBytesMaxLargest,
           });
-          await session.append({ log: source.name }, batch, { group: this.#group });
+          // A letter returns to its partition, also if a growth has moved its key since.
+          await session.append({ log: source.name }, batch, { group: this.#group, allowsMovedKeys: true });
         }
         replayed += records.length;
         this.#cursor = next;

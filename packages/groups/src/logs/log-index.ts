@@ -115,7 +115,9 @@ export class LogIndex {
     const [first = ''] = ids ?? [];
     const { partitioned, partitions = 0 } = this.#logs.get(first) ?? {};
     if (partitioned !== name || ids?.size === partitions) return undefined;
-    return partitionNames(name, partitions).find((each) => !this.#named.has(each));
+    // During a growth, the new partitions have their count before all of them exist.
+    const count = Math.min(...this.named(name).map((log) => log.partitions ?? partitions));
+    return partitionNames(name, count).find((each) => !this.#named.has(each));
   }
 
   /** The dead-letter logs of a log, ordered by id. Usually there is at most one. */

@@ -131,6 +131,10 @@ export class Group {
   readonly #members: Map<string, Member> = new Map();
   /** The member that should have each log. */
   #plan: ReadonlyMap<string, string> = new Map();
+  /** The logs that members read. */
+  #wanted: ReadonlySet<string> = new Set();
+  /** Those that wait for predecessors. They are no work yet, so the plan leaves them out. */
+  #deferred: readonly string[] = [];
   #isPlanStale = true;
   #plannedMs = 0;
   /** Logs without an owner, with the member that gets them. */
@@ -217,11 +221,15 @@ export class Group {
     this.kafka.settle(nowMs);
     this.#endingMs = Number.POSITIVE_INFINITY;
     for (const member of this.#members.values()) this.#checkLease(member, nowMs);
-    if (this.#isPlanStale) this.#makePlan(nowMs);
+    if (this.#isPlanStale || this.#deferred.some((log) => !this.#mustWait(log))) this.#makePlan(nowMs);
     for (const [log, to] of this.#free) {
       const stored = this.cursors.get(log) ?? firstCursor(this.record);
       const start = this.#checked.has(log) ? stored.cursor : this.#starts.get(log);
-      if (start === undefined || this.#mustWait(log)) continue;
+      if (start === undefined) continue;
+      if (this.#mustWait(log)) {
+        this.#defer(log, start, this.reportOf(to)!);
+        continue;
+      }
       const cursor = mustCheckGap(this.reportOf(to), stored) ? Math.min(start, stored.cursor) : start;
       this.#cursors.change(log, {
         ...orphaned(stored),
@@ -263,6 +271,7 @@ export class Group {
   /** Whether a member will get a log soon, and should ask for it. */
   isWaiting(id: string, nowMs: number): boolean {
     if (nowMs - this.#plannedMs > impatientMs) return false;
+    if (this.#deferred.length > 0) return true;
     const { logs } = this.#members.get(id) ?? {};
     for (const [log, to] of this.#plan) if (to === id && logs?.has(log) === false) return true;
     return false;
@@ -402,9 +411,17 @@ export class Group {
   /** Whether the group still has to process earlier records of a partition's keys. */
   #mustWait(partition: string): boolean {
     return this.#logs.predecessorsOf(partition).some(({ log, endOffset }) => {
-      const { cursor = 0, owner = '' } = this.cursors.get(log) ?? {};
-      return cursor < endOffset && (this.#plan.has(log) || this.#members.has(owner));
+      // A cursor counts also while no member reads its log: that member may only restart.
+      const cursor = this.cursors.get(log)?.cursor ?? (this.#wanted.has(log) ? 0 : endOffset);
+      return cursor < endOffset;
     });
+  }
+
+  /** Stores where a waiting partition begins. A later coordinator would find a later end. */
+  #defer(log: string, cursor: number, { outputLog, takesReplays }: MemberReport): void {
+    if (!this.cursors.has(log))
+      this.#cursors.change(log, { ...firstCursor(this.record), cursor, outputLog, takesReplays });
+    this.#isPlanStale = true;
   }
 
   #member(id: string, nowMs: number): Member {
@@ -490,8 +507,11 @@ export class Group {
         if (owner === undefined || (owner.report !== undefined && !owner.isLapsed)) wanted.add(log);
       }
     }
+    this.#wanted = wanted;
+    const deferred = new Set([...wanted].filter((log) => this.cursors.has(log) && this.#mustWait(log)));
+    this.#deferred = [...deferred];
     this.#plan = assign({
-      logs: wanted,
+      logs: [...wanted].filter((log) => !deferred.has(log)),
       candidates,
       // A log that moves goes to its planned owner, although others have joined since.
       ownerOf: (log) => {
