@@ -16,6 +16,8 @@ import { SimulatedProcess } from './process.js';
 export const groupName = 'workers';
 /** The logs that the group reads. */
 export const inputPrefix = 'in/';
+/** The partitioned log among them. */
+export const growingInput = `${inputPrefix}keyed`;
 
 /** Maximum time of a slow handler, which is longer than a lease, in ms. */
 const slowMs = 6000;
@@ -44,7 +46,7 @@ export class Application {
     const shared = { world: client, syncs: new GroupSyncs(client), turns: new ReadTurns(client.clock) };
     const settings = checkedSettings(
       {
-        ...{ group: groupName, logs: `${inputPrefix}*`, concurrency: world.plan.concurrency },
+        ...{ group: groupName, logs: [`${inputPrefix}*`, growingInput], concurrency: world.plan.concurrency },
         ...{ maxAttempts: world.plan.maxAttempts, retryMs: { first: 20, max: 200 }, closeTimeoutMs: limitMs },
         ...(world.plan.hasHandlerTimeout ? { handlerTimeoutMs: limitMs } : { slowHandlerMs: limitMs }),
         on: {

@@ -1,5 +1,5 @@
 import type { groupsV1 } from '@commitlog/api/client';
-import type { RecordInput, RecordView } from '@commitlog/record';
+import { type RecordInput, type RecordView, resultSourceOf } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
 import type { SeededRandom, Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
@@ -8,9 +8,9 @@ import { afterUnblocked } from '../src/group/sync-stream.js';
 import type { BatchSource, GroupProducer, GroupWorld, OutputLogs } from '../src/group/world.js';
 import type { StoredBatch } from '../src/read/stream.js';
 import type { Coordinators } from './coordinators.js';
+import type { GrowingLog } from './growing-log.js';
 import type { History } from './history.js';
 import type { Logs } from './logs.js';
-import { outputOf } from './output.js';
 import type { Plan } from './plan.js';
 import type { SimulatedProcess } from './process.js';
 
@@ -20,6 +20,8 @@ export interface ClientWorldComponents {
   readonly sometimes: Sometimes;
   readonly coordinators: Coordinators;
   readonly logs: Logs;
+  /** Absent if the output is a plain log. */
+  readonly output?: GrowingLog | undefined;
 }
 
 /** Maximum delay of a message that the network holds back, in ms. */
@@ -53,9 +55,11 @@ export class ClientWorld implements GroupWorld {
       this.#process.reconnect();
       throw error;
     });
-    for (const [at, { error, leaseMs, logs }] of response.members.entries()) {
+    for (const [at, { error, leaseMs, logs, missingPartition }] of response.members.entries()) {
       const { memberId, held } = request.members[at]!;
-      if (error === undefined) history.leased(memberId, sentMs + leaseMs, [...held, ...logs]);
+      if (missingPartition !== undefined && !this.#with.logs.deleted.has(missingPartition))
+        world.violated('only a deleted partition is missing', missingPartition);
+      if (error === undefined) history.leased(memberId, sentMs, leaseMs, [...held, ...logs]);
     }
     return response;
   }
@@ -90,8 +94,12 @@ export class ClientWorld implements GroupWorld {
     await this.#call(appendMsMax, async () => this.#with.logs.get(log).append([record]));
   }
 
-  async findOutput(): Promise<OutputLogs> {
-    return await this.#call(appendMsMax, async () => outputOf(this.#with.world.plan));
+  async findOutput(log: string): Promise<OutputLogs> {
+    return await this.#call(appendMsMax, async () => {
+      const { output } = this.#with;
+      if (output === undefined) return { logs: [{ log }] };
+      return { ...output.lookUp(), logs: output.partitions.map(({ name }) => ({ log: name })) };
+    });
   }
 
   async get(log: string, offset: number): Promise<RecordView> {
@@ -122,9 +130,27 @@ export class ClientWorld implements GroupWorld {
       id: 1,
       lastOffset: producer.lastOffset,
       append: (records) =>
-        this.#call(appendMsMax, async () => this.#with.logs.get(log).appendAs(name, producer, records)),
+        this.#call(appendMsMax, async () => {
+          const found = this.#with.logs.get(log);
+          const refusal = this.#with.output?.refusalOf(found, records);
+          if (refusal?.code === 'LOG_NOT_FOUND') this.#mayDie('a fence refused results');
+          if (refusal !== undefined) throw refusal;
+          const { step } = resultSourceOf(records.at(-1)!.headers!)!;
+          if (step?.count !== undefined && producer.lastOffset === undefined)
+            this.#mayDie('a new partition got results');
+          if (step?.otherEnds?.length) this.#mayDie('a header kept the results of an earlier count');
+          return found.appendAs(name, producer, records);
+        }),
       close: () => {},
     };
+  }
+
+  /** Notes a rare state, and sometimes kills the process in it. */
+  #mayDie(state: string): void {
+    const { world, sometimes } = this.#with;
+    sometimes.reached(state);
+    if (world.isHealed || world.random.chance(0.7)) return;
+    this.clock.after(world.random.below(8 * world.plan.networkMsMax), () => this.#process.kill());
   }
 
   async *#batches(

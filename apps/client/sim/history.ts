@@ -3,6 +3,7 @@ import type { groupsV1 } from '@commitlog/api/client';
 import type { Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
 import { Blame } from './blame.js';
+import { KeyOrder } from './key-order.js';
 import { LetterHistory } from './letter-history.js';
 import type { Plan } from './plan.js';
 
@@ -38,17 +39,21 @@ export class History {
   handovers = 0;
   readonly blame: Blame;
   readonly letters: LetterHistory;
+  readonly keys: KeyOrder;
   /** Records for which an error has said that results may be missing, as `<log name>#<offset>`. */
   readonly mayLackResults: Set<string> = new Set();
   /** The same for dead letters whose replay may repeat results. */
   readonly mayRepeatResults: Set<string> = new Set();
   readonly #with: HistoryComponents;
   readonly #logs: Map<string, LogHistory> = new Map();
+  /** When each member sent its last answered request. */
+  readonly #askedMs: Map<string, number> = new Map();
 
   constructor(components: HistoryComponents) {
     this.#with = components;
     this.blame = new Blame(components.world, components.sometimes);
     this.letters = new LetterHistory(components);
+    this.keys = new KeyOrder(components);
   }
 
   /** A member's sync has arrived at a coordinator. */
@@ -67,10 +72,11 @@ export class History {
    *
    * @param logs those that it holds or gets. After its session has expired, it has lost the others
    */
-  leased(member: string, untilMs: number, logs: readonly { readonly logId: string }[]): void {
+  leased(member: string, sentMs: number, leaseMs: number, logs: readonly { readonly logId: string }[]): void {
+    this.#askedMs.set(member, sentMs);
     for (const { logId } of logs) {
       const { leasesMs } = this.#logOf(logId);
-      leasesMs.set(member, Math.max(untilMs, leasesMs.get(member) ?? 0));
+      leasesMs.set(member, Math.max(sentMs + leaseMs, leasesMs.get(member) ?? 0));
     }
   }
 
@@ -79,6 +85,7 @@ export class History {
     const log = this.#logOf(logId);
     const { stored: before, reported } = log;
     log.stored = now;
+    this.keys.stored(logId, now.cursor);
     const hasLease = this.#with.world.nowMs < (log.leasesMs.get(before?.owner ?? '') ?? 0);
     this.blame.stored(logId, now, hasLease);
     const what = `${logId}: ${text(before)}, then ${text(now)}`;
@@ -126,6 +133,7 @@ export class History {
     const { nowMs, plan } = world;
     world.trace('started', { member, logId, offset });
     this.letters.started(`${logId}#${offset}`);
+    this.keys.started(`${logId}#${offset}`, this.#askedMs.get(member) ?? 0);
     const untilMs = log.leasesMs.get(member) ?? 0;
     const what = `${member} starts with ${logId}#${offset}`;
     if (nowMs > untilMs)

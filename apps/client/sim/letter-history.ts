@@ -73,7 +73,8 @@ export class LetterHistory {
       const place = placeOf(record);
       if (place.logId !== logId || (!isNewEpoch && place.offset >= now.cursor)) continue;
       this.#repeated.delete(record);
-      if (isNewEpoch || this.mayStayPending) continue;
+      // A handler may start before its member learns that a reset has skipped the record.
+      if (isNewEpoch || this.mayStayPending || place.offset < before.cursor) continue;
       if (!now.superseded?.ranges.some(([first, next]) => first <= letter && letter < next))
         this.#world.violated('a repeated record supersedes its letter', `${record} keeps the letter ${letter}`);
       this.#sometimes.reached('a letter was superseded');

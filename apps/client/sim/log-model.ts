@@ -1,3 +1,4 @@
+import type { Partitioning } from '@commitlog/api/client';
 import {
   admitBatch,
   encodeBatch,
@@ -17,6 +18,12 @@ export interface OpenedProducer {
   lastOffset: number | undefined;
 }
 
+export interface Place extends Partitioning {
+  readonly of: string;
+  readonly index: number;
+  readonly generationEnds: readonly number[];
+}
+
 /** The term of all dead letters. It tells a handler that its record comes from a replay. */
 export const letterTerm = 2;
 
@@ -28,6 +35,8 @@ export class LogModel {
   readonly deadLettersOf: string | undefined;
   /** The offsets that compaction has removed. */
   readonly removed: Set<number> = new Set();
+  /** Only for a partition: as in its entry in the catalog. */
+  place: Place | undefined;
   isDeleted = false;
   /** The first offset that retention has left. */
   start = 0;

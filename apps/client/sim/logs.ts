@@ -2,7 +2,7 @@ import { ApiError } from '@commitlog/api/client';
 import type { World } from '@commitlog/simulation/cluster';
 import { CommitlogError } from '../src/errors.js';
 import type { History } from './history.js';
-import { LogModel } from './log-model.js';
+import { LogModel, type Place } from './log-model.js';
 import type { Plan } from './plan.js';
 import type { StoreModel } from './store-model.js';
 
@@ -17,6 +17,8 @@ type From = 'start' | 'end' | { readonly time: number } | { readonly offset: num
 
 /** The logs of the cluster: what they hold, and their entries in the catalog. */
 export class Logs {
+  /** The names of the logs that were deleted. */
+  readonly deleted: Set<string> = new Set();
   readonly #with: LogsComponents;
   readonly #byName: Map<string, LogModel> = new Map();
   #created = 0;
@@ -36,24 +38,27 @@ export class Logs {
     return log;
   }
 
-  create(name: string, deadLettersOf?: string): LogModel {
+  create(name: string, deadLettersOf?: string, place?: Place): LogModel {
     this.#created += 1;
     const log = new LogModel({ id: `id${this.#created}`, name, deadLettersOf }, this.#with.world);
     this.#byName.set(name, log);
-    this.#describe(log, 'active');
+    log.place = place;
+    this.describe(log);
     return log;
   }
 
   delete(log: LogModel): void {
     log.delete();
+    this.deleted.add(log.name);
     this.#byName.delete(log.name);
-    this.#describe(log, 'deleted');
+    this.describe(log);
+    this.#with.history.keys.deleted(log.id);
     for (const letters of this.all) if (letters.deadLettersOf === log.id) this.delete(letters);
   }
 
   /** Appends a record that says where it is. */
-  write(log: LogModel): void {
-    log.append([{ value: Buffer.from(`${log.id}#${log.end}`), key: Buffer.from(`${log.end % 3}`) }]);
+  write(log: LogModel, key: Uint8Array = Buffer.from(`${log.end % 3}`)): void {
+    log.append([{ value: Buffer.from(`${log.id}#${log.end}`), key }]);
   }
 
   trim(log: LogModel, start: number): void {
@@ -81,7 +86,9 @@ export class Logs {
     id: string | undefined,
   ): Promise<{ readonly offset: number; readonly endOffset: number }> {
     const { world } = this.#with;
-    await world.wait(world.plan.networkMsMax);
+    // The leader of a partition may be slow, so that a group learns of its successor first.
+    const isSlow = !world.isHealed && this.#byName.get(name)?.place !== undefined && world.random.chance(0.2);
+    await world.wait(isSlow ? 4000 : world.plan.networkMsMax);
     const log = this.#byName.get(name);
     if (log === undefined || log.id !== id) throw new ApiError('LOG_NOT_FOUND', `there is no log "${name}"`);
     const { start, end } = log;
@@ -90,9 +97,18 @@ export class Logs {
   }
 
   /** Writes the log's entry in the catalog, as the agent does. */
-  #describe({ id, name, deadLettersOf }: LogModel, state: 'active' | 'deleted'): void {
+  describe({ id, name, deadLettersOf, isDeleted, place: partition }: LogModel): void {
+    const state = isDeleted ? 'deleted' : 'active';
     const settings = { replicas: 3, retention: {} };
-    const entry = { name, group: id, settings, state, deadLettersOf, createdMs: this.#with.world.clock.wallMs() };
+    const entry = {
+      name,
+      group: id,
+      settings,
+      state,
+      deadLettersOf,
+      partition,
+      createdMs: this.#with.world.clock.wallMs(),
+    };
     const value = Buffer.from(JSON.stringify(entry));
     this.#with.store.transact({ do: [{ kind: 'put', key: `logs/${id}`, value }] });
   }

@@ -11,8 +11,14 @@ export interface Plan extends StoreViewPlan {
   readonly isBursty: boolean;
   /** `transform`: the members write each record to another log, exactly once. */
   readonly use: 'run' | 'transform';
-  /** Number of partitions of the output; 0: it is a plain log. */
-  readonly partitions: number;
+  /** The successive numbers of partitions of a further input. Empty: there is none. */
+  readonly inputCounts: readonly number[];
+  /** The same for the output. Empty: it is a plain log. */
+  readonly outputCounts: readonly number[];
+  /** The rounds in which both begin to grow. */
+  readonly growthRounds: readonly number[];
+  /** The input has grown once before the group starts. */
+  readonly startsLate: boolean;
   readonly concurrency: number | 'key';
   /** Maximum time that a handler takes, in ms. */
   readonly handlerMsMax: number;
@@ -44,14 +50,23 @@ export function drawPlan(seed: string): Plan {
   const random = randomOf(seed).fork('plan');
   const use = random.pick(['run', 'run', 'transform'] as const);
   const handlers = randomOf(seed).fork('handlers');
+  const inputCounts = randomOf(seed)
+    .fork('input')
+    .pick([[], [], [], [1, 2, 4], [1, 2, 4], [1, 3, 6]]);
   return {
     use,
-    partitions: use === 'transform' ? randomOf(seed).fork('output').pick([0, 2, 5]) : 0,
+    inputCounts,
+    outputCounts:
+      use === 'transform'
+        ? randomOf(seed)
+            .fork('output')
+            .pick([[], [5], [1, 2, 4], [2, 4, 8], [2, 3, 5], [3, 4, 8]])
+        : [],
     // Results are written in order.
     concurrency: use === 'run' ? random.pick([1, 1, 5, 'key'] as const) : 1,
     processes: random.pick([2, 3, 4]),
     membersPerProcess: random.pick([1, 1, 2]),
-    logs: random.pick([1, 3, 6]),
+    logs: random.pick(inputCounts.length > 0 ? [1, 1, 1] : [1, 3, 6]),
     isBursty: random.chance(0.5),
     handlerMsMax: random.pick([0, 50, 400]),
     failureRate: random.pick([0, 0, 0.05]),
@@ -67,6 +82,14 @@ export function drawPlan(seed: string): Plan {
     hasHandlerTimeout: use === 'transform' || handlers.chance(0.2),
     letterKillRate: randomOf(seed).fork('letters').pick([0, 0.3]),
     rounds: 100,
+    startsLate: randomOf(seed).fork('start').chance(0.3),
+    growthRounds: randomOf(seed)
+      .fork('growth')
+      .pick([
+        [10, 15],
+        [10, 55],
+        [30, 60],
+      ]),
     faultRate: random.pick([0.3, 1, 2]),
     // Drawn from its own generator, so that the other choices of each seed stay the same.
     upgradedMs: randomOf(seed).fork('upgrade').pick([0, 0, 10_000]),

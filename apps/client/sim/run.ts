@@ -2,13 +2,14 @@ import { decodeGroup, groupKeys } from '@commitlog/agent/components';
 import { Sometimes } from '@commitlog/simulation';
 import { type RunComponents, runWorld, World } from '@commitlog/simulation/cluster';
 import type { SeedResult } from '@commitlog/simulation/swarm';
-import { Application, groupName, inputPrefix } from './application.js';
+import { Application, groupName, growingInput, inputPrefix } from './application.js';
 import { Coordinators } from './coordinators.js';
 import { CursorView } from './cursor-view.js';
+import { GrowingLog } from './growing-log.js';
 import { History } from './history.js';
 import { placeOf } from './log-model.js';
 import { Logs } from './logs.js';
-import { checkOutput, outputOf } from './output.js';
+import { checkOutput, outputName } from './output.js';
 import { drawPlan, type Plan, randomOf } from './plan.js';
 import { states } from './states.js';
 import { StoreModel } from './store-model.js';
@@ -58,6 +59,8 @@ class GroupRun {
   readonly #logs: Logs;
   readonly #coordinators: Coordinators;
   readonly #applications: Application[] = [];
+  #input: GrowingLog | undefined;
+  #output: GrowingLog | undefined;
   #started = 0;
 
   constructor(world: World<Plan>) {
@@ -85,8 +88,12 @@ class GroupRun {
 
   async run(): Promise<void> {
     const { plan } = this.#world;
-    const outputs = outputOf(plan).logs.map(({ log }) => this.#logs.create(log));
+    if (plan.inputCounts.length > 0) this.#input = new GrowingLog(growingInput, plan.inputCounts, this.#logs);
+    if (plan.outputCounts.length > 0) this.#output = new GrowingLog(outputName, plan.outputCounts, this.#logs);
+    const outputs = this.#output?.partitions ?? [this.#logs.create(outputName)];
+    const growing = [this.#input, this.#output].filter((log) => log !== undefined);
     for (let at = 0; at < plan.logs; at += 1) this.#logs.create(`${inputPrefix}${at}`);
+    if (plan.startsLate && this.#input !== undefined) this.#growBeforeStart(this.#input);
     for (let at = 0; at < plan.processes; at += 1) this.#start();
     // While owners and coordinators change faster than a lease ends, a group processes little.
     const isOver = (round: number): boolean =>
@@ -95,8 +102,10 @@ class GroupRun {
       if (!plan.isBursty || round % 50 < 25) this.#write();
       this.#supervise();
       this.#disturb();
+      for (const log of growing) this.#grow(log, round);
       await this.#world.pass(this.#world.random.pick([20, 100, 500]));
     }
+    for (const log of growing) log.finish();
     await this.#heal();
     await this.#handOver();
     for (const log of this.#inputs) this.history.requireAll(log.id, log.end);
@@ -113,14 +122,45 @@ class GroupRun {
     const { sometimes, history } = this;
     this.#started += 1;
     const components = { world: this.#world, coordinators: this.#coordinators, logs: this.#logs, sometimes, history };
-    this.#applications.push(new Application(`app${this.#started}`, components));
+    this.#applications.push(new Application(`app${this.#started}`, { ...components, output: this.#output }));
   }
 
   #write(): void {
     const { random } = this.#world;
-    for (const log of this.#inputs) {
+    for (const log of this.#inputs.filter(({ place }) => place === undefined)) {
       for (let count = random.below(3); count > 0; count -= 1) this.#logs.write(log);
     }
+    if (this.#input === undefined) return;
+    const key = Buffer.from(`key ${random.below(8)}`);
+    const log = this.#input.homeOf(key);
+    if (log === undefined) return;
+    this.history.keys.appended(`${key}`, { logId: log.id, offset: log.end });
+    this.#logs.write(log, key);
+  }
+
+  #growBeforeStart(input: GrowingLog): void {
+    for (let count = 0; count < 5; count += 1) this.#write();
+    input.grow();
+    input.finish();
+  }
+
+  /** Takes some steps of a growth. A member or the coordinator may crash after each. */
+  #grow(log: GrowingLog, round: number): void {
+    const { random, plan } = this.#world;
+    if (plan.growthRounds.includes(round)) log.grow();
+    // So a step of `transform` is incomplete while its output grows.
+    if (plan.growthRounds.includes(round + 5) && log === this.#output) log.stalled = random.pick(log.partitions);
+    if (plan.growthRounds.includes(round - 15)) log.stalled = undefined;
+    while (log.steps.length > 0 && random.chance(0.5)) {
+      random.pick(log.steps)();
+      this.#world.trace('growth', { places: JSON.stringify(log.partitions.map(({ place }) => place)) });
+      if (random.chance(0.05 * plan.faultRate)) this.#kill(random.pick(this.#applications));
+      if (random.chance(0.05 * plan.faultRate)) this.#changeLeader();
+    }
+  }
+
+  #changeLeader(): void {
+    this.#coordinators.changeLeader(this.#applications.map(({ process }) => process.name));
   }
 
   #disturb(): void {
@@ -141,11 +181,11 @@ class GroupRun {
       this.sometimes.reached('a process was stopped and started');
       this.#replace(application);
     }
-    if (happens(0.03)) this.#coordinators.changeLeader(this.#applications.map(({ process }) => process.name));
+    if (happens(0.03)) this.#changeLeader();
     if (happens(0.05)) this.#changeLogs();
     // After a reset, results are written again.
     if (happens(0.02) && plan.use === 'run') this.#reset();
-    if (happens(0.1) && plan.partitions > 0) this.#logs.compact(random.pick(this.#inputs));
+    if (happens(0.1) && this.#output !== undefined) this.#logs.compact(random.pick(this.#inputs));
     if (random.chance(0.1)) this.#replay();
     if (plan.use === 'run' && plan.hangOffset === undefined) this.#repeatLetter();
   }
@@ -203,10 +243,11 @@ class GroupRun {
 
   #reset(): void {
     const { random } = this.#world;
-    const { name, end } = random.pick(this.#inputs);
+    const { name, end, place } = random.pick(this.#inputs);
     const offset = { $case: 'offset', value: BigInt(random.below(end + 1)) } as const;
     const to = random.pick([{ $case: 'start', value: true } as const, { $case: 'end', value: true } as const, offset]);
-    void this.#coordinators.reset({ group: groupName, logs: [name], to, isDryRun: false });
+    const logs = [place !== undefined && random.chance(0.5) ? growingInput : name];
+    void this.#coordinators.reset({ group: groupName, logs, to, isDryRun: false });
   }
 
   #changeLogs(): void {
@@ -223,8 +264,9 @@ class GroupRun {
     }
     this.#logs.delete(log);
     this.sometimes.reached('a log was deleted');
-    if (this.#inputs.length > 0 && random.chance(0.5)) return;
-    this.#logs.create(log.name);
+    if (this.#inputs.length > 0 && (log.place !== undefined || random.chance(0.5))) return;
+    // The name of a partition stays reserved.
+    this.#logs.create(log.place === undefined ? log.name : `${inputPrefix}0`);
     this.sometimes.reached('a log was created again under its old name');
   }
 

@@ -37,4 +37,10 @@ export const states: readonly string[] = [
   'a log was deleted',
   'a log was created again under its old name',
   'records were skipped',
+  'a key was processed in its third partition',
+  'a moved key was repeated after a reset',
+  'the former partition of a key was deleted',
+  'a fence refused results',
+  'a new partition got results',
+  'a header kept the results of an earlier count',
 ];

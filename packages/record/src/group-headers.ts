@@ -81,7 +81,10 @@ export function sourceHeaderOf(
 ): RecordHeader {
   const names = writer === undefined ? '' : ` ${writer.group} ${writer.log}`;
   const shared = step === undefined ? '' : ` ${step.firstOffset} ${step.partitions} ${step.checksum}`;
-  return { key: sourceHeader, value: Buffer.from(`${logId} ${nextOffset} ${epoch}${names}${shared}`) };
+  // Earlier releases ignore further fields.
+  const ends = step?.otherEnds?.map((end) => ` ${end.count} ${end.nextOffset}`).join('') ?? '';
+  const grown = step?.count === undefined ? '' : ` ${step.count}${ends}`;
+  return { key: sourceHeader, value: Buffer.from(`${logId} ${nextOffset} ${epoch}${names}${shared}${grown}`) };
 }
 
 /** Describes the batches that a group writes to a partitioned log at the same time. */
@@ -92,6 +95,16 @@ export interface ResultStep {
   readonly partitions: number;
   /** Covers the input offset and the partition of each result. */
   readonly checksum: number;
+  /** Number of partitions that the keys were divided among. Only if the output has grown. */
+  readonly count?: number;
+  /** With `count`: the results after `firstOffset` that this partition has got at other counts. */
+  readonly otherEnds?: readonly ResultEnd[];
+}
+
+/** The input offset up to which a partition has got the results of its keys at one count. */
+export interface ResultEnd {
+  readonly count: number;
+  readonly nextOffset: number;
 }
 
 /** The content of the header that {@link sourceHeaderOf} creates. */
@@ -118,15 +131,22 @@ export function resultSourceOf(headers: readonly RecordHeader[]): ResultSource |
   const isValid = Number.isSafeInteger(nextOffset) && nextOffset >= 0 && epoch === epoch >>> 0;
   if (!isValid) return undefined;
   if (group === undefined || log === undefined) return { logId, nextOffset, epoch };
-  const [firstOffset = -1, partitions = -1, checksum = -1] = rest.map(Number);
+  const [firstOffset = -1, partitions = -1, checksum = -1, ...grown] = rest.map(Number);
   const hasStep = [firstOffset, partitions, checksum].every((each) => Number.isSafeInteger(each) && each >= 0);
   return {
     logId,
     nextOffset,
     epoch,
     writer: { group, log },
-    ...(hasStep && { step: { firstOffset, partitions, checksum } }),
+    ...(hasStep && { step: { firstOffset, partitions, checksum, ...growthOf(grown) } }),
   };
+}
+
+function growthOf(fields: readonly number[]): Pick<ResultStep, 'count' | 'otherEnds'> {
+  if (fields.length % 2 === 0 || !fields.every((each) => Number.isSafeInteger(each) && each > 0)) return {};
+  const otherEnds: ResultEnd[] = [];
+  for (let at = 1; at < fields.length; at += 2) otherEnds.push({ count: fields[at]!, nextOffset: fields[at + 1]! });
+  return { count: fields[0]!, otherEnds };
 }
 
 /** The source header of a result, if it is for this input log and not older than its last reset. */

@@ -38,6 +38,7 @@ export {
   isDeadLetterOf,
   letterChecksumOf,
   originalHeaders,
+  type ResultEnd,
   type ResultSource,
   type ResultStep,
   replayedHeaders,

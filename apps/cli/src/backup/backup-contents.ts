@@ -51,8 +51,11 @@ export interface BackedUpGroup {
   readonly repeats?: Readonly<Record<string, boolean>>;
   /** The ranges of letters that are no longer pending, by the id of each dead-letter log. */
   readonly supersededLetters?: Readonly<Record<string, readonly (readonly [first: number, next: number])[]>>;
-  /** The offsets that an earlier restore has found for a partitioned output, by input id. */
-  readonly restoredResults?: Readonly<Record<string, readonly number[]>>;
+  /**
+   * The offsets that an earlier restore has found for a partitioned output, by input id and then by
+   * partition. After a growth, `3/8` is partition 3 at a count of 8.
+   */
+  readonly restoredResults?: Readonly<Record<string, readonly number[] | Readonly<Record<string, number>>>>;
   /** What Kafka clients have committed together with the cursors, by the id of each log. */
   readonly metadata?: Readonly<Record<string, string>>;
   /** Only Kafka clients have used the group. */

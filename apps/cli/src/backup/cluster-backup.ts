@@ -360,9 +360,13 @@ async function groupsOf({ groups }: Commitlog, only?: ReadonlySet<string>): Prom
       const ends = described.logs.flatMap(({ replayEnds = {} }) => Object.entries(replayEnds));
       const repeats = described.logs.flatMap(({ logId, isRepeating }) => (isRepeating ? [[logId, true]] : []));
       const superseded = described.logs.flatMap(({ supersededLetters = {} }) => Object.entries(supersededLetters));
-      const restored = described.logs.flatMap(({ logId, restoredResults }) =>
-        restoredResults === undefined ? [] : [[logId, restoredResults]],
-      );
+      const restored = described.logs.flatMap(({ logId, restoredResults, restoredShares }) => {
+        const shares = restoredShares?.map(({ partition, count, nextOffset }) => [
+          count === undefined ? partition : `${partition}/${count}`,
+          nextOffset,
+        ]);
+        return restoredResults === undefined ? [] : [[logId, shares ? Object.fromEntries(shares) : restoredResults]];
+      });
       const metadata = described.logs.flatMap((log) => (log.metadata === undefined ? [] : [[log.logId, log.metadata]]));
       found.push({
         name,

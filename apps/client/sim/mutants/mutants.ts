@@ -1,4 +1,5 @@
 import type { Mutant } from '@commitlog/simulation/mutants';
+import { growthMutants } from './growth-mutants.js';
 
 /** Planted bugs in the coordinator and in the consumer. Their patches name files below `apps`. */
 export const mutants: readonly Mutant[] = [
@@ -52,7 +53,7 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'apps/client/src/group/group-output.ts',
-        find: 'if (attempt !== undefined && (await this.#hasBatch(producer, attempt))) return true;',
+        find: "if (attempt !== undefined && (await this.#hasBatch(producer, attempt))) return 'written';",
         replace: '',
       },
     ],
@@ -85,8 +86,8 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'apps/client/src/group/step-writer.ts',
-        find: 'routes.filter((route) => !history?.has(route))',
-        replace: 'routes',
+        find: '.filter((route) => !history.has(route))',
+        replace: '',
       },
     ],
   },
@@ -96,8 +97,8 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'apps/client/src/group/step-writer.ts',
-        find: '(await Promise.all(writes)).every(Boolean)',
-        replace: 'writes.length === 0 || (await Promise.all(writes)).some(Boolean)',
+        find: "outcomes.includes('lost')",
+        replace: "outcomes.includes('lost') && !outcomes.includes('written')",
       },
     ],
   },
@@ -381,4 +382,5 @@ export const mutants: readonly Mutant[] = [
       },
     ],
   },
+  ...growthMutants,
 ];

@@ -10,6 +10,7 @@ import { findPartitioned } from '../logs/partitions-client.js';
 import { StrayDeletions } from '../logs/stray-deletions.js';
 import { wantedOf } from '../read/log-reading.js';
 import { BatchStream, type BatchStreamInit } from '../read/stream.js';
+import { nameLost } from './output-finder.js';
 import { afterUnblocked, SyncStream } from './sync-stream.js';
 import type { BatchSource, GroupProducer, GroupWorld, OutputLogs, ProducerOwner } from './world.js';
 
@@ -109,14 +110,15 @@ export class ConnectedWorld implements GroupWorld {
     if (id !== undefined && id !== found.partitioned?.id) throw nameLost(id);
     // By id, because a new log with this name may divide keys in another way.
     const logs = found.logs.map((each) => ({ log: each.log, logId: each.id }));
-    if (found.partitioned?.compaction === undefined) return { hash: found.partitioning.hash, logs };
+    const { hash, earlierCounts } = found.partitioning;
+    if (found.partitioned?.compaction === undefined) return { hash, earlierCounts, logs };
     const strays = new StrayDeletions({ name, logs: logs.map(({ log }) => log) }, this.#scope);
     const findStray = async (key: Uint8Array, home: number): Promise<readonly number[]> => {
       const { found: partitions, warning } = await strays.find(key, home);
       if (warning !== undefined) this.#scope.components.warn?.(warning);
       return partitions;
     };
-    return { hash: found.partitioning.hash, logs, findStray };
+    return { hash, logs, findStray };
   }
 
   async get(log: string, offset: number, id?: string): Promise<Pick<RecordView, 'headers'>> {
@@ -211,10 +213,6 @@ function isElsewhere(error: unknown): boolean {
 function unanswered(timeoutMs: number): ApiError {
   const message = `the coordinator of the consumer groups did not answer within ${timeoutMs} ms, so the consumer tries again. If this repeats, check the network, and the load of the servers and of this process`;
   return new ApiError('DEADLINE_EXCEEDED', message);
-}
-
-function nameLost(id: string): CommitlogError {
-  return new CommitlogError('LOG_NOT_FOUND', `the log with the id ${id} does not have this name any more`);
 }
 
 function rethrow(error: unknown): never {

@@ -18,6 +18,7 @@ import { CrashRecovery } from './crash-recovery.js';
 import { RecordIteration } from './iteration.js';
 import { LogWorker } from './log-worker.js';
 import { Member } from './member.js';
+import { OutputFinder } from './output-finder.js';
 import { Pauses } from './pauses.js';
 import type { Processor } from './processor.js';
 import { ReadBudget } from './read-ahead.js';
@@ -36,7 +37,7 @@ import { StepWriter } from './step-writer.js';
 import type { GroupSyncs } from './syncs.js';
 import { TransformProcessor } from './transform-processor.js';
 import { reportUnawaited } from './unawaited.js';
-import type { GroupWorld, OutputLogs } from './world.js';
+import type { GroupWorld } from './world.js';
 
 /** What the consumers of one client share. */
 export interface GroupComponents {
@@ -129,8 +130,13 @@ export class GroupConsumer<T> implements Consumer<T> {
       requireTarget(target, this.#settings);
       requireHandler(handler);
     };
+    const finder = new OutputFinder(async () => {
+      const output = await world.findOutput(target.to, target.toId);
+      for (const { log } of output.logs) requireUnread('to', log, this.#settings);
+      return output;
+    });
     const components = {
-      ...{ world, findOutput: this.#outputFinder(target), fail: this.#fail },
+      ...{ world, finder, fail: this.#fail },
       calls: { open: new TaskLimit(outputCallsMax.open), append: new TaskLimit(outputCallsMax.append) },
       onError: (error: CommitlogError) => this.#tell('error', error),
       warn: (error: CommitlogError) => this.#warn(error),
@@ -143,20 +149,6 @@ export class GroupConsumer<T> implements Consumer<T> {
     };
     // The target is not checked yet.
     return this.#start('transform', check, processorOf, target?.to);
-  }
-
-  /** All input logs share the first answer. */
-  #outputFinder(target: TransformTarget<unknown>): () => Promise<OutputLogs> {
-    let found: Promise<OutputLogs> | undefined;
-    return async () => {
-      found ??= this.#with.world.findOutput(target.to, target.toId).catch((error: unknown) => {
-        found = undefined;
-        throw error;
-      });
-      const output = await found;
-      for (const { log } of output.logs) requireUnread('to', log, this.#settings);
-      return output;
-    };
   }
 
   [Symbol.asyncIterator](): AsyncIterator<ConsumedRecord<T>, undefined> {

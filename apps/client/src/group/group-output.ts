@@ -1,3 +1,4 @@
+import { growthIn } from '@commitlog/api/client';
 import {
   currentSourceOf,
   inputOffsetAfter,
@@ -22,6 +23,12 @@ export interface GroupOutputInit {
   /** Its id. Default: any. */
   readonly logId?: string | undefined;
 }
+
+/**
+ * `lost`: the input log was lost, and its next owner writes its own results. `key moved`: the
+ * output has grown, and this partition will never have the batch.
+ */
+type WriteOutcome = 'written' | 'lost' | 'key moved';
 
 /** An append of a batch, whose outcome may be unknown. */
 interface Attempt {
@@ -78,41 +85,51 @@ export class GroupOutput {
    * Appends the records as one batch, unless the output log has it already.
    *
    * @param nextOffset the next input offset to process
-   * @returns false if the log was lost: the next owner writes its own results
    */
-  write(records: readonly RecordInput[], nextOffset: number, step?: ResultStep): Promise<boolean> {
+  write(records: readonly RecordInput[], nextOffset: number, step?: ResultStep): Promise<WriteOutcome> {
     const { logId, epoch, group } = this.#input;
     this.#source = sourceHeaderOf(logId, nextOffset, epoch, { group, log: this.#init.log }, step);
-    return this.#append(records, nextOffset);
+    return this.#append(records, nextOffset, step);
   }
 
   /**
    * Appends records that are part of no step. The last one repeats the header of the last result,
    * so that the next owner finds the same progress.
    */
-  writeAside(records: readonly RecordInput[]): Promise<boolean> {
+  writeAside(records: readonly RecordInput[]): Promise<WriteOutcome> {
     return this.#append(records, undefined);
   }
 
-  async #append(records: readonly RecordInput[], nextOffset: number | undefined): Promise<boolean> {
+  async #append(
+    records: readonly RecordInput[],
+    nextOffset: number | undefined,
+    step?: ResultStep,
+  ): Promise<WriteOutcome> {
     const last = records.at(-1)!;
     const own = last.headers ?? [];
     // A handler may have copied the source header of its input.
     const headers = this.#source ? [...own, this.#source] : own.filter((header) => !isSource(header));
     const batch = [...records.slice(0, -1), { ...last, headers }];
     let attempt: Attempt | undefined;
-    const isWritten = await this.#untilDone('append', async () => {
+    const outcome = await this.#untilDone<WriteOutcome>('append', async () => {
       if (this.#producer === undefined) {
         const producer = await this.#open();
         if (producer === undefined) return undefined;
         // The last attempt got no answer, and the batch is there.
-        if (attempt !== undefined && (await this.#hasBatch(producer, attempt))) return true;
+        if (attempt !== undefined && (await this.#hasBatch(producer, attempt))) return 'written';
       }
       attempt = { producerId: this.#producer!.id, before: this.#lastOffset ?? -1, nextOffset };
-      this.#lastOffset = await this.#producer!.append(batch);
-      return true;
+      try {
+        this.#lastOffset = await this.#producer!.append(batch);
+        return 'written';
+      } catch (error) {
+        // Without a step, the program has chosen this partition as its output.
+        if (step === undefined || growthIn((error as Error).cause) === undefined) throw error;
+        this.close();
+        return 'key moved';
+      }
     });
-    return isWritten ?? false;
+    return outcome ?? 'lost';
   }
 
   close(): void {

@@ -25,6 +25,7 @@ import type {
 import { optionsCheck, requireOptions } from '../public/options.js';
 import { requireSettings } from '../public/settings.js';
 import { wireFrom } from './settings.js';
+import { sharesOf } from './written-results.js';
 
 type Client = ServiceClient<typeof groupsV1.GroupsDefinition>;
 type Call<T> = (client: Client, how: CallTimeout, condition: Condition) => Promise<T>;
@@ -256,5 +257,6 @@ function logOf({
     }),
     ...(metadata !== undefined && { metadata }),
     ...(restoredResults !== undefined && { restoredResults: restoredResults.nextOffsets.map(Number) }),
+    ...(restoredResults?.grown !== undefined && { restoredShares: sharesOf(restoredResults) }),
   };
 }

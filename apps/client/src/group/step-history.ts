@@ -1,4 +1,6 @@
+import { countsOf } from '@commitlog/api/client';
 import type { ResultSource, ResultStep } from '@commitlog/record';
+import { type Result, type Route, type Share, WrittenResults } from './written-results.js';
 
 /** Input offsets from `firstOffset` to before `nextOffset`. */
 export interface InputRange {
@@ -10,13 +12,6 @@ export interface InputRange {
 export interface HandledRange extends InputRange {
   /** The first offset in it without a record, for example after compaction. */
   readonly gapOffset?: number;
-}
-
-/** Where a result goes. */
-export interface Route {
-  /** Offset of its input record. */
-  readonly offset: number;
-  readonly partition: number;
 }
 
 /** A step that has reached only some of its partitions. */
@@ -33,34 +28,28 @@ const missingMax = 100;
 export class StepHistory {
   /** All partitions have the results of the input before this offset. */
   doneOffset = 0;
-  /** For each partition, the input offset up to which it has its results. */
-  readonly #nextOffsets: number[];
-  /** The highest of them. */
-  #endOffset: number;
+  readonly written: WrittenResults = new WrittenResults();
   readonly #sources: ResultSource[] = [];
   #interrupted: InterruptedStep | undefined;
   /** The records that this owner has handled since the last one that it has skipped. */
   #handled = { firstOffset: 0, nextOffset: 0, checksum: 0, gapOffset: noGap };
   /** Covers the results of the interrupted step that this owner has computed again. */
   #repeatedChecksum = 0;
+  /** Those results, while the count of that step is in doubt. */
+  #doubted: readonly Result[] = [];
   /** Removed records that may have only some of their results. */
   #missing: InputRange[] = [];
 
   /** @param restored the offsets that a restore has found, because it keeps no producers */
-  constructor(restored: readonly number[]) {
-    this.#nextOffsets = [...restored];
-    this.#endOffset = Math.max(0, ...restored);
-  }
-
-  /** No former owner is known to have written results from this offset on. */
-  get endOffset(): number {
-    return this.#endOffset;
+  constructor(restored: readonly Share[]) {
+    for (const share of restored) this.written.add(share);
   }
 
   /** Notes the last result of a partition. */
   add(partition: number, source: ResultSource): void {
-    this.#nextOffsets[partition] = Math.max(source.nextOffset, this.#nextOffsets[partition] ?? 0);
-    this.#endOffset = Math.max(source.nextOffset, this.#endOffset);
+    const { nextOffset, step } = source;
+    this.written.add({ partition, count: step?.count, nextOffset });
+    for (const end of step?.otherEnds ?? []) this.written.add({ partition, ...end });
     this.#sources.push(source);
   }
 
@@ -85,19 +74,19 @@ export class StepHistory {
   }
 
   /** Whether a former owner has written this result. */
-  has({ offset, partition }: Route): boolean {
-    return offset < this.doneOffset || offset < (this.#nextOffsets[partition] ?? 0);
+  has(result: Result): boolean {
+    return result.offset < this.doneOffset || this.written.has(result);
   }
 
   /** Whether a former owner may have written results for this record. */
   mayHave(offset: number): boolean {
-    return offset < this.#endOffset;
+    return offset < this.written.endOffset;
   }
 
   /** The input has no records in this range, so their results cannot be computed again. */
   missed(gap: InputRange): void {
     const firstOffset = Math.max(gap.firstOffset, this.doneOffset);
-    const nextOffset = Math.min(gap.nextOffset, this.#endOffset);
+    const nextOffset = Math.min(gap.nextOffset, this.written.endOffset);
     if (firstOffset >= nextOffset) return;
     const merged = this.#missing.length < missingMax ? undefined : this.#missing.pop();
     this.#missing.push({ firstOffset: merged?.firstOffset ?? firstOffset, nextOffset });
@@ -106,12 +95,37 @@ export class StepHistory {
   /** Whether records before the end of a gap would be missing after {@link missed} with it. */
   hasMissing({ firstOffset, nextOffset }: InputRange): boolean {
     if (this.#missing.some((gap) => gap.firstOffset < nextOffset)) return true;
-    return Math.max(firstOffset, this.doneOffset) < Math.min(nextOffset, this.#endOffset);
+    return Math.max(firstOffset, this.doneOffset) < Math.min(nextOffset, this.written.endOffset);
   }
 
   /** The missed ranges since the last call whose records may have only some of their results. */
   takeMissing(): readonly InputRange[] {
     return this.#missing.splice(0);
+  }
+
+  /**
+   * An earlier SDK names no count, also after a growth. The checksum of its interrupted step tells
+   * the count, once all results are computed again. Call this before {@link compare}.
+   *
+   * @returns the results of this owner's earlier steps that were left out by a count too low
+   */
+  correctCount(nextOffset: number, results: readonly Result[]): readonly Result[] {
+    const { written } = this;
+    const step = this.#interrupted;
+    if (step === undefined || step.count !== undefined || written.partitioning?.earlierCounts === undefined) return [];
+    const earlier = this.#doubted;
+    const all = [...earlier, ...results.filter(({ offset }) => offset < step.nextOffset)];
+    this.#doubted = nextOffset < step.nextOffset ? all : [];
+    if (nextOffset < step.nextOffset) return [];
+    const count = countsOf(written.partitioning).find(
+      (each) => each >= written.unnamedCount && checksumOf(written.routesOf(all, each)) === step.checksum,
+    );
+    if (count === undefined || count === written.unnamedCount) return [];
+    const omitted = new Set(earlier.filter((result) => this.has(result)));
+    written.raiseUnnamedCount(count);
+    // After a count that is no multiple, a result may be there twice. `compare` reports that.
+    if (!earlier.some((result) => this.has(result) && !omitted.has(result))) this.#interrupted = undefined;
+    return [...omitted].filter((result) => !this.has(result));
   }
 
   /**
@@ -121,8 +135,11 @@ export class StepHistory {
    */
   compare(
     { firstOffset, nextOffset, gapOffset = noGap }: HandledRange,
-    routes: readonly Route[],
+    ownRoutes: readonly Route[],
   ): InputRange | undefined {
+    const { written } = this;
+    const step = this.#interrupted;
+    const routes = step === undefined ? ownRoutes : written.routesOf(ownRoutes, step.count ?? written.unnamedCount);
     const before = this.#handled.nextOffset === firstOffset ? this.#handled : { firstOffset, checksum: 0, gapOffset };
     this.#handled = {
       firstOffset: before.firstOffset,
@@ -130,7 +147,6 @@ export class StepHistory {
       checksum: checksumOf(routes, before.checksum),
       gapOffset: Math.min(before.gapOffset, gapOffset),
     };
-    const step = this.#interrupted;
     if (step === undefined) return undefined;
     const repeated = routes.filter(({ offset }) => offset < step.nextOffset);
     this.#repeatedChecksum = checksumOf(repeated, this.#repeatedChecksum);

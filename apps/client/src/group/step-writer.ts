@@ -1,13 +1,15 @@
 import { inspect } from 'node:util';
-import { partitionOf } from '@commitlog/api/client';
+import { partitioningOf } from '@commitlog/api/client';
 import { type RecordInput, replayGroupOf } from '@commitlog/record';
 import { isDeletion } from '../append/batch-records.js';
 import { CommitlogError } from '../errors.js';
 import { GroupOutput } from './group-output.js';
 import type { LogWorker } from './log-worker.js';
 import { callOutput, type OutputComponents } from './output-calls.js';
-import { checksumOf, type HandledRange, type InputRange, type Route, StepHistory } from './step-history.js';
+import type { OutputFinder, WantedCount } from './output-finder.js';
+import { checksumOf, type HandledRange, type InputRange, StepHistory } from './step-history.js';
 import type { OutputLogs } from './world.js';
+import { type Result, type Route, sharesOf } from './written-results.js';
 
 export interface StepWriterInit {
   readonly group: string;
@@ -16,15 +18,9 @@ export interface StepWriterInit {
 }
 
 export interface StepWriterComponents extends OutputComponents {
-  readonly findOutput: () => Promise<OutputLogs>;
+  readonly finder: OutputFinder;
   /** As `onError`, for a problem that a person must look at. */
   readonly warn: (error: CommitlogError) => void;
-}
-
-/** A record that a handler has returned for the input record at `offset`. */
-export interface Result {
-  readonly offset: number;
-  readonly record: RecordInput;
 }
 
 /** The results of consecutive input records, none of which became a dead letter. */
@@ -52,8 +48,8 @@ export class StepWriter {
   /** The partitions that were taken over from the former owner. */
   readonly #outputs = new Map<number, GroupOutput>();
   #target: OutputLogs = { logs: [] };
-  /** `undefined` after a seek. */
-  #history: StepHistory | undefined;
+  #history: StepHistory;
+  #hasSought = false;
   #isSurveyed = false;
   /** Dead letters for which a survey may still find results, with the offsets in their source. */
   readonly #letters = new Map<number, number>();
@@ -62,63 +58,78 @@ export class StepWriter {
     this.#init = init;
     this.#worker = worker;
     this.#with = components;
-    this.#history = new StepHistory(worker.assigned.restoredResults?.nextOffsets.map(Number) ?? []);
+    this.#history = new StepHistory(sharesOf(worker.assigned.restoredResults));
   }
 
   /** @returns the first input offset that may lack results; `undefined` if the log was lost */
   async start(): Promise<number | undefined> {
-    const target = await callOutput(
-      { log: this.#init.to, kind: 'open' },
-      this.#worker,
-      this.#with,
-      this.#with.findOutput,
-    );
-    if (target === undefined) return undefined;
-    this.#target = target;
-    const { losses = 0, isUnfinished } = this.#worker.assigned;
-    const surveysFirst = target.logs.length === 1 || losses > 0 || isUnfinished;
-    if (surveysFirst && !(await this.#survey())) return undefined;
-    return this.#history?.doneOffset ?? 0;
+    const { losses = 0, isUnfinished = false } = this.#worker.assigned;
+    const wasInterrupted = losses > 0 || isUnfinished;
+    // The former owner may have known of more partitions than this process.
+    if (!(await this.#findTarget(wasInterrupted ? 'current' : 1))) return undefined;
+    if ((this.#target.logs.length === 1 || wasInterrupted) && !(await this.#survey())) return undefined;
+    return this.#history.doneOffset;
   }
 
   /** @returns false if the log was lost, or the consumer must stop */
   async write(step: Step): Promise<boolean> {
-    const routes = this.#routesOf(step);
-    if (routes === undefined) return false;
-    const partitions = new Set(routes.map(({ partition }) => partition));
-    if (!(await this.#takeOver([...partitions]))) return false;
+    if (!this.#checkKeys(step)) return false;
+    const routes = this.#routesOf(step.results);
+    if (!(await this.#takeOver(partitionsOf(routes)))) return false;
     const history = this.#history;
-    const isBehind = !this.#isSurveyed && history?.reaches(Number(this.#worker.assigned.cursor));
+    const isBehind = !this.#isSurveyed && history.reaches(Number(this.#worker.assigned.cursor));
     if (isBehind && !(await this.#survey())) return false;
-    const changed = history?.compare(step, routes);
+    const omitted = history.correctCount(step.nextOffset, step.results);
+    const changed = history.compare(step, routes);
     if (changed !== undefined) {
       this.#with.fail(this.#keysChanged(changed));
       return false;
     }
     this.warnOfMissing();
-    const unwritten = routes.filter((route) => !history?.has(route));
-    if (!(await this.#deleteStrays(unwritten))) return false;
+    return await this.#append(step, routes, omitted);
+  }
+
+  /**
+   * Writes the results that the output lacks, and follows its growth.
+   *
+   * @param omitted results of earlier steps, which go first
+   */
+  async #append(step: Step, routes: readonly Route[], omitted: readonly Result[]): Promise<boolean> {
+    const history = this.#history;
+    const unwritten = [...this.#routesOf(omitted), ...routes].filter((route) => !history.has(route));
     const batches = batchesOf(unwritten);
+    if (!(await this.#takeOver([...batches.keys()])) || !(await this.#deleteStrays(unwritten))) return false;
     const { firstOffset, nextOffset } = step;
-    const shared = this.#target.hash && { firstOffset, partitions: partitions.size, checksum: checksumOf(routes) };
-    const writes = [...batches].map(([at, records]) => this.#outputs.get(at)!.write(records, nextOffset, shared));
-    return (await Promise.all(writes)).every(Boolean);
+    const { logs, hash, earlierCounts } = this.#target;
+    const count = logs.length;
+    const shared = hash && { firstOffset, partitions: partitionsOf(routes).length, checksum: checksumOf(routes) };
+    const writes = [...batches].map(([at, records]) => {
+      const grown = earlierCounts && { count, otherEnds: history.written.otherEndsOf(at, firstOffset) };
+      return this.#outputs.get(at)!.write(records, nextOffset, shared && { ...shared, ...grown });
+    });
+    const outcomes = await Promise.all(writes);
+    if (outcomes.includes('lost')) return false;
+    if (!outcomes.includes('key moved')) return true;
+    for (const [at, partition] of [...batches.keys()].entries()) {
+      if (outcomes[at] === 'written') history.written.add({ partition, count, nextOffset });
+    }
+    return (await this.#findTarget(count + 1)) && (await this.#append(step, this.#routesOf(step.results), omitted));
   }
 
   /** The input has no records in this range. */
   missed(gap: InputRange): void {
     // The gaps of a replay are the letters of other groups.
-    if (this.#worker.assigned.replay === undefined) this.#history?.missed(gap);
+    if (this.#worker.assigned.replay === undefined) this.#history.missed(gap);
   }
 
   /** Whether this gap, which may be empty, or an earlier one still needs {@link warnOfMissing}. */
   owesWarning(gap: InputRange): boolean {
-    return this.#history?.hasMissing(gap) === true;
+    return this.#history.hasMissing(gap);
   }
 
   /** Call this before a result or the cursor passes them: the next owner would not notice them. */
   warnOfMissing(): void {
-    const missing = this.#history?.takeMissing() ?? [];
+    const missing = this.#history.takeMissing();
     if (missing.length === 0) return;
     const offsets = missing.map(({ firstOffset: first, nextOffset: next }) =>
       next === first + 1 ? `offset ${first}` : `offsets ${first} to ${next - 1}`,
@@ -131,7 +142,7 @@ export class StepWriter {
   gaveUp(inputOffset: number): void {
     this.warnOfMissing();
     const offset = this.#worker.originOf(inputOffset);
-    if (this.#history?.mayHave(inputOffset)) this.#warnOfLetter(offset);
+    if (this.#history.mayHave(inputOffset)) this.#warnOfLetter(offset);
     else if (!this.#isSurveyed && this.#letters.size < lettersMax) this.#letters.set(inputOffset, offset);
   }
 
@@ -142,31 +153,43 @@ export class StepWriter {
 
   /** Where the known results of former owners end; 0 after a seek. */
   get formerEndOffset(): number {
-    return this.#history?.endOffset ?? 0;
+    return this.#history.written.endOffset;
   }
 
   /** From now on, results are written even if the output has them. */
   forgetHistory(): void {
-    this.#history = undefined;
+    const { partitioning } = this.#history.written;
+    this.#history = new StepHistory([]);
+    this.#history.written.partitioning = partitioning;
+    this.#hasSought = true;
   }
 
   close(): void {
     for (const output of this.#outputs.values()) output.close();
   }
 
-  /** @returns `undefined` if the consumer must stop */
-  #routesOf({ results }: Step): (Result & Route)[] | undefined {
-    const { logs, hash } = this.#target;
-    if (hash === undefined) return results.map(({ offset, record }) => ({ offset, record, partition: 0 }));
-    const keyless = results.find(({ record }) => !(record.key instanceof Uint8Array));
-    if (keyless !== undefined) {
-      const offset = this.#worker.originOf(keyless.offset);
-      const message = `result for offset ${offset} of ${this.#worker.assigned.log}: expected a key, which selects a partition of ${this.#init.to}, got ${inspect(keyless.record.key)}. Return { value, key }`;
-      this.#with.fail(new CommitlogError('INVALID_ARGUMENT', message, { offset }));
-      return undefined;
-    }
-    const partitioning = { count: logs.length, hash };
-    return results.map(({ offset, record }) => ({ offset, record, partition: partitionOf(record.key!, partitioning) }));
+  async #findTarget(wanted: WantedCount): Promise<boolean> {
+    const find = (): Promise<OutputLogs> => this.#with.finder.find(wanted);
+    const target = await callOutput({ log: this.#init.to, kind: 'open' }, this.#worker, this.#with, find);
+    if (target === undefined) return false;
+    const { logs, hash, earlierCounts = [] } = target;
+    this.#target = target;
+    this.#history.written.partitioning = hash && partitioningOf([...earlierCounts, logs.length], hash);
+    return true;
+  }
+
+  /** @returns false if the consumer must stop */
+  #checkKeys({ results }: Step): boolean {
+    const keyless = this.#target.hash && results.find(({ record }) => !(record.key instanceof Uint8Array));
+    if (keyless === undefined) return true;
+    const offset = this.#worker.originOf(keyless.offset);
+    const message = `result for offset ${offset} of ${this.#worker.assigned.log}: expected a key, which selects a partition of ${this.#init.to}, got ${inspect(keyless.record.key)}. Return { value, key }`;
+    this.#with.fail(new CommitlogError('INVALID_ARGUMENT', message, { offset }));
+    return false;
+  }
+
+  #routesOf(results: readonly Result[]): readonly Route[] {
+    return this.#history.written.routesOf(results, this.#target.logs.length);
   }
 
   /**
@@ -174,11 +197,11 @@ export class StepWriter {
    * comes before the step, so the next owner repeats it after a crash. It uses the producers of the
    * results, so a former owner cannot delete a newer value.
    */
-  async #deleteStrays(routes: readonly (Result & Route)[]): Promise<boolean> {
+  async #deleteStrays(routes: readonly Route[]): Promise<boolean> {
     const { findStray } = this.#target;
     const deletions = findStray === undefined ? [] : routes.filter(({ record }) => isDeletion(record));
     if (deletions.length === 0) return true;
-    const straysOf = async ({ record, partition: home }: Result & Route) =>
+    const straysOf = async ({ record, partition: home }: Route) =>
       (await findStray!(record.key!, home)).map((partition) => ({ record, partition }));
     const findAll = () => Promise.all(deletions.map(straysOf));
     const found = await callOutput({ log: this.#init.to, kind: 'open' }, this.#worker, this.#with, findAll);
@@ -186,7 +209,7 @@ export class StepWriter {
     const batches = batchesOf(found.flat());
     if (!(await this.#takeOver([...batches.keys()]))) return false;
     const tombstones = [...batches].map(([at, records]) => this.#outputs.get(at)!.writeAside(records));
-    return (await Promise.all(tombstones)).every(Boolean);
+    return (await Promise.all(tombstones)).every((outcome) => outcome === 'written');
   }
 
   /** Takes over all partitions, which ends the last step of the former owner. */
@@ -198,9 +221,9 @@ export class StepWriter {
       if (others.length > 0 && this.#worker.isEnding) return false;
     }
     this.#isSurveyed = true;
-    this.#history?.conclude();
+    this.#history.conclude();
     for (const [inputOffset, offset] of this.#letters)
-      if (this.#history?.mayHave(inputOffset)) this.#warnOfLetter(offset);
+      if (this.#history.mayHave(inputOffset)) this.#warnOfLetter(offset);
     this.#letters.clear();
     return true;
   }
@@ -215,7 +238,7 @@ export class StepWriter {
         return false;
       }
       this.#outputs.set(partition, output);
-      if (found.last !== undefined) this.#history?.add(partition, found.last);
+      if (found.last !== undefined && !this.#hasSought) this.#history.add(partition, found.last);
       return true;
     };
     const missing = partitions.filter((partition) => !this.#outputs.has(partition));
@@ -231,7 +254,11 @@ export class StepWriter {
   }
 }
 
-function batchesOf(routes: readonly Pick<Result & Route, 'record' | 'partition'>[]): Map<number, RecordInput[]> {
+function partitionsOf(routes: readonly Route[]): readonly number[] {
+  return [...new Set(routes.map(({ partition }) => partition))];
+}
+
+function batchesOf(routes: readonly Pick<Route, 'record' | 'partition'>[]): Map<number, RecordInput[]> {
   const batches = new Map<number, RecordInput[]>();
   for (const { record, partition } of routes) {
     if (!batches.has(partition)) batches.set(partition, []);

@@ -13,7 +13,8 @@ import { Changes } from '../waiting/changes.js';
 import type { Attempts } from './attempts.js';
 import type { LogWorker } from './log-worker.js';
 import type { Processor } from './processor.js';
-import type { Result, Step, StepWriter } from './step-writer.js';
+import type { Step, StepWriter } from './step-writer.js';
+import type { Result } from './written-results.js';
 
 export interface TransformProcessorInit<T, U> {
   readonly codec: Codec<T>;

@@ -56,6 +56,8 @@ export interface OutputLogs {
   readonly logs: readonly { readonly log: string; readonly logId?: string | undefined }[];
   /** Only for a partitioned log. */
   readonly hash?: PartitionHash;
+  /** Only if it has grown. */
+  readonly earlierCounts?: readonly number[] | undefined;
   /** Only if it is compacted: finds the other partitions than its own that have a key. */
   readonly findStray?: ((key: Uint8Array, home: number) => Promise<readonly number[]>) | undefined;
 }

@@ -56,6 +56,12 @@ export interface GroupLogDescription {
    * Absent once the cursor has passed them all.
    */
   readonly restoredResults?: readonly number[];
+  /** The same for an output that has grown, for each `count` of partitions that has results. */
+  readonly restoredShares?: readonly {
+    readonly partition: number;
+    readonly count?: number | undefined;
+    readonly nextOffset: number;
+  }[];
   /** The oldest running handler, if it has run for longer than its consumer's `slowHandlerMs`. */
   readonly slowHandler?: { readonly offset: number; readonly runningMs: number };
   /** A record that is still to be processed, and how many processes died while it ran alone. */

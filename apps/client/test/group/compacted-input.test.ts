@@ -55,7 +55,8 @@ test.each([
   const history = new StepHistory([]);
   history.add(0, { nextOffset: 3, step: { firstOffset: 0, partitions: 2, checksum: 1 } } as never);
   history.conclude();
-  const changed = history.compare({ firstOffset: 0, nextOffset: 5, gapOffset }, [{ offset: 0, partition: 0 }]);
+  const routes = [{ offset: 0, partition: 0, record: { value: Buffer.from('tea') } }];
+  const changed = history.compare({ firstOffset: 0, nextOffset: 5, gapOffset }, routes);
   expect(changed !== undefined).toBe(isReported);
 });
 

@@ -44,7 +44,6 @@ async function loop(consumer: Consumer<string>, handler: Handler): Promise<void>
 function clusterWith(logCount: number, records: number) {
   const plan = {
     ...drawPlan('1'),
-    partitions: 0,
     letterKillRate: 0,
     networkMsMax: 1,
     lossRate: 0,

@@ -90,6 +90,31 @@ async function grow(name: string, partitions: number) {
   await all((await admin.partitioned(name)).read());
 }
 
+test('transform writes each result once and in order while its input and output grow', async () => {
+  const input = await admin.partitioned('raw', 1);
+  const output = await admin.partitioned('refined', 2);
+  const consumer = (await newClient()).consumer({ group: 'refining', logs: 'raw', maxAttempts: 1 });
+  let isBroken = true;
+  const running = consumer.transform({ to: 'refined', codec: text() }, ({ key, value }) => {
+    if (value === '3' && isBroken) throw new Error('not yet');
+    return { key, value };
+  });
+  const results = (length: number) =>
+    vi.waitFor(async () => expect(await all(output.read())).toHaveLength(length), patience);
+  await input.append('3', { key: moving });
+  for (const round of [0, 1, 2]) {
+    await Promise.all([grow('raw', 2 ** round), grow('refined', 2 * 2 ** round)]);
+    await input.appendBatch(keys.map((key) => ({ key, value: String(round) })));
+    await results((round + 1) * keys.length);
+  }
+  // The key of this dead letter has left its partition.
+  isBroken = false;
+  await all(admin.groups.replay('refining', { toSource: true }));
+  await results(3 * keys.length + 1);
+  await Promise.all([consumer.close(), running]);
+  expect(valuesByKey(await all(output.read()))).toEqual(keys.map((key) => (key === moving ? [0, 1, 2, 3] : [0, 1, 2])));
+});
+
 test('close waits for a record that needs a new partition', async () => {
   const client = await newClient();
   const log = await client.partitioned('closing', 1);

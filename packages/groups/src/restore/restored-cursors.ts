@@ -54,8 +54,8 @@ interface LastResult extends ResultSource {
   readonly output: Output;
 }
 
-/** The last results for one input, by partition. A plain output has the key `undefined`. */
-type LastResults = Map<number | undefined, LastResult>;
+/** The last results for one input, keyed as `restoredResults`. A plain output has `undefined`. */
+type LastResults = Map<string | undefined, LastResult>;
 
 /** Where a group continues. */
 type Place = Pick<StoredCursor, 'restoredResults'> & { readonly cursor: number | undefined };
@@ -122,10 +122,13 @@ export class RestoredCursors {
         last === undefined ? { cursor: group.cursors.get(log) } : this.#placeAfter(last, group, input);
       if (cursor === undefined) continue;
       const ahead: Record<string, number> = { ...restoredResults };
-      for (const { key, partition, offset } of earlierResults(group, log)) {
-        if (!this.#unseen.has(key))
-          ahead[partition] = Math.max(Math.min(offset, input.nextOffset), ahead[partition] ?? 0);
+      for (const { key, share, offset } of earlierResults(group, log)) {
+        if (!this.#unseen.has(key)) ahead[share] = Math.max(Math.min(offset, input.nextOffset), ahead[share] ?? 0);
       }
+      // If results name no count, the owner infers it from the highest of their partitions.
+      const shares = [...(last?.keys() ?? []), ...Object.keys(group.restoredResults?.get(log) ?? {})];
+      const highest = Math.max(...shares.map(Number).filter(Number.isInteger));
+      if (highest > 0 && Object.keys(ahead).length > 0) ahead[highest] ??= 0;
       // `default` keeps its id. Its former results must not count in the next restore.
       const laterEpochs = [...(last?.values() ?? [])].map((result) => result.epoch + 1);
       const epoch = Math.min(Math.max(first.epoch, ...laterEpochs), first.epoch + epochsAheadMax);
@@ -156,13 +159,13 @@ export class RestoredCursors {
     this.#unseen.delete(resultKey(writer.group, output.name, nextOffset));
     const expected = this.#groups.get(writer.group)?.outputs?.get(logId);
     const isPlain = expected === undefined || expected === output.name;
-    const partition = isPlain ? undefined : source.step && partitionIn(expected, output.name);
-    if (!isPlain && partition === undefined) return;
+    const share = isPlain ? undefined : source.step && shareIn(expected, output.name, source.step.count);
+    if (!isPlain && share === undefined) return;
     const results = this.#lastResults.get(writer.group);
     const ofInput: LastResults = results?.get(logId) ?? new Map();
-    const known = ofInput.get(partition);
+    const known = ofInput.get(share);
     const isLater = known === undefined || (epoch - known.epoch || nextOffset - known.nextOffset) > 0;
-    if (isLater) results?.set(logId, ofInput.set(partition, { ...source, output }));
+    if (isLater) results?.set(logId, ofInput.set(share, { ...source, output }));
   }
 
   #placeAfter(last: LastResults, group: GroupToRestore, input: Input): Place {
@@ -176,10 +179,10 @@ export class RestoredCursors {
       );
     }
     // Where the group would continue if each partition were its only output.
-    const places = [...last].map(([partition, result]) => {
-      return [partition, Math.min(this.#cursorAfter(result, group, input) ?? 0, input.nextOffset)] as const;
+    const places = [...last].map(([share, result]) => {
+      return [share, Math.min(this.#cursorAfter(result, group, input) ?? 0, input.nextOffset)] as const;
     });
-    const cursor = Math.min(stored ?? 0, ...places.map(([, offset]) => offset));
+    const cursor = Math.min(stored ?? 0, ...endsOf(places).values());
     const ahead = places.filter(([, offset]) => offset > cursor);
     return { cursor, ...(ahead.length > 0 && { restoredResults: Object.fromEntries(ahead) }) };
   }
@@ -223,17 +226,29 @@ export class RestoredCursors {
 export function reportedResults(stored: StoredCursor): Pick<groupsV1.AssignedLog, 'restoredResults'> | undefined {
   const ahead = resultsAhead(stored);
   if (ahead === undefined) return undefined;
-  const length = Math.max(...Object.keys(ahead).map(Number)) + 1;
-  return { restoredResults: { nextOffsets: Array.from({ length }, (_, partition) => BigInt(ahead[partition] ?? 0)) } };
+  const entries = Object.entries(ahead);
+  const ends = endsOf(entries);
+  const nextOffsets = Array.from({ length: Math.max(...ends.keys()) + 1 }, (_, at) => BigInt(ends.get(at) ?? 0));
+  const shares = entries.map(([share, offset]) => ({ ...parseShare(share), nextOffset: BigInt(offset) }));
+  const hasGrown = shares.some(({ count }) => count !== undefined);
+  return { restoredResults: { nextOffsets, ...(hasGrown && { grown: { shares } }) } };
+}
+
+/** The highest offset of each partition, at any count. */
+function endsOf(
+  shares: readonly (readonly [share: string | undefined, offset: number])[],
+): ReadonlyMap<number, number> {
+  const ascending = shares.toSorted(([, one], [, other]) => one - other);
+  return new Map(ascending.map(([share, offset]) => [parseShare(share!).partition, offset]));
 }
 
 function earlierResults(
   { name, outputs, restoredResults }: GroupToRestore,
   log: string,
-): { readonly key: string; readonly partition: string; readonly offset: number }[] {
-  return Object.entries<number>(restoredResults?.get(log) ?? {}).map(([partition, offset]) => {
-    const output = partitionName(outputs?.get(log) ?? '', Number(partition));
-    return { key: resultKey(name, output, offset), partition, offset };
+): { readonly key: string; readonly share: string; readonly offset: number }[] {
+  return Object.entries<number>(restoredResults?.get(log) ?? {}).map(([share, offset]) => {
+    const output = partitionName(outputs?.get(log) ?? '', parseShare(share).partition);
+    return { key: resultKey(name, output, offset), share, offset };
   });
 }
 
@@ -241,8 +256,15 @@ function resultKey(group: string, output: string, nextOffset: number): string {
   return `${group} ${output} ${nextOffset}`;
 }
 
-/** The number of a log in a partitioned log; `undefined` if its name is not that of a partition. */
-function partitionIn(partitioned: string, log: string): number | undefined {
+/** The key in `restoredResults`; `undefined` if the log is no partition, or the count is false. */
+function shareIn(partitioned: string, log: string, count: number | undefined): string | undefined {
   const partition = Number(log.slice(partitioned.length + 1)) >>> 0;
-  return partition < partitionsMax && log === partitionName(partitioned, partition) ? partition : undefined;
+  if (Math.max(partition + 1, count ?? 0) > partitionsMax || log !== partitionName(partitioned, partition))
+    return undefined;
+  return count === undefined ? `${partition}` : `${partition}/${count}`;
+}
+
+function parseShare(share: string): Pick<groupsV1.ResultShare, 'partition' | 'count'> {
+  const [partition, count] = share.split('/').map(Number);
+  return { partition: partition!, count };
 }

@@ -66,7 +66,10 @@ export interface StoredCursor {
   readonly resetEpoch: number;
   /** The name of the log that the last owner writes its results to. */
   readonly outputLog?: string | undefined;
-  /** After a restore, by partition of the output: the offset up to which it has its results. */
+  /**
+   * After a restore, by partition of the output: the offset up to which it has its results. If they
+   * name their count, the key is `<partition>/<count>`.
+   */
   readonly restoredResults?: Readonly<Record<string, number>> | undefined;
   /** An owner has released the log while records before this offset had only some results. */
   readonly unfinishedOffset?: number | undefined;

@@ -84,3 +84,31 @@ it('keeps the offsets of an earlier restore for the partitions that still have t
   const found = cursors.of(group, new Map([['in', { name: 'orders', nextOffset: 10 }]]), 30_000).get('in')!;
   expect([found.cursor, found.restoredResults]).toEqual([5, { 0: 7, 2: 9 }]);
 });
+
+it('keeps the results of a grown output apart by their count, also in a second restore', async () => {
+  const restore = async (input: string, earlier: Record<string, number>) => {
+    const group = { name: 'billing', createdMs: 10_000, ...usual, restoredResults: new Map([['in', earlier]]) };
+    const cursors = new RestoredCursors([group]);
+    for (const [name, offset, count] of [
+      ['out/0', 7],
+      ['out/0', 9, 4],
+      ['out/1', 3],
+    ] as const) {
+      const step = { firstOffset: offset - 1, partitions: 1, checksum: 1, ...(count && { count }) };
+      const headers = [sourceHeaderOf(input, offset, 20, { ...writer, log: name }, step)];
+      const batches = async function* () {
+        yield encodeBatch([{ value: Buffer.from('tea'), headers }]);
+      };
+      await cursors.observe({ name }, batches()).next();
+    }
+    return cursors.of(group, new Map([['in', { name: 'orders', nextOffset: 10 }]]), 30_000).get('in')!;
+  };
+  const first = await restore('in', {});
+  const shares = [
+    { partition: 0, nextOffset: 7n },
+    { partition: 1, nextOffset: 0n },
+    { partition: 0, count: 4, nextOffset: 9n },
+  ];
+  expect(reportedResults(first)?.restoredResults).toEqual({ nextOffsets: [9n, 0n], grown: { shares } });
+  expect((await restore('former', first.restoredResults!)).restoredResults).toEqual(first.restoredResults);
+});

@@ -236,6 +236,26 @@ export interface AssignedLog {
 export interface RestoredResults {
   /** By partition: the input offset up to which it has its results. */
   nextOffsets: bigint[];
+  /** Replaces next_offsets if results were written after the output had grown. */
+  grown?: ResultShares | undefined;
+}
+
+/** The results in an output that has grown. */
+export interface ResultShares {
+  /** At most one for each partition and count. */
+  shares: ResultShare[];
+}
+
+/** The results of the keys that a partition gets at one number of partitions. */
+export interface ResultShare {
+  /** From 0. */
+  partition: number;
+  /** The number of partitions. Absent if the results do not name it. */
+  count?:
+    | number
+    | undefined;
+  /** The input offset up to which these keys have their results. */
+  nextOffset: bigint;
 }
 
 /** Read these letters with ReadDeadLetters. The cursor is an offset in the dead-letter log. */
@@ -1909,7 +1929,7 @@ export const AssignedLog: MessageFns<AssignedLog> = {
 };
 
 function createBaseRestoredResults(): RestoredResults {
-  return { nextOffsets: [] };
+  return { nextOffsets: [], grown: undefined };
 }
 
 export const RestoredResults: MessageFns<RestoredResults> = {
@@ -1923,6 +1943,9 @@ export const RestoredResults: MessageFns<RestoredResults> = {
         writer.uint64(v);
       }
       writer.join();
+    }
+    if (message.grown !== undefined) {
+      ResultShares.encode(message.grown, writer.uint32(162).fork()).join();
     }
     return writer;
   },
@@ -1958,6 +1981,14 @@ export const RestoredResults: MessageFns<RestoredResults> = {
 
             break;
           }
+          case 20: {
+            if (tag !== 162) {
+              break;
+            }
+
+            message.grown = ResultShares.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1976,6 +2007,148 @@ export const RestoredResults: MessageFns<RestoredResults> = {
   fromPartial<I extends Exact<DeepPartial<RestoredResults>, I>>(object: I): RestoredResults {
     const message = createBaseRestoredResults();
     message.nextOffsets = object.nextOffsets?.map((e) => BigInt(e)) || [];
+    message.grown = (object.grown !== undefined && object.grown !== null)
+      ? ResultShares.fromPartial(object.grown)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseResultShares(): ResultShares {
+  return { shares: [] };
+}
+
+export const ResultShares: MessageFns<ResultShares> = {
+  encode(message: ResultShares, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.shares) {
+      ResultShare.encode(v!, writer.uint32(82).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ResultShares {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseResultShares();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.shares.push(ResultShare.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<ResultShares>, I>>(base?: I): ResultShares {
+    return ResultShares.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<ResultShares>, I>>(object: I): ResultShares {
+    const message = createBaseResultShares();
+    message.shares = object.shares?.map((e) => ResultShare.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseResultShare(): ResultShare {
+  return { partition: 0, count: undefined, nextOffset: 0n };
+}
+
+export const ResultShare: MessageFns<ResultShare> = {
+  encode(message: ResultShare, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.partition !== 0) {
+      writer.uint32(80).uint32(message.partition);
+    }
+    if (message.count !== undefined) {
+      writer.uint32(160).uint32(message.count);
+    }
+    if (message.nextOffset !== 0n) {
+      if (BigInt.asUintN(64, message.nextOffset) !== message.nextOffset) {
+        throw new globalThis.Error("value provided for field message.nextOffset of type uint64 too large");
+      }
+      writer.uint32(240).uint64(message.nextOffset);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ResultShare {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseResultShare();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.partition = reader.uint32();
+            continue;
+          }
+          case 20: {
+            if (tag !== 160) {
+              break;
+            }
+
+            message.count = reader.uint32();
+            continue;
+          }
+          case 30: {
+            if (tag !== 240) {
+              break;
+            }
+
+            message.nextOffset = reader.uint64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<ResultShare>, I>>(base?: I): ResultShare {
+    return ResultShare.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<ResultShare>, I>>(object: I): ResultShare {
+    const message = createBaseResultShare();
+    message.partition = object.partition ?? 0;
+    message.count = object.count ?? undefined;
+    message.nextOffset = (object.nextOffset !== undefined && object.nextOffset !== null)
+      ? BigInt(object.nextOffset)
+      : 0n;
     return message;
   },
 };
