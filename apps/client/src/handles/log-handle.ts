@@ -40,7 +40,6 @@ import {
   tombstoneOf,
 } from '../public/record.js';
 import type { Table, TableOptions } from '../public/table.js';
-import { lookUpKey } from '../read/key-lookup.js';
 import { LogReading } from '../read/log-reading.js';
 import { ConnectedLogs } from '../table/connected-logs.js';
 import { LogTable } from '../table/log-table.js';
@@ -52,6 +51,7 @@ import {
   requireOffset,
   senderSettingsOf,
 } from './call-options.js';
+import { lookUpKey } from './key-lookup.js';
 import { Partitions } from './partitioned-log.js';
 
 const requireReadOptions = optionsCheck<ReadOptions>('from', 'cursor', 'consistency', 'atLeast', 'logId');

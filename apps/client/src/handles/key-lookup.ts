@@ -7,7 +7,7 @@ import type { LogScope } from '../connection/log-scope.js';
 import { aborted, invalidCall } from '../failures.js';
 import type { Codec } from '../public/codec.js';
 import type { FoundRecord, LookupOptions } from '../public/commitlog.js';
-import { decode } from './log-reading.js';
+import { decode } from '../read/log-reading.js';
 
 /** See `Commitlog.lookup`. The server selects the partition. */
 export async function lookUpKey<T>(
