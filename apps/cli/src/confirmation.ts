@@ -4,6 +4,7 @@ import type { World } from './world.js';
 const verbs = {
   compact: { doing: 'compacting', done: 'changed' },
   delete: { doing: 'deleting', done: 'deleted' },
+  grow: { doing: 'adding partitions to', done: 'changed' },
   recover: { doing: 'recovering', done: 'changed' },
   trim: { doing: 'trimming', done: 'deleted' },
 } as const;

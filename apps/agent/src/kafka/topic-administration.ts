@@ -20,7 +20,7 @@ type TopicToDelete = RequestOf<'DeleteTopics'>['topics'][number];
 const unset = -1;
 const trimsMax = 64;
 
-/** Creates, grows and deletes topics, and removes their oldest records. All of this needs `admin`. */
+/** Creates, grows and deletes topics, and removes their oldest records. That needs `admin`. */
 export function topicAdministrationHandlers(client: KafkaClient, components: TopicConfigsComponents): Handlers {
   return {
     async CreateTopics({ topics: items, timeoutMs, validateOnly }) {
@@ -115,7 +115,7 @@ function requireHigher(name: string, count: number, present: number): void {
   if (count > partitionsMax) throw refusal(`expected at most ${partitionsMax} partitions, found ${count}`);
 }
 
-/** Only checks them: the cluster chooses the nodes. An even number is rounded up, as at creation. */
+/** Only checks them: the cluster chooses the nodes. An even number is rounded up. */
 function requireAssignments(
   assignments: NonNullable<TopicToGrow['assignments']>,
   added: number,

@@ -180,7 +180,7 @@ function sourceOf({ logs, partitioned }: Target, wanted: Wanted, { limit }: Read
       async read(onBatch) {
         if (limit === 0) return;
         for await (const { records, partition } of partitioned.read(wanted as PartitionedReadOptions).batches()) {
-          if (!(await onBatch(records, names[partition]))) return;
+          if (!(await onBatch(records, partitioned.partitions[partition]!.name))) return;
         }
       },
     };

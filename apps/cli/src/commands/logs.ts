@@ -29,6 +29,7 @@ import { described, forksText, kept, logTable, partitionTable, shown } from '../
 import { moment, some } from '../presentation/quantity.js';
 import { withAdmin } from './cluster.js';
 import { confirmCompaction } from './log-compact.js';
+import { awaitGrowth, confirmGrowth, type GrowthOptions } from './log-growth.js';
 
 interface SettingsOptions extends ConnectionOptions {
   readonly replicas?: 1 | 3 | 5;
@@ -49,10 +50,6 @@ interface CreateOptions extends SettingsOptions, NameOptions {
   readonly ttl?: number;
   readonly partitions?: number;
   readonly hash?: PartitionHash;
-}
-
-interface ChangeOptions extends SettingsOptions {
-  readonly yes?: boolean;
 }
 
 interface ListOptions extends ConnectionOptions {
@@ -192,15 +189,29 @@ Examples:
     .description('change the given settings of a log, and keep the others')
     .argument('<name>', 'name of the log', nonEmpty)
     .option('--compact', 'keep only the newest record of each key from now on; asks first, and cannot be undone')
+    .addOption(
+      new Option(
+        '--partitions <number>',
+        'grow to a multiple of the present number of partitions, up to 1024; asks first, and cannot be undone',
+      )
+        .argParser(integer(1))
+        .conflicts('compact'),
+    )
+    .option('--unordered', "allow any higher number of partitions; consumers can then get a key's records out of order")
     .option('-y, --yes', 'change the log without asking')
     .addHelpText(
       'after',
       `
 Examples:
   commitlog log change orders --retention 7d --max-bytes unlimited
+  commitlog log change orders --partitions 16
   commitlog log change customers --compact`,
     )
-    .action(async (name: string, options: ChangeOptions) => {
+    .action(async (name: string, options: SettingsOptions & GrowthOptions) => {
+      const { partitions, unordered } = options;
+      if (unordered && !partitions) throw new CommandError('usage', '--unordered needs --partitions');
+      if (partitions)
+        await withClient(options, invocation, ({ logs }) => confirmGrowth(name, options, logs, invocation));
       if (options.compact) {
         await withClient(options, invocation, async ({ logs }, signal) => {
           const log = await awaitChange(logs.describe(name), signal, 'nothing was changed');
@@ -209,15 +220,17 @@ Examples:
         });
       }
       await withChange(options, invocation, async ({ logs }) => {
-        if (Object.keys(settingsOf(options)).length === 0) {
+        if (!partitions && Object.keys(settingsOf(options)).length === 0) {
           const text =
-            'nothing was changed: give --replicas, --retention, --max-bytes, --compact, --min-age or --tombstone-age\n';
+            'nothing was changed: give --partitions, --replicas, --retention, --max-bytes, --compact, --min-age or --tombstone-age\n';
           return print({ json: shown(await logs.describe(name)), text });
         }
-        const log = await logs.change(name, (before) => settingsOf(options, before));
+        const log = await logs.change(name, (before) => ({ ...settingsOf(options, before), partitions, unordered }));
+        const unconfirmed = partitions && (await awaitGrowth(log, logs, invocation));
+        const count = partitions ? `${some(partitions, 'partition')}, ` : '';
         print({
-          json: shown(log),
-          text: `changed the log "${name}": ${some(log.replicas, 'replica')}, ${kept(log)}\n`,
+          json: { ...shown(log), ...(unconfirmed && { unconfirmed }) },
+          text: `changed the log "${name}": ${count}${some(log.replicas, 'replica')}, ${kept(log)}\n`,
         });
       });
     });

@@ -1,5 +1,6 @@
 import type { Buffer } from 'node:buffer';
-import type { Appended, Commitlog, RecordOptions } from '@commitlog/client';
+import { partitionName } from '@commitlog/api';
+import type { Appended, InPartition } from '@commitlog/client';
 import { nullHeader } from '@commitlog/record';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { CommandError, exitStatus } from '../errors.js';
@@ -13,7 +14,7 @@ import { AppendedInput, type InputPosition, type InputReport } from '../records/
 import { delimiterOption } from '../records/delimiter.js';
 import { inputOf, until, withReadErrors } from '../records/input.js';
 import { InputDeletions } from '../records/input-deletions.js';
-import { InputProducers } from '../records/input-producers.js';
+import { InputProducer } from '../records/input-producer.js';
 import { PartitionedInput } from '../records/partitioned-input.js';
 import { recordsIn } from '../records/records-in.js';
 import { UnknownFields } from '../records/unknown-fields.js';
@@ -163,20 +164,22 @@ async function produce(
   const { input, key, header: headers = [], name, tombstone = false } = options;
   const shared = { ...(key !== undefined && { key }), ...(headers.length > 0 && { headers }) };
   const progress = new Progress(world.err, world.clock);
-  const appended: InputReport = target.partitioned
-    ? new PartitionedInput(options.delimiter)
+  const producer = new InputProducer({ settleMs, ...(name !== undefined && { name }) }, target);
+  const { partitioned } = producer;
+  const appended: InputReport = partitioned
+    ? new PartitionedInput(options.delimiter, partitioned.hasGrown)
     : new AppendedInput(options.delimiter);
   const failure = new AbortController();
   const ended = AbortSignal.any([signal, failure.signal]);
-  const producers = new InputProducers({ settleMs, ...(name !== undefined && { name }) });
   const warn = (message: string): void => {
     progress.end();
     world.err.write(`commitlog: warning: ${message}\n`);
   };
-  const deletions = new InputDeletions({ tombstone, shared }, { target, producers, signal: ended, warn });
-  const acknowledged = (place: Appended, at: InputPosition): void => {
+  const deletions = new InputDeletions({ tombstone, shared }, { target, producer, signal: ended, warn });
+  const acknowledged = (place: Appended & Partial<InPartition>, { record, line }: Omit<InputPosition, 'log'>): void => {
+    const at = { record, line, log: partitioned ? partitionName(target.name, place.partition!) : target.name };
     appended.acknowledged(place, at);
-    if (format === 'ndjson') world.out.write(`${JSON.stringify(placeOf(place, target.partitioned ? at : {}))}\n`);
+    if (format === 'ndjson') world.out.write(`${JSON.stringify(placeOf(place, partitioned ? at : {}))}\n`);
     progress.show(() => appended.summary);
   };
   const failed = (error: unknown, at: InputPosition): void => {
@@ -190,28 +193,30 @@ async function produce(
     invocation.errorDetails = details;
   };
   try {
-    if (name !== undefined && target.partitioned) await unlessAborted(producers.open(target.logs), signal);
+    // Stops earlier producers with the same name, also in partitions that get no record.
+    if (name !== undefined && partitioned) await unlessAborted(partitioned.producer.open(), signal);
     const records = deletions.recordsOf(recordsIn(until(input.chunks(), ended), options, () => ended.aborted));
     let record = 0;
     for await (const { value, options: own, line, isTombstone = tombstone } of records) {
-      const log = logOf(target, key ?? own.key, line);
-      await producers.ready(log);
+      const ownKey = key ?? own.key;
+      if (partitioned && ownKey === undefined) throw missingKey(target, line);
+      await producer.ready();
       if (failure.signal.aborted) break;
       record += 1;
-      const at = { record, line, log: log.name };
+      const at = { record, line };
       // The headers of the command replace those of a line, but a tombstone stays one.
       const mark = isTombstone && (tombstone || headers.length > 0) && { headers: [...headers, { key: nullHeader }] };
-      producers.append(log, value, { ...own, ...shared, ...mark }).then(
+      producer.append(value, { ...own, ...shared, ...mark }).then(
         (place) => acknowledged(place, at),
-        (error: unknown) => failed(error, at),
+        (error: unknown) => failed(error, { ...at, log: (target.partitioned?.partitionOf(ownKey!) ?? target).name }),
       );
       // Wait for a slow reader of the acknowledgements, so that they do not fill the memory.
       if (format === 'ndjson') await world.out.drained();
     }
-    await closed(producers, appended, invocation);
+    await closed(producer, appended, invocation);
   } catch (error) {
     // The first error is the one to report.
-    await closed(producers, appended, invocation).catch(() => {});
+    await closed(producer, appended, invocation).catch(() => {});
     report();
     throw error;
   }
@@ -238,9 +243,9 @@ function resultOf({ result, summary }: InputReport, { strayTombstones, isIncompl
  * Waits until the outcome of every record is known. If no acknowledgement arrives for long, says
  * so and lets Ctrl-C end the wait.
  */
-async function closed(producers: InputProducers, appended: InputReport, { world }: Invocation): Promise<void> {
+async function closed(producer: InputProducer, appended: InputReport, { world }: Invocation): Promise<void> {
   const signal = world.interruption();
-  const stopWaiting = (): void => producers.abort(signal.reason);
+  const stopWaiting = (): void => producer.abort(signal.reason);
   let { summary } = appended;
   const checkSilence = (): void => {
     if (appended.summary !== summary) {
@@ -257,17 +262,11 @@ async function closed(producers: InputProducers, appended: InputReport, { world 
   };
   let timer = world.clock.after(silentMsMax, checkSilence);
   try {
-    await producers.close();
+    await producer.close();
   } finally {
     timer.cancel();
     signal.removeEventListener('abort', stopWaiting);
   }
-}
-
-function logOf(target: Target, key: RecordOptions['key'], line: number): Commitlog {
-  if (target.partitioned === undefined) return target.logs[0]!;
-  if (key === undefined) throw missingKey(target, line);
-  return target.partitioned.partitionOf(key);
 }
 
 function missingKey({ name }: Target, line: number | undefined): CommandError {

@@ -3,7 +3,7 @@ import type { Commitlog, CommitlogError, Consumer } from '@commitlog/client';
 import type { Clock } from '@commitlog/runtime';
 import { pause } from '../pause.js';
 import { age, some } from '../presentation/quantity.js';
-import { deniedLogs, matchingLogs } from './matching-logs.js';
+import { deniedLogs, matchingLogs, successionsOf } from './matching-logs.js';
 
 export interface ConfirmedEndSettings {
   readonly group: string;
@@ -137,16 +137,23 @@ export class ConfirmedEnd {
     const left = new Set(matching.filter((log) => !own.has(log) && !this.#denied.has(log)));
     // An unavailable log can make the next call time out. The error must still name it.
     this.#unowned = [...left];
-    let areOthersBehind = false;
+    const cursorsOfOthers = new Map<string, number>();
     for (const { log, memberId, cursor, end } of (await client.groups.describe(this.#settings.group)).logs) {
       if (end !== undefined && own.has(log) && !this.#ends.get(log)?.isConfirmed) {
         this.#ends.set(log, { offset: end, isConfirmed: true });
       }
       if (end !== undefined && cursor >= end) left.delete(log);
-      if (memberId !== undefined && memberId !== consumer.memberId && left.delete(log)) areOthersBehind = true;
+      if (memberId !== undefined && memberId !== consumer.memberId && left.delete(log))
+        cursorsOfOthers.set(log, cursor);
+    }
+    for (const { log, ancestor, end } of await successionsOf(client, left)) {
+      // A new partition that waits for another member, or for later records, is not left to do.
+      const ownEnd = this.#ends.get(ancestor);
+      const reached = ownEnd?.isConfirmed ? ownEnd.offset : cursorsOfOthers.get(ancestor);
+      if (reached !== undefined && reached < end) left.delete(log);
     }
     this.#unowned = [...left];
-    return areOthersBehind;
+    return cursorsOfOthers.size > 0;
   }
 
   /** The coordinator never assigns a log that this client may not consume. */

@@ -1,6 +1,6 @@
-import { defaultLog, partitionName } from '@commitlog/api';
+import { ancestorsOf, defaultLog, partitionName } from '@commitlog/api';
 import type { Commitlog, CommitlogError } from '@commitlog/client';
-import { findPartitioned } from '../log-lists.js';
+import { findPartitioned, listLogs, partitionNames } from '../log-lists.js';
 
 /** Number of logs whose permission is checked at the same time. */
 const checksMax = 64;
@@ -23,6 +23,33 @@ export async function matchingLogs(client: Commitlog, patterns: readonly string[
     for (const { name } of partitioned ? (await client.partitioned(pattern)).partitions : []) found.add(name);
   }
   return [...found];
+}
+
+/** A group gets `log` only after it has processed `ancestor` up to the offset `end`. */
+export interface Succession {
+  readonly log: string;
+  readonly ancestor: string;
+  readonly end: number;
+}
+
+/** What those of these logs wait for that a growth has added. Unconfirmed ends are left out. */
+export async function successionsOf(client: Commitlog, logs: ReadonlySet<string>): Promise<Succession[]> {
+  const found: Succession[] = [];
+  if (logs.size === 0) return found;
+  for (const whole of await listLogs(client.logs, { partitioned: true })) {
+    const { name, partitions: count = 0, earlierPartitions: earlierCounts } = whole;
+    if (earlierCounts === undefined || !partitionNames(whole).some((log) => logs.has(log))) continue;
+    const listed = await listLogs(client.logs, { prefix: `${name}/` });
+    const ends = new Map(listed.map((log) => [log.name, log.partition?.generationEnds]));
+    for (const [at, log] of partitionNames(whole).entries()) {
+      for (const { index, generation } of logs.has(log) ? ancestorsOf(at, { count, earlierCounts }) : []) {
+        const ancestor = partitionName(name, index);
+        const end = ends.get(ancestor)?.[generation];
+        if (end !== undefined) found.push({ log, ancestor, end });
+      }
+    }
+  }
+  return found;
 }
 
 /** The names that match no log, but look like that of partitions which were not adopted. */

@@ -8,6 +8,9 @@ import { numeric, table } from './table.js';
 
 type Facts = Parameters<typeof facts>[0];
 
+/** Maximum number of partitions that a sentence names. */
+const namesMax = 8;
+
 /** A log or a partitioned log, for programs. */
 export function shown({ createTimeMs, expireTimeMs, deleteTimeMs, ...log }: LogDescription): object {
   const { name, id, state, replicas, retention, contentType, ttlMs, partitions, hash, partition } = log;
@@ -16,6 +19,7 @@ export function shown({ createTimeMs, expireTimeMs, deleteTimeMs, ...log }: LogD
     ...(log.compaction && { compaction: log.compaction }),
     ...(log.kafka && { kafka: log.kafka }),
     ...(partitions !== undefined && { partitions, hash }),
+    ...(log.earlierPartitions && { earlierPartitions: log.earlierPartitions }),
     ...(partition !== undefined && { partition }),
     ...(log.forks && { forks: log.forks }),
     ...(ttlMs !== undefined && { ttlMs }),
@@ -49,6 +53,18 @@ export function partitionTable(partitions: readonly (LogDescription & Partial<Pl
   return table(['partition', 'leader', 'replicas'], rows);
 }
 
+/** The names of the partitions that still accept the keys of an earlier count. */
+export function unconfirmedOf({ earlierPartitions = [], logs = [] }: LogDetails): readonly string[] {
+  return logs
+    .filter(({ partition }) => (partition?.generationEnds?.length ?? 0) < earlierPartitions.length)
+    .map(({ name }) => name);
+}
+
+export function unconfirmedText(names: readonly string[]): string {
+  const more = names.length > namesMax ? ` and ${count(names.length - namesMax)} more` : '';
+  return `no quorum of ${names.slice(0, namesMax).join(', ')}${more} has confirmed the growth yet. Appends of their keys wait for that`;
+}
+
 export function forksText({ forks }: LogDescription): string {
   return forks === undefined ? '' : `${forks.names.join(', ')}${forks.hasMore ? ' and more' : ''}`;
 }
@@ -64,11 +80,14 @@ function replicaFacts(log: LogDetails): Facts {
 }
 
 function partitionFacts(log: LogDetails, partitions: number): Facts {
-  const { name, hash, replicas, logs = [], missing = [] } = log;
+  const { name, hash, replicas, earlierPartitions, logs = [], missing = [] } = log;
+  const unconfirmed = unconfirmedOf(log);
   const different = logs.filter((each) => each.replicas !== replicas || kept(each) !== kept(log));
   return [
     ['log', name],
     ['partitions', `${count(partitions)}: ${partitionName(name, 0)} to ${partitionName(name, partitions - 1)}`],
+    ...(earlierPartitions ? [['grown', `from ${[...earlierPartitions, partitions].join(' to ')}`] as const] : []),
+    ...(unconfirmed.length > 0 ? [['waiting', unconfirmedText(unconfirmed)] as const] : []),
     ...missing.map((index) => ['missing', `${partitionName(name, index)}: undelete it, or create it again`] as const),
     ['hash', `${hash}`],
     ['replicas', `${replicas} of each partition`],

@@ -5,7 +5,7 @@ import type { Target } from '../log-client.js';
 import { findLog } from '../log-lists.js';
 import { count } from '../presentation/quantity.js';
 import type { InputReport } from './appended-input.js';
-import type { InputProducers } from './input-producers.js';
+import type { InputProducer } from './input-producer.js';
 import type { InputRecord } from './records-in.js';
 
 export interface InputDeletionsSettings {
@@ -17,7 +17,7 @@ export interface InputDeletionsSettings {
 
 export interface InputDeletionsComponents {
   readonly target: Target;
-  readonly producers: Pick<InputProducers, 'append'>;
+  readonly producer: Pick<InputProducer, 'partitioned'>;
   readonly signal: AbortSignal;
   readonly warn: (message: string) => void;
 }
@@ -93,8 +93,7 @@ export class InputDeletions {
 
   async #deleteStray(target: PartitionedLog<Uint8Array>, options: KeyedAppendOptions): Promise<void> {
     // A command that has lost its `--name` must delete nothing more.
-    const append = (partition: number, tombstone: RecordOptions) =>
-      this.#with.producers.append(target.partitions[partition]!, Buffer.alloc(0), tombstone);
+    const append = this.#with.producer.partitioned!.appendStray;
     try {
       const { tombstones, warning } = await target.deleteStray(options, append);
       this.strayTombstones += tombstones;

@@ -8,18 +8,21 @@ const rowsMax = 8;
 
 /**
  * Which part of an input is in a partitioned log. Each partition gets its records without gaps, but
- * a failure may stop the partitions at different lines.
+ * a failure may stop the partitions at different lines. After a growth, the lines of a key are in
+ * two partitions, so the report says nothing about single ones.
  */
 export class PartitionedInput implements InputReport {
   readonly unit: InputReport['unit'];
   readonly #delimiter: Buffer;
+  readonly #hasGrown: () => boolean;
   readonly #partitions: Map<string, AppendedInput> = new Map();
   /** This record and all before it are acknowledged. */
   readonly #complete: { record: number; line: number } = { record: 0, line: 0 };
   /** The lines of later acknowledged records, by their numbers. */
   readonly #ahead: Map<number, number> = new Map();
 
-  constructor(delimiter: Buffer) {
+  constructor(delimiter: Buffer, hasGrown: () => boolean = () => false) {
+    this.#hasGrown = hasGrown;
     this.unit = unitOf(delimiter);
     this.#delimiter = delimiter;
   }
@@ -39,10 +42,10 @@ export class PartitionedInput implements InputReport {
     this.#of(at).failed(error, at);
   }
 
-  get lines(): InputReport['lines'] & { readonly partitions: readonly object[] } {
+  get lines(): InputReport['lines'] & { readonly partitions?: readonly object[] } {
     const partitions = this.#sorted.map(([log, { lines }]) => ({ log, ...lines }));
     const possibleLines = Math.max(0, ...partitions.map((each) => each.possibleLines));
-    return { appendedLines: this.#complete.line, possibleLines, partitions };
+    return { appendedLines: this.#complete.line, possibleLines, ...(!this.#hasGrown() && { partitions }) };
   }
 
   get result(): object {
@@ -63,14 +66,16 @@ export class PartitionedInput implements InputReport {
     const certain =
       appendedLines === 0 ? '' : `The input is in the log up to and including ${unit} ${count(appendedLines)}.\n`;
     if (possibleLines === appendedLines) return certain;
+    const doubtful = `${unit}s ${range(appendedLines + 1, possibleLines)}`;
+    const doubt = `${certain}The log may have some of ${doubtful}. If you repeat them, it gets these twice`;
+    if (this.#hasGrown()) return `${doubt}.\n`;
     const rows = this.#sorted
       .slice(0, rowsMax)
       .map(([log, { lines }]) => [log, count(lines.appendedLines), count(lines.possibleLines)]);
     const hidden = this.#partitions.size - rows.length;
     const others = hidden === 0 ? '' : `and ${some(hidden, 'other partition')}. With --json, the error lists all.\n`;
     const columns = ['partition', numeric(`has its records up to ${unit}`), numeric('perhaps up to')];
-    const doubtful = `${unit}s ${range(appendedLines + 1, possibleLines)}`;
-    return `${certain}The log may have some of ${doubtful}. If you repeat them, it gets these twice:\n${table(columns, rows)}${others}`;
+    return `${doubt}:\n${table(columns, rows)}${others}`;
   }
 
   get #records(): number {

@@ -21,3 +21,10 @@ it('reports a failure in a thousand partitions in a few lines, and keeps all for
   expect(input.report).toContain('and 992 other partitions');
   expect(input.lines.partitions).toHaveLength(1000);
 });
+
+it('says nothing about single partitions after a growth', () => {
+  const input = new PartitionedInput(Buffer.from('\n'), () => true);
+  input.acknowledged({ offset: 0, term: 1, timeMs: 0 }, { record: 2, line: 2, log: 'a/0' });
+  expect(input.lines).toEqual({ appendedLines: 0, possibleLines: 2 });
+  expect(input.report).toBe('The log may have some of lines 1 to 2. If you repeat them, it gets these twice.\n');
+});

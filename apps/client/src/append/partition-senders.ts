@@ -60,6 +60,10 @@ export class PartitionSenders implements ProducerSender<Placed, readonly Placed[
     return this.#counted(records, (router) => router.appendBatch(records));
   }
 
+  appendTo(partition: number, record: RecordInput): Promise<unknown> {
+    return this.#counted([record], (router) => router.senderOf(partition).append(record));
+  }
+
   async flushed(): Promise<void> {
     await Promise.all(this.#pending);
   }

@@ -4,7 +4,7 @@ import type { RecordInput } from '@commitlog/record';
 import { isDeletion, recordsOf, requireKey, requireKeys } from '../append/batch-records.js';
 import { allWritten, KeyRouter, type Placed } from '../append/key-router.js';
 import { LogProducer } from '../append/log-producer.js';
-import { PartitionSenders } from '../append/partition-senders.js';
+import { PartitionSenders, type PartitionSendersComponents } from '../append/partition-senders.js';
 import type { LogScope } from '../connection/log-scope.js';
 import { closed, invalidCall, rejected } from '../failures.js';
 import { withNullWarning } from '../logs/null-values.js';
@@ -14,6 +14,7 @@ import { StrayDeletions } from '../logs/stray-deletions.js';
 import type { Codec } from '../public/codec.js';
 import type {
   AppendStray,
+  BareProducer,
   Commitlog,
   DeletedStrays,
   DeleteOptions,
@@ -123,11 +124,18 @@ export class Partitions<T> implements PartitionedLog<T> {
   }
 
   producer(settings: ProducerSettings = {}): PartitionedProducer<T> {
+    const deleteStrays = (records: readonly RecordInput[]): Promise<unknown> =>
+      Promise.all(records.filter(isDeletion).map((tombstone) => this.#deleteStrays(tombstone)));
+    return this.bareProducer(settings, this.#strays && deleteStrays).producer;
+  }
+
+  bareProducer(settings: ProducerSettings, deleteStrays?: PartitionSendersComponents['deleteStrays']): BareProducer<T> {
     const client = this.#client;
     const how = senderSettingsOf(settings, client);
     if (client.isClosed) throw closed('the log', { outcome: 'not-applied' });
     const releases: (() => void)[] = [];
-    const router = new KeyRouter(this.#router.partitioning, (partition) => {
+    const { partitioning } = this.#router;
+    const router = new KeyRouter(partitioning, (partition) => {
       const { sender, release } = client.of(partitionName(this.name, partition)).openSender(settings.name, how);
       releases.push(release);
       return sender;
@@ -137,13 +145,16 @@ export class Partitions<T> implements PartitionedLog<T> {
       client.routers.delete(router);
       for (const release of releases) release();
     };
-    const deleteStrays = (records: readonly RecordInput[]): Promise<unknown> =>
-      Promise.all(records.filter(isDeletion).map((tombstone) => this.#deleteStrays(tombstone)));
     const sender = new PartitionSenders(
       { pendingBytesMax: client.init.pendingBytesMax, isNamed: how.isNamed },
-      { router, deleteStrays: this.#strays && deleteStrays },
+      { router, deleteStrays },
     );
-    return new LogProducer(settings.name, { sender, codec: this.#encoder, clock: client.components.clock, onOver });
+    const { clock } = client.components;
+    return {
+      producer: new LogProducer(settings.name, { sender, codec: this.#encoder, clock, onOver }),
+      appendStray: (partition, options) => sender.appendTo(partition, tombstoneOf(options, this.#nowMs)),
+      hasGrown: () => router.partitioning.count > partitioning.count,
+    };
   }
 
   read(options: PartitionedReadOptions = {}): PartitionedReading<T> {

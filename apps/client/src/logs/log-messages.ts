@@ -175,7 +175,7 @@ function placeOf({ hash, growth, ...place }: logsV1.LogPartition): LogPartition 
   return {
     ...place,
     hash: hash as PartitionHash,
-    ...(growth && { generationEnds: growth.generationEnds.map(Number) }),
+    ...(growth && { earlierPartitions: growth.earlierCounts, generationEnds: growth.generationEnds.map(Number) }),
   };
 }
 

@@ -250,8 +250,23 @@ export interface PartitionedLog<T> {
    */
   deleteStray(options: KeyedAppendOptions, append?: AppendStray): Promise<DeletedStrays>;
 
+  /**
+   * A producer that leaves {@link deleteStray} to its caller.
+   *
+   * @internal
+   */
+  bareProducer(settings: ProducerSettings): BareProducer<T>;
+
   /** Reads all partitions: `for await (const { partition, value } of orders.read())`. */
   read(options?: PartitionedReadOptions): PartitionedReading<T>;
+}
+
+/** @internal */
+export interface BareProducer<T> {
+  readonly producer: PartitionedProducer<T>;
+  readonly appendStray: AppendStray;
+  /** Whether the producer has found that the log has grown. */
+  readonly hasGrown: () => boolean;
 }
 
 /** Appends an empty value with these options, which make it a tombstone. */

@@ -128,6 +128,8 @@ export interface LogPartition {
   readonly index: number;
   readonly partitions: number;
   readonly hash: PartitionHash;
+  /** Only after a growth: the former numbers of partitions, oldest first. */
+  readonly earlierPartitions?: readonly number[];
   /**
    * Only after a growth. For each of `earlierPartitions`: the offset at which the records end that
    * this number has sent here. The last ones are missing until a quorum has confirmed the growth.

@@ -80,6 +80,9 @@ export interface Producer<T> {
    */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
+
+  /** @internal Ends the producer at once. */
+  abort(reason: unknown): void;
 }
 
 /** A record for a partitioned log. */
@@ -95,6 +98,4 @@ export interface PartitionedProducer<T> extends Omit<Producer<T>, 'append' | 'ap
   /** As `PartitionedLog.appendBatch`. */
   appendBatch(records: readonly KeyedRecord<T>[]): Promise<readonly (Appended & InPartition)[]>;
   flush(): Promise<(Appended & InPartition) | undefined>;
-  /** @internal Ends the producer at once. */
-  abort(reason: unknown): void;
 }
