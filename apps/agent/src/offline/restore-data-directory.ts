@@ -43,6 +43,8 @@ export interface LogToRestore extends RecordsToRestore {
   readonly deadLettersOf?: string;
   /** For a partition: its partitioned log, with the former id. */
   readonly partitionOf?: PartitionedLog;
+  /** For a partition of a log that has grown: the offset at which each earlier count ends. */
+  readonly generationEnds?: readonly number[] | undefined;
 }
 
 export interface RestoreInit extends RecordsToRestore {
@@ -142,10 +144,12 @@ async function restoreLogs(
   const others = new Map<string, RestoredLog>();
   consumers.add({ id: defaultLog, newId: defaultLog, name: defaultLog, nextOffset: firstEnd.nextOffset });
   for await (const log of logs) {
-    const { id, name, stream, partitionOf, deadLettersOf } = log;
-    if (partitionOf !== undefined) replicas.partitions.add({ ...partitionOf, id: idOf(partitionOf.id) });
+    const { id, name, stream, partitionOf, generationEnds = [], deadLettersOf } = log;
     const end = await replicas.add(createdLog(log, idOf, random), observed(name, log));
     const nextOffset = end?.nextOffset ?? stream?.fork?.offset ?? 0;
+    if (partitionOf !== undefined) {
+      replicas.partitions.add({ ...partitionOf, id: idOf(partitionOf.id) }, { name, generationEnds, nextOffset });
+    }
     consumers.add({ id, newId: idOf(id), name, nextOffset, source: end && deadLettersOf });
     if (end !== undefined) others.set(name, endOf(end));
   }

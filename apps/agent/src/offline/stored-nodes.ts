@@ -20,6 +20,7 @@ export interface StoredCopies extends CopyChoice {
 /** What a restore keeps of a log's entry in the catalog. */
 export type ListedLog = Pick<CatalogLog, 'id' | 'name' | 'settings' | 'createdMs' | 'stream' | 'deadLettersOf'> & {
   readonly partitionOf?: PartitionedLog;
+  readonly generationEnds?: readonly number[] | undefined;
 };
 
 /** What stopped nodes know of their cluster. */
@@ -112,7 +113,7 @@ export async function readStoredNodes(
     const partitionOf = log.partition && catalogs[0]!.partitioned.get(log.partition.of);
     const optional = {
       ...(stream && { stream }),
-      ...(partitionOf && { partitionOf }),
+      ...(partitionOf && { partitionOf, generationEnds: log.partition?.generationEnds }),
       ...(deadLettersOf && { deadLettersOf }),
     };
     logs.push({ log: { id, name, settings, createdMs, ...optional }, stored: await copiesOf(log) });

@@ -246,7 +246,7 @@ async function writeList(
 
 /** Earlier releases refuse a later version. They would drop its settings, or not find its names. */
 function versionFor({ name, partition, compaction, kafka }: BackedUpLog): number {
-  if (hasHyphenPart(name)) return 3;
+  if (hasHyphenPart(name) || partition?.earlierPartitions !== undefined) return 3;
   const isClassic =
     isClassicLogName(name) && (partition?.hash ?? 'crc32') === 'crc32' && (compaction ?? kafka) === undefined;
   return isClassic ? 1 : 2;

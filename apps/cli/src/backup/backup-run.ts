@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { Commitlog, LogDescription, RecordBatch } from '@commitlog/client';
 import { LogError } from '@commitlog/log';
 import { resultSourceOf } from '@commitlog/record';
@@ -95,6 +96,27 @@ export class BackupRun {
         deadLettersOf !== undefined && (this.#inputEnds.has(deadLettersOf) || this.#inputEnds.has(id)),
     );
     await this.#each(deadLetters.filter(isSound), copiedMax, (log) => this.#update(log));
+  }
+
+  /**
+   * Follows a growth during the run. It adds the new partitions, and copies the others up to their
+   * fences. Otherwise the backup could have a key's later records without its earlier ones.
+   *
+   * @param logs a list from after {@link copy}
+   * @returns whether there was such a growth
+   */
+  async addGrowth(logs: readonly LogDescription[]): Promise<boolean> {
+    const known = new Set(Array.from(this.outcomes.values(), ({ log }) => log.partition?.id));
+    const changed = logs.filter(
+      ({ id, partition }) =>
+        partition?.earlierPartitions !== undefined &&
+        known.has(partition.id) &&
+        !isDeepStrictEqual(partition, this.outcomes.get(id)?.log.partition),
+    );
+    for (const log of changed) this.outcomes.set(log.id, { ...this.outcomes.get(log.id), log });
+    const sound = changed.filter((log) => this.#outcomeOf(log).error === undefined);
+    await this.#each(sound, copiedMax, (log) => this.#update(log));
+    return changed.length > 0;
   }
 
   /** A log without a quorum counts as failed, but a remaining replica may have new records. */

@@ -142,14 +142,15 @@ function settingsOf({ replicas, retention, compaction, kafka }: BackedUpLog | Lo
 function partitionOf(
   log: BackedUpLog,
   partitioned: ReadonlyMap<string, LogDescription>,
-): Pick<ListedLog, 'partitionOf'> {
+): Pick<ListedLog, 'partitionOf' | 'generationEnds'> {
   if (log.partition === undefined || log.deleteTimeMs !== undefined) return {};
-  const { id, name, partitions: count, hash } = log.partition;
+  const { id, name, partitions: count, hash, earlierPartitions: earlierCounts, generationEnds } = log.partition;
   // The last run may not have been allowed to list the partitioned log.
   const whole = partitioned.get(name) ?? log;
   const { contentType, createTimeMs: createdMs } = whole;
   const settings = settingsOf(whole);
-  return { partitionOf: { id, name, count, hash, settings, createdMs, ...(contentType && { contentType }) } };
+  const optional = { ...(contentType && { contentType }), ...(earlierCounts && { earlierCounts }) };
+  return { partitionOf: { id, name, count, hash, settings, createdMs, ...optional }, generationEnds };
 }
 
 function streamOf(log: BackedUpLog): Pick<ListedLog, 'stream'> {

@@ -90,9 +90,6 @@ export async function updateBackup(
       `${dir} is the backup of "${only}", but this client finds no such partitioned or compacted log`,
     );
   }
-  const partitioned = hasPartitions
-    ? (await answerTo(listLogs(client.logs, { partitioned: true }))).filter(({ name }) => isWanted(name))
-    : undefined;
   const entries = earlierEntries(listed, before.logs);
   const clusterId = await askClusterId();
   const mayHaveGap = checkCluster(dir, before, { clusterId, entries }) === 'accepted';
@@ -105,10 +102,16 @@ export async function updateBackup(
     { ...options, client, drafts, askCluster: askClusterId },
   );
   await run.copy(listed);
-  if (only === undefined && run.writers.size > 0) {
-    await run.addInputs(withoutRenamed(await answerTo(logsOf(client)), listed, before.logs));
-    groups = withWriters(groups, await answerTo(groupsOf(client, run.writers)));
-  }
+  const listAgain = async () => withoutRenamed(await answerTo(logsOf(client)), listed, before.logs);
+  const hasWriters = (): boolean => only === undefined && run.writers.size > 0;
+  // This ends, because a log can grow only a limited number of times.
+  do {
+    if (hasWriters()) await run.addInputs(await listAgain());
+  } while (hasPartitions && (await run.addGrowth(await listAgain())));
+  if (hasWriters()) groups = withWriters(groups, await answerTo(groupsOf(client, run.writers)));
+  const partitioned = hasPartitions
+    ? (await answerTo(listLogs(client.logs, { partitioned: true }))).filter(({ name }) => isWanted(name))
+    : undefined;
   await drafts.finish();
   const { contents, failures, known } = await answerTo(entriesAfter(run.outcomes, { before, entries }, client));
   const deniedGroups = await deniedOf(before.groups, groups, ({ name }) => answerTo(client.groups.describe(name)));

@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { partitionOf } from '@commitlog/api';
+import { nodeFiles } from '@commitlog/runtime/node';
 import { expect, it } from 'vitest';
 import { scratch, typed } from '../command-line.js';
 import { oneNode } from '../one-node.js';
@@ -66,6 +67,38 @@ it('adopts existing logs, and measures them', async () => {
   });
 });
 
+it('adds partitions after a question, while produce and consume run', async () => {
+  await outOf('log create wide --partitions 2');
+  for (const [flags, problem] of [
+    ['--partitions 3 --yes', 'expected a multiple of 2'],
+    ['--unordered', 'needs --partitions'],
+    ['--partitions 4', /misses the new partitions.*--yes/s],
+  ] as const) {
+    expect(await run(`log change wide ${flags}`)).toMatchObject({ status: 2, err: expect.stringMatching(problem) });
+  }
+  const keys = [...'12345678'];
+  const lines = Buffer.from(keys.map((key) => `{"id":${key}}\n`).join(''));
+  const followed = jsonOf('consume --log wide --follow --limit 16');
+  async function* input() {
+    yield lines;
+    await outOf('consume --log wide --follow --limit 8');
+    expect(await jsonOf('log change wide --partitions 4 --yes')).toMatchObject({ partitions: 4, unconfirmed: [] });
+    yield lines;
+  }
+  const produce = 'produce --log wide --key-field id --name importer';
+  expect(await typed(produce.split(' '), { environment: node.environment, input: input() })).toMatchObject({
+    out: 'appended 16 records to 4 partitions\n',
+  });
+  const records: Record<string, string>[] = (await followed).records;
+  for (const key of keys) {
+    const homes = [2, 4].map((count) => `wide/${partitionOf(key, { count, hash: 'crc32' })}`);
+    expect(records.filter((record) => record.key === key).map(({ log }) => log)).toEqual(homes);
+  }
+  expect(await outOf('log describe wide')).toMatch(/grown +from 2 to 4\n +hash/);
+  expect((await jsonOf('consume --log wide --group wide --no-follow')).records).toHaveLength(16);
+  expect(await jsonOf('bench both --log wide --records 5 --warm-up 1 --verify')).toMatchObject({ verified: true });
+});
+
 it('routes a POST by its key, with a producer for each key', async () => {
   await outOf('log create web --partitions 2 --content-type application/json');
   const url = `${node.url()}/streams/web`;
@@ -124,6 +157,38 @@ it('keeps a partitioned log through backup and restore, and selects it by name',
     expect(await client.logs.describe('orders')).toMatchObject({ ...settings, partitions: 3, missing: [] });
     expect(await valuesOf(restored, (await client.partitioned('orders')).partitionOf('a').name)).toEqual(['tea']);
     await expect(client.logs.describe('other')).rejects.toThrow('no log');
+  }
+});
+
+it('restores a log that has grown during its backup', async () => {
+  const { dir } = await scratch();
+  const first = await startedAt(join(dir, 'data'), { bootstrap: true });
+  const keys = [...'12345678'];
+  const append = async ({ client }: typeof first, value: string) =>
+    (await client.partitioned('orders', 1)).appendBatch(keys.map((key) => ({ key, value })));
+  await append(first, 'before');
+  let growth: Promise<unknown> | undefined;
+  const open: typeof nodeFiles.open = async (path, ...how) => {
+    if (path.includes('MANIFEST'))
+      growth ??= first.client.logs.change('orders', { partitions: 2 }).then(() => append(first, 'after'));
+    await growth;
+    return await nodeFiles.open(path, ...how);
+  };
+  const world = { environment: first.environment, files: { ...nodeFiles, open } };
+  expect(await typed(['backup', join(dir, 'backup'), '--log', 'orders'], world)).toMatchObject({ status: 0 });
+  await first.stop();
+  expect(JSON.parse(await readFile(join(dir, 'backup/BACKUP.json'), 'utf8'))).toMatchObject({ version: 3 });
+
+  for (const source of ['backup', 'data']) {
+    const path = join(dir, `from-${source}`);
+    expect(await typed(['restore', join(dir, source), path, '--node-id', 'n1'])).toMatchObject({ status: 0, err: '' });
+    const restored = await startedAt(path);
+    expect(await restored.client.logs.describe('orders')).toMatchObject({
+      earlierPartitions: [1],
+      logs: [{ partition: { generationEnds: [8] } }, { partition: { generationEnds: [0] } }],
+    });
+    expect([...(await valuesOf(restored, 'orders/0')), ...(await valuesOf(restored, 'orders/1'))]).toHaveLength(16);
+    await expect(restored.client.log('orders/0').append('late', { key: '1' })).rejects.toThrow('has grown');
   }
 });
 

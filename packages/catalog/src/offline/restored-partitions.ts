@@ -1,8 +1,15 @@
 import { partitionName } from '@commitlog/api';
 import type { CatalogEntry, PartitionedLog } from '../records/catalog-types.js';
-import { parsePartition, partitionedRecords, placeIn } from '../records/partitioned-records.js';
+import { endedAt, parsePartition, partitionedRecords, placeIn } from '../records/partitioned-records.js';
 
 export type CatalogContent = readonly (readonly [key: string, value: Uint8Array])[];
+
+interface RestoredPartition {
+  readonly name: string;
+  /** As the source has them: some may be missing, or beyond the restored records. */
+  readonly generationEnds: readonly number[];
+  readonly nextOffset: number;
+}
 
 /**
  * The partitioned logs of a restore. Their partitions are found by name, because a backup may have
@@ -10,10 +17,14 @@ export type CatalogContent = readonly (readonly [key: string, value: Uint8Array]
  */
 export class RestoredPartitions {
   readonly #byName: Map<string, PartitionedLog> = new Map();
+  readonly #partitions: Map<string, RestoredPartition> = new Map();
 
   /** @param log with its new id */
-  add(log: PartitionedLog): void {
-    if (!this.#byName.has(log.name)) this.#byName.set(log.name, log);
+  add(log: PartitionedLog, partition: RestoredPartition): void {
+    this.#partitions.set(partition.name, partition);
+    const known = this.#byName.get(log.name);
+    // A backup may have other partitions from before a growth.
+    if (known === undefined || (known.id === log.id && known.count < log.count)) this.#byName.set(log.name, log);
   }
 
   /** Gives a partition its place. Other entries stay as they are. */
@@ -21,7 +32,9 @@ export class RestoredPartitions {
     const { name = '', index = 0 } = parsePartition(entry.log.name) ?? {};
     const partitioned = this.#byName.get(name);
     if (partitioned === undefined || index >= partitioned.count) return entry;
-    return { ...entry, log: { ...entry.log, partition: placeIn(partitioned, index) } };
+    const restored = this.#partitions.get(entry.log.name);
+    const place = placeIn(partitioned, index, restored);
+    return { ...entry, log: { ...entry.log, partition: restored ? endedAt(place, restored.nextOffset) : place } };
   }
 
   get content(): CatalogContent {
