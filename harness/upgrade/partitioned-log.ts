@@ -1,7 +1,9 @@
 import { deepStrictEqual, rejects } from 'node:assert';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { protocolNumbers } from '@commitlog/api/peer';
 import type { Commitlog, PartitionedLog as SdkPartitionedLog } from '@commitlog/client';
 import type { ProcessCluster } from '../cluster/process-cluster.js';
+import { until } from '../cluster/waiting.js';
 import { connectRelease, currentRelease, protocolOf } from './release.js';
 
 const name = 'keyed';
@@ -36,7 +38,9 @@ export class PartitionedLog {
   /** Both SDKs append. Call this while at least one node runs the release. */
   async work(): Promise<void> {
     for (const client of [this.#old, this.#new]) await this.#append(await client.partitioned(name, partitions));
-    if (!this.#needsAdoption) return;
+    if (!this.#needsAdoption) {
+      return await rejects(this.#new.logs.change(name, { partitions: 2 * partitions }), { code: 'UNSUPPORTED' });
+    }
     await rejects(this.#new.partitioned('hashed', 2, { hash: 'murmur2' }), { code: 'UNSUPPORTED' });
     await rejects(this.#new.logs.adopt(name, { partitions }), { code: 'UNSUPPORTED' });
     await this.#new.logs.delete(`${name}/1`);
@@ -63,11 +67,35 @@ export class PartitionedLog {
       deepStrictEqual(found.get(key), expected);
     }
 
+    await this.#grow(old, adopted);
     await this.#new.partitioned('hashed', 2, { hash: 'murmur2' });
     const hashed = this.#old.partitioned('hashed', 2);
     await (this.#needsAdoption ? rejects(hashed, { code: 'LOG_EXISTS', message: /murmur2/ }) : hashed);
     for (const log of [name, 'hashed']) await this.#new.logs.delete(log);
     for (const client of [this.#old, this.#new]) await client.close();
+  }
+
+  /** The old SDK's producer is refused a key that has moved, and its group continues in order. */
+  async #grow(old: SdkPartitionedLog<Uint8Array>, current: SdkPartitionedLog<Uint8Array>): Promise<void> {
+    const found = new Map(keys.map((key) => [key, [] as number[]]));
+    const consumer = this.#old.consumer({ group: name, logs: `${name}/*`, from: 'start' });
+    const running = consumer.run(async ({ key, value }) => {
+      // Slowly, so that the new partitions could overtake.
+      await sleep(100);
+      found.get(`${key}`)!.push(Number(`${Buffer.from(value)}`));
+    });
+    await until('the old member has its partitions', () => consumer.logs.length === partitions);
+    await this.#new.logs.change(name, { partitions: 2 * partitions });
+    await this.#append(await this.#new.partitioned(name));
+    const key = keys.find((each) => old.partitionOf(each).name !== current.partitionOf(each).name)!;
+    await rejects(old.append(Buffer.from('late'), { key }), { code: 'LOG_NOT_FOUND', message: /has grown to 6/ });
+    await until('the old member has all records', () =>
+      [...found.values()].every(({ length }) => length >= this.#count),
+    );
+    await Promise.all([consumer.close(), running]);
+    const expected = Array.from({ length: this.#count }, (_, at) => at);
+    for (const numbers of found.values()) deepStrictEqual(numbers, expected);
+    await this.#new.groups.delete(name);
   }
 
   /** The calls of the old SDK affect no other partition, and never the count. */
