@@ -21,7 +21,7 @@ import type { Place } from './network.js';
 import { until } from './waiting.js';
 
 const packageDirectory = fileURLToPath(new URL('..', import.meta.url));
-const clusterName = 'faults';
+export const clusterName = 'faults';
 
 /** `writer` may do everything, `reader` may only read, and `stranger` has no permissions. */
 const policy = `p, writer, *, *, allow

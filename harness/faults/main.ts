@@ -14,8 +14,8 @@
  * `pnpm cluster:judge`.
  *
  * `overload` lasts for --seconds, by default 120. Instead of `"cycles"` and `"recoveryMs"` it has
- * `"reordered"`, `"refused"`, `"elections"` and `"peakRssMb"`. If it runs alone, its numbers are
- * also at the top level.
+ * `"reordered"`, `"refused"`, `"elections"` and `"peakRssMb"`. `growing` has `"reordered"` and
+ * `"longestPauseMs"` instead. If one of these two runs alone, its numbers are at the top level too.
  */
 
 import { mkdtemp } from 'node:fs/promises';
@@ -72,7 +72,7 @@ for (const scenario of wanted) {
   outcomes.push(outcome);
   console.log(summaryOf(outcome));
 }
-if (json) console.log(JSON.stringify({ ...overloadNumbersOf(outcomes), scenarios: outcomes, skipped }));
+if (json) console.log(JSON.stringify({ ...ownNumbersOf(outcomes), scenarios: outcomes, skipped }));
 process.exit(outcomes.length > 0 && outcomes.every(({ passed }) => passed) ? 0 : 1);
 
 /** The outcome of a scenario that ended with an error, before its records were counted. */
@@ -82,10 +82,10 @@ function failed({ name }: Setup, error: unknown): Outcome {
   return { name, cycles: 0, acknowledged: 0, lost: 0, duplicated: 0, passed: false, recoveryMs };
 }
 
-function overloadNumbersOf([outcome, ...others]: readonly Outcome[]): object {
-  if (outcome === undefined || others.length > 0 || !('elections' in outcome)) return {};
-  const { acknowledged, lost, duplicated, reordered, refused, elections, peakRssMb } = outcome;
-  return { acknowledged, lost, duplicated, reordered, refused, elections, peakRssMb };
+function ownNumbersOf([outcome, ...others]: readonly Outcome[]): object {
+  if (outcome === undefined || others.length > 0 || 'cycles' in outcome) return {};
+  const { name: _name, passed: _passed, ...numbers } = outcome;
+  return numbers;
 }
 
 function summaryOf(outcome: Outcome): string {
@@ -95,6 +95,9 @@ function summaryOf(outcome: Outcome): string {
   if ('elections' in outcome) {
     const { reordered, refused, elections, peakRssMb } = outcome;
     return `${verdict}: ${records}, ${reordered} reordered, ${refused} refused, ${elections} elections; a node used up to ${peakRssMb} MB`;
+  }
+  if ('longestPauseMs' in outcome) {
+    return `${verdict}: ${records}, ${outcome.reordered} reordered; a growth delayed an append by up to ${outcome.longestPauseMs} ms`;
   }
   const { cycles, revived, recoveryMs } = outcome;
   const { p50, p99, max } = recoveryMs;

@@ -9,13 +9,14 @@ import { installedProgram, ProcessCluster } from '../cluster/process-cluster.js'
 import { programOf, runnableRelease } from '../upgrade/release.js';
 import { CompactedLoad } from './compaction/compacted-load.js';
 import { LoopDisks } from './disk.js';
+import { type GrowingOutcome, runGrowing } from './growing/growing.js';
 import type { HistoryEvent } from './history.js';
 import { judge } from './judge.js';
 import { KafkaLoad } from './kafka/kafka-load.js';
 import { Load } from './load.js';
 import { ManyLogsLoad } from './many-logs-load.js';
 import { type OverloadOutcome, runOverload } from './overload/overload.js';
-import { needsOf, type OverloadScenario, type Scenario, type Stage } from './stage.js';
+import { type AnyScenario, needsOf, type Stage } from './stage.js';
 import { TraceRecorder } from './trace-recorder.js';
 
 const writersDefault = 8;
@@ -37,7 +38,7 @@ export interface RunOptions {
   readonly keep: boolean;
 }
 
-export type Outcome = CyclesOutcome | ({ readonly name: string } & OverloadOutcome);
+export type Outcome = CyclesOutcome | ({ readonly name: string } & (OverloadOutcome | GrowingOutcome));
 
 interface CyclesOutcome {
   readonly name: string;
@@ -75,7 +76,7 @@ async function cleanUp(): Promise<void> {
  *
  * @throws Error when the scenario does not reach its end
  */
-export async function runScenario(scenario: Scenario | OverloadScenario, options: RunOptions): Promise<Outcome> {
+export async function runScenario(scenario: AnyScenario, options: RunOptions): Promise<Outcome> {
   const { name } = scenario;
   const dir = await mkdtemp(join(tmpdir(), `commitlog-${name}-`));
   let isKept = options.keep;
@@ -87,8 +88,10 @@ export async function runScenario(scenario: Scenario | OverloadScenario, options
     const { cluster, disks, network } = await createCluster(scenario, dir);
     recorder = new TraceRecorder(cluster.nodes);
     await cluster.startAll();
-    if ('isOverload' in scenario) {
-      const outcome = await runOverload(cluster, options.overloadMs, cleanups);
+    if (!('cycle' in scenario)) {
+      const outcome = await ('isOverload' in scenario
+        ? runOverload(cluster, options.overloadMs, cleanups)
+        : runGrowing(cluster, cleanups));
       isKept ||= !outcome.passed;
       if (isKept) console.log(`${name}: its files are in ${dir}`);
       return { name, ...outcome };
@@ -200,7 +203,7 @@ async function judgeAll(histories: ReadonlyMap<string, readonly HistoryEvent[]>,
 }
 
 /** Nodes that do not run yet, on disks of their own if the scenario needs them. */
-async function createCluster(scenario: Scenario | OverloadScenario, dir: string) {
+async function createCluster(scenario: AnyScenario, dir: string) {
   const { logs, release, hasKafka = false, flags = [], diskMebibytes = diskMebibytesDefault } = scenario;
   const nodeNames = logs === undefined ? ['n1', 'n2', 'n3'] : ['n1', 'n2', 'n3', 'n4', 'n5'];
   const program = release === undefined ? installedProgram : programOf(await runnableRelease(release));

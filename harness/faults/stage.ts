@@ -75,6 +75,13 @@ export interface OverloadScenario extends Setup {
   readonly isOverload: true;
 }
 
+/** It has its own load, and runs once. */
+export interface GrowingScenario extends Setup {
+  readonly isGrowing: true;
+}
+
+export type AnyScenario = Scenario | OverloadScenario | GrowingScenario;
+
 export function needsOf({ needs = [] }: Setup): readonly Need[] {
   return [needs].flat();
 }

@@ -1,4 +1,4 @@
-import type { OverloadScenario, Scenario } from '../stage.js';
+import type { AnyScenario } from '../stage.js';
 import { addAndRemove } from './add-and-remove.js';
 import { compaction } from './compaction.js';
 import { cutOffLeader } from './cut-off-leader.js';
@@ -7,6 +7,7 @@ import { flipByteOfSegment } from './flip-byte.js';
 import { freezeDisk } from './freeze-disk.js';
 import { fullDisk } from './full-disk.js';
 import { fullDisks } from './full-disks.js';
+import { growing } from './growing.js';
 import { kafkaClients } from './kafka-clients.js';
 import { killAll } from './kill-all.js';
 import { killFollower } from './kill-follower.js';
@@ -28,7 +29,7 @@ import { wipeDisk } from './wipe-disk.js';
  * All scenarios, in the order in which they run. A comment in a scenario names the system in which
  * the fault was found.
  */
-export const scenarios: readonly (Scenario | OverloadScenario)[] = [
+export const scenarios: readonly AnyScenario[] = [
   killLeader,
   killFollower,
   killAll,
@@ -52,6 +53,7 @@ export const scenarios: readonly (Scenario | OverloadScenario)[] = [
   kafkaClients,
   overload,
   compaction,
+  growing,
   manyLogsKill,
   drainUnderLoad,
   rollingUpgrade,
