@@ -15,13 +15,10 @@ interface KnownFailure {
 
 /** The tests that cannot pass here, by their number. */
 const knownFailures: Readonly<Record<string, KnownFailure>> = {
-  '0044': { cause: 'it needs CreatePartitions', kafkaPasses: true },
-  '0069': { cause: 'it needs CreatePartitions', kafkaPasses: true },
   '0077': { cause: 'it expects compaction by the settings of segments', kafkaPasses: true },
-  '0081': { cause: 'it needs CreatePartitions', kafkaPasses: true },
+  '0081': { cause: 'it expects replicas on the brokers that it names', kafkaPasses: true },
   '0103': { cause: 'it needs transactions', kafkaPasses: true },
   '0109': { cause: 'it changes ACLs', kafkaPasses: true },
-  '0112': { cause: 'it needs CreatePartitions', kafkaPasses: true },
   '0115': { cause: 'it changes ACLs', kafkaPasses: true },
   '0119': { cause: 'it changes ACLs', kafkaPasses: true },
   '0129': { cause: 'it needs transactions', kafkaPasses: true },
