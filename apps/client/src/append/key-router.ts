@@ -16,6 +16,7 @@ export type Placed = Appended & InPartition;
  * settled. Then its waiting records are routed again, oldest first.
  */
 export class KeyRouter implements SenderRouter {
+  onFailed: ((error: CommitlogError) => void) | undefined;
   readonly #open: (partition: number, partitioning: Partitioning) => Sender;
   readonly #senders: Map<number, Sender> = new Map();
   /** The senders that still have records of an earlier count, with that count. */
@@ -77,7 +78,7 @@ export class KeyRouter implements SenderRouter {
   grown(found: Partitioning): void {
     const before = this.#partitioning;
     const added = countsOf(found).filter((count) => count > before.count);
-    if (added.length === 0) return;
+    if (added.length === 0 || !hasGrownFrom(before, found)) return;
     this.#partitioning = partitioningOf([...countsOf(before), ...added], before.hash);
     const current = [...this.#senders].filter(([partition]) => !this.#behind.has(partition));
     for (const [partition] of current) this.#behind.set(partition, before.count);

@@ -24,6 +24,7 @@ export class KeyRouters {
       const message = `"${name}" now has ${partitioning.count} partitions by ${partitioning.hash}: call \`partitioned\` again`;
       known.close(new CommitlogError('LOG_NOT_FOUND', message, { outcome: 'not-applied' }));
       this.delete(known);
+      for (const sender of known.senders) sender.router = undefined;
     }
     const router = isSame
       ? known
@@ -33,6 +34,11 @@ export class KeyRouters {
     this.#shared.set(name, { id, router });
     this.add(router);
     return router;
+  }
+
+  /** Tells the handles of a log what any sender has learned in one of its partitions. */
+  learn(partition: string, found: Partitioning): void {
+    this.#shared.get(partition.slice(0, partition.lastIndexOf('/')))?.router.grown(found);
   }
 
   add(router: KeyRouter): void {

@@ -33,6 +33,7 @@ export class PartitionSenders implements ProducerSender<Placed, readonly Placed[
   constructor(init: PartitionSendersInit, components: PartitionSendersComponents) {
     this.#init = init;
     this.#with = components;
+    components.router.onFailed = (error) => this.failed(error);
   }
 
   get hasRoom(): boolean {
@@ -46,8 +47,11 @@ export class PartitionSenders implements ProducerSender<Placed, readonly Placed[
   async open(): Promise<void> {
     if (this.end !== undefined) throw this.end;
     const { router } = this.#with;
-    this.#openedCount = router.partitioning.count;
-    await Promise.all(Array.from({ length: this.#openedCount }, (_, partition) => router.senderOf(partition).open()));
+    const { count } = router.partitioning;
+    this.#openedCount = count;
+    await Promise.all(Array.from({ length: count }, (_, partition) => router.senderOf(partition).open()));
+    // The answers have told of more partitions.
+    if (router.partitioning.count > count) await this.open();
   }
 
   append(record: RecordInput): Promise<Placed> {

@@ -12,6 +12,8 @@ export interface ProducerIdentity {
   readonly inFlightMax: number;
   /** Offset of the last record that the producer has appended in any epoch, if the log knows it. */
   readonly lastOffset?: number | undefined;
+  /** Only in a partition of a log that has grown. */
+  readonly partitioning?: Partitioning | undefined;
   /** The id of the log, if the server has named it. */
   readonly logId?: string | undefined;
 }
@@ -61,6 +63,8 @@ export interface SenderRouter {
   readonly partitioning: Partitioning;
   /** The log may have more partitions than the router knows. */
   grown(found: Partitioning): void;
+  /** A sender in `stream` mode has failed. */
+  readonly onFailed?: ((error: CommitlogError) => void) | undefined;
 }
 
 export interface SenderSettings {
@@ -93,6 +97,8 @@ export interface SenderComponents {
    */
   readonly defer: (work: () => void) => void;
   readonly observer?: SenderObserver;
+  /** The log is a partition, and a server has told its partitioning. */
+  readonly onPartitioning?: (found: Partitioning) => void;
 }
 
 /** Callbacks for tracing and diagnostics. */

@@ -1,4 +1,4 @@
-import { ApiError, growthIn } from '@commitlog/api/client';
+import { ApiError, growthIn, type Partitioning } from '@commitlog/api/client';
 import type { RecordInput } from '@commitlog/record';
 import type { Timer } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
@@ -242,6 +242,7 @@ export class Sender {
     this.#inFlight.restartSequences();
     this.#phase = 'ready';
     this.#openers.settle();
+    if (identity.partitioning !== undefined) this.#learn(identity.partitioning);
     if (this.#callers.waiting === 0) this.#backoff.reset();
     this.#pump();
   }
@@ -468,7 +469,12 @@ export class Sender {
     this.#retryLater();
     // At once, before another process takes the name. The next append reports a failure.
     this.open().catch(() => {});
-    this.router?.grown(growthIn(refusal)!);
+    this.#learn(growthIn(refusal)!);
+  }
+
+  #learn(partitioning: Partitioning): void {
+    this.router?.grown(partitioning);
+    this.#with.onPartitioning?.(partitioning);
   }
 
   /**
@@ -521,6 +527,7 @@ export class Sender {
     this.#openers.settle(error);
     this.#refusals.rejectUnsent(this.end!);
     if (this.#inFlight.isEmpty) this.#phase = 'over';
+    this.router?.onFailed?.(error);
   }
 
   /**

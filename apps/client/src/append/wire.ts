@@ -147,7 +147,8 @@ export class ProducerWire implements Wire {
       return response;
     });
     Promise.all([opened, known]).then(
-      ([{ producerId, epoch, inFlightMax, lastOffset, logId }]) => {
+      ([response]) => {
+        const { producerId, epoch, inFlightMax, lastOffset, logId, growth } = response;
         if (this.#attempt === attempt) {
           turns.opens.answerTime.note(clock.monotonicMs() - sinceMs);
           turns.openTimeouts.acknowledged(sinceMs);
@@ -157,6 +158,7 @@ export class ProducerWire implements Wire {
         const last = lastOffset === undefined ? undefined : Number(lastOffset);
         this.#sender!.opened({
           ...{ producerId: Number(producerId), producerEpoch: epoch, inFlightMax, lastOffset: last, logId },
+          partitioning: growth && partitioningIn(response),
         });
       },
       async (error: unknown) => {
@@ -373,14 +375,19 @@ function unsaid(): ApiError {
   return new ApiError('UNKNOWN', 'the server sent a response of an unknown kind');
 }
 
+function partitioningIn({ partitions: count, hash, growth }: logV1.OpenProducerResponse): Partitioning {
+  return { count, hash, ...growth } as Partitioning;
+}
+
 /** A new log needs a new producer, so no record reaches a partition that was chosen wrongly. */
 function requirePartitioning(
   log: string,
   expected: Partitioning | undefined,
-  { partitions, hash, growth }: logV1.OpenProducerResponse,
+  response: logV1.OpenProducerResponse,
 ): void {
+  const { partitions, hash } = response;
   if (expected === undefined || partitions === undefined) return;
-  const found = { count: partitions, hash, ...growth } as Partitioning;
+  const found = partitioningIn(response);
   // The partition refuses the keys that have moved since.
   if (hasGrownFrom(expected, found)) return;
   const message = `expected "${log}" to be one of ${expected.count} partitions by ${expected.hash}, but it is now one of ${partitions} by ${hash}: call \`partitioned\` again`;

@@ -213,9 +213,10 @@ export class LogScope {
     const { turns, timeouts } = connections;
     const wire = new ProducerWire(init, { client: this.#calls, directory, turns, clock, backgroundClock, nextAttempt });
     const observer = senderObserver?.(log);
+    const onPartitioning = (found: Partitioning): void => this.routers.learn(log, found);
     const sender = new Sender(
       { deadlineMs, pendingBytesMax, ...how },
-      { wire, clock, random, timeouts, defer, ...(observer !== undefined && { observer }) },
+      { wire, clock, random, timeouts, defer, onPartitioning, ...(observer !== undefined && { observer }) },
     );
     wire.attach(sender);
     this.#senders.set(sender, wire);

@@ -178,8 +178,9 @@ export class Partitions<T> implements PartitionedLog<T> {
         ...(signal instanceof AbortSignal && { signal: AbortSignal.any([signal]) }),
       });
     };
+    const isFromEnd = options.cursor === undefined && (options.from === 'end' || 'last' in Object(options.from));
     return new PartitionsReading(
-      { name: this.name, follow, limit, signal, confirmsEnd: consistency !== 'committed' },
+      { name: this.name, follow, isFromEnd, limit, signal, confirmsEnd: consistency !== 'committed' },
       { watch, read, clock: this.#client.components.backgroundClock },
     );
   }

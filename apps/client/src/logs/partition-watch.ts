@@ -31,15 +31,15 @@ export class PartitionWatch {
   }
 
   /**
-   * Updates `current`, and waits up to the deadline until a growth has fenced all partitions.
+   * Updates `current`. With `awaitsFences`, it waits up to the deadline until a growth is complete.
    *
    * @returns false if a request got no quick answer
    */
-  async tryRefresh(signal?: AbortSignal): Promise<boolean> {
+  async tryRefresh({ signal, awaitsFences }: { signal?: AbortSignal; awaitsFences: boolean }): Promise<boolean> {
     const { clock } = this.#client.components;
     const endMs = clock.monotonicMs() + this.#client.init.deadlineMs;
     while (await this.#attempt(attemptMs, this.current.partitioning.earlierCounts !== undefined)) {
-      if (this.#isFenced || signal?.aborted || clock.monotonicMs() >= endMs) return true;
+      if (!awaitsFences || this.#isFenced || signal?.aborted || clock.monotonicMs() >= endMs) return true;
       await sleep(askEveryMs.unfenced, clock, signal);
     }
     return false;

@@ -122,7 +122,7 @@ export interface Commitlog<T = Uint8Array> {
   /**
    * Opens a partitioned log: several logs that share records by key, for more throughput than one
    * log has. With a number of partitions, the first call creates them, and needs the permission
-   * `admin` for each. The number cannot be changed.
+   * `admin` for each. If the log has grown since, its earlier numbers still open it.
    *
    * ```ts
    * const orders = await client.partitioned('orders', 8); // orders/0 to orders/7

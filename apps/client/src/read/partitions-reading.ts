@@ -1,4 +1,4 @@
-import { type Clock, sleep } from '@commitlog/runtime';
+import { type Clock, sleep, untilAborted } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { aborted, invalid } from '../failures.js';
 import type { PartitionWatch } from '../logs/partition-watch.js';
@@ -13,6 +13,8 @@ export interface PartitionsReadingInit {
   /** Whether the read fails if it cannot make sure that it has seen all partitions. */
   readonly confirmsEnd: boolean;
   readonly follow: boolean;
+  /** Whether its start depends on the moment at which a partition begins. */
+  readonly isFromEnd: boolean;
   readonly limit: number | undefined;
   readonly signal: AbortSignal | undefined;
 }
@@ -36,7 +38,7 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
   /** One for each partition. */
   readonly #readings: Reading<T>[] = [];
   readonly #order = new PartitionOrder();
-  /** By partition, as of the last check. Infinite once its read has ended. */
+  /** By partition, as of the last check. */
   readonly #passedOffsets: number[] = [];
   readonly #changes = new Changes();
   readonly #stop = new AbortController();
@@ -105,13 +107,19 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
   async *#merged<I extends object>(
     itemsOf: (reading: Reading<T>) => AsyncIterable<I>,
   ): AsyncGenerator<I & InPartition, undefined, undefined> {
-    const { follow, limit = Number.POSITIVE_INFINITY, signal } = this.#init;
+    const { name, follow, isFromEnd, limit = Number.POSITIVE_INFINITY, signal } = this.#init;
     /** At most one answer for each partition, in the order of their arrival. */
     const answers: { readonly partition: number; readonly next: Promise<IteratorResult<I>> }[] = [];
     const sources: AsyncIterator<I>[] = [];
-    const ask = (partition: number): void => {
+    const nextOf = (partition: number): Promise<IteratorResult<I>> => {
       sources[partition] ??= itemsOf(this.#readings[partition]!)[Symbol.asyncIterator]();
-      const next = sources[partition].next();
+      return sources[partition].next();
+    };
+    /** The first answers of partitions that have begun before their turn, to fix their start. */
+    const early = new Map<number, Promise<IteratorResult<I>>>();
+    const ask = (partition: number): void => {
+      const next = early.get(partition) ?? nextOf(partition);
+      early.delete(partition);
       const arrived = (): void => {
         answers.push({ partition, next });
         this.#changes.notify();
@@ -119,14 +127,16 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
       next.then(arrived, arrived);
     };
     try {
-      let isConfirmed = await this.#begin();
+      let isConfirmed = await this.#unlessAborted(this.#begin());
+      if (follow && isFromEnd) for (const partition of this.#readings.keys()) early.set(partition, nextOf(partition));
       for (let open = 0, count = 0; count < limit && this.#closing === undefined; ) {
         const { ready } = this.#order;
         for (; ready.length > 0 && (follow || open < openMax); open += 1) ask(ready.shift()!);
         if (this.#failure !== undefined) throw this.#failure;
+        if (open === 0 && this.#order.isWaiting) throw endedEarly(name);
         if (open === 0 && isConfirmed) break;
         if (open === 0) {
-          await this.#with.watch.refresh();
+          await this.#unlessAborted(this.#with.watch.refresh());
           this.#addPartitions(false);
           isConfirmed = true;
           continue;
@@ -140,7 +150,7 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
         const { done, value } = await next.catch((cause: CommitlogError) => this.#failed(partition, cause));
         if (done) {
           open -= 1;
-          this.#passedOffsets[partition] = Number.POSITIVE_INFINITY;
+          this.#passedOffsets[partition] = this.#readings[partition]!.passedOffset ?? 0;
           this.#addPartitions(true);
           continue;
         }
@@ -159,15 +169,20 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
   async #begin(): Promise<boolean> {
     const { watch } = this.#with;
     const { signal } = this.#stop;
-    const refreshed = watch.tryRefresh(signal).then((isAnswered) => {
-      this.#addPartitions(false);
-      return isAnswered;
-    });
-    // Otherwise a partition could end before the last records of a key that continues in another.
-    if (!this.#init.follow) return (await refreshed) || !this.#init.confirmsEnd;
+    const { follow, confirmsEnd } = this.#init;
+    // Without its fence, a partition could end before the last records of a key that moves.
+    const isAnswered = await watch.tryRefresh({ signal, awaitsFences: !follow });
+    this.#addPartitions(false);
     const following = { signal, isWaiting: () => this.#order.isWaiting, onChange: () => this.#addPartitions(true) };
-    refreshed.then(() => watch.follow(following)).catch(this.#fail);
-    return true;
+    if (follow) watch.follow(following).catch(this.#fail);
+    return isAnswered || follow || !confirmsEnd;
+  }
+
+  #unlessAborted<R>(work: Promise<R>): Promise<R> {
+    const { signal } = this.#init;
+    return untilAborted(work, signal).catch((error: unknown) => {
+      throw signal?.aborted ? aborted(signal) : error;
+    });
   }
 
   #addPartitions(areNew: boolean): void {
@@ -203,4 +218,9 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
     const values = { retryable, offset, start, end, logWentBack, partition, cause };
     throw new CommitlogError(code, `partition ${partition} of "${this.#init.name}": ${message}`, values);
   }
+}
+
+function endedEarly(name: string): CommitlogError {
+  const message = `"${name}" has grown, and the read of a partition has ended before the last records of keys that have moved: read again`;
+  return new CommitlogError('UNAVAILABLE', message, { retryable: true });
 }

@@ -32,7 +32,7 @@ export class ConnectedLogs implements TableLogs {
       throw new CommitlogError('LOG_NOT_FOUND', `the log "${this.#name}" was deleted`, { retryable: true });
     }
     const watch = found && new PartitionWatch(this.#name, found, this.#client);
-    if (found?.partitioning.earlierCounts !== undefined) await watch!.tryRefresh();
+    if (found?.partitioning.earlierCounts !== undefined) await watch!.tryRefresh({ awaitsFences: true });
     if (this.#isClosed) throw closed('the table');
     if (found?.partitioned?.id !== this.#partitioned?.id) void this.#closeScopes();
     if (watch !== undefined) return this.#partitionsOf(watch);

@@ -1,5 +1,5 @@
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { type Commitlog, connect, type PartitionedLog, text } from '../../src/index.js';
 
 let cluster: TestCluster;
@@ -150,4 +150,36 @@ test('logs.create fails next to a plain log with the name, and creates nothing',
   // Programs of earlier releases rely on this.
   expect((await client.partitioned('plain', 2)).partitions).toHaveLength(2);
   await expect(client.logs.create('plain', { partitions: 2 })).rejects.toThrow('ordinary logs');
+});
+
+/** Handles of other clients, from before the log grew. The key `a` has moved to partition 1. */
+async function staleHandles(name: string) {
+  const other = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: 120_000 });
+  onTestFinished(() => other.close());
+  const stale = await other.partitioned(name, 1);
+  await stale.partitionOf('a').appendBatch(['0', '1'].map((value) => ({ key: 'a', value })));
+  await client.logs.change(name, { partitions: 2 });
+  const current = await client.partitioned(name);
+  await current.append('2', { key: 'a' });
+  return { stale, current };
+}
+
+test('partitionOf learns of a growth from a refusal', async () => {
+  const { stale } = await staleHandles('chosen');
+  await expect(stale.partitionOf('a').append('3', { key: 'a' })).rejects.toThrow('has grown');
+  expect(stale.partitionOf('a').name).toBe('chosen/1');
+});
+
+test('a named producer fences its predecessor in partitions that its handle did not know', async () => {
+  const { stale, current } = await staleHandles('standby');
+  const active = current.producer({ name: 'shop' });
+  await active.open();
+  await stale.producer({ name: 'shop' }).open();
+  await expect(active.append('3', { key: 'a' })).rejects.toMatchObject({ code: 'PRODUCER_FENCED' });
+});
+
+test('a read of the last records returns a moved key in order', async () => {
+  const { stale } = await staleHandles('recent');
+  const read = await all(stale.read({ from: { last: 2 }, follow: true, limit: 3 }));
+  expect(read.map(({ value }) => value)).toEqual(['0', '1', '2']);
 });
