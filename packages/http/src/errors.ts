@@ -30,15 +30,22 @@ export class StreamError extends Error {
   readonly code: StreamErrorCode;
   /** With `unavailable`. Default: 1 second. */
   readonly retryAfterMs: number | undefined;
+  /** With `unavailable`: the stream that has the key of a routed append now. */
+  readonly movedTo?: string | undefined;
 
   constructor(
     code: StreamErrorCode,
     message: string,
-    { retryAfterMs, ...options }: ErrorOptions & { readonly retryAfterMs?: number } = {},
+    {
+      retryAfterMs,
+      movedTo,
+      ...options
+    }: ErrorOptions & { readonly retryAfterMs?: number; readonly movedTo?: string } = {},
   ) {
     super(message, options);
     this.name = 'StreamError';
     this.code = code;
     this.retryAfterMs = retryAfterMs;
+    this.movedTo = movedTo;
   }
 }

@@ -1,6 +1,40 @@
 import { createHash } from 'node:crypto';
+import { StreamError } from './errors.js';
 import { HttpError } from './http-error.js';
-import type { Append, Partitions } from './stream-store.js';
+import type { Append, AppendResult, Partitions } from './stream-store.js';
+
+/** A key rarely moves more than once during a request. */
+const movesMax = 4;
+
+/**
+ * Appends to the partition of a key, also if the key moves meanwhile. A request with a producer
+ * first visits the key's former partitions: only they know whether it is a retry, or the next one.
+ */
+export async function appendByKey(
+  given: Append,
+  { former, partition }: { readonly former: readonly string[]; readonly partition: string },
+  appendTo: (partition: string, append: Append) => Promise<AppendResult>,
+): Promise<AppendResult> {
+  let append = routedAppend(given, partition);
+  const way = [...(append.producer === undefined ? [] : former), partition];
+  for (let expected = 0, moves = 0; ; ) {
+    try {
+      const result = await appendTo(way.shift()!, append);
+      if (result.outcome === 'gap') expected = Math.max(expected, result.expected);
+      // A later partition may know the producer's sequence or epoch.
+      if (way.length > 0 && ['gap', 'epoch-start', 'closed'].includes(result.outcome)) continue;
+      return result.outcome === 'gap' ? { ...result, expected } : result;
+    } catch (error) {
+      if (!(error instanceof StreamError)) throw error;
+      if (error.code === 'not-found' && way.length > 0) continue;
+      if (error.movedTo === undefined || moves === movesMax) throw error;
+      if (append.producer !== undefined) append = { ...append, isContinued: true };
+      if (way.length > 0) continue;
+      way.push(error.movedTo);
+      moves += 1;
+    }
+  }
+}
 
 /**
  * A POST to the name of a partitioned log, as its partition gets it.
@@ -10,7 +44,7 @@ import type { Append, Partitions } from './stream-store.js';
  *
  * @throws HttpError 400 for a header that would affect other keys
  */
-export function routedAppend(append: Append, partition: string): Append {
+function routedAppend(append: Append, partition: string): Append {
   const { key, close, producer, streamSequence } = append;
   if (close || streamSequence !== undefined) {
     const header = close ? 'Stream-Closed' : 'Stream-Seq';

@@ -12,7 +12,7 @@ import { HttpError } from './http-error.js';
 import { LiveReads } from './live-reads.js';
 import { nextPage } from './long-poll.js';
 import { nextCursor } from './offset.js';
-import { needsPartition, routedAppend } from './partition-routing.js';
+import { appendByKey, needsPartition } from './partition-routing.js';
 import { publicUrlOf } from './proxy-headers.js';
 import {
   appendOf,
@@ -25,7 +25,7 @@ import {
 } from './requests.js';
 import { appendResponse, pageResponse, type Response, stateHeaders } from './responses.js';
 import type { GatewayComponents, GatewaySettings } from './settings.js';
-import type { Page, Partitions, StreamStore } from './stream-store.js';
+import type { Append, AppendResult, Page, Partitions, StreamStore } from './stream-store.js';
 import { Tails } from './tails.js';
 
 /** A request with the client that sent it. */
@@ -33,6 +33,8 @@ interface Call extends Admitted {
   readonly name: string;
   /** For a POST with a key to a partitioned log: the stream that gets it. */
   readonly partition: string | undefined;
+  /** The streams that have had its key before. */
+  readonly former: readonly string[];
   readonly request: FastifyRequest;
   readonly reply: FastifyReply;
 }
@@ -105,8 +107,9 @@ export class StreamRoutes {
     const { '*': name } = request.params as { '*': string };
     if (name === '') throw new HttpError(404, `the name of the stream is missing: use ${streamPaths[0]}<name>`);
     const key = method === 'POST' ? keyOf(headers) : undefined;
-    const partition = key && (await this.#store.partitionsOf?.(name, { isCurrent: true }, caller))?.of(key);
-    const call = { name, partition, request, reply, visitor, caller, atEnd };
+    const partitions = key && (await this.#store.partitionsOf?.(name, { isCurrent: true }, caller));
+    const [partition, former = []] = [partitions?.of(key!), partitions?.formerOf?.(key!)];
+    const call = { name, partition, former, request, reply, visitor, caller, atEnd };
     if (!visitor.may(actions[method]!, partition ?? name)) throw await this.#denial(call, key !== undefined);
     if (name.startsWith('__ds/')) throw new HttpError(501, 'this server has no subscriptions: read the stream instead');
     return call;
@@ -181,15 +184,17 @@ export class StreamRoutes {
   }
 
   async #append(call: Call): Promise<Response> {
-    const { name, partition, request, reply, visitor, caller } = call;
-    let append = appendOf(request.headers, await this.#body(call));
-    // The policy may have changed during the upload, and a denial by the store would be a 403.
-    requirePermission(visitor, 'produce', partition ?? name);
-    if (partition !== undefined) {
-      append = routedAppend(append, partition);
-      reply.header('record-partition', partition);
-    }
-    return appendResponse(append, await this.#store.append(partition ?? name, append, caller));
+    const { name, partition, former, request, reply, visitor, caller } = call;
+    const append = appendOf(request.headers, await this.#body(call));
+    const appendTo = (stream: string, routed: Append): Promise<AppendResult> => {
+      // The policy may have changed during the upload, and a denial by the store would be a 403.
+      requirePermission(visitor, 'produce', stream);
+      if (stream !== name) reply.header('record-partition', stream);
+      return this.#store.append(stream, routed, caller);
+    };
+    const result =
+      partition === undefined ? appendTo(name, append) : appendByKey(append, { former, partition }, appendTo);
+    return appendResponse(append, await result);
   }
 
   async #body({ request: { body, headers, raw }, reply, caller, atEnd }: Call): Promise<Buffer> {

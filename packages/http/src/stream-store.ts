@@ -58,6 +58,8 @@ export interface Partitions {
   readonly first: string;
   readonly last: string;
   of(key: Uint8Array): string;
+  /** The streams that have had the key before, oldest first. Default: none. */
+  formerOf?(key: Uint8Array): readonly string[];
 }
 
 /** On whose behalf the gateway calls. It has checked the permission. */
@@ -128,8 +130,10 @@ export interface Append {
   readonly values: readonly Uint8Array[];
   /** The key of each record. */
   readonly key?: Uint8Array;
-  /** `partitionsOf` has chosen the stream. Refuse the append if the key no longer belongs there. */
+  /** `partitionsOf` has chosen the stream. If the key has left it, refuse with `movedTo`. */
   readonly isRouted?: boolean;
+  /** The producer's previous request is in the key's former stream, so this one leaves no gap. */
+  readonly isContinued?: boolean;
   /** Required with values; it must equal the stream's. */
   readonly contentType?: string;
   /** Close the stream after the values. */

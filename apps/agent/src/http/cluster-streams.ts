@@ -1,4 +1,4 @@
-import { isLogName, partitionName, partitionOf } from '@commitlog/api';
+import { type ApiError, growthIn, homesOf, isLogName, partitionName, partitionOf } from '@commitlog/api';
 import type { Features } from '@commitlog/api/peer';
 import type { CatalogLog } from '@commitlog/broker';
 import { type Broker, type LogBounds, MissingStream, type Session } from '@commitlog/broker';
@@ -67,13 +67,27 @@ export class ClusterStreams implements StreamStore {
   }
 
   append(name: string, append: Append, caller: Caller): Promise<AppendResult> {
-    const { values, key, isRouted, close, producer, streamSequence, contentType } = append;
+    const { values, key, isRouted, isContinued, close, producer, streamSequence, contentType } = append;
     const records = values.map((value) => ({ value, key }));
-    const request = { records, close, producer, streamSequence, contentType, routedBy: isRouted ? key : undefined };
+    const request = {
+      records,
+      close,
+      producer,
+      isContinued,
+      streamSequence,
+      contentType,
+      routedBy: isRouted ? key : undefined,
+    };
     return withStreamErrors(async () => {
       try {
         return await this.#sessionOf(caller, [name]).streams.append(name, request);
       } catch (error) {
+        const grown = growthIn(error);
+        if (grown !== undefined) {
+          const { message, metadata } = error as ApiError;
+          const movedTo = partitionName(metadata.partitioned!, partitionOf(key!, grown));
+          throw isRouted ? new StreamError('unavailable', message, { movedTo }) : new StreamError('invalid', message);
+        }
         if (!(isRouted && error instanceof MissingStream)) throw error;
         throw new StreamError('not-found', `the partition "${name}" is missing: see \`commitlog log list --deleted\``);
       }
@@ -93,6 +107,10 @@ export class ClusterStreams implements StreamStore {
           first: partitionName(name, 0),
           last: partitionName(name, log.count - 1),
           of: (key) => partitionName(name, partitionOf(key, log)),
+          formerOf: (key) =>
+            homesOf(key, log)
+              .filter((home, at, homes) => home !== (homes[at + 1] ?? home))
+              .map((home) => partitionName(name, home)),
         }
       );
     });

@@ -99,6 +99,27 @@ it('adds partitions after a question, while produce and consume run', async () =
   expect(await jsonOf('bench both --log wide --records 5 --warm-up 1 --verify')).toMatchObject({ verified: true });
 });
 
+it('continues the producer of a POST in the next partitions of its key', async () => {
+  await outOf('log create clicks --partitions 1 --content-type application/json');
+  const post = async (sequence: number, epoch = 1, body: RequestInit['body'] = `${sequence}`) => {
+    const producer = { 'producer-id': 'p', 'producer-epoch': `${epoch}`, 'producer-seq': `${sequence}` };
+    const headers = { ...producer, 'content-type': 'application/json', 'record-key': 'a' };
+    const answer = await fetch(`${node.url()}/streams/clicks`, { method: 'POST', body, headers, duplex: 'half' });
+    return `${answer.status} ${answer.headers.get('producer-expected-seq') ?? answer.headers.get('record-partition')}`;
+  };
+  expect(await post(0)).toBe('200 clicks/0');
+  await outOf('log change clicks --partitions 2 --yes');
+  expect([await post(0), await post(2), await post(0, 0)]).toEqual(['204 clicks/0', '409 1', '403 clicks/0']);
+  expect([await post(1), await post(1), await post(2)]).toEqual(['200 clicks/1', '204 clicks/1', '200 clicks/1']);
+  async function* duringGrowth() {
+    yield Buffer.from(' ');
+    await outOf('log change clicks --partitions 4 --yes');
+    yield Buffer.from('3');
+  }
+  expect(await post(3, 1, duringGrowth())).toBe('200 clicks/3');
+  expect(await outOf('consume --log clicks')).toBe('0\n1\n2\n3\n');
+});
+
 it('routes a POST by its key, with a producer for each key', async () => {
   await outOf('log create web --partitions 2 --content-type application/json');
   const url = `${node.url()}/streams/web`;

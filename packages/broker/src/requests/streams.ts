@@ -1,4 +1,4 @@
-import { ApiError, isLogName, partitionOf } from '@commitlog/api';
+import { ApiError, homesOf, isLogName } from '@commitlog/api';
 import type { Features } from '@commitlog/api/peer';
 import type { CatalogEntry, CatalogLog, LogStream, PartitionedLog } from '@commitlog/catalog';
 import { contentTypeOf, isForksOnly, isSealed, mayLackSeal, startOf } from '@commitlog/catalog/internal';
@@ -277,7 +277,7 @@ export class Streams {
 
 /** A partitioned log may have been created again, with another count or hash, since the lookup. */
 function requirePartitionOf(key: Uint8Array, { name, partition }: CatalogLog): void {
-  if (partition !== undefined && partitionOf(key, partition) === partition.index) return;
+  if (partition !== undefined && homesOf(key, partition).includes(partition.index)) return;
   throw new ApiError('UNAVAILABLE', `the partition "${name}" has changed during the request: try again`);
 }
 

@@ -15,6 +15,8 @@ import { ReplicatedLogError } from '../errors.js';
 export interface RequestChange {
   /** Recognises the request when it is repeated. */
   readonly producer?: RequestProducer | undefined;
+  /** Another log has the producer's previous request, so this one may have any later sequence. */
+  readonly isContinued?: boolean | undefined;
   /** Must be above that of the previous request, compared by bytes. At most 255 bytes. */
   readonly streamSequence?: string | undefined;
   /** The log accepts no more records. */
@@ -50,11 +52,12 @@ const ownerBytesMax = 512;
  * @throws ReplicatedLogError `invalid`; BatchError if the records cannot be encoded
  */
 export function encodeRequest(request: LogRequest, limits?: BatchLimits): Buffer {
-  const { records = [], producer, streamSequence, close } = request;
+  const { records = [], producer, isContinued, streamSequence, close } = request;
   const text = JSON.stringify({
     producer: producer && encodedProducer(producer),
     streamSequence,
     close: close || undefined,
+    isContinued: isContinued || undefined,
   });
   const problem = problemOf(request);
   if (problem !== undefined) throw new ReplicatedLogError('invalid', `invalid request: ${problem}`);
@@ -68,8 +71,13 @@ export function changeOf(batch: Buffer): RequestChange | undefined {
   const text = typeOf(batch) === batchTypes.closing ? batch.toString('utf8', headerBytes) : requestOf(batch);
   if (text === undefined) return undefined;
   try {
-    const { producer, streamSequence, close } = JSON.parse(text) as EncodedChange;
-    const change = { producer: producer ? decodedProducer(producer) : undefined, streamSequence, close };
+    const { producer, isContinued, streamSequence, close } = JSON.parse(text) as EncodedChange;
+    const change = {
+      producer: producer ? decodedProducer(producer) : undefined,
+      streamSequence,
+      close,
+      ...(isContinued && { isContinued }),
+    };
     return problemOf(change) === undefined ? change : undefined;
   } catch {
     // The header of a record that looks like a request.

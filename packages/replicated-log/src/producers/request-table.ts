@@ -88,13 +88,13 @@ export class RequestTable {
   }
 
   /** @param hasRecords whether the request appends records */
-  judge({ producer, streamSequence }: RequestChange, hasRecords: boolean): RequestVerdict {
+  judge({ producer, isContinued, streamSequence }: RequestChange, hasRecords: boolean): RequestVerdict {
     const known = producer && (this.#producers.get(keyOf(producer)) ?? this.#withoutOwner(producer));
     const isKnown = known !== undefined && producer?.epoch === known.epoch && producer.sequence <= known.sequence;
     if (isKnown) return { outcome: 'duplicate', sequence: known.sequence };
     if (this.#isClosed) return { outcome: hasRecords || producer ? 'closed' : 'appended' };
     const refusal = producer && refusalOf(producer, known);
-    if (refusal !== undefined) return refusal;
+    if (refusal !== undefined && (!isContinued || refusal.outcome === 'fenced')) return refusal;
     const last = this.#streamSequence;
     const isBehind = streamSequence !== undefined && last !== undefined && compare(streamSequence, last) <= 0;
     return isBehind ? { outcome: 'stream-sequence', last } : { outcome: 'next' };
