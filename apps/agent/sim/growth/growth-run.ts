@@ -74,7 +74,7 @@ export class GrowthRun extends HealthyRun {
     await this.untilAnswered(growing);
   }
 
-  /** The leader of the first partition keeps accepting appends, and does not learn of the growth. */
+  /** The leader of the first partition still accepts appends, and does not learn of the growth. */
   async #cutFromCatalog(): Promise<void> {
     const { members } = this.fleet;
     const { node: leader, service } = members.find((each) => each.service!.system.isLeader) ?? {};
@@ -85,7 +85,7 @@ export class GrowthRun extends HealthyRun {
     this.world.cut(node, leader);
   }
 
-  /** Waits for the first node that has applied a step. That is the leader which has committed it. */
+  /** Waits for the first node that has applied a step. That is the leader that has committed it. */
   async #firstWith(step: Step, count: number): Promise<SimulatedNode | undefined> {
     for (const endMs = this.world.nowMs + stepMs; this.world.nowMs < endMs; await this.world.pass(2)) {
       // A node that has just started has no catalog yet.

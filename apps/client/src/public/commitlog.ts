@@ -209,7 +209,7 @@ export interface PartitionedLog<T> {
   /** The logs, in the order of their numbers. Appends and reads find those that are added later. */
   readonly partitions: readonly Commitlog<T>[];
 
-  /** The log that gets the records with this key. After a growth, earlier ones may be in another. */
+  /** The log that gets the records with this key. After a growth, older ones may be elsewhere. */
   partitionOf(key: Uint8Array | string): Commitlog<T>;
 
   /**

@@ -178,9 +178,10 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
     return isAnswered || follow || !confirmsEnd;
   }
 
-  #unlessAborted<R>(work: Promise<R>): Promise<R> {
+  #unlessAborted<R>(work: Promise<R>): Promise<R | undefined> {
     const { signal } = this.#init;
     return untilAborted(work, signal).catch((error: unknown) => {
+      if (this.#closing !== undefined) return undefined;
       throw signal?.aborted ? aborted(signal) : error;
     });
   }

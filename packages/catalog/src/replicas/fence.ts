@@ -21,7 +21,7 @@ export function withFence(metadata: string, partition: LogPartition): string {
 /**
  * The partitioning by which a leader refuses keys; `undefined` if no key has left the partition.
  * A count is enforced only once it is committed in the partition. Otherwise the next leader could
- * accept a late copy of a refused batch, whose records are in another partition by then.
+ * accept a late copy of a refused batch, whose records have gone to another partition.
  */
 export function enforcedPartitioning(metadata: string, partition: LogPartition): Partitioning | undefined {
   const { generationEnds, index, hash } = partition;

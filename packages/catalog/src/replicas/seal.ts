@@ -4,7 +4,7 @@ import type { CatalogLog } from '../records/catalog-types.js';
 
 /*
  * A seal tells the replicas of a log that it was deleted, also on nodes whose copy of the catalog
- * is old. It is in the log's metadata, and contains the `sealRevision` of the log's record. It stops
+ * is old. It is in the log's metadata, and has the `sealRevision` of the log's record. It stops
  * the requests that have found an earlier record. So the record that `undelete` writes lifts it.
  */
 
