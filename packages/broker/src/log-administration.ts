@@ -1,6 +1,5 @@
 import { ApiError, type logsV1, offsetOutOfRange, requireLogName } from '@commitlog/api';
 import type { Features } from '@commitlog/api/peer';
-import type { PartitionedEntry, PartitionedLog } from '@commitlog/catalog';
 import {
   type Catalog,
   type CatalogEntry,
@@ -10,10 +9,10 @@ import {
   type DeletedLog,
   type LogPurpose,
   type LogSettings,
-  type WantedGrowth,
 } from '@commitlog/catalog';
-import { copyAdvice, partitionedNameOf, partitionNames, startOf } from '@commitlog/catalog/internal';
+import { startOf } from '@commitlog/catalog/internal';
 import type { TrimOptions } from '@commitlog/replicated-log';
+import { type AdministrationContext, createdAgain, pageLogs, pageOf, requireRenaming } from './administration-steps.js';
 import type {
   Condition,
   Deletion,
@@ -21,27 +20,19 @@ import type {
   MeantLog,
   Naming,
   Page,
-  PageOptions,
   PartitionedAdministration,
 } from './calls/administration-types.js';
 import type { Call, Caller } from './calls/call.js';
 import { requireCatalog, withCatalog } from './calls/catalog-errors.js';
-import {
-  deletedPartitioned,
-  deletedPartitions,
-  lastDeleted,
-  listedLogs,
-  namesWithDeadLetters,
-  placeOf,
-} from './calls/deleted-logs.js';
+import { lastDeleted, listedLogs } from './calls/deleted-logs.js';
 import { traitsOf } from './calls/log-traits.js';
 import type { Permissions } from './calls/permissions.js';
-import { namesIn } from './calls/permissions.js';
 import type { Compacting, CompactOptions, LogInfo } from './calls/read-types.js';
+import { partitionedAdministration } from './partitioned-administration.js';
 import type { LogReader } from './reads/log-reader.js';
 import { needsUpgrade, withApiErrors } from './routing/errors.js';
 import type { LogRouter } from './routing/log-router.js';
-import { missingLog, missingPartitioned } from './routing/missing-log.js';
+import { missingLog } from './routing/missing-log.js';
 import { isPartitioned, type NameOwner } from './routing/name-resolver.js';
 import type { Logs } from './routing/routes.js';
 
@@ -53,8 +44,6 @@ export interface LogAdministrationComponents {
   readonly reader: Pick<LogReader, 'bounds'>;
 }
 
-/** Number of logs on a page, by default and at most. */
-const pageLogs = { default: 100, max: 1000 } as const;
 /** Attempts at a change that other changes of the log disturb. */
 const attemptsMax = 100;
 /** Number of forks that a description names. */
@@ -105,70 +94,7 @@ export class LogAdministration {
 
   /** The calls that take only partitioned logs. */
   get partitioned(): PartitionedAdministration {
-    const { partitioned } = this.#catalog;
-    const { signal } = this.#caller;
-    const permissions = this.#permissions;
-    const withName = <T>(log: string, work: (name: string) => Promise<T>): Promise<T> =>
-      withCatalog(() => work(requireLogName(log)), log);
-    const administeredId = async (name: string): Promise<string> => {
-      const { partitioned: found } = await this.#partitionsOf(name);
-      permissions.requireAll('admin', found);
-      return found.id;
-    };
-    return {
-      find: (name, options) => withCatalog(() => partitioned.find(name, options)),
-      require: (action, log) => permissions.requireAll(action, log),
-      open: (log, wanted, naming) =>
-        withName(log, (name) => {
-          const all = { name, count: wanted.count };
-          // First, so that the answer does not tell whether the logs exist.
-          if (!namesIn(all).some((each) => permissions.may('any', each))) throw permissions.unusable(name);
-          return partitioned.open(name, wanted, {
-            ...naming,
-            signal,
-            onCreate: () => permissions.requireAll('admin', all),
-          });
-        }),
-      createForAppend: (log, wanted) =>
-        withName(log, (name) => {
-          permissions.requireAll('produce', { name, count: wanted.count });
-          return partitioned.open(name, { ...wanted, isExclusive: true }, { signal });
-        }),
-      adopt: (log, wanted) =>
-        withName(log, (name) => {
-          permissions.requireAll('admin', { name, count: wanted.count });
-          return partitioned.adopt(name, wanted, { signal });
-        }),
-      describe: (log) =>
-        withName(log, async (name) => {
-          const revision = BigInt(await this.#catalog.revision());
-          return { ...(await this.#partitionsOf(name)), revision };
-        }),
-      list: (options) => this.#page(partitioned.list(options), options),
-      change: (log, settings, condition) =>
-        withName(log, async (name) =>
-          partitioned.change(await administeredId(name), settings, { ...condition, signal }),
-        ),
-      grow: (log, wanted) => withName(log.name, (name) => this.#grow({ ...log, name }, wanted)),
-      count: (log) =>
-        withName(log, async (name) => {
-          const found = await partitioned.find(name, { isCurrent: true });
-          permissions.requireKnown(name, found);
-          if (found === undefined) throw await missingPartitioned(name, this.#caller, this.#catalog);
-          return found.count;
-        }),
-      delete: (log, condition) =>
-        withName(log, async (name) => partitioned.delete(await administeredId(name), { ...condition, signal })),
-      undelete: (log, newName, naming) =>
-        withName(newName ?? log, async (name) => {
-          const deleted = await this.#deletedPartitioned(requireLogName(log));
-          permissions.requireAll('admin', { name, count: deleted.count });
-          if (name !== deleted.name) await this.#requireRenaming(deleted);
-          return await partitioned.undelete(deleted.id, name, { ...naming, signal });
-        }),
-      purge: (log, id) =>
-        withName(log, async (name) => partitioned.purge((await this.#deletedPartitioned(name, id)).id, { signal })),
-    };
+    return partitionedAdministration(this.#context);
   }
 
   /** Creates a log, or returns the one that has this name and these settings. */
@@ -189,7 +115,7 @@ export class LogAdministration {
 
   /** One page of the logs that the caller may use. */
   async list(options: ListOptions): Promise<Page<CatalogLog>> {
-    return await this.#page(listedLogs({ ...options, limit: pageLogs.default }, this.#catalog), options);
+    return await pageOf(this.#context, listedLogs({ ...options, limit: pageLogs.default }, this.#catalog), options);
   }
 
   /** A log as the current catalog has it. Pass `revision` to a change as `unchangedSince`. */
@@ -320,7 +246,7 @@ export class LogAdministration {
         const message = `no log "${name}" was deleted within the last 24 hours`;
         throw new ApiError('LOG_NOT_FOUND', message, { metadata: { log: name } });
       }
-      if (other !== name) await this.#requireRenaming(latest);
+      if (other !== name) await requireRenaming(this.#context, latest);
       return await catalog.undelete(latest.id, other, { ...naming, signal });
     }, other);
   }
@@ -335,19 +261,6 @@ export class LogAdministration {
     // An older node would leave the records of a small log in the shared files.
     if (!this.#with.features.has('purges')) throw needsUpgrade('purges of deleted logs');
     return await withCatalog(() => this.#catalog.purge({ id, name }, { signal: this.#caller.signal }), name);
-  }
-
-  #page<Log extends NameOwner>(all: AsyncIterable<Log>, { limit, isDeleted }: PageOptions): Promise<Page<Log>> {
-    const wanted = limit === 0 ? pageLogs.default : Math.min(limit, pageLogs.max);
-    return withCatalog(async () => {
-      const logs: Log[] = [];
-      for await (const log of all) {
-        this.#caller.signal.throwIfAborted();
-        if (this.#permissions.may('any', log)) logs.push(log);
-        if (logs.length === wanted) return { logs, next: placeOf(log, isDeleted) };
-      }
-      return { logs, next: '' };
-    });
   }
 
   /** Repeats a conditional call after a conflict, so that it undoes no concurrent change. */
@@ -372,48 +285,8 @@ export class LogAdministration {
     }
   }
 
-  async #grow({ name, id }: Pick<MeantLog, 'name' | 'id'>, wanted: WantedGrowth): Promise<PartitionedLog> {
-    const count = partitionNames(name, wanted.count).length;
-    const plain = this.#permissions.may('admin', name) && (await this.#catalog.find(name, { isCurrent: true }));
-    if (plain) {
-      const whole = partitionedNameOf(plain.log);
-      const flags = `${plain.log.settings.compaction ? '--compact ' : ''}--partitions ${count}`;
-      const advice =
-        whole === undefined ? `if its records have keys, ${copyAdvice(name, flags)}` : `change "${whole}" instead`;
-      const message = `"${name}" is not a partitioned log, so it cannot get partitions: ${advice}`;
-      throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'partitions' } });
-    }
-    const { partitioned: found } = await this.#partitionsOf(name);
-    this.#permissions.requireAll('admin', { name, count: Math.max(count, found.count) });
-    if (id !== undefined && id !== found.id) throw createdAgain(name);
-    return await this.#catalog.partitioned.grow(found.id, wanted, { signal: this.#caller.signal });
-  }
-
-  async #partitionsOf(name: string): Promise<PartitionedEntry> {
-    const entry = await this.#catalog.partitioned.resolve(name, { signal: this.#caller.signal });
-    this.#permissions.requireKnown(name, entry?.partitioned);
-    if (entry === undefined) throw await missingPartitioned(name, this.#caller, this.#catalog);
-    return { partitioned: entry.partitioned, logs: entry.logs };
-  }
-
-  /** A deleted log that the caller may change. Default of `id`: the one that was deleted last. */
-  async #deletedPartitioned(name: string, id?: string): Promise<PartitionedLog> {
-    const found = await deletedPartitioned(name, id, this.#catalog);
-    this.#permissions.requireKnown(name, found);
-    if (found === undefined) {
-      const which = id === undefined ? '' : ` with the id ${JSON.stringify(id.slice(0, 64))}`;
-      const message = `no partitioned log "${name}"${which} was deleted within the last 24 hours, or it is purged`;
-      throw new ApiError('LOG_NOT_FOUND', message, { metadata: { log: name } });
-    }
-    this.#permissions.requireAll('admin', found);
-    return found;
-  }
-
-  async #requireRenaming(deleted: NameOwner): Promise<void> {
-    this.#permissions.requireRenaming(namesIn(deleted));
-    const logs = isPartitioned(deleted) ? await deletedPartitions(deleted, this.#catalog) : [deleted];
-    this.#permissions.requireRenaming(await namesWithDeadLetters(logs, this.#catalog));
-    for (const log of logs) await this.#permissions.requireSourceOf(log, this.#catalog);
+  get #context(): AdministrationContext {
+    return { caller: this.#caller, permissions: this.#permissions, catalog: this.#catalog };
   }
 
   get #catalog(): Catalog {
@@ -432,11 +305,6 @@ export class LogAdministration {
       }
     });
   }
-}
-
-function createdAgain(name: string): ApiError {
-  const message = `the log "${name}" has another id, because it was created again: look it up again`;
-  return new ApiError('LOG_NOT_FOUND', message, { metadata: { log: name } });
 }
 
 /** @throws ApiError `FAILED_PRECONDITION` for a log without compaction */
