@@ -25,8 +25,8 @@ import { optionsCheck } from '../public/options.js';
 import type { KeyedRecord, PartitionedProducer, ProducerSettings } from '../public/producer.js';
 import type { PartitionedReading, PartitionedReadOptions, Reading, ReadOptions } from '../public/reading.js';
 import { type AppendBatchOptions, copyOfRecord, recordOf, tombstoneOf } from '../public/record.js';
-import { PartitionsReading } from '../read/partitions-reading.js';
 import { requireAppendOptions, requireBatchOptions, senderSettingsOf } from './call-options.js';
+import { PartitionsReading } from './partitions-reading.js';
 
 const requireReadOptions = optionsCheck<PartitionedReadOptions>('offsets');
 
