@@ -19,8 +19,9 @@ import {
   partitionsText,
   placeIn,
   readPartitioned,
+  recordChange,
 } from '../records/partitioned-records.js';
-import { type Part, type Plan, transact } from '../records/transact.js';
+import { joined, type Part, type Plan, transact } from '../records/transact.js';
 import type { Activation } from './activation.js';
 import type { LogCount } from './log-count.js';
 import type { LogNames } from './log-names.js';
@@ -170,10 +171,12 @@ export class Creation {
     if (all !== undefined) requireForkable(all.log);
     // An earlier release may have stored the source's type without a check.
     if (stream.contentType !== stored.log.stream?.contentType) requireType(stream.contentType);
-    return {
+    const forking: Part = {
       conditions: [{ key: keys.log(source), modRevision: stored.revision }],
       operations: [putLog(stored.log), { kind: 'put', key: keys.fork(source, id), value: Buffer.alloc(0) }],
     };
+    // The record is written, so that a concurrent change of all partitions sees the fork.
+    return all === undefined ? forking : joined([forking, recordChange(all, all)]);
   }
 }
 

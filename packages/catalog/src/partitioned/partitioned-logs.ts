@@ -21,6 +21,7 @@ import {
   isUndeletable,
   isUsable,
   partitionedPrefixes,
+  publishedOf,
   readPartitioned,
   recordChange,
   type StoredPartitioned,
@@ -65,7 +66,7 @@ export class PartitionedLogs implements PartitionedCatalog {
     { isCurrent = false, hasDeleted = false }: Parameters<PartitionedCatalog['find']>[1] = {},
   ): Promise<PartitionedLog | undefined> {
     const stored = await findPartitioned(this.#with.store, name, { isCurrent });
-    if (stored !== undefined && isUsable(stored)) return stored.log;
+    if (stored !== undefined && isUsable(stored)) return publishedOf(stored);
     if (!hasDeleted) return undefined;
     let last: PartitionedLog | undefined;
     for await (const { log } of this.#indexed({ prefix: `${partitionedPrefixes.deleted}${name} `, ...ownCopy })) {
@@ -79,7 +80,7 @@ export class PartitionedLogs implements PartitionedCatalog {
     { isCurrent = false }: { readonly isCurrent?: boolean } = {},
   ): Promise<PartitionedLog | undefined> {
     const stored = await readPartitioned(this.#with.store, id, { isCurrent });
-    return stored !== undefined && isUsable(stored) ? stored.log : undefined;
+    return stored !== undefined && isUsable(stored) ? publishedOf(stored) : undefined;
   }
 
   /** Completes an open task first, so that the caller never sees half of a change. */
@@ -110,7 +111,7 @@ export class PartitionedLogs implements PartitionedCatalog {
     const { prefix = '', after = '', isDeleted = false } = options;
     const index = isDeleted ? partitionedPrefixes.deleted : partitionedPrefixes.names;
     for await (const stored of this.#indexed({ prefix: `${index}${prefix}`, after: `${index}${after}` })) {
-      if (isDeleted ? isUndeletable(stored) : isUsable(stored)) yield stored.log;
+      if (isDeleted ? isUndeletable(stored) : isUsable(stored)) yield publishedOf(stored);
     }
   }
 

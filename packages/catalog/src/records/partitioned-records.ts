@@ -183,6 +183,11 @@ export function targetOf(log: PartitionedLog, { count }: Pick<Task, 'count'>): P
   return count === undefined ? log : { ...log, count, earlierCounts: countsOf(log) };
 }
 
+/** The log as clients see it. It has a new count once those partitions exist, before keys move. */
+export function publishedOf({ log, task }: PartitionedRecord): PartitionedLog {
+  return task?.count !== undefined && log.count + task.next >= task.count ? targetOf(log, task) : log;
+}
+
 /** The partition that a task does next. New ones come first, so that each moved key has one. */
 export function partitionAt(log: PartitionedLog, { next, count }: Pick<Task, 'next' | 'count'>): number {
   return count === undefined ? next : (log.count + next) % count;

@@ -293,3 +293,29 @@ test('creates nothing during an upgrade for a caller that refuses ordinary logs'
     await expect(opened).rejects.toMatchObject({ code: 'needs-upgrade' });
     expect(await catalog.revision()).toBe(revision);
   }));
+
+test('shows a new count when all its partitions exist, and before a key can move', () =>
+  run(async (catalog, system) => {
+    const id = await create(catalog, 32);
+    const seen: unknown[] = [];
+    const look = async () => {
+      const [first, last] = await Promise.all(['orders/0', 'orders/63'].map((name) => catalog.find(name)));
+      seen.push([(await catalog.partitioned.find('orders'))?.count, last !== undefined, first?.log.partition?.count]);
+    };
+    await interrupted(system, look).partitioned.grow(id, { count: 64 });
+    expect(seen.slice(2)).toEqual([
+      [32, false, 32],
+      [64, true, 32],
+      [64, true, 64],
+    ]);
+  }));
+
+test('refuses compaction if a partition gets a fork after the check', () =>
+  run(async (catalog, system) => {
+    const id = await create(catalog, many);
+    const fork = { source: (await catalog.find('orders/0'))!.log.id, offset: 0, asked: { offset: 0, subOffset: 0 } };
+    const racing = interrupted(system, (at) => at === 0 && catalog.openStream('copy', { contentType, fork }));
+    await expect(racing.partitioned.change(id, { compaction: {} }, { enablesCompaction: true })).rejects.toThrow(
+      'forks',
+    );
+  }));
