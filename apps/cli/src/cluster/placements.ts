@@ -1,14 +1,7 @@
 import { once } from 'node:events';
 import { ApiError, manyLogsV1 } from '@commitlog/api';
+import type { Placement } from '../presentation/log-descriptions.js';
 import type { Admin } from './admin.js';
-
-/** Where a partition is. */
-export interface Placement {
-  /** Empty before the first append. */
-  readonly servers: readonly string[];
-  /** `null` unless a server that stores the partition names one. */
-  readonly leader: string | null;
-}
 
 /** How long a description waits for a server that does not respond. */
 const timeoutMs = 2000;

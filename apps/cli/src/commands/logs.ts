@@ -164,10 +164,10 @@ Examples:
     .action((name: string, options: ConnectionOptions) =>
       withRequests(options, invocation, async ({ logs }) => {
         const log = await logs.describe(name);
-        const parts = await compactedPartsOf(log, logs);
         const { servers, missing } = log;
         const placements = log.logs && (await withAdmin(options, invocation, (admin) => placementsOf(name, admin)));
         const placed = ({ partition }: LogDescription) => ({ leader: null, ...placements?.[partition!.index] });
+        const parts = await compactedPartsOf(log, logs, (part) => placed(part).leader !== null);
         const shownPart = (part: LogDescription, at: number): object => ({
           ...shown(part),
           ...placed(part),
@@ -269,9 +269,21 @@ Examples:
 }
 
 /** A compacted log, or its partitions, with what their leaders say about compaction. */
-async function compactedPartsOf(log: LogDetails, logs: Logs): Promise<readonly CompactionOfLog[]> {
+async function compactedPartsOf(
+  log: LogDetails,
+  logs: Logs,
+  hasLeader: (partition: LogDescription) => boolean,
+): Promise<readonly CompactionOfLog[]> {
   if (log.compaction === undefined) return [];
-  return log.logs === undefined ? [log] : await mapAtOnce(log.logs, askedMax, ({ name }) => logs.describe(name));
+  if (log.logs === undefined) return [log];
+  let hasWaited = false;
+  return await mapAtOnce(log.logs, askedMax, async (partition): Promise<CompactionOfLog> => {
+    // Each partition without a leader would take another second.
+    if (hasWaited && !hasLeader(partition)) return partition;
+    const details = await logs.describe(partition.name);
+    hasWaited ||= details.compactionStatus === undefined;
+    return details;
+  });
 }
 
 function statusOf(log: CompactionOfLog | undefined): object | undefined {

@@ -1,10 +1,17 @@
 import { partitionName } from '@commitlog/api';
 import type { LogDescription, LogDetails } from '@commitlog/client';
-import type { Placement } from '../cluster/placements.js';
 import { type CompactionOfLog, compactionFacts } from './compaction.js';
 import { facts } from './facts.js';
 import { age, count, moment, size, some } from './quantity.js';
 import { numeric, table } from './table.js';
+
+/** Where a partition is. */
+export interface Placement {
+  /** Empty before the first append. */
+  readonly servers: readonly string[];
+  /** `null` unless a server that stores the partition names one. */
+  readonly leader: string | null;
+}
 
 type Facts = Parameters<typeof facts>[0];
 
