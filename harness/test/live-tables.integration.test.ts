@@ -156,9 +156,9 @@ describe('a lookup', () => {
   });
 
   it('finds the newest record of a key that has returned to an earlier partition', async () => {
-    const key = [...'abcdefghijklmnop'].find(
-      (each) => `${homesOf(each, { earlierCounts: [1, 2], count: 3, hash: 'crc32' })}` === '0,1,0',
-    )!;
+    const key = 'abcdefghijklmnop'
+      .split('')
+      .find((each) => `${homesOf(each, { earlierCounts: [1, 2], count: 3, hash: 'crc32' })}` === '0,1,0')!;
     for (const count of [1, 2]) {
       await (await client.partitioned('uneven', count)).append(bytes(`${count}`), { key });
       await client.logs.change('uneven', { partitions: count + 1, unordered: true });

@@ -204,7 +204,7 @@ describe('versions and refusals', () => {
     ['at most 16777216 bytes', hex('ffffffff')],
     ['uses TLS', hex('16030102')],
     ['more bytes', hex('00000000')],
-    ['key 37', framed(hex('0025000000000000'))],
+    ['key 38', framed(hex('0026000000000000'))],
     ['version 10 of Produce', request('Produce', 10)],
   ])('closes before the next request: %s', async (reason, frame) => {
     expect(await new Peer().send(frame, produce(1))).toMatchObject({

@@ -37,7 +37,7 @@ interface OpenProducer {
   baseSequence: number;
 }
 
-const keys = [...'abcdefgh'];
+const keys = 'abcdefgh'.split('');
 const settings = { timeoutMs: 1000 };
 
 /** Appends one record after the other to the partitions of their keys. All producers share keys. */

@@ -2,7 +2,6 @@ import { ApiError, type CallContext, logV1, requireInteger, requireOffset, toSta
 import type { Features } from '@commitlog/api/peer';
 import { type Appended, type AppendOptions, type ReadOptions, type Slice, withAddress } from '@commitlog/broker';
 import type { RecordSession } from '@commitlog/broker/internal';
-import type { LogPartition } from '@commitlog/catalog';
 import { batchBytesMaxDefault } from '@commitlog/record';
 import { producerBatchesMax } from '@commitlog/replicated-log';
 import { bufferOf } from '@commitlog/runtime';
@@ -67,7 +66,7 @@ export async function answerOpenProducer(
   }
 }
 
-export function growthOf(place: Pick<LogPartition, 'earlierCounts' | 'generationEnds'> = {}): logV1.Growth | undefined {
+export function growthOf(place: Partial<Record<keyof logV1.Growth, readonly number[]>> = {}): logV1.Growth | undefined {
   const { earlierCounts, generationEnds = [] } = place;
   return earlierCounts && { earlierCounts: [...earlierCounts], generationEnds: generationEnds.map(BigInt) };
 }

@@ -76,7 +76,7 @@ it('adds partitions after a question, while produce and consume run', async () =
   ] as const) {
     expect(await run(`log change wide ${flags}`)).toMatchObject({ status: 2, err: expect.stringMatching(problem) });
   }
-  const keys = [...'12345678'];
+  const keys = '12345678'.split('');
   const lines = Buffer.from(keys.map((key) => `{"id":${key}}\n`).join(''));
   const followed = jsonOf('consume --log wide --follow --limit 16');
   async function* input() {
@@ -184,7 +184,7 @@ it('keeps a partitioned log through backup and restore, and selects it by name',
 it('restores a log that has grown during its backup', async () => {
   const { dir } = await scratch();
   const first = await startedAt(join(dir, 'data'), { bootstrap: true });
-  const keys = [...'12345678'];
+  const keys = '12345678'.split('');
   const append = async ({ client }: typeof first, value: string) =>
     (await client.partitioned('orders', 1)).appendBatch(keys.map((key) => ({ key, value })));
   await append(first, 'before');
