@@ -6,17 +6,14 @@ import type { Append, AppendResult, Partitions } from './stream-store.js';
 /** A key rarely moves more than once during a request. */
 const movesMax = 4;
 
-/**
- * Appends to the partition of a key, also if the key moves meanwhile. A request with a producer
- * first visits the key's former partitions: only they know whether it is a retry, or the next one.
- */
+/** Appends to the partition of a key, also if the key moves meanwhile. */
 export async function appendByKey(
   given: Append,
   { former, partition }: { readonly former: readonly string[]; readonly partition: string },
   appendTo: (partition: string, append: Append) => Promise<AppendResult>,
 ): Promise<AppendResult> {
   let append = routedAppend(given, partition);
-  const way = [...(append.producer === undefined ? [] : former), partition];
+  const way = wayOf(append, former, partition);
   for (let expected = 0, moves = 0; ; ) {
     try {
       const result = await appendTo(way.shift()!, append);
@@ -34,6 +31,14 @@ export async function appendByKey(
       moves += 1;
     }
   }
+}
+
+/** Only a key's former partitions know whether a producer's first request after a move is new. */
+function wayOf({ producer }: Append, former: readonly string[], partition: string): string[] {
+  if (producer === undefined || former.length === 0) return [partition];
+  // A partition takes sequence 0 from any producer. After the key's return, its sequence is old.
+  const mayDecideAlone = producer.sequence > 0 && !former.includes(partition);
+  return [...(mayDecideAlone ? [partition] : []), ...former.filter((each) => each !== partition), partition];
 }
 
 /**

@@ -118,6 +118,9 @@ it('continues the producer of a POST in the next partitions of its key', async (
   }
   expect(await post(3, 1, duringGrowth())).toBe('200 clicks/3');
   expect(await outOf('consume --log clicks')).toBe('0\n1\n2\n3\n');
+  // The key returns to a partition that expects sequence 3.
+  await outOf('log change clicks --partitions 11 --unordered --yes');
+  expect([await post(3), await post(4), await post(5)]).toEqual(['204 clicks/3', '200 clicks/1', '200 clicks/1']);
 });
 
 it('routes a POST by its key, with a producer for each key', async () => {
