@@ -43,8 +43,21 @@ export class RestoredPartitions {
       .flatMap((operation) => (operation.kind === 'put' ? [[operation.key, operation.value] as const] : []));
   }
 
-  /** A partition without a source stays missing: an empty one would hide the loss. */
   warnings(entries: readonly CatalogEntry[]): readonly string[] {
+    return [...this.#missing(entries), ...this.#shortened()];
+  }
+
+  /** Elsewhere, a short copy lacks only the newest records of its keys. */
+  #shortened(): readonly string[] {
+    return [...this.#partitions.values()].flatMap(({ name, generationEnds, nextOffset }) => {
+      const end = generationEnds.at(-1) ?? 0;
+      if (nextOffset >= end) return [];
+      return `"${name}" lacks the offsets ${nextOffset} to ${end - 1}, from before its log grew. Keys that have moved keep their later records, so they may have gaps, which a transform does not fill`;
+    });
+  }
+
+  /** A partition without a source stays missing: an empty one would hide the loss. */
+  #missing(entries: readonly CatalogEntry[]): readonly string[] {
     const restored = new Set(entries.map(({ log }) => log.name));
     return [...this.#byName.values()].flatMap(({ name, count }) => {
       const names = Array.from({ length: count }, (_, index) => partitionName(name, index));

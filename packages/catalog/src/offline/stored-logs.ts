@@ -40,7 +40,7 @@ export function settled(stored: readonly CatalogLog[], records: readonly Partiti
   for (const record of records.filter(({ task }) => !task?.isTentative)) {
     const { deletedMs, ...live } = record.log;
     if (deletedMs === undefined || record.task?.kind === 'undelete')
-      partitioned.set(live.id, targetOf(live, record.task ?? {}));
+      partitioned.set(live.id, record.task?.next ? targetOf(live, record.task) : live);
     for (const log of remainingChanges(record, stored)) logs.set(log.id, log);
   }
   return { logs, partitioned };
@@ -63,12 +63,16 @@ function remainingChanges({ log: whole, task }: PartitionedRecord, logs: readonl
       return members.map((log) => ({ ...log, settings: { ...log.settings, ...changed } }));
     }
     case 'grow': {
+      // No client has seen it yet, so it can be dropped.
+      if (task.next === 0) return [];
       const all = targetOf(whole, task);
       const own = logs.filter(({ partition }) => partition?.of === all.id);
+      // Groups read a partition from its start only if it is newer than they are.
+      const createdMs = Math.max(...own.map((log) => log.createdMs));
       const missing = Array.from({ length: all.count }, (_, index) => index).slice(whole.count + task.next);
       return [
         ...own.map((log) => ({ ...log, partition: placeIn(all, log.partition!.index, log.partition) })),
-        ...missing.map((index) => emptyPartition(all, index)),
+        ...missing.map((index) => emptyPartition({ ...all, createdMs }, index)),
       ];
     }
     case 'delete':
