@@ -211,8 +211,11 @@ export class CursorReading<T> implements Reading<T> {
         },
       },
     );
-    // The cluster assigns no log in both cases.
-    await this.#waitUntil(() => this.#place !== undefined, `another reader has it, or there is no log "${log}"`);
+    // The cluster assigns no log in these cases.
+    await this.#waitUntil(
+      () => this.#place !== undefined,
+      `another reader has it, or there is no log "${log}", or it waits for a former partition of its keys`,
+    );
   }
 
   /**

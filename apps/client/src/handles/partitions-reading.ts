@@ -169,9 +169,11 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
   async #begin(): Promise<boolean> {
     const { watch } = this.#with;
     const { signal } = this.#stop;
-    const { follow, confirmsEnd } = this.#init;
+    const { follow, isFromEnd, confirmsEnd } = this.#init;
     // Without its fence, a partition could end before the last records of a key that moves.
     const isAnswered = await watch.tryRefresh({ signal, awaitsFences: !follow });
+    // A partition that is found later counts as new, and would be read from its start.
+    if (!isAnswered && follow && isFromEnd && confirmsEnd) await watch.refresh();
     this.#addPartitions(false);
     const following = { signal, isWaiting: () => this.#order.isWaiting, onChange: () => this.#addPartitions(true) };
     if (follow) watch.follow(following).catch(this.#fail);
