@@ -301,7 +301,7 @@ export interface PartitionedCatalog {
   ): Promise<PartitionedLog>;
   change(id: string, settings: Partial<LogSettings>, options?: ChangeOptions): Promise<PartitionedLog>;
   /** Adds partitions, unless the log has this count already. Does not wait for the fences. */
-  grow(id: string, wanted: WantedGrowth, options?: Cancellation): Promise<PartitionedLog>;
+  grow?(id: string, wanted: WantedGrowth, options?: Cancellation): Promise<PartitionedLog>;
   delete(id: string, options?: ChangeOptions): Promise<PartitionedLog & Pick<DeletedLog, 'isSealPending'>>;
   undelete(id: string, as?: string, options?: NameOptions): Promise<PartitionedLog>;
   purge(id: string, options?: Cancellation): Promise<PartitionedLog>;
