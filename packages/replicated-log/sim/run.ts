@@ -116,24 +116,27 @@ class LogRun {
   async #readEverything(): Promise<void> {
     const world = this.#world;
     let done = 0;
-    for (const { node, served: log } of this.#members) {
+    for (const member of this.#members) {
+      const { node } = member;
       const read = async (): Promise<void> => {
-        for (let isWhole = false; !isWhole; ) {
+        for (; ; await world.wait(200)) {
+          const { served: log } = member;
+          if (log === undefined) continue;
           try {
-            for await (const { bytes } of log!.read({ from: 'start' })) this.history.read(node, bytes);
-            isWhole = true;
+            for await (const { bytes } of log.read({ from: 'start' })) this.history.read(node, bytes);
+            this.#trimmer.requireStart(node, log.firstOffset);
+            this.history.trimmedTo = Math.max(this.history.trimmedTo, log.firstOffset);
+            break;
           } catch (error) {
-            if ((error as { code?: string }).code !== 'damaged') throw error;
-            await world.wait(200);
+            // A repair may be the first write after a failed sync. The cluster checks that cause.
+            if (!['damaged', 'failed'].includes((error as { code: string }).code)) throw error;
           }
         }
-        this.#trimmer.requireStart(node, log!.firstOffset);
-        this.history.trimmedTo = Math.max(this.history.trimmedTo, log!.firstOffset);
         done += 1;
       };
       read().catch((error: unknown) => world.violated('all can be read', `${node}: ${String((error as Error).stack)}`));
     }
-    if (!(await world.until(() => done === this.#members.length, 30_000))) {
+    if (!(await this.#cluster.until(() => done === this.#members.length, 30_000))) {
       throw new Violation('holes are mended', `some cannot be read: ${this.#cluster.describe()}`);
     }
     this.history.requireAll();
