@@ -55,9 +55,19 @@ describe.each(pages)('$name', ({ page }) => {
     for (const words of ours) {
       const path = words.slice(
         0,
-        ['backup', 'completion', 'demo', 'dev', 'errors', 'produce', 'restore', 'consume', 'tail', 'timeline'].includes(
-          words[0]!,
-        )
+        [
+          'backup',
+          'completion',
+          'demo',
+          'dev',
+          'errors',
+          'get',
+          'produce',
+          'restore',
+          'consume',
+          'tail',
+          'timeline',
+        ].includes(words[0]!)
           ? 1
           : 2,
       );

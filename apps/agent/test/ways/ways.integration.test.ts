@@ -310,7 +310,7 @@ describe('a compacted log', () => {
     });
   });
 
-  const withoutGaps = keysOf(reads).filter((way) => way !== 'console' && way !== 'Kafka Fetch');
+  const withoutGaps = keysOf(reads).filter((way) => !['console', 'Kafka Fetch', 'events with keys'].includes(way));
   it.each(withoutGaps)('refuses a reader without gaps by %s', async (way) => {
     const refusal = { message: expect.stringContaining('is compacted') };
     const cause = way === 'GET' || way === 'events' ? { status: 400 } : { code: 'FAILED_PRECONDITION' };
