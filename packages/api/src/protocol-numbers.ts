@@ -84,6 +84,8 @@ export const protocolNumbers = {
   laterCompaction: 15,
   /** Searches for the newest record of a key, which a node passes on. */
   keyLookups: 15,
+  /** Entries with which a log forgets idle producers. */
+  producerExpiry: 16,
 } as const;
 
 /** The protocol numbers that this release knows, both included. */
