@@ -38,8 +38,6 @@ export interface DeparturesComponents {
   readonly logger: Logger;
 }
 
-/** A log with more parts costs about as much memory as a group of its own. */
-const partsMax = 256;
 /** A partition is busy if it gets its share of `smallBytesMax` within this time. */
 const busyMs = 60_000;
 /** With more partitions, that share does not shrink further. */
@@ -160,8 +158,8 @@ export class Departures {
   }
 
   #mustMove(log: CatalogLog): boolean {
-    const { bytes = 0, parts = 0 } = this.#with.log.carriedSize(log.id) ?? {};
-    return !canShare(log) || bytes > this.#init.smallBytesMax || parts > partsMax || this.#isBusyPartition(log);
+    const { bytes = 0 } = this.#with.log.carriedSize(log.id) ?? {};
+    return !canShare(log) || bytes > this.#init.smallBytesMax || this.#isBusyPartition(log);
   }
 
   /**
