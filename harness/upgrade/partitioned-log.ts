@@ -16,28 +16,31 @@ export class PartitionedLog {
   readonly #new: Commitlog;
   /** Whether the old release stores only the partitions, as ordinary logs. */
   readonly #needsAdoption: boolean;
+  /** Whether the old release can add partitions. */
+  readonly #hasGrowth: boolean;
   /** Number of records with each key. */
   #count = 0;
 
-  private constructor(old: Commitlog, current: Commitlog, needsAdoption: boolean) {
+  private constructor(old: Commitlog, current: Commitlog, oldProtocol: number) {
     this.#old = old;
     this.#new = current;
-    this.#needsAdoption = needsAdoption;
+    this.#needsAdoption = oldProtocol < protocolNumbers.partitionedLogs;
+    this.#hasGrowth = oldProtocol >= protocolNumbers.growth;
   }
 
   /** Call this while all nodes run the release. */
   static async start(cluster: ProcessCluster, release: string): Promise<PartitionedLog> {
-    const needsAdoption = (await protocolOf(release)) < protocolNumbers.partitionedLogs;
     const old = await connectRelease(release, cluster);
-    const log = new PartitionedLog(old, await connectRelease(currentRelease, cluster), needsAdoption);
+    const log = new PartitionedLog(old, await connectRelease(currentRelease, cluster), await protocolOf(release));
     await log.work();
-    if (needsAdoption) await rejects(log.#new.partitioned(name), { code: 'UNSUPPORTED' });
+    if (log.#needsAdoption) await rejects(log.#new.partitioned(name), { code: 'UNSUPPORTED' });
     return log;
   }
 
   /** Both SDKs append. Call this while at least one node runs the release. */
   async work(): Promise<void> {
     for (const client of [this.#old, this.#new]) await this.#append(await client.partitioned(name, partitions));
+    if (this.#hasGrowth) return;
     if (!this.#needsAdoption) {
       return await rejects(this.#new.logs.change(name, { partitions: 2 * partitions }), { code: 'UNSUPPORTED' });
     }
@@ -67,7 +70,7 @@ export class PartitionedLog {
       deepStrictEqual(found.get(key), expected);
     }
 
-    await this.#grow(old, adopted);
+    if (!this.#hasGrowth) await this.#grow(old, adopted);
     await this.#new.partitioned('hashed', 2, { hash: 'murmur2' });
     const hashed = this.#old.partitioned('hashed', 2);
     await (this.#needsAdoption ? rejects(hashed, { code: 'LOG_EXISTS', message: /murmur2/ }) : hashed);
