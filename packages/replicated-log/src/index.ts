@@ -66,7 +66,8 @@ export type { ReadFrom, ReadOptions } from './read/reader.js';
 export { ReplicatedLog } from './replicated-log.js';
 export type { RetentionSettings } from './retention/retention.js';
 export type { LogDescription, TrimOptions } from './serving/administration.js';
-export type { CarriedLog, LogMoves } from './serving/carried-log.js';
+export type { CarriedLog } from './serving/carried-log.js';
+export type { LogMoves } from './serving/carried-replica.js';
 export type { CarriedSize } from './serving/carrier.js';
 export type {
   AppendOptions,

@@ -4,7 +4,7 @@ import type { Random } from '@commitlog/runtime';
 import type { AppendTurns } from './append/append-turns.js';
 import type { CompactionComponents, CompactionSettings } from './compaction/compactor.js';
 import type { RetentionSettings } from './retention/retention.js';
-import type { LogMoves } from './serving/carried-log.js';
+import type { LogMoves } from './serving/carried-replica.js';
 import type { LogStorageComponents, LogStorageSettings } from './storage/log-storage.js';
 import type { ScrubPace, ScrubProblem, ScrubSettings } from './storage/scrub.js';
 

@@ -1,64 +1,15 @@
-import { checkRetention, type Log, type RetentionPolicy, Watermark } from '@commitlog/log';
-import type { RaftGroup } from '@commitlog/raft';
-import type { Appender } from '../append/appender.js';
-import type { AppendedLog } from '../append/leadership.js';
-import { LogAppender } from '../append/log-appender.js';
-import { CarriedBatches } from '../carried/carried-batches.js';
+import { checkRetention, type RetentionPolicy } from '@commitlog/log';
 import type { CarriedLogState } from '../carried/carried-logs.js';
 import { type MovedLog, MoveSource } from '../carried/move-source.js';
 import type { CarriedStep } from '../entries/carried-batch.js';
 import { frozen, moved, notLeader, outcomeError, type ReplicatedLogError, removed } from '../errors.js';
 import { encodeRequest } from '../producers/log-request.js';
 import type { DataSlice } from '../read/data-slices.js';
-import { Reader, type ReadOptions } from '../read/reader.js';
+import type { ReadOptions } from '../read/reader.js';
 import { RetainedStart } from '../retention/retained-start.js';
-import { Administration, type LogDescription } from './administration.js';
+import type { LogDescription } from './administration.js';
+import { type CarriedLogComponents, CarriedReplica } from './carried-replica.js';
 import { ServedLog } from './served-log.js';
-
-/** Knows where logs are that leave a shared Raft group for one of their own. */
-export interface LogMoves {
-  /**
-   * Whether another group may have appended to a frozen log. The answer must include everything
-   * that happened before the call.
-   */
-  hasMoved(id: string): Promise<boolean>;
-  /** The member of the log's new group on this node, if there is one. */
-  successorOf(id: string): Promise<ServedLog | undefined>;
-}
-
-export interface CarriedLogComponents {
-  readonly carried: CarriedLogState;
-  /** Encodes the group's entry for a batch of this log. */
-  readonly entryOf: (batch: Buffer) => Buffer;
-  /** Encodes the group's entry for a step of this log out of the group. */
-  readonly entryFor: (step: CarriedStep) => Buffer;
-  /** Default: logs move nowhere. */
-  readonly moves?: LogMoves | undefined;
-  /** Returns the size of the largest batch that may be appended at present. */
-  readonly bytesMax: () => number;
-  readonly group: RaftGroup;
-  /** The log of the group. */
-  readonly groupLog: Pick<Log, 'slices'>;
-  /** The index of the last applied entry of the group. */
-  readonly applied: Watermark;
-  /** Appends to all logs of the group. */
-  readonly appender: Appender;
-  /** Requests known damaged entries from other members. */
-  readonly reportDamage: () => void;
-}
-
-/**
- * What this member has done or learned about a move. The stage that all members agree on is in
- * `CarriedLogState`.
- */
-type Move =
-  | { readonly stage: 'none' }
-  /** `freeze` waits for earlier appends. */
-  | { readonly stage: 'draining'; readonly frozen: Promise<void> }
-  /** This member has proposed to freeze the log, so no append may follow. */
-  | { readonly stage: 'freezing'; readonly frozen: Promise<void> }
-  /** Another group serves the log. `successor` is its member on this node, once that is known. */
-  | { readonly stage: 'moved'; readonly successor?: ServedLog };
 
 /**
  * A log that shares the Raft group of another one. It has its own offsets, producers and start.
@@ -69,61 +20,33 @@ type Move =
  */
 export class CarriedLog extends ServedLog {
   readonly #with: CarriedLogComponents;
-  readonly #log: CarriedBatches;
-  readonly #appended: AppendedLog;
-  readonly #appender: LogAppender;
-  readonly #reader: Reader;
-  readonly #committed: Watermark;
-  #move: Move = { stage: 'none' };
-  /** Number of removals that this member has proposed, except those that failed. */
-  #removals = 0;
-  #isEnded = false;
+  readonly #replica: CarriedReplica;
   /** Only for a log with limits. */
   #retained: RetainedStart | undefined;
 
-  constructor(components: CarriedLogComponents) {
-    const { carried, entryOf, bytesMax, group, groupLog, applied, reportDamage } = components;
-    const { state } = carried;
-    const log = new CarriedBatches({ carried, groupLog, applied, reportDamage });
-    const committed = new Watermark(state.applied.index);
-    const isFrozen = (): boolean => this.isFrozen || this.#move.stage === 'freezing' || this.hasMoved;
-    const isRemoved = (): boolean => this.#removals > 0 || this.#isEnded;
-    const hasLeft = (): boolean => this.#isEnded || this.isReleased;
-    const appended = { state, bytesMax, entryOf, isFrozen, isRemoved, hasLeft };
-    const appender = new LogAppender(components.appender, appended);
-    const ofState = {
-      read: () => this.#confirmHere(),
-      get appliedIndex() {
-        return state.applied.index;
-      },
-    };
-    const reader = new Reader({ log, state, group: ofState, committed, reportDamage });
-    const administration = new Administration({ log, state, group: ofState, appender, reportDamage });
-    super({ state, group, appender, reader, administration });
+  constructor(carried: CarriedLogState, components: CarriedLogComponents) {
+    const replica = new CarriedReplica(carried, components);
+    super(replica);
     this.#with = components;
-    this.#log = log;
-    this.#appended = appended;
-    this.#appender = appender;
-    this.#reader = reader;
-    this.#committed = committed;
+    this.#replica = replica;
     if (this.isReleased) this.leave();
   }
 
   /** Whether this member knows that nothing more is appended to the log in this group. */
   get isFrozen(): boolean {
-    return this.#with.carried.stage !== 'open';
+    return this.#replica.carried.stage !== 'open';
   }
 
   get isReleased(): boolean {
-    return this.#with.carried.stage === 'released';
+    return this.#replica.carried.stage === 'released';
   }
 
   override get hasMoved(): boolean {
-    return this.#move.stage === 'moved';
+    return this.#replica.hasMoved;
   }
 
   override get isMoving(): boolean {
-    return this.#move.stage !== 'none' || this.isFrozen;
+    return this.#replica.move !== undefined || this.isFrozen;
   }
 
   override get readMember(): ServedLog['member'] {
@@ -160,11 +83,15 @@ export class CarriedLog extends ServedLog {
     if (this.hasMoved) await (await this.#findSuccessor()).confirm();
   }
 
+  override changeMetadata(change: (current: string) => string): Promise<void> {
+    return this.#replica.changeMetadata(change);
+  }
+
   /** If the log moves, the read continues in its new group. */
   override async *read(options: ReadOptions): AsyncGenerator<DataSlice, void, undefined> {
     const { tellsBeginning = false, tellsClosing = false } = options;
     let rest = options;
-    const unfollow = options.follow === true ? this.#with.carried.newest.follow() : undefined;
+    const unfollow = options.follow === true ? this.#replica.carried.newest.follow() : undefined;
     try {
       // The beginning of a read from the end is needed to continue it.
       for await (const slice of super.read({ ...options, tellsBeginning: true })) {
@@ -210,10 +137,10 @@ export class CarriedLog extends ServedLog {
   async retain(policy: RetentionPolicy, nowMs: number, isCurrent?: () => Promise<boolean>): Promise<void> {
     checkRetention(policy, nowMs);
     if (this.isFrozen) return;
-    this.#retained ??= new RetainedStart({ log: this.#log, state: this.#with.carried.state });
+    this.#retained ??= new RetainedStart(this.#replica);
     const start = await this.#retained.find(policy, nowMs);
     if (start === undefined) return;
-    if (isCurrent === undefined || ((await isCurrent()) && !this.isFrozen)) await this.#appender.trim(start);
+    if (isCurrent === undefined || ((await isCurrent()) && !this.isFrozen)) await this.#replica.appender.trim(start);
   }
 
   /**
@@ -226,13 +153,13 @@ export class CarriedLog extends ServedLog {
     await super.confirm().catch((error: unknown) => {
       if (!this.hasMoved) throw error;
     });
-    if (this.#with.carried.isNew && !this.isFrozen) return;
+    if (this.#replica.carried.isNew && !this.isFrozen) return;
     // No record may follow the removal, also on another leader: a closed log accepts none.
     // A log that is removed already refuses the closing, if a snapshot has replaced the first one.
-    if (!this.isFrozen && !this.#isEnded) await this.appendRequest(encodeRequest({ close: true }));
-    this.#removals += 1;
+    if (!this.isFrozen && !this.#replica.isEnded) await this.appendRequest(encodeRequest({ close: true }));
+    this.#replica.removals += 1;
     await this.#commit('removal').catch((error: unknown) => {
-      this.#removals -= 1;
+      this.#replica.removals -= 1;
       throw error;
     });
   }
@@ -245,8 +172,8 @@ export class CarriedLog extends ServedLog {
    */
   async freeze(): Promise<void> {
     if (this.isFrozen) return;
-    if (this.#move.stage === 'none') this.#move = { stage: 'draining', frozen: this.#freeze() };
-    if (this.#move.stage !== 'moved') await this.#move.frozen;
+    this.#replica.move ??= { stage: 'draining', frozen: this.#freeze() };
+    if (this.#replica.move.stage !== 'moved') await this.#replica.move.frozen;
     // The group continues from a member that has missed the freezing.
     else if (this.#with.group.isLeader) await this.#commit('freezing');
   }
@@ -258,8 +185,8 @@ export class CarriedLog extends ServedLog {
    * @throws LogError if a batch cannot be read; the signal's reason
    */
   prepareMove(signal: AbortSignal): Promise<MovedLog> {
-    const { carried, group } = this.#with;
-    return MoveSource.prepare({ carried, group, log: this.#log, signal });
+    const { carried, group, log } = this.#replica;
+    return MoveSource.prepare({ carried, group, log, signal });
   }
 
   /**
@@ -283,73 +210,56 @@ export class CarriedLog extends ServedLog {
 
   /** The log is in its new group now. Its readers continue there. */
   leave(): void {
-    if (!this.hasMoved) this.#move = { stage: 'moved' };
-    this.#reader.end(moved());
+    this.#replica.leave();
   }
 
   /** Whether this object serves the state. A log that is created again has another state. */
   serves(carried: CarriedLogState): boolean {
-    return this.#with.carried === carried;
+    return this.#replica.carried === carried;
   }
 
   /** Called when batches of this log were applied. */
   onApplied(): void {
-    const { appender, carried } = this.#with;
-    appender.onApplied(this.#appended);
-    this.#committed.set(carried.state.applied.index);
-    if (!this.isReleased) return;
-    this.leave();
-    appender.forget(this.#appended);
+    this.#replica.onApplied();
   }
 
   /** The log was removed, or its group has ended. Waiting and future reads fail with the error. */
   end(error: ReplicatedLogError): void {
-    this.#isEnded = true;
-    this.#log.end(error);
-    this.#reader.end(error);
-    this.#with.appender.forget(this.#appended);
+    this.#replica.end(error);
   }
 
   get #successor(): ServedLog | undefined {
-    return this.#move.stage === 'moved' ? this.#move.successor : undefined;
+    const { move } = this.#replica;
+    return move?.stage === 'moved' ? move.successor : undefined;
   }
 
   async #freeze(): Promise<void> {
     try {
       // Appends that wait for their turn come first. Callers that see `isMoving` add no more.
       await this.changeMetadata((current) => current);
-      if (this.#move.stage === 'draining') this.#move = { ...this.#move, stage: 'freezing' };
+      const { move } = this.#replica;
+      if (move?.stage === 'draining') this.#replica.move = { ...move, stage: 'freezing' };
       await this.#commit('freezing');
     } catch (error) {
-      if (!this.hasMoved) this.#move = { stage: 'none' };
+      if (!this.hasMoved) this.#replica.move = undefined;
       throw error;
     }
   }
 
   async #commit(step: CarriedStep): Promise<void> {
-    const { group, entryFor } = this.#with;
+    const { group, format } = this.#with;
     // Any other step would create the log again. Raft refuses the proposal if the group has ended.
-    const isRemoved = this.#appended.isRemoved?.() === true && group.state === 'running';
+    const isRemoved = this.#replica.isRemoved() && group.state === 'running';
     if (isRemoved && step !== 'removal') throw removed(this.endOffset);
-    const outcome = await group.propose(entryFor(step));
+    const outcome = await group.propose(format.carry({ kind: step, log: this.#replica.carried.id }));
     if (outcome.kind !== 'committed') throw outcomeError(outcome);
-  }
-
-  /** Waits until this member has everything that was appended to the log, in any group. */
-  async #confirmHere(): Promise<number> {
-    const { group, moves, carried } = this.#with;
-    const index = this.hasMoved ? 0 : await group.read();
-    if (!this.hasMoved && this.isFrozen && (await moves?.hasMoved(carried.id)) === true) this.leave();
-    if (this.hasMoved) throw moved();
-    return index;
   }
 
   /** @throws ReplicatedLogError `unconfirmed` if this node has no member of the new group */
   async #findSuccessor(): Promise<ServedLog> {
-    const { moves, carried } = this.#with;
-    const successor = await moves?.successorOf(carried.id).catch(() => undefined);
+    const successor = await this.#with.moves?.successorOf(this.#replica.carried.id).catch(() => undefined);
     if (successor === undefined) throw moved();
-    this.#move = { stage: 'moved', successor };
+    this.#replica.move = { stage: 'moved', successor };
     return successor;
   }
 }

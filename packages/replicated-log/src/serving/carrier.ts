@@ -1,13 +1,12 @@
 import type { RetentionPolicy } from '@commitlog/log';
 import type { CarriedLogs } from '../carried/carried-logs.js';
-import type { BatchFormat } from '../entries/batch-format.js';
 import { requireCarriedId } from '../entries/carried-batch.js';
 import { closed, type ReplicatedLogError } from '../errors.js';
-import { CarriedLog, type CarriedLogComponents } from './carried-log.js';
+import { CarriedLog } from './carried-log.js';
+import type { CarriedLogComponents } from './carried-replica.js';
 
-export interface CarrierComponents extends Omit<CarriedLogComponents, 'carried' | 'entryOf' | 'entryFor'> {
+export interface CarrierComponents extends CarriedLogComponents {
   readonly carried: CarriedLogs;
-  readonly format: BatchFormat;
   readonly onCarried: ((id: string) => void) | undefined;
 }
 
@@ -33,7 +32,7 @@ const parallelMax = 64;
 /** Serves the logs that share the Raft group of a member. */
 export class Carrier {
   readonly #with: CarrierComponents;
-  /** The logs that are in use. */
+  /** The logs that were asked for. Their users may still hold them. */
   readonly #logs: Map<string, CarriedLog> = new Map();
   #ended: ReplicatedLogError | undefined;
 
@@ -46,13 +45,7 @@ export class Carrier {
     let log = this.#logs.get(id);
     if (log === undefined) {
       requireCarriedId(id);
-      const { carried, format, onCarried: _, ...shared } = this.#with;
-      log = new CarriedLog({
-        ...shared,
-        carried: carried.of(id),
-        entryOf: (batch) => format.carry({ kind: 'append', log: id, batch }),
-        entryFor: (kind) => format.carry({ kind, log: id }),
-      });
+      log = new CarriedLog(this.#with.carried.of(id), this.#with);
       if (this.#ended !== undefined) log.end(this.#ended);
       this.#logs.set(id, log);
     }

@@ -116,7 +116,7 @@ export interface ServedLogComponents {
   readonly state: LogState;
   readonly group: RaftGroup;
   readonly appender: LogAppender;
-  readonly reader: Reader;
+  readonly reader: Pick<Reader, 'batches'>;
   readonly administration: Administration;
   /** Returns one while the log is compacted by key. */
   readonly compactor?: () => Compactor | undefined;
