@@ -2,6 +2,7 @@ import type { Entry, EntryType, RaftStorage, SnapshotMeta, StorageOperation, Sto
 import { headerBytes, records } from '@commitlog/record';
 import type { LogStorage } from '../src/index.js';
 import { decodeProducers, encodeProducers } from '../src/producers/producer-codec.js';
+import { ProducerTable } from '../src/producers/producer-table.js';
 import { ProducerWindow } from '../src/producers/producer-window.js';
 import { decodeState, encodeState, stateFrom } from '../src/state/derived-state.js';
 import { batchAt, controlBatchAt } from './entries.js';
@@ -83,7 +84,9 @@ export class PlainStorage implements RaftStorage {
   #stateWith({ index, term }: SnapshotMeta, plain: Uint8Array): Buffer {
     const start = { index, term, nextOffset: this.#nextOffset(index), appendTime: 0 };
     const subject = Buffer.from(plain).toString('base64');
-    const producers = encodeProducers([{ id: 1, epoch: 0, subject, name: '', batches: ProducerWindow.empty }]);
+    const producers = encodeProducers(
+      new ProducerTable(1, [{ id: 1, epoch: 0, subject, name: '', batches: ProducerWindow.empty }]),
+    );
     return encodeState({ ...stateFrom(start), producers });
   }
 

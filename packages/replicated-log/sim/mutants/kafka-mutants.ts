@@ -77,7 +77,7 @@ export const kafkaMutants: readonly Mutant[] = [
     'sequence-does-not-wrap',
     'the batch after the last sequence is taken for an old one',
     reign,
-    'if (known?.epoch === epoch) {',
+    'if (known?.epoch === producerEpochOf(batch)) {',
     'if (false) {',
   ),
   planted(

@@ -154,7 +154,7 @@ const uncompactedMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'replicated-log/src/state/log-state.ts',
-        find: 'this.#producers.opened(record.registration, this.#applied.index);',
+        find: 'this.#producers.opened(record.registration, after.index, after.appendTime);',
         replace: ';',
       },
     ],
@@ -215,7 +215,7 @@ const uncompactedMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'replicated-log/src/append/reign.ts',
-        find: 'this.#flight.remove(refused);\n    this.#table = undefined;',
+        find: 'this.#flight.remove(refused);\n    this.dropViews();',
         replace: 'this.#flight.remove(refused);',
       },
     ],
@@ -225,7 +225,7 @@ const uncompactedMutants: readonly Mutant[] = [
     trap: 'a batch whose predecessors are missing is appended',
     patches: [
       {
-        file: 'replicated-log/src/producers/producer-table.ts',
+        file: 'replicated-log/src/producers/producer.ts',
         find: 'if (sequence === expected)',
         replace: 'if (sequence >= expected)',
       },
@@ -236,7 +236,7 @@ const uncompactedMutants: readonly Mutant[] = [
     trap: 'of the batches of a producer only the next number is remembered',
     patches: [
       {
-        file: 'replicated-log/src/producers/producer-table.ts',
+        file: 'replicated-log/src/producers/producer.ts',
         find: 'if (of.sequence === sequence && of.count === count)',
         replace: 'if (false)',
       },
@@ -248,7 +248,7 @@ const uncompactedMutants: readonly Mutant[] = [
     isRare: true,
     patches: [
       {
-        file: 'replicated-log/src/producers/producer-table.ts',
+        file: 'replicated-log/src/producers/producer.ts',
         find: "if (epoch < producer.epoch) return { kind: 'fenced', epoch: producer.epoch };",
         replace: '',
       },

@@ -4,7 +4,7 @@ import { indexOf, plainLengthOf } from '@commitlog/record';
 import type { BatchFormat } from '../entries/batch-format.js';
 import { encodeMetadata, encodeRegistration, encodeTrim } from '../entries/control-batches.js';
 import { closed, frozen, metadataMismatch, notLeader, outcomeError, ReplicatedLogError, removed } from '../errors.js';
-import type { ProducerOwner, Registration } from '../producers/producer-table.js';
+import type { ProducerOwner, Registration } from '../producers/producer.js';
 import type { LogState } from '../state/log-state.js';
 import type { ChainLink } from './append-chain.js';
 import type { AppendTurns } from './append-turns.js';

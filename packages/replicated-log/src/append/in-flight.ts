@@ -10,8 +10,9 @@ import {
   termOf,
 } from '@commitlog/record';
 import { changeOf, type RequestChange } from '../producers/log-request.js';
-import type { ProducerTable, Registration } from '../producers/producer-table.js';
+import type { Registration } from '../producers/producer.js';
 import type { ProducerBatch } from '../producers/producer-window.js';
+import type { ProducerView } from './producer-view.js';
 
 /** The final position of a batch. */
 export interface BatchPosition {
@@ -107,10 +108,10 @@ export class InFlight {
     this.#reject(error);
   }
 
-  /** Adds it to a table that contains everything before it. */
-  applyTo(table: ProducerTable): void {
-    if (this.registration !== undefined) table.opened(this.registration, this.#index);
-    else if (this.key !== undefined) table.appended(this.#producer.id, this.#producer.epoch, this.#producerBatch);
+  /** Adds it to a view that contains everything before it. */
+  applyTo(view: ProducerView): void {
+    if (this.registration !== undefined) view.opened(this.registration, this.#index);
+    else if (this.key !== undefined) view.appended(this.#producer.id, this.#producer.epoch, this.#producerBatch);
   }
 
   get #producerBatch(): ProducerBatch {
@@ -122,6 +123,10 @@ export class InFlight {
 export class Flight {
   readonly #items: InFlight[] = [];
   readonly #byKey: Map<string, InFlight> = new Map();
+
+  get size(): number {
+    return this.#items.length;
+  }
 
   get last(): InFlight | undefined {
     return this.#items.at(-1);

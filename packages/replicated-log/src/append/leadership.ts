@@ -37,7 +37,7 @@ export class Leadership {
     this.term = term;
   }
 
-  /** The view of one log. It begins with the first append to the log in this term. */
+  /** The view of one log. It lasts until the log has no proposals in flight. */
   reignOf(log: AppendedLog): Reign {
     let reign = this.#reigns.get(log);
     if (reign === undefined) {
@@ -50,7 +50,9 @@ export class Leadership {
 
   /** Handles newly applied entries of a log. */
   applied(log: AppendedLog): void {
-    this.#reigns.get(log)?.applied();
+    const reign = this.#reigns.get(log);
+    reign?.applied();
+    if (reign?.isIdle === true) this.#reigns.delete(log);
   }
 
   /** A log has left the group. */
@@ -60,6 +62,6 @@ export class Leadership {
 
   /** Frees memory that the next append can derive again. */
   rest(): void {
-    for (const reign of this.#reigns.values()) reign.rest();
+    for (const [log, { isIdle }] of this.#reigns) if (isIdle) this.#reigns.delete(log);
   }
 }

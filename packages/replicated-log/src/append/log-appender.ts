@@ -1,5 +1,5 @@
 import type { LogPosition } from '@commitlog/log';
-import type { ProducerOwner } from '../producers/producer-table.js';
+import type { ProducerOwner } from '../producers/producer.js';
 import type { Appended, Appender, DataToAppend } from './appender.js';
 import type { AppendedLog } from './leadership.js';
 import type { Opening } from './reign.js';

@@ -13,12 +13,24 @@ import {
 import { positionAfter } from '../entries/entries.js';
 import { ReplicatedLogError } from '../errors.js';
 import { changeOf } from '../producers/log-request.js';
-import type { ProducerOwner, ProducerTable, Registration, Verdict } from '../producers/producer-table.js';
-import { batchesMax } from '../producers/producer-window.js';
+import {
+  openingOf,
+  type Producer,
+  type ProducerOwner,
+  producerOf,
+  type Registration,
+  type Verdict,
+  verdictOf,
+} from '../producers/producer.js';
+import { batchesMax, ProducerWindow } from '../producers/producer-window.js';
 import type { RequestTable, RequestVerdict } from '../producers/request-table.js';
 import { isSelfChosen, widenedSequence } from '../producers/self-registration.js';
 import type { LogState } from '../state/log-state.js';
 import { type BatchPosition, Flight, type InFlight } from './in-flight.js';
+import { ProducerView } from './producer-view.js';
+
+/** Building the views visits the whole flight, so they last while it is replaced this often. */
+const viewTurnover = 8;
 
 /** What a caller says about a batch of records. */
 export interface BatchTerms {
@@ -67,8 +79,8 @@ export interface Opening {
 /**
  * A leader's view of its log up to the very end, including uncommitted batches: the next offset,
  * and the state of each producer. It begins once everything that the leader found in its log is
- * committed and applied, so that only its own proposals are uncommitted. It ends with the
- * leadership.
+ * committed and applied, so that only its own proposals are uncommitted. It is needed only while
+ * some of them are in flight.
  */
 export class Reign {
   readonly term: Term;
@@ -79,12 +91,13 @@ export class Reign {
   #placed: LogPosition;
   /** The latest known append time. */
   #appendTime: number;
-  /** Includes all proposals. It is rebuilt after a proposal was refused. */
-  #table: ProducerTable | undefined;
-  /** Includes all proposals, once there was a request among them. */
-  #requests: RequestTable | undefined;
+  /** The views include all proposals. They are built on use, from the state and the flight. */
+  #producerView: ProducerView | undefined;
+  #requestView: RequestTable | undefined;
+  /** Number of proposals that were applied since the views were dropped. */
+  #appliedCount = 0;
 
-  /** @param state the state at the start of the leadership, without any of its proposals */
+  /** @param state has every batch that was proposed for the log so far */
   constructor(term: Term, state: LogState) {
     this.term = term;
     this.#state = state;
@@ -93,11 +106,26 @@ export class Reign {
     this.#appendTime = state.applied.appendTime;
   }
 
+  /** Whether no proposal is in flight, so that the state of the log says the same. */
+  get isIdle(): boolean {
+    return this.#flight.size === 0;
+  }
+
+  /** The producer of a batch after all proposals, if it is known. */
+  senderOf(batch: Buffer): Producer | undefined {
+    return this.#producers.get(producerIdOf(batch));
+  }
+
+  /** The producer that has an owner's name after all proposals. */
+  holderOf(owner: ProducerOwner): Producer | undefined {
+    return this.#producers.named(owner);
+  }
+
   /** Decides on an HTTP request that would follow all proposals. */
   judgeRequest(batch: Buffer): Judgement {
     const change = changeOf(batch);
     if (change === undefined) return { kind: 'refuse', error: misplaced('expected a batch from encodeRequest') };
-    const verdict = (this.#requests ?? this.#state.requests).judge(change, countOf(batch) > 0);
+    const verdict = this.#requests.judge(change, countOf(batch) > 0);
     if (verdict.outcome === 'next') return { kind: 'propose' };
     return { kind: 'refuse', error: new RequestRefusal(verdict), after: this.#tail };
   }
@@ -109,10 +137,10 @@ export class Reign {
     }
     const judgement =
       sequenceBits === undefined
-        ? this.#judgeProducer(batch, subject)
+        ? this.#judgeProducer(batch, subject, this.senderOf(batch))
         : this.#judgeSelfRegistering(batch, subject, sequenceBits, beginsAnywhere);
     if (judgement.kind !== 'propose') return judgement;
-    const { isClosed } = this.#requests ?? this.#state.requests;
+    const { isClosed } = this.#requests;
     if (isClosed) return { kind: 'refuse', error: logClosed(this.#nextOffset), after: this.#tail };
     if (expectedOffset === undefined || expectedOffset === this.#nextOffset) return judgement;
     const actual = this.#nextOffset;
@@ -124,7 +152,7 @@ export class Reign {
   /** Refuses to open a producer that its consumer group has opened in a later epoch. */
   judgeOpening(owner: ProducerOwner): Judgement {
     const { groupEpoch: actual } = owner;
-    const { groupEpoch: expected = 0 } = this.#producers.named(owner) ?? {};
+    const { groupEpoch: expected = 0 } = this.holderOf(owner) ?? {};
     if (actual === undefined || actual >= expected) return { kind: 'propose' };
     const message = `the consumer group has given this producer to another member in epoch ${expected}, and epoch ${actual} is over: stop`;
     const error = new ReplicatedLogError('fenced', message, { expected, actual });
@@ -133,17 +161,17 @@ export class Reign {
 
   /** The result of opening a producer after all proposals. */
   opening(owner: ProducerOwner, newId: () => number): Opening {
-    const { lastOffset } = this.#producers.named(owner)?.batches ?? {};
-    const registration = this.#producers.opening(owner);
-    return { registration: { ...registration, id: registration.id || newId() }, lastOffset };
+    const holder = this.holderOf(owner);
+    const registration = openingOf(owner, holder);
+    return {
+      registration: { ...registration, id: registration.id || newId() },
+      lastOffset: holder?.batches.lastOffset,
+    };
   }
 
   /** Adds a batch that will be proposed. The next one is judged as if it were in the log. */
   add(item: InFlight, batch: Buffer): void {
-    if (item.change !== undefined) {
-      this.#requests ??= this.#futureRequests();
-      this.#requests.apply(item.change);
-    }
+    if (item.change !== undefined) this.#requests.apply(item.change);
     // Without an id, it gets its index as one: see `proposed`.
     if (item.registration?.id) item.applyTo(this.#producers);
     this.#flight.add(item);
@@ -178,21 +206,24 @@ export class Reign {
     for (const { appendTime } of items) this.#appendTime = Math.max(this.#appendTime, appendTime);
     if (refused.size === 0) return;
     this.#flight.remove(refused);
-    this.#table = undefined;
-    this.#requests &&= this.#futureRequests();
+    this.dropViews();
     this.#nextOffset = this.#flight.last?.nextOffset ?? this.#state.applied.nextOffset;
   }
 
-  /** Frees the tables if no proposal is in flight: they are the same as those of the log then. */
-  rest(): void {
-    if (this.#flight.last !== undefined) return;
-    this.#table = undefined;
-    this.#requests = undefined;
+  /** Call this when the producers have changed in another way than by the proposals. */
+  dropViews(): void {
+    this.#producerView = undefined;
+    this.#requestView = undefined;
+    this.#appliedCount = 0;
   }
 
   /** Handles newly applied entries. */
   applied(): void {
+    const { size } = this.#flight;
     this.#flight.applied(this.#state.applied);
+    this.#appliedCount += size - this.#flight.size;
+    // Otherwise the views of a log that never rests would collect all of its producers.
+    if (this.#appliedCount > viewTurnover * this.#flight.size) this.dropViews();
   }
 
   /**
@@ -203,7 +234,8 @@ export class Reign {
     const [id, epoch, sequence] = [producerIdOf(batch), producerEpochOf(batch), baseSequenceOf(batch)];
     if (id === 0) return { kind: 'propose' };
     if (!isSelfChosen(id)) return { kind: 'refuse', error: foreignId(id) };
-    const known = this.#producers.get(id);
+    const registered = this.#producers.get(id);
+    const known = registered ?? this.#expired(id, subject);
     const isNew = known === undefined || (known.subject === subject && epoch > known.epoch);
     const isFirst = sequence === 0 || (beginsAnywhere && known === undefined);
     if (isNew && isFirst) return { kind: 'propose', registration: { id, epoch, subject, name: '' } };
@@ -211,20 +243,42 @@ export class Reign {
       const error = refusal({ id, epoch, sequence }, { kind: 'gap', expected: 0 });
       return { kind: 'refuse', error, after: this.#tail };
     }
-    // A registration may be committed without the batch that follows it.
-    const isUnused = known?.epoch === epoch && known.subject === subject && known.batches.lastOffset === undefined;
-    if (isUnused && beginsAnywhere) return { kind: 'propose' };
-    if (known?.epoch === epoch) {
-      setBaseSequence(batch, widenedSequence(sequence, sequenceBits, known.batches.nextSequence));
-    }
-    return this.#judgeProducer(batch, subject);
+    const judgement = this.#judgeContinuing(batch, known, { subject, sequenceBits, beginsAnywhere });
+    const isBack = judgement.kind === 'propose' && registered === undefined;
+    return isBack ? { kind: 'propose', registration: { id, epoch, subject, name: '' } } : judgement;
   }
 
-  #judgeProducer(batch: Buffer, subject: string): Judgement {
+  /** Decides on a batch of such a producer that does not begin an epoch. */
+  #judgeContinuing(
+    batch: Buffer,
+    known: Producer | undefined,
+    {
+      subject,
+      sequenceBits,
+      beginsAnywhere,
+    }: { readonly subject: string; readonly sequenceBits: number; readonly beginsAnywhere: boolean },
+  ): Judgement {
+    if (known?.epoch === producerEpochOf(batch)) {
+      const { size, nextSequence } = known.batches;
+      // A registration may be committed without the batch that follows it.
+      const isUnused = known.subject === subject && size === 0 && nextSequence === 0;
+      if (isUnused && beginsAnywhere) return { kind: 'propose' };
+      setBaseSequence(batch, widenedSequence(baseSequenceOf(batch), sequenceBits, nextSequence));
+    }
+    return this.#judgeProducer(batch, subject, known);
+  }
+
+  /** An expired Kafka producer. It has no batches, so a retry is refused as too old. */
+  #expired(id: number, subject: string): Producer | undefined {
+    const last = this.#state.producers.lastSequences.get(id);
+    return last && producerOf({ id, epoch: last.epoch, subject, name: '' }, ProducerWindow.before(last.nextSequence));
+  }
+
+  #judgeProducer(batch: Buffer, subject: string, producer: Producer | undefined): Judgement {
     const [id, epoch] = [producerIdOf(batch), producerEpochOf(batch)];
     if (id === 0) return { kind: 'propose' };
     const numbers = { sequence: baseSequenceOf(batch), count: countOf(batch) };
-    const verdict = this.#producers.judge({ id, subject, epoch }, numbers);
+    const verdict = verdictOf(producer, { subject, epoch }, numbers);
     if (verdict.kind === 'duplicate') {
       return {
         kind: 'answer',
@@ -235,7 +289,7 @@ export class Reign {
       const error = refusal({ id, epoch, sequence: numbers.sequence }, verdict);
       return { kind: 'refuse', error, after: this.#tail };
     }
-    const oldest = this.#producers.get(id)!.batches.oldestOfAll;
+    const oldest = producer?.batches.oldestOfAll;
     const oldestInFlight = oldest && this.#flight.find(id, epoch, oldest.sequence);
     if (oldestInFlight === undefined || oldestInFlight.isCommitted) return { kind: 'propose' };
     const message = `producer ${id} has ${batchesMax} batches in flight, and a retry of more would not be recognised: wait for one of them`;
@@ -256,18 +310,20 @@ export class Reign {
     return this.#flight.last?.outcome ?? Promise.resolve();
   }
 
-  #futureRequests(): RequestTable {
-    const requests = this.#state.requests.clone();
-    for (const { change } of this.#flight) if (change !== undefined) requests.apply(change);
-    return requests;
+  get #requests(): RequestTable {
+    if (this.#requestView === undefined) {
+      this.#requestView = this.#state.requests.view();
+      for (const { change } of this.#flight) if (change !== undefined) this.#requestView.apply(change);
+    }
+    return this.#requestView;
   }
 
-  get #producers(): ProducerTable {
-    if (this.#table === undefined) {
-      this.#table = this.#state.producers.clone();
-      for (const item of this.#flight) item.applyTo(this.#table);
+  get #producers(): ProducerView {
+    if (this.#producerView === undefined) {
+      this.#producerView = new ProducerView(this.#state.producers);
+      for (const item of this.#flight) item.applyTo(this.#producerView);
     }
-    return this.#table;
+    return this.#producerView;
   }
 }
 

@@ -7,7 +7,8 @@ import { CarriedLogs } from '../carried/carried-logs.js';
 import { encodeRegistration } from '../entries/control-batches.js';
 import { entryOf } from '../entries/entries.js';
 import { ReplicatedLogError } from '../errors.js';
-import { type ProducerOwner, randomOpenedId } from '../producers/producer-table.js';
+import { isShared } from '../producers/producer.js';
+import { randomOpenedId } from '../producers/producer-table.js';
 import { decodeState } from '../state/derived-state.js';
 import { LogState } from '../state/log-state.js';
 import { laterTerms } from '../storage/beginning.js';
@@ -125,17 +126,9 @@ function endsOf(carried: CarriedLogs): ReadonlyMap<string, LogPosition> {
 /**
  * Registrations that give each shared producer a new id. The lost entries may have raised its
  * epoch. Two programs could then get the same epoch, and a batch of one would be acknowledged as a
- * retry of the other's.
+ * retry of the other's. The other producers keep their ids, so that their retries are recognised.
  */
 function renewedProducers({ producers }: LogState, random: Random): readonly Buffer[] {
   const shared = [...producers].filter(isShared);
   return shared.map((producer) => encodeRegistration({ ...producer, id: randomOpenedId(random), epoch: 0 }));
-}
-
-/**
- * Whether several programs may open a producer. If a program names none, the SDK draws 32 hex
- * digits. Such a producer keeps its id, so that its retries are still recognised.
- */
-function isShared({ name, groupEpoch }: ProducerOwner): boolean {
-  return groupEpoch !== undefined || (name !== '' && !/^[0-9a-f]{32}$/.test(name));
 }

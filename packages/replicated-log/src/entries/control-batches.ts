@@ -1,19 +1,21 @@
 import { Buffer } from 'node:buffer';
 import type { LogPosition } from '@commitlog/log';
 import { batchTypes, encodeControlBatch, headerBytes, typeOf } from '@commitlog/record';
+import type { Expiry } from '../producers/expiry.js';
 import { changeOf, type RequestChange } from '../producers/log-request.js';
-import type { Registration } from '../producers/producer-table.js';
+import type { Registration } from '../producers/producer.js';
 import { type CarriedRecord, decodeCarried } from './carried-batch.js';
 import type { SwitchFields } from './switch-batch.js';
 
 /*
- * Control batches of the replicated log: registrations of producers, moves of the logical start,
- * metadata, and requests without records. They are encoded as JSON, because they are rare.
+ * Control batches of the replicated log: registrations and expiries of producers, moves of the
+ * logical start, metadata, and requests without records. They are rare, and so encoded as JSON.
  */
 
 /** The content of a control batch of this package. */
 export type ControlRecord =
   | { readonly kind: 'registration'; readonly registration: Registration }
+  | { readonly kind: 'expiry'; readonly expiry: Expiry }
   /**
    * Moves the log's logical start to this point, unless it is later already. `cutOffset` is inside
    * the next batch, whose earlier records are not served either.
@@ -30,8 +32,13 @@ export type ControlRecord =
   /** Ends a compaction by key. */
   | { readonly kind: 'switch'; readonly fields: SwitchFields };
 
-export function encodeRegistration({ id, epoch, subject, name, groupEpoch }: Registration): Buffer {
-  return encodeControlBatch(batchTypes.producer, Buffer.from(JSON.stringify({ id, epoch, subject, name, groupEpoch })));
+export function encodeRegistration({ id, epoch, subject, name, groupEpoch, isTemporary }: Registration): Buffer {
+  const body = JSON.stringify({ id, epoch, subject, name, groupEpoch, isTemporary });
+  return encodeControlBatch(batchTypes.producer, Buffer.from(body));
+}
+
+export function encodeExpiry(expiry: Expiry): Buffer {
+  return encodeControlBatch(batchTypes.producer, Buffer.from(JSON.stringify({ expiry })));
 }
 
 export function encodeTrim({ index, term, nextOffset, appendTime }: LogPosition, cutOffset?: number): Buffer {
@@ -49,8 +56,10 @@ export function encodeMetadata(metadata: string): Buffer {
  */
 export function controlRecordOf(batch: Buffer): ControlRecord | undefined {
   switch (typeOf(batch)) {
-    case batchTypes.producer:
-      return { kind: 'registration', registration: bodyOf(batch) as Registration };
+    case batchTypes.producer: {
+      const body = bodyOf(batch) as Registration | { readonly expiry: Expiry };
+      return 'expiry' in body ? { kind: 'expiry', expiry: body.expiry } : { kind: 'registration', registration: body };
+    }
     case batchTypes.trim: {
       const { cutOffset, ...start } = bodyOf(batch) as LogPosition & { readonly cutOffset?: number };
       return { kind: 'trim', start, ...(cutOffset !== undefined && { cutOffset }) };

@@ -1,23 +1,32 @@
 import { Buffer } from 'node:buffer';
 import { VarintReader, varintBytesMax, writeVarint } from '../varints.js';
-import { type Producer, ProducerTable } from './producer-table.js';
+import { LastSequences } from './last-sequences.js';
+import { type Producer, producerOf } from './producer.js';
+import { ProducerTable } from './producer-table.js';
 import { ProducerWindow } from './producer-window.js';
 
 /*
  * A producer table as bytes: a u32 length, the JSON with that length, which lists the producers in
- * the order in which they were last seen, [id, epoch, subject, name, groupEpoch][], and then the
- * batches of each, in the same order (`ProducerWindow`).
+ * the order in which they were last seen, then the batches of each, in the same order
+ * (`ProducerWindow`), and then the `LastSequences`.
  */
 
-/** The last element exists only for producers of consumer groups. */
-type Described = readonly [id: number, epoch: number, subject: string, name: string, groupEpoch?: number];
+/** `groupEpoch` is only for producers of consumer groups, which are never temporary. */
+type Described = readonly [
+  id: number,
+  epoch: number,
+  subject: string,
+  name: string,
+  groupEpoch?: number | null,
+  isTemporary?: true,
+];
 
-export function encodeProducers(table: Iterable<Producer>): Buffer {
+export function encodeProducers(table: ProducerTable): Buffer {
   const described: Described[] = [];
   const parts: Buffer[] = [];
-  for (const { id, epoch, subject, name, groupEpoch, batches } of table) {
-    described.push(groupEpoch === undefined ? [id, epoch, subject, name] : [id, epoch, subject, name, groupEpoch]);
-    const { numbers, bytes } = batches.encoded;
+  for (const producer of table) {
+    described.push(describe(producer));
+    const { numbers, bytes } = producer.batches.encoded;
     const head = Buffer.allocUnsafe(numbers.length * varintBytesMax);
     const end = numbers.reduce((at, number) => writeVarint(head, at, number), 0);
     parts.push(head.subarray(0, end), bytes);
@@ -25,7 +34,12 @@ export function encodeProducers(table: Iterable<Producer>): Buffer {
   const json = Buffer.from(JSON.stringify(described));
   const length = Buffer.alloc(4);
   length.writeUInt32LE(json.length);
-  return Buffer.concat([length, json, ...parts]);
+  return Buffer.concat([length, json, ...parts, table.lastSequences.encode()]);
+}
+
+function describe({ id, epoch, subject, name, groupEpoch, isTemporary }: Producer): Described {
+  if (isTemporary === true) return [id, epoch, subject, name, null, true];
+  return groupEpoch === undefined ? [id, epoch, subject, name] : [id, epoch, subject, name, groupEpoch];
 }
 
 /**
@@ -38,11 +52,13 @@ export function decodeProducers(bytes: Buffer, producersMax?: number): ProducerT
     const end = 4 + bytes.readUInt32LE(0);
     const described = JSON.parse(bytes.toString('utf8', 4, end)) as readonly Described[];
     const reader = new VarintReader(bytes, end);
-    const producers = described.map(([id, epoch, subject, name, groupEpoch]) => {
+    const producers = described.map(([id, epoch, subject, name, groupEpoch, isTemporary]) => {
       const batches = ProducerWindow.read(bytes, reader);
-      return { id, epoch, subject, name, batches, ...(groupEpoch !== undefined && { groupEpoch }) };
+      return producerOf({ id, epoch, subject, name, groupEpoch: groupEpoch ?? undefined, isTemporary }, batches);
     });
-    return new ProducerTable(producersMax, producers);
+    const table = new ProducerTable(producersMax, producers);
+    table.lastSequences = LastSequences.decode(bytes.subarray(reader.at));
+    return table;
   } catch (cause) {
     throw new TypeError(`expected a table of producers, found ${bytes.length} other bytes`, { cause });
   }

@@ -1,98 +1,72 @@
 import type { Index } from '@commitlog/raft';
 import type { Random } from '@commitlog/runtime';
 import { jsonBytesOf } from '../json-bytes.js';
+import { type Expiry, isExpired, kindOf } from './expiry.js';
+import { type LastSequence, LastSequences } from './last-sequences.js';
 import {
-  type FormerProducerBatch,
-  type ProducerBatch,
-  ProducerWindow,
-  type RememberedBatch,
-} from './producer-window.js';
-
-/**
- * The owner of a producer: the subject that may use it, and its name, which is empty if it has
- * none.
- */
-export interface ProducerOwner {
-  readonly subject: string;
-  readonly name: string;
-  /** The epoch of the consumer group that owns it: it cannot be opened with a lower one. */
-  readonly groupEpoch?: number | undefined;
-}
-
-/** The content of a registration batch, after it has its position in the log. */
-export interface Registration extends ProducerOwner {
-  readonly id: number;
-  readonly epoch: number;
-}
-
-export interface Producer extends Registration {
-  /** The newest batches. */
-  readonly batches: ProducerWindow;
-}
-
-/** How a producer's batch relates to those in the log. */
-export type Verdict =
-  | { readonly kind: 'next' }
-  | { readonly kind: 'duplicate'; readonly of: RememberedBatch }
-  /** The id is unknown, or belongs to another subject. */
-  | { readonly kind: 'unknown' }
-  /** The producer was opened again, and has a higher epoch now. */
-  | { readonly kind: 'fenced'; readonly epoch: number }
-  /** Batches before it are missing. */
-  | { readonly kind: 'gap'; readonly expected: number }
-  /** It is older than the remembered batches, or has other boundaries. */
-  | { readonly kind: 'stale'; readonly expected: number };
+  openingOf,
+  type Producer,
+  type ProducerOwner,
+  producerOf,
+  type Registration,
+  type Verdict,
+  verdictOf,
+  windowAfter,
+} from './producer.js';
+import type { FormerProducerBatch, ProducerBatch } from './producer-window.js';
 
 /** Default number of remembered producers: those last seen in the log. */
 export const producersMaxDefault = 100_000;
 
-const sequences = 2 ** 32;
-const epochMax = 0xffff;
 /** Maximum encoded size of a producer without its subject, name and batches. */
 const producerBytesMax = 76;
+/** Up to this number of producers, a search for a name visits them all, and needs no index. */
+const unindexedMax = 16;
 
 /**
  * The producers and their latest batches. The table is a pure function of a log's batches, without
  * a clock, so all replicas have the same table after the same batch.
  */
 export class ProducerTable {
-  readonly #producersMax: number;
-  /** In the order in which they were last seen. Entries are immutable, so tables can share them. */
-  #producers: Map<number, Producer> = new Map();
-  #names: Map<string, number> = new Map();
+  /** @internal Beyond this size, it drops the producer that was not seen for longest. */
+  readonly sizeMax: number;
+  /** @internal Of the Kafka producers that have expired. */
+  lastSequences: LastSequences = LastSequences.none;
+  /** In the order in which they were last seen. Absent while empty, as in most idle logs. */
+  #producers: Map<number, Producer> | undefined;
+  /** The ids by subject and name. The first search in a large table builds it. */
+  #names: Map<string, Map<string, number>> | undefined;
   /** The producer at the end of that order, if known. Its next batch need not move it. */
   #lastSeenId: number | undefined;
   #encodedBytesMax = 0;
 
   /** @param producers in the order in which they were last seen */
   constructor(producersMax: number = producersMaxDefault, producers: Iterable<Producer> = []) {
-    this.#producersMax = producersMax;
+    this.sizeMax = producersMax;
     for (const producer of producers) this.#add(producer);
   }
 
   get size(): number {
-    return this.#producers.size;
+    return this.#producers?.size ?? 0;
   }
 
   /** Upper bound for the encoded size of the producers. */
   get encodedBytesMax(): number {
-    return this.#encodedBytesMax;
+    return this.#encodedBytesMax + this.lastSequences.byteLength;
   }
 
   /** In the order in which they were last seen. */
   [Symbol.iterator](): IterableIterator<Producer> {
-    return this.#producers.values();
+    return (this.#producers ?? []).values();
   }
 
   get(id: number): Producer | undefined {
-    return this.#producers.get(id);
+    return this.#producers?.get(id);
   }
 
   clone(): ProducerTable {
-    const copy = new ProducerTable(this.#producersMax);
-    copy.#producers = new Map(this.#producers);
-    copy.#names = new Map(this.#names);
-    copy.#encodedBytesMax = this.#encodedBytesMax;
+    const copy = new ProducerTable(this.sizeMax, this);
+    copy.lastSequences = this.lastSequences;
     return copy;
   }
 
@@ -100,86 +74,102 @@ export class ProducerTable {
    * The result of opening a producer: a new id, represented by 0, or a higher epoch of the producer
    * with that name.
    */
-  opening({ subject, name, groupEpoch }: ProducerOwner): Registration {
-    const owner = { subject, name, ...(groupEpoch !== undefined && { groupEpoch }) };
-    const known = this.named(owner);
-    if (known === undefined || known.epoch === epochMax) return { id: 0, epoch: 0, ...owner };
-    return { id: known.id, epoch: known.epoch + 1, ...owner };
+  opening(owner: ProducerOwner): Registration {
+    return openingOf(owner, this.named(owner));
   }
 
   /** The producer that an owner has opened before under this name. */
-  named(owner: ProducerOwner): Producer | undefined {
-    return this.#producers.get(this.#names.get(keyOf(owner)) ?? 0);
+  named({ subject, name }: ProducerOwner): Producer | undefined {
+    if (name === '') return undefined;
+    if (this.size <= unindexedMax) return [...this].find((each) => each.name === name && each.subject === subject);
+    if (this.#names === undefined) {
+      this.#names = new Map();
+      for (const producer of this) this.#index(producer);
+    }
+    return this.get(this.#names.get(subject)?.get(name) ?? 0);
   }
 
   /**
    * Applies a registration.
    *
    * @param index its own index, which becomes the id of a new producer
+   * @param appendTime its own time, in ms since 1970
    */
-  opened({ id, ...others }: Registration, index: Index): void {
-    const holder = this.named(others);
-    const batches = holder?.batches.reopened() ?? ProducerWindow.empty;
-    const producer = { ...others, id: id === 0 ? index : id, batches };
-    // The name now belongs to another id, so the previous producer is fenced.
-    if (holder !== undefined && holder.id !== producer.id) this.#drop(holder.id);
-    this.#add(producer);
+  opened(registration: Registration, index: Index, appendTime: number = 0): void {
+    const id = registration.id || index;
+    const holder = this.named(registration);
+    const batches = windowAfter(registration, holder, this.lastSequences.get(id));
+    this.lastSequences = this.lastSequences.without(id);
+    // If the name now belongs to another id, this fences the previous producer.
+    if (holder !== undefined) this.#drop(holder.id);
+    // Earlier releases note no time for a registration, and all members need the same table.
+    const isDated = registration.isTemporary !== undefined;
+    this.#add(producerOf({ ...registration, id }, isDated ? batches.openedAt(appendTime) : batches));
   }
 
   /** Applies a data batch. It changes nothing for a producer that is no longer in this table. */
   appended(id: number, epoch: number, batch: ProducerBatch | FormerProducerBatch): void {
-    const producer = this.#producers.get(id);
+    const producer = this.get(id);
     if (producer === undefined || producer.epoch !== epoch) return;
-    const { subject, name, groupEpoch } = producer;
-    // A spread takes longer than the rest of this method.
-    const changed = { id, epoch, subject, name, groupEpoch, batches: producer.batches.with(batch) };
+    const changed = producerOf(producer, producer.batches.with(batch));
     this.#encodedBytesMax += changed.batches.byteLength - producer.batches.byteLength;
-    if (id === this.#lastSeenId) this.#producers.set(id, changed);
-    else this.#see(changed);
+    this.#see(changed);
+  }
+
+  /** @internal Applies an expiry. */
+  expire(expiry: Expiry): void {
+    const stopped: LastSequence[] = [];
+    for (const producer of this) {
+      if (!isExpired(producer, expiry)) continue;
+      const { id, epoch, batches } = producer;
+      this.#drop(id);
+      if (kindOf(producer) === 'kafka') stopped.push({ id, epoch, nextSequence: batches.nextSequence });
+    }
+    if (stopped.length > 0) this.lastSequences = this.lastSequences.with(stopped);
+    if (this.size <= unindexedMax) this.#names = undefined;
+    if (this.size === 0) this.#producers = undefined;
   }
 
   /** Decides whether a batch may follow those in the log, is one of them, or is wrong. */
   judge(
-    { id, subject, epoch }: { readonly id: number; readonly subject: string; readonly epoch: number },
-    { sequence, count }: Pick<ProducerBatch, 'sequence' | 'count'>,
+    sender: { readonly id: number; readonly subject: string; readonly epoch: number },
+    batch: Pick<ProducerBatch, 'sequence' | 'count'>,
   ): Verdict {
-    const producer = this.#producers.get(id);
-    if (producer === undefined || producer.subject !== subject || epoch > producer.epoch) return { kind: 'unknown' };
-    if (epoch < producer.epoch) return { kind: 'fenced', epoch: producer.epoch };
-    const expected = producer.batches.nextSequence;
-    if (sequence === expected) return { kind: 'next' };
-    for (const of of producer.batches) {
-      if (of.sequence === sequence && of.count === count) return { kind: 'duplicate', of };
-    }
-    // Half of the sequence range counts as ahead.
-    const ahead = (sequence - expected + sequences) % sequences;
-    return { kind: ahead < sequences / 2 ? 'gap' : 'stale', expected };
+    return verdictOf(this.get(sender.id), sender, batch);
   }
 
-  /** Adds a producer, in place of its previous epoch. */
+  /** Adds a producer in place of its previous epoch, and drops the oldest of too many. */
   #add(producer: Producer): void {
     this.#drop(producer.id);
     this.#encodedBytesMax += encodedBytesMaxOf(producer);
     this.#see(producer);
+    this.#index(producer);
+    if (this.size <= this.sizeMax) return;
+    const [oldest] = this;
+    this.#drop(oldest!.id);
   }
 
-  /** Marks a producer as seen, and removes the one that was not seen for longest. */
   #see(producer: Producer): void {
-    this.#producers.delete(producer.id);
+    this.#producers ??= new Map();
+    if (producer.id !== this.#lastSeenId) this.#producers.delete(producer.id);
     this.#producers.set(producer.id, producer);
     this.#lastSeenId = producer.id;
-    if (producer.name !== '') this.#names.set(keyOf(producer), producer.id);
-    if (this.#producers.size <= this.#producersMax) return;
-    const [oldest] = this.#producers.keys();
-    this.#drop(oldest!);
+  }
+
+  #index({ id, subject, name }: Producer): void {
+    if (name === '' || this.#names === undefined) return;
+    const ofSubject = this.#names.get(subject) ?? new Map<string, number>();
+    this.#names.set(subject, ofSubject.set(name, id));
   }
 
   #drop(id: number): void {
-    const producer = this.#producers.get(id);
+    const producer = this.get(id);
     if (producer === undefined) return;
-    this.#producers.delete(id);
+    this.#producers?.delete(id);
     this.#encodedBytesMax -= encodedBytesMaxOf(producer);
-    if (this.#names.get(keyOf(producer)) === id) this.#names.delete(keyOf(producer));
+    const ofSubject = this.#names?.get(producer.subject);
+    ofSubject?.delete(producer.name);
+    if (ofSubject?.size === 0) this.#names?.delete(producer.subject);
   }
 }
 
@@ -190,9 +180,4 @@ export function randomOpenedId(random: Random): number {
 
 function encodedBytesMaxOf({ subject, name, batches }: Producer): number {
   return producerBytesMax + jsonBytesOf(subject) + jsonBytesOf(name) + batches.byteLength;
-}
-
-/** Unique, because neither part contains a NUL. */
-function keyOf({ subject, name }: ProducerOwner): string {
-  return `${subject}\0${name}`;
 }

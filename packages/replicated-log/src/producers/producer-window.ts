@@ -37,7 +37,18 @@ export interface RememberedBatch extends ProducerBatch {
 export const batchesMax = 64;
 
 const sequences = 2 ** 32;
-const scratch = Buffer.alloc(4 * varintBytesMax);
+/** Has room for the ten numbers of a head, and for four of each batch. */
+const scratch = Buffer.alloc((10 + 4 * batchesMax) * varintBytesMax);
+const nothing: ProducerBatch = { sequence: 0, count: 0, baseOffset: 0, term: 0, appendTime: 0 };
+
+/** The numbers at the start of a packed window. */
+interface Head {
+  readonly size: number;
+  /** The newest batch. Without one, the next batch continues here. */
+  readonly last: ProducerBatch;
+  /** The reference for the differences of the first batch, and its sequence. */
+  readonly before: ProducerBatch;
+}
 
 /**
  * The newest batches of one producer in one epoch, at most {@link batchesMax}, without gaps between
@@ -46,64 +57,66 @@ const scratch = Buffer.alloc(4 * varintBytesMax);
  * can share them.
  */
 export class ProducerWindow {
-  static readonly empty: ProducerWindow = new ProducerWindow(
-    { sequence: 0, count: 0, baseOffset: 0, term: 0, appendTime: 0 },
-    Buffer.alloc(0),
-  );
+  static readonly empty: ProducerWindow = new ProducerWindow({ size: 0, last: nothing, before: nothing });
 
-  readonly size: number;
-  /** The reference for the differences of the first batch, and its sequence. */
-  readonly #before: ProducerBatch;
-  /** Contains the batches from `#start` to `#end`. Earlier and later windows may share it. */
-  readonly #buffer: Buffer;
-  readonly #start: number;
-  readonly #end: number;
-  /** Whether a later window uses the bytes after `#end`. */
-  #isContinued = false;
-  /** The newest batch. Without one, the next batch continues here. */
-  readonly #last: ProducerBatch;
+  /**
+   * The head and the batches, with a character for each byte. A Buffer would take several times the
+   * memory of a short window.
+   */
+  readonly #packed: string;
 
-  private constructor(
-    before: ProducerBatch,
-    buffer: Buffer,
-    known?: { readonly size: number; readonly last: ProducerBatch; readonly start: number; readonly end: number },
-  ) {
-    this.#before = before;
-    this.#buffer = buffer;
-    this.#start = known?.start ?? 0;
-    this.#end = known?.end ?? buffer.length;
-    const { size, last } = known ?? lastOf(before, buffer);
-    this.size = size;
-    this.#last = last;
+  /** @param added the numbers of one more batch */
+  private constructor(head: Head, batches = '', added: readonly number[] = []) {
+    let end = writeHead(head);
+    end += scratch.write(batches, end, 'latin1');
+    for (const number of added) end = writeVarint(scratch, end, number);
+    this.#packed = scratch.toString('latin1', 0, end);
+  }
+
+  /** @internal A window without batches, whose first one must have this sequence. */
+  static before(sequence: number): ProducerWindow {
+    const before = { ...nothing, sequence };
+    return new ProducerWindow({ size: 0, last: before, before });
+  }
+
+  get size(): number {
+    return new PackedReader(this.#packed).read();
   }
 
   /** The sequence of the producer's next record. */
   get nextSequence(): number {
-    return endOf(this.#last);
+    return endOf(lastIn(this.#packed));
   }
 
   /** Offset of the last record that the producer has appended, in any epoch. */
   get lastOffset(): number | undefined {
-    const { baseOffset, count } = this.#last;
+    const { baseOffset, count } = lastIn(this.#packed);
     return baseOffset + count === 0 ? undefined : baseOffset + count - 1;
+  }
+
+  /** @internal The time of the last batch or registration, in ms since 1970; 0 if unknown. */
+  get seenMs(): number {
+    return lastIn(this.#packed).appendTime;
   }
 
   /** Size of the encoded batches. */
   get byteLength(): number {
-    return this.#end - this.#start;
-  }
-
-  get #bytes(): Buffer {
-    return this.#buffer.subarray(this.#start, this.#end);
+    const reader = new PackedReader(this.#packed);
+    readHead(reader);
+    return this.#packed.length - reader.at;
   }
 
   /** The window of the next epoch: without batches, and with the same last offset. */
   reopened(): ProducerWindow {
-    const { baseOffset, count, term, appendTime } = this.#last;
-    return new ProducerWindow(
-      { sequence: 0, count: 0, baseOffset: baseOffset + count, term, appendTime },
-      Buffer.alloc(0),
-    );
+    const { baseOffset, count, term, appendTime } = lastIn(this.#packed);
+    const before = { sequence: 0, count: 0, baseOffset: baseOffset + count, term, appendTime };
+    return new ProducerWindow({ size: 0, last: before, before });
+  }
+
+  /** @internal Notes the time of the registration in a window without batches. */
+  openedAt(appendTime: number): ProducerWindow {
+    const before = { ...lastIn(this.#packed), appendTime };
+    return new ProducerWindow({ size: 0, last: before, before });
   }
 
   /** The oldest batch, if the window is full. */
@@ -114,8 +127,8 @@ export class ProducerWindow {
   }
 
   *[Symbol.iterator](): Generator<RememberedBatch, void, undefined> {
-    const reader = new VarintReader(this.#bytes);
-    for (let batch = this.#before; !reader.isAtEnd; ) {
+    const reader = new PackedReader(this.#packed);
+    for (let batch = readHead(reader).before; reader.at < this.#packed.length; ) {
       batch = readBatch(reader, batch);
       yield new Remembered(batch);
     }
@@ -127,54 +140,91 @@ export class ProducerWindow {
    * @throws RangeError if it lies before the newest one, because a log never goes back
    */
   with(batch: ProducerBatch | FormerProducerBatch): ProducerWindow {
-    const { sequence, count, baseOffset, term, appendTime } =
-      'baseOffset' in batch ? batch : { ...batch, baseOffset: batch.offset, appendTime: batch.time };
-    const last = this.#last;
+    const newest = 'baseOffset' in batch ? batch : { ...batch, baseOffset: batch.offset, appendTime: batch.time };
+    const { sequence, count, baseOffset, term, appendTime } = newest;
+    const reader = new PackedReader(this.#packed);
+    const head = readHead(reader);
+    const { size, last } = head;
     if (baseOffset < last.baseOffset || term < last.term || appendTime < last.appendTime) {
       throw new RangeError(
         `a batch at ${baseOffset} of term ${term} and time ${appendTime} cannot follow one at ${last.baseOffset} of term ${last.term} and time ${last.appendTime}`,
       );
     }
-    let added = writeVarint(scratch, 0, count);
-    added = writeVarint(scratch, added, baseOffset - last.baseOffset);
-    added = writeVarint(scratch, added, term - last.term);
-    added = writeVarint(scratch, added, appendTime - last.appendTime);
-    const first = new VarintReader(this.#buffer, this.#start);
-    let before = this.size < batchesMax ? this.#before : placedBefore(readBatch(first, this.#before));
+    let before = size < batchesMax ? head.before : placedBefore(readBatch(reader, head.before));
     // A producer may have sent its earlier batches to a log that was deleted.
-    if (this.size === 0) before = { ...before, sequence };
-    let buffer = this.#buffer;
-    let start = first.at;
-    let end = this.#end;
-    if (this.#isContinued || end + added > buffer.length) {
-      // Not from the pool, because a slice would keep the whole pool in memory. That is slow, so
-      // leave room for the next batches.
-      buffer = Buffer.allocUnsafeSlow(Math.floor(1.5 * (end - start)) + added);
-      end = this.#buffer.copy(buffer, 0, start, end);
-      start = 0;
-    }
-    this.#isContinued = true;
-    for (let at = 0; at < added; at += 1) buffer[end++] = scratch[at]!;
-    const size = Math.min(this.size + 1, batchesMax);
-    const newest = { sequence, count, baseOffset, term, appendTime };
-    return new ProducerWindow(before, buffer, { size, last: newest, start, end });
+    if (size === 0) before = { ...before, sequence };
+    const added = [count, baseOffset - last.baseOffset, term - last.term, appendTime - last.appendTime];
+    const kept = this.#packed.slice(reader.at);
+    return new ProducerWindow({ size: Math.min(size + 1, batchesMax), last: newest, before }, kept, added);
   }
 
   /** Five numbers and the bytes, for {@link ProducerWindow.read}. */
   get encoded(): { readonly numbers: readonly number[]; readonly bytes: Buffer } {
-    const { sequence, baseOffset, term, appendTime } = this.#before;
-    return { numbers: [sequence, baseOffset, term, appendTime, this.byteLength], bytes: this.#bytes };
+    const reader = new PackedReader(this.#packed);
+    const { sequence, baseOffset, term, appendTime } = readHead(reader).before;
+    const bytes = Buffer.from(this.#packed.slice(reader.at), 'latin1');
+    return { numbers: [sequence, baseOffset, term, appendTime, bytes.length], bytes };
   }
 
   /** @throws RangeError if the bytes end too early */
   static read(bytes: Buffer, reader: VarintReader): ProducerWindow {
-    const [sequence, baseOffset, term, appendTime] = [reader.read(), reader.read(), reader.read(), reader.read()];
+    const before = readReference(reader);
     const length = reader.read();
     const own = bytes.subarray(reader.at, reader.at + length);
     if (own.length < length) throw new RangeError(`the bytes end within a producer's batches, at ${bytes.length}`);
     reader.at += length;
-    return new ProducerWindow({ sequence, count: 0, baseOffset, term, appendTime }, Buffer.from(own));
+    const { size, last } = lastOf(before, own);
+    return new ProducerWindow({ size, last, before }, own.toString('latin1'));
   }
+}
+
+type Numbers = Pick<VarintReader, 'read'>;
+
+/** Reads the varints of a packed window. */
+class PackedReader implements Numbers {
+  at = 0;
+  readonly #packed: string;
+
+  constructor(packed: string) {
+    this.#packed = packed;
+  }
+
+  read(): number {
+    let value = 0;
+    for (let scale = 1, byte = 0x80; byte >= 0x80; scale *= 0x80) {
+      byte = this.#packed.charCodeAt(this.at++);
+      value += (byte & 0x7f) * scale;
+    }
+    return value;
+  }
+}
+
+/** Writes to the start of `scratch`, and returns the position after the head. */
+function writeHead({ size, last, before }: Head): number {
+  let at = writeVarint(scratch, 0, size);
+  at = writeVarint(scratch, at, last.count);
+  return writeReference(writeReference(at, last), before);
+}
+
+function writeReference(from: number, { sequence, baseOffset, term, appendTime }: ProducerBatch): number {
+  let at = writeVarint(scratch, from, sequence);
+  at = writeVarint(scratch, at, baseOffset);
+  at = writeVarint(scratch, at, term);
+  return writeVarint(scratch, at, appendTime);
+}
+
+function readHead(reader: Numbers): Head {
+  const size = reader.read();
+  const lastCount = reader.read();
+  return { size, last: readReference(reader, lastCount), before: readReference(reader) };
+}
+
+function readReference(reader: Numbers, count = 0): ProducerBatch {
+  return { sequence: reader.read(), count, baseOffset: reader.read(), term: reader.read(), appendTime: reader.read() };
+}
+
+function lastIn(packed: string): ProducerBatch {
+  return readHead(new PackedReader(packed)).last;
 }
 
 class Remembered implements RememberedBatch {
@@ -207,7 +257,7 @@ function placedBefore(batch: ProducerBatch): ProducerBatch {
   return { sequence: endOf(batch), count: 0, baseOffset, term, appendTime };
 }
 
-function readBatch(reader: VarintReader, before: ProducerBatch): ProducerBatch {
+function readBatch(reader: Numbers, before: ProducerBatch): ProducerBatch {
   const count = reader.read();
   const baseOffset = before.baseOffset + reader.read();
   const term = before.term + reader.read();

@@ -49,8 +49,10 @@ const producerBytesMax = 37;
  */
 export class RequestTable {
   readonly #producersMax: number;
-  /** By id and owner, in the order in which they were last seen. */
-  readonly #producers: Map<string, Producer>;
+  /** By id and owner, in the order in which they were last seen. Absent in most logs. */
+  #producers: Map<string, Producer> | undefined;
+  /** Only in a `view`: the table that has the other producers. */
+  #base: RequestTable | undefined;
   /** Encoded size of the keys of all producers. */
   #keyBytes = 0;
   #streamSequence: string | undefined;
@@ -58,10 +60,14 @@ export class RequestTable {
 
   constructor(producersMax: number = producersMaxDefault, saved: SavedRequests = { producers: [] }) {
     this.#producersMax = producersMax;
-    this.#producers = new Map(saved.producers.map(([key, epoch, sequence]) => [key, { epoch, sequence }]));
-    for (const key of this.#producers.keys()) this.#keyBytes += jsonBytesOf(key);
+    for (const [key, epoch, sequence] of saved.producers) this.#see(key, { epoch, sequence });
     this.#streamSequence = saved.streamSequence;
     this.#isClosed = saved.isClosed ?? false;
+  }
+
+  /** @internal Number of producers. */
+  get size(): number {
+    return this.#producers?.size ?? 0;
   }
 
   get isClosed(): boolean {
@@ -70,18 +76,27 @@ export class RequestTable {
 
   /** Upper bound for the encoded size of the producers and the last `Stream-Seq`. */
   get encodedBytesMax(): number {
-    return this.#keyBytes + producerBytesMax * this.#producers.size + jsonBytesOf(this.#streamSequence ?? '');
+    return this.#keyBytes + producerBytesMax * this.size + jsonBytesOf(this.#streamSequence ?? '');
   }
 
   clone(): RequestTable {
     return new RequestTable(this.#producersMax, this.saved);
   }
 
+  /** @internal A table to which a leader applies its proposals. It copies no producers. */
+  view(): RequestTable {
+    const view = new RequestTable(Number.POSITIVE_INFINITY);
+    view.#base = this;
+    view.#streamSequence = this.#streamSequence;
+    view.#isClosed = this.#isClosed;
+    return view;
+  }
+
   /** Absent without any requests. */
   get saved(): SavedRequests | undefined {
-    if (this.#producers.size === 0 && this.#streamSequence === undefined && !this.#isClosed) return undefined;
+    if (this.size === 0 && this.#streamSequence === undefined && !this.#isClosed) return undefined;
     return {
-      producers: Array.from(this.#producers, ([key, { epoch, sequence }]) => [key, epoch, sequence] as const),
+      producers: Array.from(this.#producers ?? [], ([key, { epoch, sequence }]) => [key, epoch, sequence] as const),
       ...(this.#streamSequence !== undefined && { streamSequence: this.#streamSequence }),
       ...(this.#isClosed && { isClosed: true }),
     };
@@ -89,7 +104,7 @@ export class RequestTable {
 
   /** @param hasRecords whether the request appends records */
   judge({ producer, isContinued, streamSequence }: RequestChange, hasRecords: boolean): RequestVerdict {
-    const known = producer && (this.#producers.get(keyOf(producer)) ?? this.#withoutOwner(producer));
+    const known = producer && (this.#get(keyOf(producer)) ?? this.#withoutOwner(producer));
     const isKnown = known !== undefined && producer?.epoch === known.epoch && producer.sequence <= known.sequence;
     if (isKnown) return { outcome: 'duplicate', sequence: known.sequence };
     if (this.#isClosed) return { outcome: hasRecords || producer ? 'closed' : 'appended' };
@@ -105,7 +120,7 @@ export class RequestTable {
    * One that begins again, far below it, is another producer.
    */
   #withoutOwner({ id, epoch, sequence }: RequestProducer): Producer | undefined {
-    const known = this.#producers.get(id);
+    const known = this.#get(id);
     const isOther = known?.epoch === epoch && sequence === 0 && known.sequence >= repeatedMax;
     return isOther ? undefined : known;
   }
@@ -114,25 +129,38 @@ export class RequestTable {
   apply({ producer, streamSequence, close }: RequestChange): void {
     if (producer !== undefined) {
       const { epoch, sequence } = producer;
-      const key = keyOf(producer);
-      if (!this.#producers.delete(key)) this.#keyBytes += jsonBytesOf(key);
-      this.#producers.set(key, { epoch, sequence });
-      if (this.#producers.size > this.#producersMax) this.#forgetOldest();
+      this.#see(keyOf(producer), { epoch, sequence });
+      if (this.size > this.#producersMax) this.forgetOldest(1);
     }
     if (streamSequence !== undefined) this.#streamSequence = streamSequence;
     if (close) this.#isClosed = true;
   }
 
-  #forgetOldest(): void {
-    const [oldest] = this.#producers.keys();
-    this.#producers.delete(oldest!);
-    this.#keyBytes -= jsonBytesOf(oldest!);
+  /** @internal Forgets this number of producers, beginning with the least recently seen. */
+  forgetOldest(count: number): void {
+    const kept = this.size - count;
+    for (const key of this.#producers?.keys() ?? []) {
+      if (this.size <= kept) return;
+      this.#producers?.delete(key);
+      this.#keyBytes -= jsonBytesOf(key);
+    }
+  }
+
+  #get(key: string): Producer | undefined {
+    return this.#producers?.get(key) ?? (this.#base === undefined ? undefined : this.#base.#get(key));
+  }
+
+  #see(key: string, producer: Producer): void {
+    this.#producers ??= new Map();
+    if (!this.#producers.delete(key)) this.#keyBytes += jsonBytesOf(key);
+    this.#producers.set(key, producer);
   }
 }
 
 /** HTTP headers and subjects contain no NUL. */
 function keyOf({ id, owner }: RequestProducer): string {
-  return owner === undefined ? id : `${id}\0${owner}`;
+  // A template would keep its three parts in memory.
+  return owner === undefined ? id : [id, owner].join('\0');
 }
 
 function refusalOf(

@@ -9,7 +9,7 @@ import { RequestRefusal } from '../append/reign.js';
 import type { CompactionProgress, CompactionStatus, Compactor } from '../compaction/compactor.js';
 import { ReplicatedLogError, requireInteger } from '../errors.js';
 import { changeOf } from '../producers/log-request.js';
-import type { ProducerOwner } from '../producers/producer-table.js';
+import type { ProducerOwner } from '../producers/producer.js';
 import type { RequestVerdict } from '../producers/request-table.js';
 import { sequenceBitsDefault } from '../producers/self-registration.js';
 import type { DataSlice } from '../read/data-slices.js';

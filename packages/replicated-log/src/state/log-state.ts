@@ -7,6 +7,7 @@ import { controlRecordOf } from '../entries/control-batches.js';
 import { positionAfter } from '../entries/entries.js';
 import type { SwitchFields } from '../entries/switch-batch.js';
 import { jsonBytesOf } from '../json-bytes.js';
+import { type Expiry, type ProducerSummary, summaryOf } from '../producers/expiry.js';
 import { changeOf } from '../producers/log-request.js';
 import { decodeProducers, encodeProducers } from '../producers/producer-codec.js';
 import { ProducerTable } from '../producers/producer-table.js';
@@ -24,6 +25,8 @@ const fixedBytesMax = 512;
 export interface CarriedState {
   /** @param entry the position after the batch with this record */
   apply(record: CarriedRecord, entry: LogPosition): void;
+  /** @internal Applies an expiry to the logs that it names. */
+  expire?(expiry: Expiry): void;
   /** @returns `undefined` if there are no logs */
   encode(): Buffer | undefined;
   /** Upper bound for the size of what `encode` returns. Default: 0. */
@@ -124,6 +127,16 @@ export class LogState {
     return this.#requests;
   }
 
+  /** @internal Number of producers, including those of HTTP requests. */
+  get producerCount(): number {
+    return this.#producers.size + this.#requests.size;
+  }
+
+  /** @internal Visits every producer. The result is small, and can be kept without this state. */
+  get producerSummary(): ProducerSummary {
+    return summaryOf(this.#producers, this.#requests.size);
+  }
+
   /** See `ServedLog.timeRangeAt`. As of the same point as `producers`. */
   timeRangeAt(offset: number): TimeRange | undefined {
     return this.#times.rangeAt(offset);
@@ -152,13 +165,20 @@ export class LogState {
     this.#derived = this.#applied;
     const record = controlRecordOf(batch);
     if (record === undefined) this.#applyData(batch);
-    else if (record.kind === 'registration') this.#producers.opened(record.registration, this.#applied.index);
+    else if (record.kind === 'registration') this.#producers.opened(record.registration, after.index, after.appendTime);
+    else if (record.kind === 'expiry') this.#applyExpiry(record.expiry);
     else if (record.kind === 'metadata') this.#metadata = record.metadata;
     else if (record.kind === 'closing') this.#requests.apply(record.change);
     else if (record.kind === 'carried') this.#carried?.apply(record.record, this.#applied);
     else if (record.kind === 'kept') this.#copies = afterKept(this.#copies, batch);
     else if (record.kind === 'switch') this.#applySwitch(record.fields, batch.length);
     else this.#applyTrim(record.start, record.cutOffset);
+  }
+
+  /** @internal Forgets producers of this log, because of a committed entry. */
+  expire(expiry: Expiry): void {
+    this.#producers.expire(expiry);
+    this.#requests.forgetOldest(Math.floor(this.#requests.size * (expiry.httpShare ?? 0)));
   }
 
   /**
@@ -242,6 +262,11 @@ export class LogState {
     this.#history = history && withCut(history, Math.min(this.#cutOffset ?? 0, start.nextOffset));
     this.#copies = copies;
     this.#times.dropBefore(history?.firstOffset ?? start.nextOffset);
+  }
+
+  #applyExpiry(expiry: Expiry): void {
+    if (expiry.logs === undefined) this.expire(expiry);
+    else this.#carried?.expire?.(expiry);
   }
 
   #applyTrim(start: LogPosition, cutOffset: number | undefined): void {

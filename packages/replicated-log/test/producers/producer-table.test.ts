@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import type { Producer } from '../../src/producers/producer.js';
 import { decodeProducers, encodeProducers } from '../../src/producers/producer-codec.js';
-import { type Producer, ProducerTable } from '../../src/producers/producer-table.js';
+import { ProducerTable } from '../../src/producers/producer-table.js';
 import { batchesMax, type ProducerBatch } from '../../src/producers/producer-window.js';
 
 /** A producer with its batches as a list. */
