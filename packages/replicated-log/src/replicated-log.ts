@@ -236,6 +236,11 @@ export class ReplicatedLog extends ServedLog {
     return [...this.#storage.carried].filter(([, { isNew, stage }]) => !isNew || stage !== 'open').map(([id]) => id);
   }
 
+  /** The number of logs that share this log's Raft group, and the size of their entries. */
+  get carriedContent(): { readonly logs: number; readonly bytes: number } {
+    return { logs: this.carriedLogs().length, bytes: this.#storage.carried.neededBytes };
+  }
+
   /** The ids of the frozen logs in this log's Raft group, also of those that are released. */
   frozenLogs(): readonly string[] {
     return [...this.#storage.carried].filter(([, { stage }]) => stage !== 'open').map(([id]) => id);

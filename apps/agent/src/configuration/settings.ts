@@ -251,9 +251,9 @@ export const settings: Settings = {
     what: 'age after which records of the log "default" are deleted; unlimited if not set',
   },
   'small-log.max-bytes': {
-    kind: bytes(0, 2 ** 26),
-    what: 'size up to which logs share files and Raft groups; 0 gives each log its own',
-    default: '8 MiB',
+    kind: bytes(0, 2 ** 30),
+    what: 'size above which a log always gets its own files and Raft group; 0 turns sharing off',
+    default: '1 GiB',
   },
   'move.rate': {
     kind: bytes(2 ** 10, 2 ** 40),

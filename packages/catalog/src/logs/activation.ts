@@ -1,5 +1,4 @@
 import type { SystemStore } from '@commitlog/cluster';
-import { newId } from '@commitlog/cluster/internal';
 import type { Operation } from '@commitlog/kv';
 import type { Clock, Random } from '@commitlog/runtime';
 import { founding } from '../placement/founding.js';
@@ -8,6 +7,7 @@ import { chooseFounders, isInService, type Nodes, nodesOf, type Zones } from '..
 import { encodeLog, entryOf, keys, readEntry } from '../records/catalog-records.js';
 import type { CatalogEntry, CatalogLog, LogPartition } from '../records/catalog-types.js';
 import { transact } from '../records/transact.js';
+import { type CarrierKind, type CarrierSlot, canShare, carrierIdOf, carrierKindOf, newCarrier } from './carriers.js';
 import { defaultSettings } from './log-settings.js';
 
 export interface ActivationComponents {
@@ -30,12 +30,12 @@ export interface Activated {
 
 /**
  * Chooses where a log is stored when it gets its first records: in the Raft group of a carrier, or
- * in one of its own. There is a carrier for each node, so that each node leads some small logs.
+ * in one of its own. There are carriers for each node, so that each node leads some small logs.
  */
 export class Activation {
   readonly #with: ActivationComponents;
-  /** The carriers that are being read or created, by place. Many new logs ask at the same time. */
-  readonly #finding = new Map<number, Promise<CatalogEntry>>();
+  /** The carriers that are being read or created, by id. Many new logs ask at the same time. */
+  readonly #finding = new Map<string, Promise<CatalogEntry>>();
 
   constructor(components: ActivationComponents) {
     this.#with = components;
@@ -51,7 +51,7 @@ export class Activation {
     const dealt = wanted === undefined && log.partition !== undefined ? dealtTo(log.partition, nodes()) : undefined;
     const first = wanted ?? dealt;
     const isShared = isSharing?.() === true && canShare(log);
-    const carrier = isShared ? await this.#usableCarrier(first) : undefined;
+    const carrier = isShared ? await this.#usableCarrier(carrierKindOf(log), first) : undefined;
     if (carrier === undefined) {
       return founding(log, { random, nodes: beginningWith(dealt, nodes()), zones: zones?.(), first });
     }
@@ -63,14 +63,14 @@ export class Activation {
   }
 
   /** A carrier that accepts appends, and keeps as many copies as a new group would. */
-  async #usableCarrier(first: string | undefined): Promise<CatalogEntry | undefined> {
+  async #usableCarrier(kind: CarrierKind, first: string | undefined): Promise<CatalogEntry | undefined> {
     const nodes = this.#with.nodes();
     const names = [...nodes.keys()].filter((node) => nodes.get(node) !== 'removed').sort();
     const up = [...nodes.keys()].filter((node) => isInService(nodes.get(node)));
     const founders = chooseFounders(defaultSettings.replicas, nodes);
     const copiesOn = (some: readonly string[]): number => some.filter((node) => nodes.get(node) !== 'full').length;
     for (const node of up.sort((one, other) => Number(other === first) - Number(one === first))) {
-      const carrier = await this.#carrierAt(names.indexOf(node), names, nodes);
+      const carrier = await this.#carrierWithRoom({ kind, place: names.indexOf(node), sequence: 0 }, names, nodes);
       const voters = carrier.replicas.filter(({ state, isJoining }) => state === 'wanted' && !isJoining);
       const hasCopies = voters.length >= founders.length && copiesOn(nodesOf(voters)) >= copiesOn(founders);
       if (hasCopies && spareVoters(carrier, nodes) >= 0) return carrier;
@@ -78,23 +78,28 @@ export class Activation {
     return undefined;
   }
 
-  #carrierAt(place: number, names: readonly string[], known: Nodes): Promise<CatalogEntry> {
-    const running =
-      this.#finding.get(place) ?? this.#findCarrier(place, names, known).finally(() => this.#finding.delete(place));
-    this.#finding.set(place, running);
-    return running;
+  /** The first one from this slot on. Carriers are never removed, so emptied ones are used again. */
+  async #carrierWithRoom(slot: CarrierSlot, names: readonly string[], known: Nodes): Promise<CatalogEntry> {
+    const id = carrierIdOf(slot);
+    const finding =
+      this.#finding.get(id) ?? this.#findCarrier(slot, names, known).finally(() => this.#finding.delete(id));
+    this.#finding.set(id, finding);
+    const carrier = await finding;
+    if (!carrier.log.isFull) return carrier;
+    return await this.#carrierWithRoom({ ...slot, sequence: slot.sequence + 1 }, names, known);
   }
 
   /** Creates the carrier if there is none yet: on the node at this place, and the next ones. */
-  async #findCarrier(place: number, names: readonly string[], known: Nodes): Promise<CatalogEntry> {
+  async #findCarrier(slot: CarrierSlot, names: readonly string[], known: Nodes): Promise<CatalogEntry> {
     const { store, clock, random, zones } = this.#with;
-    const id = carrierIdAt(place);
+    const { place } = slot;
+    const id = carrierIdOf(slot);
     let isCurrent = false;
     return await transact(store, async () => {
       const found = await readEntry(store, id, { isCurrent });
       isCurrent = true;
       if (found !== undefined) return { result: entryOf(found) };
-      const carrier = newCarrier(place, { clock, random });
+      const carrier = newCarrier(slot, { clock, random });
       const inTurn = [...names.slice(place), ...names.slice(0, place)];
       const nodes: Nodes = new Map(inTurn.map((node) => [node, known.get(node)!]));
       const { entry, operations } = founding(carrier, { random, nodes, zones: zones?.(), first: names[place] });
@@ -116,27 +121,4 @@ function dealtTo({ of: id, index }: LogPartition, nodes: Nodes): string | undefi
 /** Founders are chosen in the order of the nodes. */
 function beginningWith(first: string | undefined, nodes: Nodes): Nodes {
   return new Map([...nodes].sort(([one], [other]) => Number(other === first) - Number(one === first)));
-}
-
-/** The carrier for the node at a place in the order of names, before it has replicas. */
-export function newCarrier(
-  place: number,
-  { clock, random }: Pick<ActivationComponents, 'clock' | 'random'>,
-): CatalogLog {
-  return {
-    // Names of logs have no spaces.
-    ...{ id: carrierIdAt(place), name: `small logs ${place + 1}`, isCarrier: true, group: newId(random) },
-    ...{ settings: defaultSettings, state: 'created', createdMs: clock.wallMs() },
-  };
-}
-
-function carrierIdAt(place: number): string {
-  return `carrier-${place + 1}`;
-}
-
-/** A carrier has the default number of replicas. Its logs begin at offset 0, and have no gaps. */
-export function canShare({ settings, stream }: CatalogLog): boolean {
-  return (
-    settings.replicas === defaultSettings.replicas && stream?.fork === undefined && settings.compaction === undefined
-  );
 }

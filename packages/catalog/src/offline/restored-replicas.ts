@@ -5,10 +5,11 @@ import type { LogPosition } from '@commitlog/log';
 import { appendTimeOf, batchBytesMaxLargest } from '@commitlog/record';
 import { RestoredCarrier, type RestoredRecords, type RestoreSettings, restoreLog } from '@commitlog/replicated-log';
 import type { Clock, Files, Random } from '@commitlog/runtime';
-import { canShare, newCarrier } from '../logs/activation.js';
+import { type CarrierKind, canShare, carrierIdOf, carrierKindOf, fillOf, newCarrier } from '../logs/carriers.js';
 import { defaultSettings } from '../logs/log-settings.js';
 import { encodeLog, encodeReplica, keys, memberOf } from '../records/catalog-records.js';
 import type { CatalogEntry, CatalogLog, CatalogReplica } from '../records/catalog-types.js';
+import { moveLimits } from '../replicas/move-rules.js';
 import { carrierSegmentBytesMax } from '../replicas/replica-settings.js';
 import { type CatalogContent, RestoredPartitions } from './restored-partitions.js';
 
@@ -19,8 +20,16 @@ interface Components {
   readonly random: Random;
 }
 
-/** The default of `small-log.max-bytes`. A node with a lower limit moves the larger logs out. */
-const smallBytesMax = 8 * 1024 * 1024;
+/** A carrier that is being written, with what it has got so far. */
+interface FilledCarrier {
+  readonly id: string;
+  readonly writer: RestoredCarrier;
+  logs: number;
+  bytes: number;
+}
+
+/** A larger log gets a group of its own. A node with a lower limit moves further logs out. */
+const smallBytesMax = moveLimits.largeBytes;
 /** The logs of a carrier share their append times, so a log that is further ahead stays apart. */
 const aheadMsMax = 60_000;
 
@@ -33,8 +42,8 @@ export class RestoredReplicas {
   readonly #entries: CatalogEntry[] = [];
   readonly #identity: Identity;
   readonly #with: Components;
-  readonly #carriers: { readonly id: string; readonly writer: RestoredCarrier }[] = [];
-  #smallLogs = 0;
+  readonly #carriers: Map<string, FilledCarrier> = new Map();
+  readonly #smallLogs: Record<CarrierKind, number> = { lasting: 0, expiring: 0, capped: 0 };
 
   constructor(identity: Identity, components: Components) {
     this.#identity = identity;
@@ -60,33 +69,41 @@ export class RestoredReplicas {
     const isAhead = last !== undefined && appendTimeOf(last) > this.#with.clock.wallMs() + aheadMsMax;
     if (!isAll || isAhead || !canShare(log))
       return await restoreLog({ ...records, batches, ...this.#found(log) }, this.#with);
-    const { id, writer } = this.#nextCarrier();
-    this.#entries.push({ log: { ...log, state: 'active', carrier: id }, replicas: [] });
-    return await writer.add(log.id, { ...records, batches });
+    const carrier = this.#nextCarrier(carrierKindOf(log));
+    carrier.logs += 1;
+    carrier.bytes += first.reduce((sum, { length }) => sum + length, 0);
+    this.#entries.push({ log: { ...log, state: 'active', carrier: carrier.id }, replicas: [] });
+    return await carrier.writer.add(log.id, { ...records, batches });
   }
 
   /** Syncs the carriers, and returns the keys of the new catalog. */
   async finish(): Promise<{ readonly content: CatalogContent; readonly warnings: readonly string[] }> {
-    for (const { writer } of this.#carriers) await writer.finish();
+    for (const { writer } of this.#carriers.values()) await writer.finish();
     const { partitions } = this;
     const entries = withDeadLetterLinks(this.#entries).map((entry) => partitions.placed(entry));
     return { content: [...entries.flatMap(contentOf), ...partitions.content], warnings: partitions.warnings(entries) };
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.#carriers.map(({ writer }) => writer.close()));
+    await Promise.all(Array.from(this.#carriers.values(), ({ writer }) => writer.close()));
   }
 
   /** Uses the carriers in turn, so that each node of a usual cluster can lead one. */
-  #nextCarrier(): { readonly id: string; readonly writer: RestoredCarrier } {
-    const place = this.#smallLogs % defaultSettings.replicas;
-    this.#smallLogs += 1;
-    if (place === this.#carriers.length) {
-      const carrier = newCarrier(place, this.#with);
-      const settings = { ...this.#found(carrier), segmentBytes: carrierSegmentBytesMax };
-      this.#carriers.push({ id: carrier.id, writer: new RestoredCarrier(settings, this.#with) });
+  #nextCarrier(kind: CarrierKind): FilledCarrier {
+    const place = this.#smallLogs[kind] % defaultSettings.replicas;
+    this.#smallLogs[kind] += 1;
+    for (let sequence = 0; ; sequence += 1) {
+      const slot = { kind, place, sequence };
+      const carrier = this.#carriers.get(carrierIdOf(slot)) ?? this.#beginCarrier(newCarrier(slot, this.#with));
+      if (fillOf(carrier) < 1) return carrier;
     }
-    return this.#carriers[place]!;
+  }
+
+  #beginCarrier(log: CatalogLog): FilledCarrier {
+    const settings = { ...this.#found(log), segmentBytes: carrierSegmentBytesMax };
+    const carrier = { id: log.id, writer: new RestoredCarrier(settings, this.#with), logs: 0, bytes: 0 };
+    this.#carriers.set(log.id, carrier);
+    return carrier;
   }
 
   /** Gives a log its only replica. */

@@ -62,6 +62,7 @@ const logRecord = z.looseObject({
   formerCarrier: z.string().exactOptional(),
   isUrgent: z.boolean().exactOptional(),
   isCarrier: z.boolean().exactOptional(),
+  isFull: z.boolean().exactOptional(),
   settings: settingsRecord,
   state: z.enum(['created', 'active', 'deleted', 'purged']),
   createdMs: z.number(),

@@ -80,6 +80,8 @@ export interface CatalogLog {
   readonly isUrgent?: boolean;
   /** A hidden log without records, whose Raft group stores small logs. Clients cannot name it. */
   readonly isCarrier?: boolean;
+  /** This carrier has reached its limit of logs or bytes, and takes no new logs. */
+  readonly isFull?: boolean;
   readonly settings: LogSettings;
   /**
    * `created`: it exists in the catalog alone. `active`: since the first append it has replicas.

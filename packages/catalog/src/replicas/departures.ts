@@ -4,7 +4,6 @@ import type { Operation } from '@commitlog/kv';
 import { nodeOf } from '@commitlog/raft';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
 import type { Clock, Logger, Random, Timer } from '@commitlog/runtime';
-import { canShare } from '../logs/activation.js';
 import { defaultSettings } from '../logs/log-settings.js';
 import { type Nodes, promisedVoters } from '../placement/placement.js';
 import {
@@ -18,18 +17,18 @@ import {
 } from '../records/catalog-records.js';
 import type { CatalogLog, CatalogReplica } from '../records/catalog-types.js';
 import type { CarriedIndex } from './carried-index.js';
+import type { MoveReason, MoveRules } from './move-rules.js';
 
 export interface DeparturesInit {
   /** The id of the carrier. */
   readonly carrier: string;
-  /** A larger log moves to a group of its own. */
-  readonly smallBytesMax: number;
 }
 
 export interface DeparturesComponents {
   /** The carrier's replica on this node. */
   readonly log: ReplicatedLog;
   readonly carried: Pick<CarriedIndex, 'get' | 'of' | 'forget'>;
+  readonly rules: MoveRules;
   /** The nodes of the cluster. */
   readonly nodes: () => Nodes;
   readonly store: SystemStore;
@@ -38,16 +37,6 @@ export interface DeparturesComponents {
   readonly logger: Logger;
 }
 
-/** A partition is busy if it gets its share of `smallBytesMax` within this time. */
-const busyMs = 60_000;
-/** With more partitions, that share does not shrink further. */
-const sharersMax = 8;
-/** Number of logs that move out of a group at the same time. */
-const movingMax = 4;
-/** Their size, unless one moves alone. Copies that compete keep their logs frozen for longer. */
-const movingBytesMax = 16 * 1024 * 1024;
-/** A move that takes longer may wait for disk space, so its size no longer counts. */
-const copyMsMax = 20_000;
 /** Number of logs that are purged or released at the same time. */
 const purgingMax = 64;
 const checkAfterMs = 50;
@@ -63,8 +52,8 @@ export class Departures {
   readonly #with: DeparturesComponents;
   /** The logs that may need a step. */
   readonly #due: Set<string> = new Set();
-  /** The logs that have founders, and since when. */
-  readonly #moving: Map<string, number> = new Map();
+  /** The logs that have founders. */
+  readonly #moving: Set<string> = new Set();
   /** Released logs whose records must leave the files, each with the entry that removed them. */
   readonly #erasing: Map<string, number> = new Map();
   #timer: Timer | undefined;
@@ -116,6 +105,7 @@ export class Departures {
     for (const id of due) {
       if (!this.#isActive || !this.#needsStep(id)) continue;
       unfinished.push(id);
+      if (this.#isQueued(id)) continue;
       const step = this.#step(id).catch((error: unknown) => {
         this.#with.logger.debug({ error, log: id }, 'could not take a log out of a shared group: trying again');
       });
@@ -134,8 +124,9 @@ export class Departures {
   /** As far as this node's copy of the catalog tells. */
   #needsStep(id: string): boolean {
     const known = this.#with.carried.get(id);
-    if (known?.founders !== undefined && known.state !== 'purged') this.#noteMove(id);
-    if (known !== undefined) return known.state === 'purged' || this.#moving.has(id) || this.#mustMove(known);
+    if (known?.founders !== undefined && known.state !== 'purged') this.#moving.add(id);
+    if (known !== undefined)
+      return known.state === 'purged' || this.#moving.has(id) || this.#reasonFor(known) !== undefined;
     this.#moving.delete(id);
     this.#erasing.delete(id);
     const { log } = this.#with;
@@ -145,31 +136,19 @@ export class Departures {
     return isFrozen && !isReleased;
   }
 
-  #noteMove(id: string): void {
-    if (!this.#moving.has(id)) this.#moving.set(id, this.#with.clock.monotonicMs());
+  /** Whether a log waits for its move. Hundreds may do so, which must not cause reads. */
+  #isQueued(id: string): boolean {
+    const known = this.#with.carried.get(id);
+    return known !== undefined && known.state !== 'purged' && !this.#moving.has(id) && !this.#mayBeginMove(known);
   }
 
-  #hasRoomFor({ id }: CatalogLog): boolean {
-    const { log, clock } = this.#with;
-    if (this.#moving.size >= movingMax) return false;
-    const copied = [...this.#moving].filter(([, sinceMs]) => clock.monotonicMs() - sinceMs < copyMsMax);
-    const sizeOf = (each: string): number => log.carriedSize(each)?.bytes ?? 0;
-    return copied.length === 0 || copied.reduce((sum, [each]) => sum + sizeOf(each), sizeOf(id)) <= movingBytesMax;
+  #reasonFor(log: CatalogLog): MoveReason | undefined {
+    return this.#with.rules.reasonFor(log, this.#with.log);
   }
 
-  #mustMove(log: CatalogLog): boolean {
-    const { bytes = 0 } = this.#with.log.carriedSize(log.id) ?? {};
-    return !canShare(log) || bytes > this.#init.smallBytesMax || this.#isBusyPartition(log);
-  }
-
-  /**
-   * The partitions of a log grow at the same time. If they left at the full size, the last ones
-   * would be much larger, and spread over much of the group's log.
-   */
-  #isBusyPartition({ id, partition }: CatalogLog): boolean {
-    if (partition === undefined) return false;
-    const { bytes = 0 } = this.#with.log.carriedSize(id, this.#with.clock.wallMs() - busyMs) ?? {};
-    return bytes * Math.min(partition.count, sharersMax) > this.#init.smallBytesMax;
+  #mayBeginMove(log: CatalogLog): boolean {
+    const reason = this.#reasonFor(log);
+    return reason !== undefined && this.#moving.size < reason.movingMax && this.#hasVotersFor(log);
   }
 
   async #step(id: string): Promise<void> {
@@ -200,7 +179,7 @@ export class Departures {
 
   /** A move begins again if a founder has lost its data, or other nodes have the log now. */
   #needsFounders({ log, replicas }: StoredEntry): boolean {
-    if (log.founders === undefined) return this.#hasRoomFor(log) && this.#mustMove(log) && this.#hasVotersFor(log);
+    if (log.founders === undefined) return this.#mayBeginMove(log);
     const nodes = this.#nodes;
     const present = replicas.map(({ replica }) => replica).filter(({ state }) => state !== 'left');
     return present.length !== nodes.size || present.some(({ state, node }) => state === 'lost' || !nodes.has(node));
@@ -223,8 +202,9 @@ export class Departures {
    * have served nothing, because the catalog still names the carrier.
    */
   async #chooseFounders(stored: StoredEntry): Promise<void> {
-    const { random } = this.#with;
-    const { id } = stored.log;
+    const { log: group, random, logger } = this.#with;
+    const { id, name, founders } = stored.log;
+    const reason = founders === undefined ? this.#reasonFor(stored.log)?.name : 'new-founders';
     const replicas = [...this.#nodes].map(
       (node): CatalogReplica => ({ log: id, id: newId(random), node, state: 'wanted' }),
     );
@@ -235,7 +215,9 @@ export class Departures {
       ...earlier.map(({ replica }) => putReplica({ ...replica, state: 'left' })),
       ...replicas.map(putReplica),
     ]);
-    if (isChanged) this.#noteMove(id);
+    if (!isChanged) return;
+    this.#moving.add(id);
+    logger.info({ log: name, reason, bytes: group.carriedSize(id)?.bytes ?? 0 }, 'a log moves to a group of its own');
   }
 
   /** @returns whether the log and its replicas were still the same */

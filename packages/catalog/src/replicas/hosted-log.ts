@@ -116,6 +116,7 @@ export class HostedLog {
   /** Call this on a carrier when one of its logs has changed in the catalog. */
   checkCarried(id: string): void {
     this.#open?.departures?.check(id);
+    this.#open?.gauge?.check();
   }
 
   async close(): Promise<void> {
@@ -283,6 +284,7 @@ export class HostedLog {
     open?.changes.stop();
     open?.leaderReturn.stop();
     open?.departures?.stop();
+    open?.gauge?.stop();
     await open?.log.close();
   }
 
@@ -290,6 +292,7 @@ export class HostedLog {
   #checkGroup(): void {
     this.#open?.changes.check();
     this.#open?.leaderReturn.check();
+    this.#open?.gauge?.check();
   }
 }
 

@@ -6,12 +6,14 @@ import {
   type RetentionSettings,
 } from '@commitlog/replicated-log';
 import { NewFiles } from '@commitlog/runtime';
+import { type CarrierContent, carrierCapacity } from '../logs/carriers.js';
 import type { Nodes } from '../placement/placement.js';
 import { memberOf } from '../records/catalog-records.js';
 import type { CatalogEntry, CatalogLog, CatalogReplica } from '../records/catalog-types.js';
 import type { ReplicaRegister } from '../records/replica-register.js';
 import { Arrival, type ArrivalComponents } from './arrival.js';
 import type { CarriedIndex } from './carried-index.js';
+import { CarrierGauge } from './carrier-gauge.js';
 import { type ContinuationComponents, continuedLog } from './continuation.js';
 import { deleteDirectory } from './delete-directory.js';
 import { Departures } from './departures.js';
@@ -19,6 +21,7 @@ import { electionReporter } from './election-reporter.js';
 import { GroupChanges } from './group-changes.js';
 import { LeaderReturn } from './leader-return.js';
 import { type LogCompactionComponents, logCompaction } from './log-compaction.js';
+import type { MoveLimits, MoveRules } from './move-rules.js';
 import { hasRetention, replicaSettings } from './replica-settings.js';
 
 /** Settings that all logs of a node share. */
@@ -36,6 +39,10 @@ export interface HostedLogInit {
   readonly settings: SharedLogSettings;
   /** Size up to which logs share a Raft group. Default: 0, so that each has its own. */
   readonly smallBytesMax?: number;
+  /** Replaces the defaults, so that a simulation reaches them. @internal */
+  readonly moveLimits?: Partial<MoveLimits> | undefined;
+  /** The same for the content with which a carrier is full. @internal */
+  readonly carrierCapacity?: CarrierContent | undefined;
 }
 
 export interface ReplicaOpenerComponents
@@ -46,6 +53,7 @@ export interface ReplicaOpenerComponents
   readonly shared: ReplicatedLogComponents;
   readonly register: ReplicaRegister;
   readonly carried: CarriedIndex;
+  readonly rules: MoveRules;
   /** The nodes of the cluster. */
   readonly nodes: () => Nodes;
   readonly metrics: { problem(kind: string): void };
@@ -61,6 +69,8 @@ export interface OpenReplica {
   readonly leaderReturn: LeaderReturn;
   /** Only for a carrier. */
   readonly departures: Departures | undefined;
+  /** Only for a carrier. */
+  readonly gauge: CarrierGauge | undefined;
 }
 
 export interface ReplicaOwner {
@@ -147,16 +157,17 @@ export class ReplicaOpener {
 
   /** What a replica does while it leads. */
   #leaderTasks({ id, isCarrier }: CatalogLog, log: ReplicatedLog): Omit<OpenReplica, 'replica' | 'log'> {
-    const { register, currentEntry, carried, nodes, store, logger } = this.#with;
+    const { register, currentEntry, carried, rules, nodes, store, logger } = this.#with;
     const { clock, random } = this.#with.shared;
-    const { smallBytesMax = 0 } = this.#init;
+    const { carrierCapacity: capacity = carrierCapacity } = this.#init;
     const { entry } = this.#owner;
     return {
       changes: new GroupChanges({ log, entry, register, nodes, clock, logger, currentEntry: () => currentEntry(id) }),
       leaderReturn: new LeaderReturn({ log, entry, clock, random, logger }),
       departures: isCarrier
-        ? new Departures({ carrier: id, smallBytesMax }, { log, carried, nodes, store, clock, random, logger })
+        ? new Departures({ carrier: id }, { log, carried, rules, nodes, store, clock, random, logger })
         : undefined,
+      gauge: isCarrier ? new CarrierGauge(capacity, { log, entry, store, clock, logger }) : undefined,
     };
   }
 

@@ -25,10 +25,11 @@ import { ReplicaRegister } from '../records/replica-register.js';
 import { CarriedIndex } from './carried-index.js';
 import { HostedLog, type HostedLogComponents, type ReplicaQuarantine } from './hosted-log.js';
 import type { LogChanges } from './log-changes.js';
+import { MoveRules, moveLimits } from './move-rules.js';
 import { type HostedLogInit, ReplicaOpener, type ReplicaOpenerComponents } from './replica-opener.js';
 
 export interface ReplicasComponents
-  extends Omit<ReplicaOpenerComponents, 'shared' | 'register' | 'carried' | 'carrierOf' | 'currentEntry'>,
+  extends Omit<ReplicaOpenerComponents, 'shared' | 'register' | 'carried' | 'rules' | 'carrierOf' | 'currentEntry'>,
     Pick<ReplicatedLogComponents, 'host' | 'files' | 'clock' | 'random' | 'scrubPace' | 'isClockTrusted'>,
     Required<Pick<ReplicatedLogComponents, 'onProblem'>> {
   readonly quarantine: ReplicaQuarantine;
@@ -99,6 +100,10 @@ export class Replicas {
     const register = new ReplicaRegister(this.#with);
     const ofOpeners: ReplicaOpenerComponents = {
       ...{ ...this.#with, shared, register, carried: this.#carried },
+      rules: new MoveRules(
+        { ...moveLimits, ...init.moveLimits, smallBytesMax: init.smallBytesMax ?? 0 },
+        { groups: () => this.groups(), clock },
+      ),
       carrierOf: (id) => this.groupOf(id),
       currentEntry: (id) => this.#read(id, true),
     };

@@ -35,3 +35,15 @@ test.each([
   const { transactions } = await activated(90, 'abc', smallBytesMax);
   expect(transactions).toBeLessThanOrEqual(transactionsMax);
 });
+
+test.each([
+  ['no limit', 'lasting', {}, {}],
+  ['an age limit', 'expiring', { maxAgeMs: 60_000, maxBytes: 2 ** 20 }, {}],
+  ['a time to live', 'expiring', {}, { ttlSeconds: 60 }],
+  ['only a size limit', 'capped', { maxBytes: 2 ** 20 }, {}],
+])('puts a log with %s into a carrier of %s logs', async (_, kind, retention, purpose) => {
+  const system = await TestSystem.open('kinds');
+  system.smallBytesMax = 1000;
+  const { id } = await system.result(system.catalog.create('orders', { retention }, purpose));
+  expect((await system.result(system.catalog.activate(id, 'b'))).log.carrier).toBe(`carrier-2-${kind}-1`);
+});

@@ -11,10 +11,7 @@ it('does not open a removed log, which would keep it in memory', () => {
     carried: vi.fn<() => object>(() => ({ isFrozen: false, isReleased: false })),
   };
   const components = { log, clock, carried: new CarriedIndex(), random: new SeededRandom('removed') };
-  const departures = new Departures(
-    { carrier: 'carrier-1', smallBytesMax: 2000 },
-    components as unknown as DeparturesComponents,
-  );
+  const departures = new Departures({ carrier: 'carrier-1' }, components as unknown as DeparturesComponents);
   departures.check('removed');
   clock.advance(1000);
   departures.stop();

@@ -10,8 +10,11 @@ import { type Fault, SimulatedDisk } from '@commitlog/simulation';
 import type { NodeState } from '../../src/placement/placement.js';
 import { Placer } from '../../src/placer.js';
 import type { CatalogEntry, CatalogLog } from '../../src/records/catalog-types.js';
+import type { HostedLogInit } from '../../src/replicas/replica-opener.js';
 import { Replicas } from '../../src/replicas/replicas.js';
 import { defaultEntry, TestSystem } from '../logs/test-system.js';
+
+type Limits = Pick<HostedLogInit, 'moveLimits' | 'carrierCapacity'>;
 
 interface RunningNode {
   readonly host: RaftHost;
@@ -42,6 +45,7 @@ export class LogNodes {
   readonly quarantines: Map<string, Quarantine> = new Map();
   readonly #violations: string[] = [];
   #settings = {};
+  #limits: Limits = {};
   #deletions = 0;
   #disks = 0;
   #starts = 0;
@@ -61,9 +65,16 @@ export class LogNodes {
     );
   }
 
-  static async open(seed: string, names = 'abc', smallBytesMax = 0, settings = {}): Promise<LogNodes> {
+  static async open(
+    seed: string,
+    names = 'abc',
+    smallBytesMax = 0,
+    settings = {},
+    limits: Limits = {},
+  ): Promise<LogNodes> {
     const nodes = new LogNodes(await TestSystem.open(seed));
     nodes.#settings = settings;
+    nodes.#limits = limits;
     nodes.system.smallBytesMax = smallBytesMax;
     nodes.system.nodes = new Map(names.split('').map((name) => [name, 'up']));
     for (const name of names) await nodes.start(name);
@@ -84,6 +95,7 @@ export class LogNodes {
         ...{ node: name, disk: Buffer.from(disk.bytesOf('/id')).toString(), dir: '/data/logs' },
         settings: { segmentBytes: 8192, raft: { electionTimeoutMs: 300 }, ...this.#settings },
         smallBytesMax: this.system.smallBytesMax,
+        ...this.#limits,
       },
       {
         ...{ host, files: disk.files, clock, random: random.fork(`start ${this.#starts}`) },

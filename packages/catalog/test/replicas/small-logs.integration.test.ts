@@ -90,38 +90,6 @@ it('gives a log with another number of replicas a group of its own', async () =>
   expect(await nodes.valuesOf(moved)).toEqual(['kept']);
 });
 
-it.each([
-  [1, 1],
-  [4, 4],
-  [12, 8],
-])('moves one of %i busy partitions at the size of a small log divided by %i', async (count, divisor) => {
-  nodes = await LogNodes.open('partitions', 'abc', 8000);
-  const { system } = nodes;
-  const { logs } = await system.result(system.catalog.partitioned.open('orders', { count, settings: {} }));
-  const { log } = await system.result(system.catalog.activate(logs[0]!.id));
-  const values = ['fits'.padEnd(8000 / divisor - 200), 'does not fit'.padEnd(200)];
-  await nodes.append(log, values[0]!);
-  await system.pass(2000);
-  expect((await nodes.entryOf(log)).carrier).toBeDefined();
-  await nodes.append(log, values[1]!);
-  expect(await nodes.valuesOf(await untilMoved(log))).toEqual(values);
-});
-
-it('does not move an idle partition early when its carrier gets a new leader', async () => {
-  nodes = await LogNodes.open('idle', 'abc', 8000);
-  const { system } = nodes;
-  const { logs } = await system.result(system.catalog.partitioned.open('orders', { count: 8, settings: {} }));
-  const { log } = await system.result(system.catalog.activate(logs[0]!.id, 'a'));
-  // As under a release without the rule: the leader does not see the size in time.
-  await nodes.append(log, 'idle'.padEnd(2000));
-  for (const node of 'abc') await nodes.cutPower(node);
-  await system.pass(61_000);
-  for (const node of 'abc') await nodes.start(node);
-  expect(await nodes.valuesOf(log)).toHaveLength(1);
-  await system.pass(5000);
-  expect((await nodes.entryOf(log)).log).toEqual(log);
-});
-
 it('does not put a new log in a shared group that has no quorum', async () => {
   nodes = await LogNodes.open('stopped', 'abcde', smallBytesMax);
   await nodes.append(await createSmall('old'), 'first');
