@@ -2,6 +2,7 @@ import type { LastUses, SystemStore } from '@commitlog/cluster';
 import { newId } from '@commitlog/cluster/internal';
 import type { Operation } from '@commitlog/kv';
 import type { Clock, Logger, Random, Timer } from '@commitlog/runtime';
+import { canShare } from './logs/activation.js';
 import { Expiry } from './logs/expiry.js';
 import { Purges } from './logs/purges.js';
 import { balancingMoves, changeOf, type LeaderChange, leaderChanges } from './placement/balance.js';
@@ -88,8 +89,10 @@ export class Placer {
   readonly #expiry: Expiry;
   readonly #purges: Purges;
   readonly #stopped = new AbortController();
-  /** All logs, while this node leads, except deleted ones without replicas of their own. */
+  /** The logs that each check visits, while this node leads: see `needsChecks`. */
   readonly #entries: Map<string, CatalogEntry> = new Map();
+  /** The ids of the other active logs, by the id of their carrier. */
+  readonly #carried: Map<string, Set<string>> = new Map();
   #watching: AbortController | undefined;
   #balanceDueMs = 0;
   /** Whether a copy has ended since the last check began. */
@@ -108,15 +111,13 @@ export class Placer {
   get underReplicated(): number | undefined {
     if (this.#watching === undefined) return undefined;
     const nodes = this.#with.nodes();
-    return [...this.#entries.values()].filter(({ log }) => {
-      const served = this.#entries.get(log.carrier ?? log.id);
-      return (
-        log.state === 'active' &&
-        !log.isCarrier &&
-        served !== undefined &&
-        isUnderReplicated({ log, replicas: served.replicas }, nodes)
-      );
-    }).length;
+    let count = 0;
+    for (const { log } of this.#entries.values()) {
+      const replicas = this.#entries.get(log.carrier ?? log.id)?.replicas;
+      if (log.state !== 'active' || replicas === undefined || !isUnderReplicated({ log, replicas }, nodes)) continue;
+      count += log.isCarrier ? (this.#carried.get(log.id)?.size ?? 0) : 1;
+    }
+    return count;
   }
 
   start(): void {
@@ -139,7 +140,7 @@ export class Placer {
       return;
     }
     this.#watch();
-    if (isClockTrusted() && !isFull()) await this.#expiry.check(this.#entries.values());
+    if (isClockTrusted() && !isFull()) await this.#expiry.check();
     // At the time 0, only logs that are purged already have a step due.
     if (!isFull()) await this.#purges.check(isClockTrusted() ? clock.wallMs() : 0);
     const limit = new CopyLimit(this.#entries.values(), current);
@@ -223,24 +224,34 @@ export class Placer {
   }
 
   #note(entry: CatalogEntry): void {
-    const { id, state } = entry.log;
+    const { id, state, carrier } = entry.log;
     const isDeleted = state === 'deleted' || state === 'purged';
     const wasDeleted = this.#purges.has(id) || isForksOnly((this.#entries.get(id) ?? entry).log);
     // A log that is undeleted gets its whole time to live again.
     if (isDeleted || wasDeleted) this.#with.uses.forget(id);
     this.#purges.note(entry);
+    this.#expiry.note(entry.log);
     if (!this.#hasCopyEnded && isCopied(this.#entries.get(id)) && !isCopied(entry)) {
       this.#hasCopyEnded = true;
       if (this.#timer !== undefined) this.#arm(afterCopyMs);
     }
-    if (isDeleted && entry.replicas.length === 0) this.#entries.delete(id);
-    else this.#entries.set(id, entry);
+    for (const ids of this.#carried.values()) ids.delete(id);
+    if (needsChecks(entry)) {
+      this.#entries.set(id, entry);
+      return;
+    }
+    this.#entries.delete(id);
+    if (state === 'active' && carrier !== undefined) {
+      this.#carried.set(carrier, (this.#carried.get(carrier) ?? new Set<string>()).add(id));
+    }
   }
 
   #unwatch(): void {
     this.#watching?.abort(new Error('this node does not lead the system group'));
     this.#watching = undefined;
     this.#entries.clear();
+    this.#carried.clear();
+    this.#expiry.clear();
     this.#purges.clear();
   }
 
@@ -325,6 +336,13 @@ export class Placer {
     ];
     return changed(stored, { message: `replicas change: ${why}`, added, operations });
   }
+}
+
+/** Most logs are empty or small, and have no replicas to place. Their carriers stand for them. */
+function needsChecks({ log, replicas }: CatalogEntry): boolean {
+  if (replicas.length > 0) return true;
+  if (log.state === 'deleted' || log.state === 'purged') return false;
+  return isForksOnly(log) || log.founders !== undefined || (log.state === 'active' && !canShare(log));
 }
 
 function isCopied(entry: CatalogEntry | undefined): boolean {

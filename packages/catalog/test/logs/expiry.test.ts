@@ -19,6 +19,7 @@ it('a former leader does not delete a log whose use only its successor knows', a
   });
   const log = await nodes.result(catalog.create('chat', {}, { ttlSeconds: 1 }));
   const expiry = new Expiry({ store, uses, clock });
+  expiry.note(log);
   await former.reportUse([log.id]);
   await nodes.pass(900);
 
@@ -26,7 +27,7 @@ it('a former leader does not delete a log whose use only its successor knows', a
   network.disconnect(name);
   await nodes.pass(200);
   expect(former.isLeader).toBe(true);
-  const checked = expiry.check([{ log, replicas: [] }]);
+  const checked = expiry.check();
   const successor = () => [...running.values()].find((group) => group !== former && group.isLeader);
   await nodes.until(() => successor() !== undefined);
   await successor()!.reportUse([log.id]);
