@@ -2,7 +2,7 @@ import type { LastUses, SystemStore } from '@commitlog/cluster';
 import { newId } from '@commitlog/cluster/internal';
 import type { Operation } from '@commitlog/kv';
 import type { Clock, Logger, Random, Timer } from '@commitlog/runtime';
-import { canShare } from './logs/activation.js';
+import { canShare } from './logs/carriers.js';
 import { Expiry } from './logs/expiry.js';
 import { Purges } from './logs/purges.js';
 import { balancingMoves, changeOf, type LeaderChange, leaderChanges } from './placement/balance.js';
