@@ -103,6 +103,7 @@ export class ReplicatedLog extends ServedLog {
     this.#carrier = new Carrier({
       ...{ group, groupLog: log, applied: committed, appender: ofAll, carried, format, reportDamage, moves, onCarried },
       bytesMax: wrappedBytesMax,
+      clock,
     });
     const trim = appender.trim.bind(appender);
     const pace = scrubPace ?? new ScrubPace();
@@ -117,6 +118,7 @@ export class ReplicatedLog extends ServedLog {
       afterCheck: async () => await compactor()?.check(),
       beforeCheck: async () => {
         this.#space.check();
+        await this.#carrier.packIdle();
         if (!group.isLeader) return;
         const policyOf = (id: string): RetentionPolicy => settings.carriedRetention?.(id) ?? {};
         await this.#carrier.retain({ nowMs, policyOf, isCurrent: isRetentionCurrent });

@@ -113,6 +113,11 @@ export class Appender {
     this.#leadership?.applied(log);
   }
 
+  /** Whether the leader's view of a log refers to the tables of its state. */
+  holdsTablesOf(log: AppendedLog): boolean {
+    return this.#leadership?.hasReign(log) === true;
+  }
+
   /** Called when a log has left the group. */
   forget(log: AppendedLog): void {
     this.#leadership?.forget(log);

@@ -48,6 +48,10 @@ export class Leadership {
     return reign;
   }
 
+  hasReign(log: AppendedLog): boolean {
+    return this.#reigns.has(log);
+  }
+
   /** Handles newly applied entries of a log. */
   applied(log: AppendedLog): void {
     const reign = this.#reigns.get(log);

@@ -156,7 +156,7 @@ export class Administration {
       lastIndex: log.durable.index,
       bytes: log.segments.reduce((sum, { bytes }) => sum + bytes, 0),
       segments: log.segments.length,
-      producers: state.producers.size,
+      producers: state.openedProducers,
       lastAppendTimeMs: isEmpty ? undefined : state.applied.appendTime,
     };
   }

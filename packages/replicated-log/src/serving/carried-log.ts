@@ -213,6 +213,11 @@ export class CarriedLog extends ServedLog {
     this.#replica.leave();
   }
 
+  /** @internal Whether proposals depend on the tables of its state, so that these must stay. */
+  get holdsTables(): boolean {
+    return this.#with.appender.holdsTablesOf(this.#replica);
+  }
+
   /** Whether this object serves the state. A log that is created again has another state. */
   serves(carried: CarriedLogState): boolean {
     return this.#replica.carried === carried;

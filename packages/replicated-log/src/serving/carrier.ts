@@ -1,5 +1,6 @@
 import type { RetentionPolicy } from '@commitlog/log';
-import type { CarriedLogs } from '../carried/carried-logs.js';
+import { type Clock, sleep } from '@commitlog/runtime';
+import type { CarriedLogState, CarriedLogs } from '../carried/carried-logs.js';
 import { requireCarriedId } from '../entries/carried-batch.js';
 import { closed, type ReplicatedLogError } from '../errors.js';
 import { CarriedLog } from './carried-log.js';
@@ -7,6 +8,7 @@ import type { CarriedLogComponents } from './carried-replica.js';
 
 export interface CarrierComponents extends CarriedLogComponents {
   readonly carried: CarriedLogs;
+  readonly clock: Clock;
   readonly onCarried: ((id: string) => void) | undefined;
 }
 
@@ -28,6 +30,8 @@ export interface CarriedSize {
 
 /** Trims at the same time share a sync, so that a check of thousands of logs takes seconds. */
 const parallelMax = 64;
+/** Number of logs that a regular check visits without a pause. */
+const logsPerTurn = 1000;
 
 /** Serves the logs that share the Raft group of a member. */
 export class Carrier {
@@ -113,8 +117,24 @@ export class Carrier {
     await Promise.all(Array.from({ length: Math.min(parallelMax, ids.length) }, work));
   }
 
+  /** Packs the states of the logs that have not changed since the last call. */
+  async packIdle(): Promise<void> {
+    await this.#visit(({ id, state }) => {
+      if (!state.isPacked && this.#logs.get(id)?.holdsTables !== true) state.packIfIdle();
+    });
+  }
+
   end(error: ReplicatedLogError): void {
     this.#ended ??= error;
     for (const log of this.#logs.values()) log.end(error);
+  }
+
+  async #visit(visit: (log: CarriedLogState) => void): Promise<void> {
+    let visited = 0;
+    for (const [, log] of this.#with.carried) {
+      visit(log);
+      visited += 1;
+      if (visited % logsPerTurn === 0) await sleep(0, this.#with.clock);
+    }
   }
 }

@@ -9,17 +9,20 @@ import type { SwitchFields } from '../entries/switch-batch.js';
 import { jsonBytesOf } from '../json-bytes.js';
 import { type Expiry, type ProducerSummary, summaryOf } from '../producers/expiry.js';
 import { changeOf } from '../producers/log-request.js';
-import { decodeProducers, encodeProducers } from '../producers/producer-codec.js';
+import { encodeProducers } from '../producers/producer-codec.js';
 import { ProducerTable } from '../producers/producer-table.js';
 import { RequestTable } from '../producers/request-table.js';
 import { type DerivedState, decodeState, encodeState } from './derived-state.js';
 import { type Copies, type History, hasCompaction, historyBytesMax, type Switched } from './history.js';
 import { afterKept, afterSwitch, afterTrim, withCut } from './history-changes.js';
+import { PackedState, type StateTables, tablesOf } from './packed-state.js';
 import { TimeIndex } from './time-index.js';
 import type { TimeRange } from './time-ranges.js';
 
 /** Maximum encoded size of the positions of a state, and of the names of its fields. */
 const fixedBytesMax = 512;
+/** A larger state is not packed, because unpacking it would delay the next append. */
+const packedBytesMax = 64 * 1024;
 
 /** The state of the logs that share the Raft group of a log. */
 export interface CarriedState {
@@ -43,8 +46,9 @@ export interface CarriedState {
 export class LogState {
   readonly #producersMax: number | undefined;
   readonly #carried: CarriedState | undefined;
-  #producers: ProducerTable;
-  #requests: RequestTable;
+  #tables: StateTables | PackedState;
+  /** Whether a batch was applied since the last call of `packIfIdle`. */
+  #hasApplied = false;
   #start: LogPosition = origin;
   #cutOffset: number | undefined;
   #applied: LogPosition = origin;
@@ -52,14 +56,16 @@ export class LogState {
   #metadata = '';
   #history: History | undefined;
   #copies: Copies | undefined;
-  #times: TimeIndex = new TimeIndex();
 
   /** @param carried by default, batches of carried logs are ignored */
   constructor(producersMax?: number, carried?: CarriedState) {
     this.#producersMax = producersMax;
     this.#carried = carried;
-    this.#producers = new ProducerTable(producersMax);
-    this.#requests = new RequestTable(producersMax);
+    this.#tables = {
+      producers: new ProducerTable(producersMax),
+      requests: new RequestTable(producersMax),
+      times: new TimeIndex(),
+    };
   }
 
   /** The logical start of Raft's log. A compacted log has earlier records in its `history`. */
@@ -116,7 +122,7 @@ export class LogState {
 
   /**
    * The producers as of `applied`. While batches up to a snapshot's state are still arriving, as of
-   * that state.
+   * that state. A snapshot replaces the table, and so does the packing of an idle carried log.
    */
   get producers(): ProducerTable {
     return this.#producers;
@@ -129,12 +135,17 @@ export class LogState {
 
   /** @internal Number of producers, including those of HTTP requests. */
   get producerCount(): number {
-    return this.#producers.size + this.#requests.size;
+    return this.openedProducers + (this.#packed?.producerSummary.http ?? this.#requests.size);
+  }
+
+  /** @internal The same without those of HTTP requests. */
+  get openedProducers(): number {
+    return this.#packed?.openedProducers ?? this.#producers.size;
   }
 
   /** @internal Visits every producer. The result is small, and can be kept without this state. */
   get producerSummary(): ProducerSummary {
-    return summaryOf(this.#producers, this.#requests.size);
+    return this.#packed?.producerSummary ?? summaryOf(this.#producers, this.#requests.size);
   }
 
   /** See `ServedLog.timeRangeAt`. As of the same point as `producers`. */
@@ -144,7 +155,7 @@ export class LogState {
 
   /** Whether the log was closed. Then `applied` is its final end, except for control batches. */
   get isClosed(): boolean {
-    return this.#requests.isClosed && this.#applied.index >= this.#derived.index;
+    return (this.#packed ?? this.#requests).isClosed && this.#applied.index >= this.#derived.index;
   }
 
   /** The metadata of the log's users, as of the same point as `producers`. */
@@ -158,6 +169,8 @@ export class LogState {
    * @param after the position after it. Default: as its leader has stamped it
    */
   apply(batch: Buffer, after: LogPosition = positionAfter(batch)): void {
+    this.#unpack();
+    this.#hasApplied = true;
     this.#applied = after;
     // The snapshot at the start of the log belongs to a later point, so the state already contains
     // this batch.
@@ -205,12 +218,14 @@ export class LogState {
 
   /** Upper bound for the size of what `encode` returns. It visits no producer, so it is cheap. */
   get encodedBytesMax(): number {
+    if (this.#packed !== undefined) return this.#packed.encodedBytes;
     const tableBytes = this.#producers.encodedBytesMax + this.#requests.encodedBytesMax;
     const listBytes = (this.#carried?.encodedBytesMax ?? 0) + historyBytesMax(this.#switched);
     return fixedBytesMax + jsonBytesOf(this.#metadata) + tableBytes + listBytes + this.#times.encodedBytesMax;
   }
 
   encode(): Buffer {
+    if (this.#packed !== undefined) return this.#packed.encode();
     return encodeState({
       start: this.#start,
       cutOffset: this.#cutOffset,
@@ -226,16 +241,38 @@ export class LogState {
     });
   }
 
+  /**
+   * Keeps the state encoded until the next use of its tables. No caller may hold one of them.
+   *
+   * @param encoded what `encode` returns, if the caller has it
+   * @internal
+   */
+  pack(encoded?: Buffer): void {
+    if (this.#packed !== undefined || this.encodedBytesMax > packedBytesMax) return;
+    this.#tables = new PackedState(encoded ?? this.encode(), this.#unpack());
+    // Mostly they are equal, and a decoded state has an object for each.
+    if (this.#derived.index === this.#applied.index) this.#derived = this.#applied;
+  }
+
+  /** @internal Packs the state, unless a batch was applied since the last call. */
+  packIfIdle(): void {
+    if (!this.#hasApplied) this.pack();
+    this.#hasApplied = false;
+  }
+
+  /** @internal */
+  get isPacked(): boolean {
+    return this.#packed !== undefined;
+  }
+
   /** Restores the state that was saved on this disk. */
   resume(saved: DerivedState): void {
     this.#cutOffset = saved.cutOffset;
-    this.#times = new TimeIndex(saved.times);
+    this.#tables = tablesOf(saved, this.#producersMax);
     this.#moveTo(saved);
     this.#applied = saved.applied;
     this.#derived = saved.derived;
     this.#metadata = saved.metadata;
-    this.#producers = decodeProducers(saved.producers, this.#producersMax);
-    this.#requests = new RequestTable(this.#producersMax, saved.requests);
     this.#carried?.resume(saved.carried);
   }
 
@@ -250,6 +287,28 @@ export class LogState {
     // At a start, the state saved next to the log may belong to a later point.
     if (state.start.index <= this.#applied.index) return;
     this.resume({ ...state, applied: state.start });
+  }
+
+  get #packed(): PackedState | undefined {
+    return this.#tables instanceof PackedState ? this.#tables : undefined;
+  }
+
+  get #producers(): ProducerTable {
+    return this.#unpack().producers;
+  }
+
+  get #requests(): RequestTable {
+    return this.#unpack().requests;
+  }
+
+  get #times(): TimeIndex {
+    return this.#unpack().times;
+  }
+
+  /** Each change of the state must call this, because it outdates the packed bytes. */
+  #unpack(): StateTables {
+    if (this.#tables instanceof PackedState) this.#tables = this.#tables.unpack(this.#producersMax);
+    return this.#tables;
   }
 
   get #switched(): Switched {

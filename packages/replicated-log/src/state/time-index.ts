@@ -24,6 +24,10 @@ export class TimeIndex {
     for (const range of saved) this.#ranges.add({ ...range, highestTime: range.highestTime ?? unknown });
   }
 
+  get ranges(): readonly TimeRange[] {
+    return this.#ranges.all;
+  }
+
   /** `undefined` if the times of the records around this offset are unknown. */
   rangeAt(offset: number): TimeRange | undefined {
     const range = this.#ranges.all.find(({ nextOffset }) => nextOffset > offset);
