@@ -22,9 +22,20 @@ export interface LogValues {
   readonly bytes: number;
 }
 
-interface Observed extends LogSample {
+/** What is remembered of each log between two scrapes. */
+interface Observed {
+  isLeader: boolean;
+  endOffset: number;
   /** Recently appended records; older ones count less. */
-  readonly busyness: number;
+  busyness: number;
+  /** The number of the last scrape that has found the log. */
+  scrape: number;
+}
+
+/** A log that may get metrics of its own. */
+interface Candidate {
+  readonly log: LogSample;
+  readonly rank: number;
   /** Records that this node has appended since the last scrape. */
   readonly added: number;
 }
@@ -46,7 +57,8 @@ export class LogActivity {
   readonly #clock: Clock;
   readonly #startMs: number;
   #observedMs: number;
-  #logs: ReadonlyMap<string, Observed> = new Map();
+  #scrapes = 0;
+  readonly #logs: Map<string, Observed> = new Map();
   /** Appended records of the named logs, by log id, counted while they were named. */
   #named: ReadonlyMap<string, number> = new Map();
   #appendedToOthers = 0;
@@ -62,25 +74,37 @@ export class LogActivity {
     const nowMs = this.#clock.monotonicMs();
     const weight = 0.5 ** ((nowMs - this.#observedMs) / halfLifeMs);
     this.#observedMs = nowMs;
-    const logs = [...samples].map((log) => this.#observed(log, weight));
-    const rank = ({ id, busyness }: Observed): number => busyness * (this.#named.has(id) ? lead : 1);
-    logs.sort((one, other) => rank(other) - rank(one));
-    const [named, others] = [logs.slice(0, namedMax), logs.slice(namedMax)];
-    this.#logs = new Map(logs.map((log) => [log.id, log]));
-    this.#named = new Map(named.map(({ id, added }) => [id, (this.#named.get(id) ?? 0) + added]));
-    for (const { added } of others) this.#appendedToOthers += added;
-    const values = named.map(({ id, name, bytes }) => ({ log: name, appended: this.#named.get(id)!, bytes }));
-    if (others.length === 0 && this.#appendedToOthers === 0) return values;
-    const bytes = others.reduce((sum, log) => sum + log.bytes, 0);
+    this.#scrapes += 1;
+    const candidates: Candidate[] = [];
+    let bytes = 0;
+    for (const log of samples) {
+      const candidate = this.#note(log, weight);
+      bytes += log.bytes;
+      // An idle log gets a name only if too few others are there.
+      if (candidate.rank > 0 || candidates.length < namedMax) candidates.push(candidate);
+    }
+    for (const [id, { scrape }] of this.#logs) if (scrape !== this.#scrapes) this.#logs.delete(id);
+    candidates.sort((one, other) => other.rank - one.rank);
+    const named = candidates.splice(0, namedMax);
+    this.#named = new Map(named.map(({ log: { id }, added }) => [id, (this.#named.get(id) ?? 0) + added]));
+    for (const { added } of candidates) this.#appendedToOthers += added;
+    const values = named.map(({ log }) => ({ log: log.name, appended: this.#named.get(log.id)!, bytes: log.bytes }));
+    if (this.#logs.size === named.length && this.#appendedToOthers === 0) return values;
+    for (const { log } of named) bytes -= log.bytes;
     return [...values, { log: otherLogs, appended: this.#appendedToOthers, bytes }];
   }
 
-  #observed(log: LogSample, weight: number): Observed {
+  #note(log: LogSample, weight: number): Candidate {
     const known = this.#logs.get(log.id);
     // The records of an older log were appended before this node started, or by another leader.
     const isNew = known === undefined && log.createdMs >= this.#startMs;
     const grown = Math.max(log.endOffset - (known?.endOffset ?? (isNew ? 0 : log.endOffset)), 0);
     const hasLed = log.isLeader && (known?.isLeader ?? isNew);
-    return { ...log, busyness: (known?.busyness ?? 0) * weight + grown, added: hasLed ? grown : 0 };
+    const busyness = (known?.busyness ?? 0) * weight + grown;
+    const observed = { isLeader: log.isLeader, endOffset: log.endOffset, busyness, scrape: this.#scrapes };
+    // In place, so that a scrape leaves no garbage in the old generation of the heap.
+    if (known === undefined) this.#logs.set(log.id, observed);
+    else Object.assign(known, observed);
+    return { log, rank: busyness * (this.#named.has(log.id) ? lead : 1), added: hasLed ? grown : 0 };
   }
 }

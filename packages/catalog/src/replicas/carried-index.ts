@@ -6,8 +6,8 @@ import type { CatalogLog } from '../records/catalog-types.js';
 /** The logs that are in the Raft group of a carrier, as this node has last seen them. */
 export class CarriedIndex {
   readonly #logs: Map<string, CatalogLog> = new Map();
-  /** Those that are not deleted, which can be far fewer. */
-  readonly #active: Map<string, CatalogLog> = new Map();
+  /** Those that are not deleted, which can be far fewer, by the id of their carrier. */
+  readonly #active: Map<string, Set<CatalogLog>> = new Map();
 
   get(id: string): CatalogLog | undefined {
     return this.#logs.get(id);
@@ -20,15 +20,16 @@ export class CarriedIndex {
 
   /** The same without deleted logs. */
   activeOf(carrier: string): readonly CatalogLog[] {
-    return [...this.#active.values()].filter((log) => log.carrier === carrier);
+    return [...(this.#active.get(carrier) ?? [])];
   }
 
-  activeIds(): Iterable<string> {
-    return this.#active.keys();
+  *activeIds(): Iterable<string> {
+    for (const logs of this.#active.values()) for (const { id } of logs) yield id;
   }
 
   forget(id: string): void {
-    this.#active.delete(id);
+    const log = this.#logs.get(id);
+    if (log !== undefined) this.#active.get(log.carrier!)?.delete(log);
     this.#logs.delete(id);
   }
 
@@ -48,10 +49,11 @@ export class CarriedIndex {
   /** @returns the carrier that has the log, or had it until now */
   note(log: CatalogLog): string | undefined {
     const before = this.#logs.get(log.id);
-    if (log.carrier === undefined) this.#logs.delete(log.id);
-    else this.#logs.set(log.id, log);
-    if (log.carrier !== undefined && log.state === 'active') this.#active.set(log.id, log);
-    else this.#active.delete(log.id);
-    return log.carrier ?? before?.carrier;
+    const { id, state, carrier } = log;
+    this.forget(id);
+    if (carrier === undefined) return before?.carrier;
+    this.#logs.set(id, log);
+    if (state === 'active') this.#active.set(carrier, (this.#active.get(carrier) ?? new Set<CatalogLog>()).add(log));
+    return carrier;
   }
 }
