@@ -19,6 +19,12 @@ export { isNoSpace } from '@commitlog/log';
 export { AppendChain } from './append/append-chain.js';
 export { AppendTurns } from './append/append-turns.js';
 export type { AppendResult } from './append/in-flight.js';
+export {
+  BackgroundBudget,
+  type BackgroundCost,
+  type BackgroundKind,
+  type BackgroundRequest,
+} from './background-budget.js';
 export type { FrozenLog, MovedLog } from './carried/move-source.js';
 export type {
   CompactionComponents,

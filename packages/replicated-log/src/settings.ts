@@ -2,6 +2,7 @@ import type { RetentionPolicy } from '@commitlog/log';
 import type { GroupInit, MemberId, Problem, RaftHost, Role, Term, TraceSink } from '@commitlog/raft';
 import type { Random } from '@commitlog/runtime';
 import type { AppendTurns } from './append/append-turns.js';
+import type { BackgroundBudget } from './background-budget.js';
 import type { CompactionComponents, CompactionSettings } from './compaction/compactor.js';
 import type { RetentionSettings } from './retention/retention.js';
 import type { LogMoves } from './serving/carried-replica.js';
@@ -57,6 +58,8 @@ export interface ReplicatedLogComponents extends LogStorageComponents {
   readonly turns?: AppendTurns;
   /** Pass the same one to all logs on a disk, so that together they keep the rate of `scrub`. */
   readonly scrubPace?: ScrubPace;
+  /** Pass the same one to all logs of a node, so that their background work takes turns. */
+  readonly budget?: BackgroundBudget;
   /** Needed if logs that share this log's Raft group move to groups of their own. */
   readonly moves?: LogMoves;
   /**

@@ -4,6 +4,7 @@ import { handOverAll, leadsOthers } from '@commitlog/cluster/internal';
 import { KvError } from '@commitlog/kv';
 import {
   AppendTurns,
+  BackgroundBudget,
   type ReplicatedLog,
   type ReplicatedLogComponents,
   Reserve,
@@ -69,6 +70,8 @@ const readersWaitMs = 500;
  * Opens the replicas that the catalog has assigned to this node, and deletes those that have left.
  */
 export class Replicas {
+  /** Paces the background work of all replicas. */
+  readonly budget: BackgroundBudget;
   readonly #init: HostedLogInit;
   readonly #with: ReplicasComponents;
   readonly #ofLogs: HostedLogComponents;
@@ -85,12 +88,14 @@ export class Replicas {
     this.#with = { ...components, store: endedBy(this.#closed.signal, components.store) };
     const { host, files, clock, random, scrubPace, isClockTrusted, onProblem, quarantine, logger, metrics } =
       components;
+    this.budget = new BackgroundBudget({ clock });
     const shared: ReplicatedLogComponents = {
       ...{ host, files, clock, random, onProblem },
       ...(scrubPace && { scrubPace }),
       ...(isClockTrusted && { isClockTrusted }),
       // In the directory of `default`, which every node has on the disk of its replicas.
       reserve: new Reserve(`${init.dir}/${components.defaultLog.id}`, files, sharedReserve),
+      budget: this.budget,
       turns: new AppendTurns(components),
       moves: {
         hasMoved: async (id) => (await this.#read(id, true))?.log.carrier === undefined,
