@@ -14,11 +14,9 @@ import { indexOf } from '@commitlog/record';
 import { positionAfter } from '../entries/entries.js';
 import type { CarriedLogState } from './carried-logs.js';
 import type { CarriedBatch, CarriedPart } from './carried-part.js';
-import { carriedEntries, PartSearch, placedBatch } from './part-search.js';
+import { PartSearch, placedBatch, rangeOf, visitEntries } from './part-search.js';
 
 const maxBytesDefault = 1 << 20;
-/** Up to this number, batches that are not next to each other are read one by one. */
-const singlesMax = 8;
 
 /** The part of `Log` that reads. */
 export type ReadableLog = Pick<CompleteLog, 'start' | 'durable' | 'read' | 'slices' | 'positionAt' | 'sizeOf'> & {
@@ -41,6 +39,13 @@ interface PartRead {
   /** The first batch of a slice is read also if it does not fit. */
   readonly isFirst: boolean;
   readonly signal: AbortSignal | undefined;
+}
+
+/** The batches of a part. */
+interface Located {
+  readonly places: readonly CarriedBatch[];
+  /** Their bytes, if a search has just read them. */
+  readonly read?: readonly Buffer[];
 }
 
 /** Reads the batches of a carried log, as `Log` reads those of a log with files of its own. */
@@ -115,8 +120,8 @@ export class CarriedBatches implements ReadableLog {
     const sizes = parts.map(async (part) => {
       const [from, to] = [Math.max(after, part.base.index), Math.min(through, part.end.index)];
       if (from === part.base.index && to === part.end.index) return part.bytes;
-      const batches = await this.#batchesOf(part, undefined);
-      if (batches.length === 0) throw this.#outOfRange(from);
+      const batches = (await this.#locate(part, undefined))?.places;
+      if (batches === undefined) throw this.#outOfRange(from);
       return batches.reduce((sum, { index, bytes }) => (index > from && index <= to ? sum + bytes : sum), 0);
     });
     return (await Promise.all(sizes)).reduce((sum, bytes) => sum + bytes, 0);
@@ -140,12 +145,12 @@ export class CarriedBatches implements ReadableLog {
     const { carried } = this.#with;
     for (;;) {
       if ('offset' in from && from.offset < this.start.nextOffset) throw this.#outOfRange(from.offset);
-      const part = carried.parts[carried.firstPart(({ end }) => isWanted(end))];
+      const part = carried.partList.at(carried.firstPart(({ end }) => isWanted(end)));
       if (part === undefined) return this.durable.index + 1;
       const next = part.end.index + 1;
-      const batches = await this.#batchesOf(part, signal);
+      const batches = (await this.#locate(part, signal))?.places;
       // Otherwise the part was replaced during the read.
-      if (batches.length === 0) continue;
+      if (batches === undefined) continue;
       // The end of a part that was divided has the append time of the batch after it.
       return batches.find((batch) => isWanted(batch))?.index ?? next;
     }
@@ -163,43 +168,38 @@ export class CarriedBatches implements ReadableLog {
       if (part === undefined) return undefined;
       const kept = carried.newest.at(index);
       if (kept !== undefined) return isFirst || kept.length <= maxBytes ? [kept] : [];
-      const known = await this.#batchesOf(part, signal);
+      const located = await this.#locate(part, signal);
+      if (located === undefined) continue;
+      const { places } = located;
+      const from = index - places[0]!.index;
       const wanted: CarriedBatch[] = [];
       let bytes = 0;
-      for (let at = index - (known[0]?.index ?? 0); at < known.length && known[at]!.index <= last; at += 1) {
-        bytes += known[at]!.bytes;
+      for (let at = from; at < places.length && places[at]!.index <= last; at += 1) {
+        bytes += places[at]!.bytes;
         if (wanted.length > 0 && bytes > maxBytes) break;
         if (!isFirst && bytes > maxBytes) return [];
-        wanted.push(known[at]!);
+        wanted.push(places[at]!);
       }
-      if (wanted.length > 0) {
-        const read = await this.#unlessRemoved(part, () => this.#readAll(wanted, signal), signal);
-        if (read !== undefined) return read;
-      } else if (part.batches === known) {
-        throw new Error(`expected the batches of a part to contain ${index}, found ${known.length} others`);
-      }
-      // The part has changed during the read.
+      const read =
+        located.read?.slice(from, from + wanted.length) ??
+        (await this.#unlessRemoved(part, () => this.#readAll(wanted, signal), signal));
+      if (read !== undefined) return read;
     }
   }
 
   /**
-   * All batches of a part, and maybe some before it. Returns an empty list if the part has lost
-   * batches meanwhile: look up the part again.
+   * All batches of a part, and maybe others next to them. Returns `undefined` if its entries were
+   * removed meanwhile: look up the part again.
    */
-  async #batchesOf(part: CarriedPart, signal: AbortSignal | undefined): Promise<readonly CarriedBatch[]> {
-    const { carried, applied } = this.#with;
-    if (part.batches !== undefined) return part.batches;
-    const { base } = part;
+  async #locate(part: CarriedPart, signal: AbortSignal | undefined): Promise<Located | undefined> {
+    const { applied } = this.#with;
     // After a snapshot, some entries of the part may not have arrived yet.
-    if (this.#end !== undefined && applied.value < part.lastEntry) throw this.#end;
-    await applied.reached(part.lastEntry, signal);
-    // The first batches were copied meanwhile, and belong to another part now.
-    if (part.base.index !== base.index) return [];
-    const { index } = part.end;
-    const found = await this.#unlessRemoved(part, () => this.#search(part, signal), signal);
-    // Do not remember the batches if another one was appended meanwhile: they are incomplete.
-    if (found !== undefined && part.end.index === index) carried.remember(part, found);
-    return found ?? [];
+    if (applied.value < part.lastEntry) {
+      if (this.#end !== undefined) throw this.#end;
+      await applied.reached(part.lastEntry, signal);
+    }
+    if (part.batches !== undefined) return { places: part.batches };
+    return await this.#unlessRemoved(part, () => this.#search(part, signal), signal);
   }
 
   /**
@@ -220,36 +220,40 @@ export class CarriedBatches implements ReadableLog {
       if (!(error instanceof LogError && error.code === 'out-of-range')) throw error;
       if (this.#end !== undefined) throw this.#end;
       // A snapshot has removed the entries, and this member has not applied the copies yet.
-      if (carried.parts.includes(part)) await applied.reached(before + 1, signal);
+      if (carried.partOf(part.end.index)?.firstEntry === part.firstEntry) await applied.reached(before + 1, signal);
       return undefined;
     }
   }
 
   /** Finds the batches of a part in the group's log. */
-  async #search(part: CarriedPart, signal: AbortSignal | undefined): Promise<CarriedBatch[]> {
+  async #search(part: CarriedPart, signal: AbortSignal | undefined): Promise<Located> {
     const { carried, groupLog } = this.#with;
-    const { firstEntry: first, lastEntry: last } = part;
     const search = new PartSearch(part);
-    const found: CarriedBatch[] = [];
-    for await (const each of carriedEntries(groupLog, { first, last, signal })) {
-      const batch = each.record.log === carried.id ? search.next(each) : undefined;
-      if (batch !== undefined) found.push(batch);
-      if (search.isDone) return found;
+    const places: CarriedBatch[] = [];
+    const read: Buffer[] = [];
+    await visitEntries(groupLog, { ranges: [rangeOf(part)], signal }, (each) => {
+      const place = each.record.log === carried.id ? search.next(each) : undefined;
+      if (place === undefined) return;
+      places.push(place);
+      // A copy, because the batch is a view of a much larger slice.
+      read.push(Buffer.from(placedBatch(each, place)));
+    });
+    if (!search.isDone) {
+      const range = `${part.firstEntry} to ${part.lastEntry}`;
+      throw new Error(`the entries ${range} do not contain all batches of the log "${carried.id}" there`);
     }
-    throw new Error(`the entries ${first} to ${last} do not contain all batches of the log "${carried.id}" there`);
+    carried.remember(part, [...places]);
+    return { places, read };
   }
 
   /** Reads batches of one part, whose entries are in the same order. */
   async #readAll(wanted: readonly CarriedBatch[], signal: AbortSignal | undefined): Promise<readonly Buffer[]> {
-    const [{ entry: first }, { entry: last }] = [wanted[0]!, wanted.at(-1)!];
-    if (last - first >= 2 * wanted.length && wanted.length <= singlesMax) {
-      return (await Promise.all(wanted.map((place) => this.#readAll([place], signal)))).flat();
-    }
+    const ranges = wanted.map(({ entry, bytes }) => ({ firstEntry: entry, lastEntry: entry, batchBytes: bytes }));
     const read: Buffer[] = [];
-    for await (const each of carriedEntries(this.#with.groupLog, { first, last, signal })) {
+    await visitEntries(this.#with.groupLog, { ranges, signal }, (each) => {
       const place = wanted[read.length]!;
       if (indexOf(each.entry) === place.entry) read.push(placedBatch(each, place));
-    }
+    });
     return read;
   }
 

@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer';
 import type { LogPosition } from '@commitlog/log';
 import type { Index } from '@commitlog/raft';
-import { baseOffsetOf, countOf } from '@commitlog/record';
+import { baseOffsetOf, countOf, indexOf } from '@commitlog/record';
 import { type CarriedRecord, overheadBytesOf } from '../entries/carried-batch.js';
 import { positionAfter } from '../entries/entries.js';
 import { jsonBytesOf } from '../json-bytes.js';
@@ -10,6 +10,8 @@ import { type CarriedState, LogState } from '../state/log-state.js';
 import { VarintReader, varintBytesMax, writeVarint } from '../varints.js';
 import { type CarriedBatch, type CarriedPart, carriedBatch, RememberedBatches } from './carried-part.js';
 import { NewestBatches } from './newest-batches.js';
+import { PartList, type PartListComponents } from './part-list.js';
+import { PartTotals } from './part-totals.js';
 
 /**
  * Maximum span of one part in the group's log, in bytes. A reader of old records reads the whole
@@ -18,7 +20,6 @@ import { NewestBatches } from './newest-batches.js';
 const rangeBytesDefault = 1024 * 1024;
 /** Number of batches of a group whose entries are remembered. */
 const rememberedMax = 20_000;
-const numbersPerPart = 13;
 /** Maximum encoded size of the lengths and the stage of a log, or of the numbers of the group. */
 const fixedBytesMax = 64;
 
@@ -36,23 +37,22 @@ export class CarriedLogState {
   /** `frozen`: nothing more is appended. `released`: its batches are gone, too. */
   stage: 'open' | 'frozen' | 'released' = 'open';
   readonly newest: NewestBatches = new NewestBatches();
-  readonly #rangeBytes: number;
-  readonly #remembered: RememberedBatches;
-  /** In the order of the log. They contain every batch after its start. */
-  #parts: CarriedPart[] = [];
+  /** @internal */
+  readonly partList: PartList;
   /** Most logs do not change between two checkpoints. */
   #encoded: Buffer | undefined;
   #encodedBytesMax: number | undefined;
 
-  constructor(id: string, settings: CarriedLogsSettings, remembered: RememberedBatches) {
+  /** @internal */
+  constructor(id: string, settings: CarriedLogsSettings, ofParts: PartListComponents) {
     this.id = id;
     this.state = new LogState(settings.producersMax);
-    this.#rangeBytes = settings.rangeBytes ?? rangeBytesDefault;
-    this.#remembered = remembered;
+    this.partList = new PartList(ofParts);
   }
 
+  /** A copy of all parts, in the order of the log. */
   get parts(): readonly CarriedPart[] {
-    return this.#parts;
+    return [...this.partList];
   }
 
   /** Whether nothing was ever appended. */
@@ -62,25 +62,17 @@ export class CarriedLogState {
 
   /** The part that contains a batch; `undefined` if it was trimmed, or does not exist yet. */
   partOf(index: Index): CarriedPart | undefined {
-    return index > this.state.start.index ? this.#parts[this.firstPart(({ end }) => end.index >= index)] : undefined;
+    return index > this.state.start.index ? this.partList.at(this.partList.positionOf(index)) : undefined;
   }
 
   /** The position of the first part for which this is true. It must be true for all later ones. */
   firstPart(isWanted: (part: CarriedPart) => boolean): number {
-    let [low, high] = [0, this.#parts.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (isWanted(this.#parts[middle]!)) high = middle;
-      else low = middle + 1;
-    }
-    return low;
+    return this.partList.firstWhere((at) => isWanted(this.partList.at(at)!));
   }
 
   /** The batches of a part were read. */
   remember(part: CarriedPart, batches: CarriedBatch[]): void {
-    if (part.batches !== undefined) return;
-    part.batches = batches;
-    this.#remembered.keep(part, batches.length);
+    this.partList.remember(part, batches);
   }
 
   /**
@@ -94,15 +86,10 @@ export class CarriedLogState {
     const before = this.state.applied;
     const { term, appendTime } = entry;
     const after = { index: before.index + 1, term, nextOffset: before.nextOffset + countOf(batch), appendTime };
-    this.#add(carriedBatch(after, entry.index, batch.length), {
-      before,
-      isCopied: false,
-      written,
-      at: this.#parts.length,
-    });
+    this.partList.append(carriedBatch(after, entry.index, batch.length), { before, isCopied: false, written });
     this.newest.add(batch, after);
     this.state.apply(batch, after);
-    this.#dropTrimmed();
+    this.partList.dropThrough(this.state.start.index);
   }
 
   /** Applies the next batch, which has its position already. The log starts before the first. */
@@ -110,33 +97,19 @@ export class CarriedLogState {
     this.#forgetEncoded();
     const after = positionAfter(batch);
     if (this.isNew) this.state.resume(stateFrom({ ...after, index: after.index - 1, nextOffset: baseOffsetOf(batch) }));
-    const place = { before: this.state.applied, isCopied: true, written, at: this.#parts.length };
-    this.#add(carriedBatch(after, entry, batch.length), place);
+    const origin = { before: this.state.applied, isCopied: true, written };
+    this.partList.append(carriedBatch(after, entry, batch.length), origin);
     this.state.apply(batch, after);
   }
 
   /** Another entry contains a batch, too. The batch may have been trimmed meanwhile. */
   copied(batch: Buffer, entry: Index, written: number): void {
     const after = positionAfter(batch);
-    const part = this.partOf(after.index);
-    if (part === undefined) return;
+    if (this.partOf(after.index) === undefined) return;
     this.#forgetEncoded();
-    let at = this.#parts.indexOf(part);
     const before = { ...after, index: after.index - 1, nextOffset: baseOffsetOf(batch) };
-    // A leader copies a part from its start. If the copies of two leaders overlap, the part may
-    // have batches before this one.
-    if (before.index > part.base.index) {
-      const share = (before.index - part.base.index) / (part.end.index - part.base.index);
-      this.#parts.splice(at, 0, { ...part, end: before, bytes: Math.floor(part.bytes * share), batches: undefined });
-      part.bytes -= Math.floor(part.bytes * share);
-      at += 1;
-    }
-    part.skipped += after.index - part.base.index;
-    part.base = after;
-    part.bytes = Math.max(0, part.bytes - batch.length);
-    if (part.end.index === after.index) this.#parts.splice(at, 1);
-    this.#add(carriedBatch(after, entry, batch.length), { before, isCopied: true, written, at });
-    this.#dropTrimmed();
+    this.partList.relocate(carriedBatch(after, entry, batch.length), { before, isCopied: true, written });
+    this.partList.dropThrough(this.state.start.index);
   }
 
   /** Keeps only the start and the end of the log, and whether it is closed. */
@@ -144,13 +117,13 @@ export class CarriedLogState {
     this.stage = 'released';
     const { start, cutOffset, applied, isClosed } = this.state;
     this.state.resume({ ...stateFrom(applied), start, cutOffset, requests: { producers: [], isClosed } });
-    this.#parts = [];
+    this.partList.dropThrough(applied.index);
     this.#forgetEncoded();
   }
 
   /** Upper bound for this log's share of the group's encoded state. */
   get encodedBytesMax(): number {
-    const partBytes = numbersPerPart * varintBytesMax * this.#parts.length;
+    const partBytes = this.partList.encodedBytesMax;
     // A log that is not open is named twice.
     this.#encodedBytesMax ??= fixedBytesMax + 2 * jsonBytesOf(this.id) + this.state.encodedBytesMax + partBytes;
     return this.#encodedBytesMax;
@@ -169,10 +142,7 @@ export class CarriedLogState {
   #encode(): Buffer {
     const state = this.state.encode();
     const head = Buffer.allocUnsafe(varintBytesMax);
-    const numbers = Buffer.allocUnsafe((1 + numbersPerPart * this.#parts.length) * varintBytesMax);
-    let end = writeVarint(numbers, 0, this.#parts.length);
-    for (const part of this.#parts) end = writePart(numbers, end, part);
-    return Buffer.concat([head.subarray(0, writeVarint(head, 0, state.length)), state, numbers.subarray(0, end)]);
+    return Buffer.concat([head.subarray(0, writeVarint(head, 0, state.length)), state, this.partList.encode()]);
   }
 
   /** Restores what `encode` has written. @returns the position after it */
@@ -183,77 +153,9 @@ export class CarriedLogState {
     reader.at += stateBytes;
     this.state.resume(state);
     this.#forgetEncoded();
-    this.#parts = Array.from({ length: reader.read() }, () => readPart(reader));
+    this.partList.resume(reader);
     return reader.at;
   }
-
-  /** Adds a batch to the part before a position, or as a part of its own. */
-  #add(
-    batch: CarriedBatch,
-    place: { readonly before: LogPosition; readonly isCopied: boolean; readonly written: number; readonly at: number },
-  ): void {
-    const { before, isCopied, written, at } = place;
-    const { entry, bytes, index, term, nextOffset, appendTime } = batch;
-    const end = { index, term, nextOffset, appendTime };
-    const previous = this.#parts[at - 1];
-    const isNear =
-      previous !== undefined &&
-      previous.isCopied === isCopied &&
-      previous.end.index === before.index &&
-      written - previous.writtenBefore <= this.#rangeBytes;
-    if (!isNear) {
-      const range = { firstEntry: entry, lastEntry: entry, writtenBefore: written, isCopied, skipped: 0 };
-      const part: CarriedPart = { base: before, end, bytes, batches: [batch], ...range };
-      this.#parts.splice(at, 0, part);
-      this.#remembered.keep(part, 1);
-      return;
-    }
-    previous.end = end;
-    previous.lastEntry = entry;
-    previous.bytes += bytes;
-    if (previous.batches === undefined) return;
-    previous.batches.push(batch);
-    this.#remembered.keep(previous, 1);
-  }
-
-  #dropTrimmed(): void {
-    const { start } = this.state;
-    const kept = this.#parts.findIndex(({ end }) => end.index > start.index);
-    if (kept !== 0) this.#parts.splice(0, kept < 0 ? this.#parts.length : kept);
-  }
-}
-
-/** Each checkpoint writes all parts of the changed logs, so this allocates nothing. */
-function writePart(bytes: Buffer, from: number, part: CarriedPart): number {
-  const { base, end, firstEntry } = part;
-  let at = writeVarint(bytes, from, base.index);
-  at = writeVarint(bytes, at, base.term);
-  at = writeVarint(bytes, at, base.nextOffset);
-  at = writeVarint(bytes, at, base.appendTime);
-  at = writeVarint(bytes, at, end.index - base.index);
-  at = writeVarint(bytes, at, end.term - base.term);
-  at = writeVarint(bytes, at, end.nextOffset - base.nextOffset);
-  at = writeVarint(bytes, at, end.appendTime - base.appendTime);
-  at = writeVarint(bytes, at, firstEntry);
-  at = writeVarint(bytes, at, part.lastEntry - firstEntry);
-  at = writeVarint(bytes, at, part.writtenBefore);
-  at = writeVarint(bytes, at, part.bytes);
-  return writeVarint(bytes, at, 2 * part.skipped + Number(part.isCopied));
-}
-
-function readPart(reader: VarintReader): CarriedPart {
-  const read = (): number => reader.read();
-  const base = { index: read(), term: read(), nextOffset: read(), appendTime: read() };
-  const end = {
-    index: base.index + read(),
-    term: base.term + read(),
-    nextOffset: base.nextOffset + read(),
-    appendTime: base.appendTime + read(),
-  };
-  const firstEntry = read();
-  const range = { firstEntry, lastEntry: firstEntry + read(), writtenBefore: read(), bytes: read() };
-  const last = read();
-  return { base, end, ...range, skipped: Math.floor(last / 2), isCopied: last % 2 === 1, batches: undefined };
 }
 
 /** The end of the encoded state: a zero, where the length of an id would be, and this as JSON. */
@@ -269,22 +171,41 @@ interface Ending {
  */
 export class CarriedLogs implements CarriedState {
   readonly #settings: CarriedLogsSettings;
-  readonly #remembered: RememberedBatches = new RememberedBatches(rememberedMax);
+  readonly #ofParts: PartListComponents;
+  #totals: PartTotals;
   readonly #logs: Map<string, CarriedLogState> = new Map();
   readonly #changed: Set<string> = new Set();
-  /** Size of everything that the group has written for its logs. */
   #written = 0;
   #lastDropped: Index = 0;
+  /** Remembered until the next change, so that an idle group does not visit its logs. */
+  #firstNeeded: Index | undefined;
 
   constructor(settings: CarriedLogsSettings = {}) {
+    const { rangeBytes = rangeBytesDefault } = settings;
     this.#settings = settings;
+    this.#ofParts = { rangeBytes, remembered: new RememberedBatches(rememberedMax) };
+    this.#totals = new PartTotals(rangeBytes);
+  }
+
+  /** @internal */
+  get totals(): PartTotals {
+    return this.#totals;
+  }
+
+  /**
+   * Size of everything that the group has written for its logs.
+   *
+   * @internal
+   */
+  get writtenBytes(): number {
+    return this.#written;
   }
 
   /** The log with this id. If it is unknown, it is empty. */
   of(id: string): CarriedLogState {
     let log = this.#logs.get(id);
     if (log === undefined) {
-      log = new CarriedLogState(id, this.#settings, this.#remembered);
+      log = new CarriedLogState(id, this.#settings, this.#ofParts);
       this.#logs.set(id, log);
     }
     return log;
@@ -308,10 +229,10 @@ export class CarriedLogs implements CarriedState {
 
   /** The index of the first entry that a log needs; `Infinity` if there is none. */
   get firstNeeded(): Index {
+    if (this.#firstNeeded !== undefined) return this.#firstNeeded;
     let first = Number.POSITIVE_INFINITY;
-    for (const { parts } of this.#logs.values()) {
-      for (const { firstEntry } of parts) first = Math.min(first, firstEntry);
-    }
+    for (const { partList } of this.#logs.values()) first = Math.min(first, partList.firstEntry);
+    this.#firstNeeded = first;
     return first;
   }
 
@@ -322,16 +243,14 @@ export class CarriedLogs implements CarriedState {
 
   /** Size of the entries that the logs need. */
   get neededBytes(): number {
-    let sum = 0;
-    for (const [id, { parts }] of this.#logs) {
-      for (const { base, end, bytes } of parts) sum += bytes + (end.index - base.index) * overheadBytesOf(id);
-    }
-    return sum;
+    return this.#totals.neededBytes;
   }
 
   apply(record: CarriedRecord, entry: LogPosition): void {
     const { kind, log: id } = record;
     const firstOffset = this.#logs.get(id)?.state.start.nextOffset ?? 0;
+    this.#firstNeeded = undefined;
+    this.#totals.subtract(this.#logs.get(id));
     if (kind === 'append') this.of(id).append(record.batch, entry, this.#written);
     else if (kind === 'restoration') this.of(id).restored(record.batch, entry.index, this.#written);
     // A log that was removed stays removed.
@@ -340,10 +259,13 @@ export class CarriedLogs implements CarriedState {
     else if (kind === 'removal') this.#logs.delete(id);
     // Two leaders may freeze a log.
     else if (this.of(id).stage === 'open') this.of(id).stage = 'frozen';
+    this.#totals.add(this.#logs.get(id));
     if (kind !== 'copy') this.#changed.add(id);
     this.#written += overheadBytesOf(id) + ('batch' in record ? record.batch.length : 0);
     const isTrimmed = (this.#logs.get(id)?.state.start.nextOffset ?? 0) > firstOffset;
-    if (isTrimmed || kind === 'release' || kind === 'removal') this.#lastDropped = entry.index;
+    // A copy may have been on its way while its batch was removed. It must be erased, too.
+    const isLate = kind === 'copy' && this.#logs.get(id)?.partOf(indexOf(record.batch)) === undefined;
+    if (isTrimmed || isLate || kind === 'release' || kind === 'removal') this.#lastDropped = entry.index;
   }
 
   get encodedBytesMax(): number {
@@ -394,5 +316,9 @@ export class CarriedLogs implements CarriedState {
       this.of(id).stage = stage;
       this.#changed.add(id);
     }
+    this.#firstNeeded = undefined;
+    this.#ofParts.remembered.clear();
+    this.#totals = new PartTotals(this.#ofParts.rangeBytes);
+    for (const log of this.#logs.values()) this.#totals.add(log);
   }
 }

@@ -38,30 +38,64 @@ export interface CarriedPart extends LogPart {
   skipped: number;
   /** What the group had written when the part began, in bytes. */
   readonly writtenBefore: number;
-  /** Its batches, while they are remembered. The first ones may be before `base`. */
+  /** Its batches, if they are known without a read. The list may have others next to them. */
   batches: CarriedBatch[] | undefined;
 }
 
-/** Limits how many batches are remembered: those of the newest parts, and of the last ones read. */
+/**
+ * The places of the batches in the newest parts, and in the last ones read. They save a reader the
+ * search of a part's whole range.
+ */
 export class RememberedBatches {
   readonly #max: number;
-  readonly #parts: Set<CarriedPart> = new Set();
+  /** By the first entry of their part, oldest first. */
+  readonly #lists: Map<Index, CarriedBatch[]> = new Map();
   #count = 0;
 
   constructor(max: number) {
     this.#max = max;
   }
 
-  /** A part was read, or has more batches now. */
-  keep(part: CarriedPart, added: number): void {
-    this.#parts.delete(part);
-    this.#parts.add(part);
-    this.#count += added;
-    for (const oldest of this.#parts) {
-      if (this.#count <= this.#max || oldest === part) return;
-      this.#parts.delete(oldest);
-      this.#count -= oldest.batches?.length ?? 0;
-      oldest.batches = undefined;
+  /** All batches of a part, and maybe others next to them, if they are remembered. */
+  of({ firstEntry, base, end }: CarriedPart): CarriedBatch[] | undefined {
+    const list = this.#lists.get(firstEntry);
+    // The two halves of a divided part have the same first entry.
+    return list !== undefined && list[0]!.index <= base.index + 1 && list.at(-1)!.index >= end.index ? list : undefined;
+  }
+
+  /** A part was read. */
+  keep({ firstEntry }: CarriedPart, batches: CarriedBatch[]): void {
+    this.#forget(firstEntry);
+    this.#lists.set(firstEntry, batches);
+    this.#added(batches.length);
+  }
+
+  /** A part is about to get its next batch. */
+  extend(part: CarriedPart, batch: CarriedBatch): void {
+    const { batches, firstEntry } = part;
+    if (batches?.at(-1)?.index !== batch.index - 1) return;
+    batches.push(batch);
+    if (this.#lists.get(firstEntry) === batches) this.#added(1);
+    else this.keep(part, batches);
+  }
+
+  clear(): void {
+    this.#lists.clear();
+    this.#count = 0;
+  }
+
+  #added(count: number): void {
+    this.#count += count;
+    if (this.#count <= this.#max) return;
+    // A tenth at once, because each iteration of a map first skips the slots of deleted keys.
+    for (const oldest of this.#lists.keys()) {
+      if (this.#count <= 0.9 * this.#max) return;
+      this.#forget(oldest);
     }
+  }
+
+  #forget(firstEntry: Index): void {
+    this.#count -= this.#lists.get(firstEntry)?.length ?? 0;
+    this.#lists.delete(firstEntry);
   }
 }

@@ -1,17 +1,17 @@
 import { type Log, LogError, type LogPosition } from '@commitlog/log';
-import type { Index, ProposalOutcome, RaftGroup } from '@commitlog/raft';
+import type { Index, RaftGroup } from '@commitlog/raft';
 import { type Clock, sleep } from '@commitlog/runtime';
-import type { CarriedLogState, CarriedLogs } from '../carried/carried-logs.js';
-import { carriedEntries, PartSearch, placedBatch } from '../carried/part-search.js';
+import type { CarriedLogs } from '../carried/carried-logs.js';
 import type { BatchFormat } from '../entries/batch-format.js';
 import type { LogState } from '../state/log-state.js';
+import { copyParts } from './part-copier.js';
 
 export interface CarrierCleanerComponents {
   /** The log of the group. */
   readonly log: Pick<Log, 'slices' | 'segments'>;
   readonly state: LogState;
   readonly carried: CarriedLogs;
-  readonly group: Pick<RaftGroup, 'isLeader' | 'propose' | 'read'>;
+  readonly group: Pick<RaftGroup, 'isLeader' | 'proposeAll' | 'read'>;
   readonly format: BatchFormat;
   readonly clock: Clock;
   /** Moves the start of the group's log. Each member begins a new segment then. */
@@ -22,9 +22,7 @@ export interface CarrierCleanerComponents {
 
 /** Fewer segments are not worth the copies. */
 const segmentsMin = 4;
-/** Size of the batches that are copied at the same time. */
-const copiedBytesMax = 256 * 1024;
-/** Pause after them, so that copying does not slow appends down. */
+/** Pause after each segment, so that copying does not slow appends down. */
 const pauseMs = 50;
 /** Records that were removed from a log stay on the disks for at most about this time. */
 const erasedAfterMs = 86_400_000;
@@ -125,37 +123,16 @@ export class CarrierCleaner {
 
   /** Copies the parts of all logs that begin in the entries up to `upTo`. */
   async #copy(upTo: Index): Promise<boolean> {
-    const { log, carried, group, format } = this.#with;
-    const searches = new Map<string, { readonly log: CarriedLogState; readonly parts: readonly PartSearch[] }>();
-    let [first, last] = [Number.POSITIVE_INFINITY, 0];
-    for (const [id, each] of carried) {
-      const needed = each.parts.filter(({ firstEntry }) => firstEntry <= upTo);
-      if (needed.length > 0) searches.set(id, { log: each, parts: needed.map((part) => new PartSearch(part)) });
-      for (const { firstEntry, lastEntry } of needed) {
-        [first, last] = [Math.min(first, firstEntry), Math.max(last, lastEntry)];
-      }
+    const { log, carried, clock } = this.#with;
+    for (const { end } of log.segments) {
+      if (carried.firstNeeded > upTo) break;
+      const through = Math.min(end.index, upTo);
+      await copyParts(
+        Array.from(carried, ([, each]) => ({ log: each, parts: each.partList.beginningThrough(through) })),
+        this.#with,
+      );
+      await sleep(pauseMs, clock);
     }
-    if (searches.size === 0) return true;
-    let [copies, copiedBytes]: [Promise<ProposalOutcome>[], number] = [[], 0];
-    for await (const each of carriedEntries(log, { first, last })) {
-      const { log: id } = each.record;
-      const found = searches.get(id);
-      // At most one part contains the batch, but each must see all entries.
-      const place = found?.parts.map((part) => part.next(each)).find((batch) => batch !== undefined);
-      // The batch may have been trimmed or released meanwhile.
-      if (place !== undefined && found?.log.partOf(place.index) !== undefined) {
-        copies.push(group.propose(format.carry({ kind: 'copy', log: id, batch: placedBatch(each, place) })));
-        copiedBytes += place.bytes;
-      }
-      if (copiedBytes < copiedBytesMax) continue;
-      if (!(await areCommitted(copies))) return false;
-      [copies, copiedBytes] = [[], 0];
-      await sleep(pauseMs, this.#with.clock);
-    }
-    return await areCommitted(copies);
+    return true;
   }
-}
-
-async function areCommitted(copies: readonly Promise<ProposalOutcome>[]): Promise<boolean> {
-  return (await Promise.all(copies)).every(({ kind }) => kind === 'committed');
 }

@@ -59,9 +59,9 @@ export class Carrier {
   sizeOf(id: string, sinceMs: number): CarriedSize | undefined {
     const { carried } = this.#with;
     if (!carried.has(id) || carried.of(id).isNew) return undefined;
-    const { state, parts } = carried.of(id);
-    const bytes = parts.reduce((sum, part) => (part.end.appendTime >= sinceMs ? sum + part.bytes : sum), 0);
-    return { endOffset: state.applied.nextOffset, bytes, parts: parts.length };
+    const { state, partList } = carried.of(id);
+    const first = partList.firstWhere((at) => partList.at(at)!.end.appendTime >= sinceMs);
+    return { endOffset: state.applied.nextOffset, bytes: partList.bytesFrom(first), parts: partList.length };
   }
 
   /** Tells the logs whose batches were applied, and ends those that were removed. */

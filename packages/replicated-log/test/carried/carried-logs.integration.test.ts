@@ -199,8 +199,10 @@ test('a read from an offset that is trimmed meanwhile is refused, and one from a
   const readDuringTrim = async (from: ReadRequest['from']): Promise<number> => {
     const group = new Group();
     for (const value of ['a', 'b', 'c']) group.append('tea', data([value]));
-    const read = group.batches('tea').read({ from, maxBytes: 1 });
+    const applied = new Watermark(group.state.applied.index);
+    const read = group.batches('tea', applied).read({ from, maxBytes: 1 });
     group.append('tea', encodeTrim({ index: 2, term: 3, nextOffset: 2, appendTime: 1002 }));
+    applied.set(group.state.applied.index);
     return baseOffsetOf((await read).bytes);
   };
   await expect(readDuringTrim({ offset: 1 })).rejects.toMatchObject({ code: 'out-of-range' });
