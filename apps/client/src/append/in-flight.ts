@@ -47,9 +47,13 @@ export class InFlight {
     return this.#onStream.length;
   }
 
-  /** Call this for each new epoch of the producer. */
-  restartSequences(): void {
-    this.#nextSequence = 0;
+  get nextSequence(): number {
+    return this.#nextSequence;
+  }
+
+  /** Call this for each new epoch of the producer, and to continue the epoch of another sender. */
+  restartSequences(nextSequence = 0): void {
+    this.#nextSequence = nextSequence;
   }
 
   /**

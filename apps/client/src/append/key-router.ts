@@ -24,7 +24,7 @@ export class KeyRouter implements SenderRouter {
   #partitioning: Partitioning;
   #end: CommitlogError | undefined;
 
-  /** @param open is called at the first use of a partition */
+  /** @param open is called at the first use of a partition, and again after {@link forget} */
   constructor(partitioning: Partitioning, open: (partition: number, partitioning: Partitioning) => Sender) {
     this.#partitioning = partitioning;
     this.#open = open;
@@ -88,6 +88,10 @@ export class KeyRouter implements SenderRouter {
         for (const append of appends) append.entry.resolve(this.#appendAgain(append, sender));
       });
     }
+  }
+
+  forget(idle: object): void {
+    for (const [partition, sender] of this.#senders) if (sender === idle) this.#senders.delete(partition);
   }
 
   /** Opens the partitions again that the program has closed. */

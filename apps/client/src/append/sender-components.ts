@@ -18,6 +18,12 @@ export interface ProducerIdentity {
   readonly logId?: string | undefined;
 }
 
+/** All that another sender needs to continue an open producer without batches in flight. */
+export interface ProducerProgress {
+  readonly identity: ProducerIdentity;
+  readonly nextSequence: number;
+}
+
 /** Position of a batch in the log. */
 export interface BatchPosition {
   readonly baseOffset: number;
@@ -63,6 +69,8 @@ export interface SenderRouter {
   readonly partitioning: Partitioning;
   /** The log may have more partitions than the router knows. */
   grown(found: Partitioning): void;
+  /** An idle sender must not be used any more. Its partition gets another at the next use. */
+  forget(sender: object): void;
   /** A sender in `stream` mode has failed. */
   readonly onFailed?: ((error: CommitlogError) => void) | undefined;
 }

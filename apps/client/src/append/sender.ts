@@ -16,6 +16,7 @@ import { Refusals } from './refusals.js';
 import type {
   BatchPosition,
   ProducerIdentity,
+  ProducerProgress,
   SenderComponents,
   SenderRouter,
   SenderSettings,
@@ -142,6 +143,22 @@ export class Sender {
     return this.#identity;
   }
 
+  /** Whether a caller waits for the producer to be opened. */
+  get needsProducer(): boolean {
+    return this.#identity === undefined && (this.pending > 0 || !this.#openers.isEmpty);
+  }
+
+  /** Whether a new sender with the same name and {@link progress} would behave like this one. */
+  get isReplaceable(): boolean {
+    const isSettled = this.pending === 0 && this.#inFlight.isEmpty && this.#openers.isEmpty;
+    return this.#settings.mode === 'independent' && isSettled && (this.#phase === 'ready' || this.#phase === 'closed');
+  }
+
+  /** `undefined` while no producer is open. */
+  get progress(): ProducerProgress | undefined {
+    return this.#identity && { identity: this.#identity, nextSequence: this.#inFlight.nextSequence };
+  }
+
   /** The error that new appends get, once the sender accepts no more. */
   get end(): CommitlogError | undefined {
     return this.#admission.end;
@@ -183,6 +200,14 @@ export class Sender {
     );
     this.#pump();
     return opened;
+  }
+
+  /** Replaces a sender that was {@link isReplaceable}. Call it before the first append. */
+  continueFrom({ identity, nextSequence }: ProducerProgress): void {
+    this.#wasOpen = true;
+    this.#identity = identity;
+    this.#inFlight.restartSequences(nextSequence);
+    this.#phase = 'ready';
   }
 
   /** Calls `watcher` once, when an append settles or the sender ends. */

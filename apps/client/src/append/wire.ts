@@ -92,6 +92,16 @@ export class ProducerWire implements Wire {
     ];
   }
 
+  /** The producer's name. */
+  get name(): string {
+    return this.#init.name;
+  }
+
+  /** Whether there is neither a request nor a stream. A stream outlasts its appends by `idleMs`. */
+  get isIdle(): boolean {
+    return this.#attempt === undefined;
+  }
+
   get batchBytesMax(): number {
     return this.#with.directory.batchBytesMax;
   }

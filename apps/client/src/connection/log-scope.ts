@@ -3,9 +3,10 @@ import { KeyOrder } from '../append/key-order.js';
 import { hasGrownFrom } from '../append/key-router.js';
 import { KeyRouters } from '../append/key-routers.js';
 import { Sender } from '../append/sender.js';
-import type { SenderObserver, SenderSettings } from '../append/sender-components.js';
+import type { ProducerProgress, SenderObserver, SenderSettings } from '../append/sender-components.js';
 import { ProducerWire, type ProducerWireInit } from '../append/wire.js';
-import type { Directory } from '../cluster/directory.js';
+import type { ByName } from '../by-name.js';
+import type { Cluster, ClusterAnswer, Directory } from '../cluster/directory.js';
 import type { CommitlogError } from '../errors.js';
 import { closed } from '../failures.js';
 import type { Compression } from '../public/settings.js';
@@ -14,6 +15,7 @@ import type { LogCalls } from '../shared/shared-calls.js';
 import { settledOrLate } from '../waiting/settled-or-late.js';
 import { Connections, type ConnectionsComponents, type ConnectionsInit } from './connections.js';
 import type { ConsumerObserver } from './consumer-observer.js';
+import { ScopeTable, type ShareServers } from './scope-table.js';
 
 export interface LogScopeInit extends ConnectionsInit {
   /** The log's name. */
@@ -27,6 +29,8 @@ export interface LogScopeInit extends ConnectionsInit {
 export interface LogScopeComponents extends ConnectionsComponents {
   /** Name of this process for operators, such as `worker-3:4711`. */
   readonly host: string;
+  /** Makes a map that holds its values weakly. Default: one that keeps them. */
+  readonly weakMap?: <Value extends object>() => ByName<Value>;
   readonly senderObserver?: (log: string) => SenderObserver;
   readonly consumerObserver?: (group: string) => ConsumerObserver;
   readonly readObserver?: ReadObserver;
@@ -35,7 +39,7 @@ export interface LogScopeComponents extends ConnectionsComponents {
   readonly warn?: (problem: CommitlogError) => void;
   /** Called when the servers or the leader of the client's first log have changed. */
   readonly onCluster?: (directory: Directory) => void;
-  /** Releases the resources that the scope was given. */
+  /** Releases the resources that the client was given. */
   readonly onClosed?: () => void;
 }
 
@@ -55,13 +59,43 @@ const keepOpenMsMax = 1000;
 
 const independent = { mode: 'independent', isNamed: false, settleMs: 0 } as const;
 
+/** What a scope has while it is in use: several kilobytes. */
+interface Awake {
+  readonly isAwake: true;
+  readonly directory: Directory;
+  readonly calls: LogCalls;
+  readonly senders: Map<Sender, ProducerWire>;
+  readonly readings: Set<OpenReading>;
+  /** What must end before the connections are closed. */
+  readonly closings: (() => Promise<void>)[];
+  /** See {@link LogScope.keepOpenFor}. */
+  readonly unfinished: Set<Promise<unknown>>;
+  /** See {@link LogScope.finishBeforeClose}. */
+  readonly begun: Set<Promise<unknown>>;
+  appends?: Sender | undefined;
+  strayAppends?: Sender;
+}
+
+/** What an idle scope keeps, so that it can continue without a request. */
+interface Asleep extends ClusterAnswer {
+  readonly isAwake: false;
+  readonly partitioning: Partitioning | undefined;
+  /**
+   * The producer of {@link LogScope.appends}. After an unknown outcome it has no progress, and
+   * opening its name again fences the batches that may still arrive.
+   */
+  readonly producerName: string | undefined;
+  readonly progress: ProducerProgress | undefined;
+}
+
 /**
  * The senders and reads of one log. A client's first scope owns the connections, which all its
  * scopes use in the same way. Closing it closes the client.
+ *
+ * A shared scope sleeps while it is idle, and wakes at its next use.
  */
 export class LogScope {
   readonly init: LogScopeInit;
-  readonly directory: Directory;
   readonly components: LogScopeComponents;
   readonly connections: Connections;
   /** The scope that owns the connections: this one, or the one that has opened it. */
@@ -69,34 +103,23 @@ export class LogScope {
   /** Shared by all scopes of a client. */
   readonly keyOrder: KeyOrder;
   readonly routers: KeyRouters;
-  readonly #calls: LogCalls;
-  /** The scopes that use the connections of this one, including those that are closing. */
-  readonly #others = new Set<LogScope>();
-  /** The newest of them for each log name. */
-  readonly #byName = new Map<string, LogScope>();
-  readonly #senders = new Map<Sender, ProducerWire>();
-  readonly #readings = new Set<OpenReading>();
-  #appends: Sender | undefined;
-  #strayAppends: Sender | undefined;
-  /** What must end before the connections are closed. */
-  readonly #closings: (() => Promise<void>)[] = [];
-  /** See {@link keepOpenFor}. */
-  readonly #unfinished = new Set<Promise<unknown>>();
-  /** See {@link finishBeforeClose}. */
-  readonly #begun = new Set<Promise<unknown>>();
+  readonly #table: ScopeTable<LogScope>;
+  #state: Awake | Asleep;
   #isClosed = false;
   #closing: Promise<void> | undefined;
 
   constructor(init: LogScopeInit, components: LogScopeComponents, first?: LogScope) {
+    const { weakMap = () => new Map(), backgroundClock } = components;
     this.init = init;
     this.components = components;
     this.first = first ?? this;
     this.keyOrder = first?.keyOrder ?? new KeyOrder();
     this.routers =
-      first?.routers ?? new KeyRouters((log, partitioning) => this.of(log).useAsPartition(partitioning).appends);
+      first?.routers ??
+      new KeyRouters(weakMap(), (log, partitioning) => this.of(log).useAsPartition(partitioning).appends);
     this.connections = first?.connections ?? new Connections(init, components);
-    this.directory = this.connections.openDirectory(init.log, () => this.#senders.size > 0);
-    this.#calls = this.connections.calls.callsOf(this.directory);
+    this.#table = first === undefined ? new ScopeTable(weakMap(), backgroundClock) : first.#table;
+    this.#state = this.#newState();
     if (this.first === this) this.directory.onChange(() => components.onCluster?.(this.directory));
   }
 
@@ -108,28 +131,33 @@ export class LogScope {
   of(log: string): LogScope {
     if (this.first !== this) return this.first.of(log);
     if (this.isClosed) throw closed('the client');
-    const known = this.#byName.get(log);
+    const known = this.#table.byName.get(log);
     if (known !== undefined && !known.isClosed) return known;
     const scope = this.open(log);
-    this.#byName.set(log, scope);
+    this.#table.byName.set(log, scope);
     return scope;
   }
 
   /**
-   * As {@link of}, but the scope is not shared, so the program cannot close it by its name.
+   * As {@link of}, but the scope is not shared, so the program cannot close it by its name. It
+   * stays awake until the caller closes it.
    *
    * @throws CommitlogError `CLOSED`
    */
   open(log: string): LogScope {
     if (this.first !== this) return this.first.open(log);
     if (this.isClosed) throw closed('the client');
-    const onClosed = (): void => {
-      this.#others.delete(scope);
-      if (this.#byName.get(log) === scope) this.#byName.delete(log);
-    };
-    const scope = new LogScope({ ...this.init, log }, { ...this.components, onClosed }, this);
-    this.#others.add(scope);
-    return scope;
+    return new LogScope({ ...this.init, log }, this.components, this);
+  }
+
+  get directory(): Directory {
+    return this.#awake().directory;
+  }
+
+  /** The log's servers as they were last known. Does not wake the scope. */
+  get cluster(): Cluster {
+    const { term, servers } = this.#state.isAwake ? this.#state.directory : this.#state;
+    return { term, servers };
   }
 
   /** The management of all logs. */
@@ -149,19 +177,17 @@ export class LogScope {
 
   /** Runs `work` when the scope is closed, while its connections are still open. */
   onClosing(work: () => Promise<void>): void {
-    this.#closings.push(work);
+    this.#awake().closings.push(work);
   }
 
   /** Lets work that has begun make further calls and appends during `close`, for one deadline. */
   finishBeforeClose<T>(work: Promise<T>): Promise<T> {
-    this.#begun.add(work);
-    return work.finally(() => this.#begun.delete(work));
+    return trackIn(this.#awake().begun, work);
   }
 
   /** Delays `close` for work that has begun and needs another call, by a second at most. */
   keepOpenFor<T>(work: Promise<T>): Promise<T> {
-    this.#unfinished.add(work);
-    return work.finally(() => this.#unfinished.delete(work));
+    return trackIn(this.#awake().unfinished, work);
   }
 
   /**
@@ -176,22 +202,25 @@ export class LogScope {
 
   /** Notes that the log is a partition. Records that were divided in another way are refused. */
   useAsPartition(partitioning: Partitioning): this {
+    const state = this.#awake();
     // Appends that still wait stay with the former sender.
-    if (!hasGrownFrom(this.directory.partitioning ?? partitioning, partitioning)) this.#appends = undefined;
-    this.directory.partitioning = partitioning;
+    if (!hasGrownFrom(state.directory.partitioning ?? partitioning, partitioning)) state.appends = undefined;
+    state.directory.partitioning = partitioning;
     return this;
   }
 
-  /** The sender for appends without a producer. */
+  /** The sender for appends without a producer. Only a router may keep it while it is idle. */
   get appends(): Sender {
-    this.#appends ??= this.openSender(undefined, independent).sender;
-    return this.#appends;
+    const state = this.#awake();
+    state.appends ??= this.openSender(undefined, independent).sender;
+    return state.appends;
   }
 
   /** The same for the tombstones of keys that belong to another partition. */
   get strayAppends(): Sender {
-    this.#strayAppends ??= this.openSender(undefined, { ...independent, allowsMovedKeys: true }).sender;
-    return this.#strayAppends;
+    const state = this.#awake();
+    state.strayAppends ??= this.openSender(undefined, { ...independent, allowsMovedKeys: true }).sender;
+    return state.strayAppends;
   }
 
   /** @throws CommitlogError `CLOSED` */
@@ -207,11 +236,12 @@ export class LogScope {
     const { clock, backgroundClock, random, defer, senderObserver } = this.components;
     const { log, deadlineMs, pendingBytesMax, compression } = this.init;
     const producer = name ?? this.#drawName();
-    const { connections, directory } = this;
+    const { connections } = this;
+    const { directory, calls, senders } = this.#awake();
     const init = { log, name: producer, deadlineMs, owner, allowsMovedKeys, compression };
     const nextAttempt = () => connections.nextAttempt();
     const { turns, timeouts } = connections;
-    const wire = new ProducerWire(init, { client: this.#calls, directory, turns, clock, backgroundClock, nextAttempt });
+    const wire = new ProducerWire(init, { client: calls, directory, turns, clock, backgroundClock, nextAttempt });
     const observer = senderObserver?.(log);
     const onPartitioning = (found: Partitioning): void => this.routers.learn(log, found);
     const sender = new Sender(
@@ -219,29 +249,30 @@ export class LogScope {
       { wire, clock, random, timeouts, defer, onPartitioning, ...(observer !== undefined && { observer }) },
     );
     wire.attach(sender);
-    this.#senders.set(sender, wire);
+    senders.set(sender, wire);
     const release = (): void => {
       wire.close();
-      this.#senders.delete(sender);
+      senders.delete(sender);
     };
     return { sender, release };
   }
 
   /** @throws CommitlogError `CLOSED` */
   addReading(reading: OpenReading): void {
-    this.#readings.add(reading);
+    this.#awake().readings.add(reading);
   }
 
   removeReading(reading: OpenReading): void {
-    this.#readings.delete(reading);
+    if (this.#state.isAwake) this.#state.readings.delete(reading);
   }
 
   get readComponents(): ReadComponents {
-    const { connections, directory } = this;
+    const { connections } = this;
+    const { directory, calls } = this.#awake();
     const { clock, random, readObserver: observer } = this.components;
     const isConnected = (): boolean => connections.cluster.connected.size > 0;
     const prefersLeader = (address: string): boolean => connections.prefersLeader(address);
-    return { client: this.#calls, directory, isConnected, prefersLeader, clock, random, ...(observer && { observer }) };
+    return { client: calls, directory, isConnected, prefersLeader, clock, random, ...(observer && { observer }) };
   }
 
   get isClosed(): boolean {
@@ -254,26 +285,97 @@ export class LogScope {
     return this.#closing;
   }
 
+  /** See {@link ScopeTable}. @returns whether the scope was idle, and sleeps now */
+  trySleep(share: ShareServers): boolean {
+    const state = this.#state;
+    const isShared = this.#table.byName.get(this.init.log) === this;
+    if (!state.isAwake || !isShared || this.#closing !== undefined || !isIdle(state)) return false;
+    const { directory, senders, appends } = state;
+    // The directory of `default` is that of the cluster, and stays.
+    if (directory === this.connections.cluster) return false;
+    this.#state = {
+      isAwake: false,
+      term: directory.term,
+      servers: share(directory.servers),
+      batchBytesMax: directory.batchBytesMax,
+      acceptsLz4: directory.acceptsLz4,
+      partitioning: directory.partitioning,
+      producerName: appends && senders.get(appends)!.name,
+      progress: appends?.progress,
+    };
+    for (const [sender, wire] of senders) {
+      sender.router?.forget(sender);
+      wire.close();
+    }
+    senders.clear();
+    // The reads of a consumer may still use it. They only need `refresh`, which keeps working.
+    this.connections.closeDirectory(directory);
+    return true;
+  }
+
+  /** @throws CommitlogError `CLOSED` if the scope was closed while it slept */
+  #awake(): Awake {
+    const before = this.#state;
+    if (before.isAwake) return before;
+    if (this.#isClosed) throw closed('the log', { outcome: 'not-applied' });
+    const state = this.#newState();
+    this.#state = state;
+    state.directory.update(before);
+    state.directory.partitioning = before.partitioning;
+    if (before.producerName !== undefined) {
+      state.appends = this.openSender(before.producerName, independent).sender;
+      if (before.progress !== undefined) state.appends.continueFrom(before.progress);
+    }
+    return state;
+  }
+
+  #newState(): Awake {
+    const senders = new Map<Sender, ProducerWire>();
+    // With `auto-create`, a lookup for an append creates the log. So a caller must be waiting.
+    const isForAppend = (): boolean => [...senders.keys()].some(({ needsProducer }) => needsProducer);
+    const directory = this.connections.openDirectory(this.init.log, isForAppend);
+    if (this.first !== this) this.#table.noteAwake(this);
+    return {
+      isAwake: true,
+      directory,
+      calls: this.connections.calls.callsOf(directory),
+      senders,
+      readings: new Set(),
+      closings: [],
+      unfinished: new Set(),
+      begun: new Set(),
+    };
+  }
+
   async #close(): Promise<void> {
+    if (this.#state.isAwake) await this.#closeAwake(this.#state);
+    else this.#isClosed = true;
+    this.#table.noteClosed(this);
+    if (this.first !== this) return;
+    this.#table.stop();
+    this.connections.close();
+    this.components.onClosed?.();
+  }
+
+  async #closeAwake({ directory, senders, readings, closings, unfinished, begun }: Awake): Promise<void> {
     // Handlers that are running may still append and read.
-    if (this.#closings.length > 0) await Promise.all(this.#closings.map((close) => close()));
-    if (this.#begun.size > 0) await this.#waitFor(this.#begun, this.init.deadlineMs);
+    if (closings.length > 0) await Promise.all(closings.map((close) => close()));
+    if (begun.size > 0) await this.#waitFor(begun, this.init.deadlineMs);
     const routing = this.first === this ? this.routers.close() : [];
     if (routing.length > 0) await this.#waitFor(routing, this.init.deadlineMs);
     this.#isClosed = true;
-    for (const sender of this.#senders.keys()) sender.close('the log');
-    await Promise.all([...this.#others].map((other) => other.close()));
-    for (const reading of [...this.#readings]) reading.end('disconnected');
-    for (const [sender, wire] of this.#senders) {
+    for (const sender of senders.keys()) sender.close('the log');
+    const others = this.first === this ? this.#table.all : [];
+    await Promise.all(others.map((other) => other.close()));
+    for (const reading of [...readings]) reading.end('disconnected');
+    for (const [sender, wire] of senders) {
       if (sender.pending > 0) await sender.idle();
       sender.abandon(closed('the log'));
       wire.close();
     }
-    if (this.#unfinished.size > 0) await this.#waitFor(this.#unfinished, keepOpenMsMax);
+    if (unfinished.size > 0) await this.#waitFor(unfinished, keepOpenMsMax);
     // Only now: pending appends may need a new leader.
-    this.connections.closeDirectory(this.directory);
-    if (this.first === this) this.connections.close();
-    this.components.onClosed?.();
+    this.connections.closeDirectory(directory);
   }
 
   #waitFor(work: Iterable<Promise<unknown>>, timeoutMs: number): Promise<void> {
@@ -287,4 +389,15 @@ export class LogScope {
   #drawName(): string {
     return Buffer.from(this.components.random.bytes(16)).toString('hex');
   }
+}
+
+function isIdle({ senders, readings, closings, unfinished, begun }: Awake): boolean {
+  if (readings.size + closings.length + unfinished.size + begun.size > 0) return false;
+  return [...senders].every(([sender, wire]) => sender.isReplaceable && wire.isIdle);
+}
+
+/** Keeps the work in the set until it has settled. */
+function trackIn<T>(running: Set<Promise<unknown>>, work: Promise<T>): Promise<T> {
+  running.add(work);
+  return work.finally(() => running.delete(work));
 }

@@ -79,8 +79,7 @@ export class LogHandle<T> implements Commitlog<T> {
   }
 
   get cluster(): Cluster {
-    const { term, servers } = this.#scope.directory;
-    return { term, servers };
+    return this.#scope.cluster;
   }
 
   append(value: T, options: AppendOptions = {}): Promise<Appended> {

@@ -21,6 +21,7 @@ import { callerClock } from './clock.js';
 import { ConsumerObservation } from './consumer-observation.js';
 import { observeAppends, observeCluster, observeReads } from './observation.js';
 import { observeCalls } from './trace-context.js';
+import { WeakValues } from './weak-values.js';
 
 const requireConnectSettings = optionsCheck<Pick<ConnectSettings, 'log'>>('log');
 const unknownOptions = new UnknownOptions((message) =>
@@ -69,6 +70,7 @@ export async function connect<T = Uint8Array>(settings: ConnectSettings<T>): Pro
       backgroundClock: nodeClock,
       random: nodeRandom,
       host: `${hostname()}:${process.pid}`,
+      weakMap: () => new WeakValues(),
       defer: (work) => process.nextTick(work),
       callObservers: [observeCalls()],
       senderObserver: (name) => observeAppends(name, traceHeaders),

@@ -115,6 +115,9 @@ export interface Commitlog<T = Uint8Array> {
    * The results for one name share their state, so closing one closes the others. The log from
    * {@link connect} is separate even with this name: concurrent appends to the two have no order.
    *
+   * A handle need not be closed. An idle one takes under 1 kB, which the client frees after an hour
+   * unless the program still has the handle.
+   *
    * @throws CommitlogError `INVALID_ARGUMENT` if no log can have this name; `CLOSED`
    */
   log(name: string): Commitlog<T>;
