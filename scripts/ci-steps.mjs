@@ -296,6 +296,13 @@ export const steps = [
     judged: everyScenarioPassed,
   },
   {
+    name: 'soak',
+    of: 'harness',
+    what: 'three processes under a light load, whose calendars advance by four weeks',
+    command: 'node --conditions=@commitlog/source --import tsx harness/soak/main.ts --minutes 1 --logs 200 --rate 100',
+    judged: 'exit',
+  },
+  {
     name: 'streams',
     of: 'harness',
     what: 'the conformance tests of the HTTP protocol, against three agents',

@@ -1,0 +1,44 @@
+/**
+ * Checks that an old cluster behaves like a new one. Three nodes with default settings run at about
+ * half of their capacity, while their calendars advance by four weeks.
+ *
+ *     pnpm cluster:soak [--minutes N] [--logs N] [--rate N] [--keep] [--json]
+ *
+ * --rate sets the appends per second. --keep leaves the nodes' data and output for a diagnosis.
+ *
+ * With --json, progress goes to standard error, and the last line of standard output is
+ * `{ "acknowledged", "lost", "duplicated", "failed", "drift": { "cpuPerRecord", "heap",
+ * "disk" } }`. The exit status is 0 if `judge.ts` finds no problem.
+ */
+
+import { mkdtemp } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { integer, readFlags, toggle } from '../../scripts/kit/flags.js';
+import { printResult, stepPrinter } from '../../scripts/kit/output.js';
+import { exitOnInterrupt } from '../cluster/interrupt.js';
+import { ProcessCluster } from '../cluster/process-cluster.js';
+import { calendarPreload } from './calendar.js';
+import { driftOf, problemsOf } from './judge.js';
+import { runSoak } from './run.js';
+
+const flags = readFlags('pnpm cluster:soak', {
+  minutes: integer({ min: 1, max: 600, default: 30 }),
+  logs: integer({ min: 4, max: 50_000, default: 2000 }),
+  rate: integer({ min: 1, max: 100_000, default: undefined }),
+  keep: toggle,
+});
+const print = stepPrinter(flags);
+exitOnInterrupt();
+const settings = { hasDefaultTiming: true, hasHttp: true, hasKafka: true, hasTokens: true, preload: calendarPreload };
+const cluster = await ProcessCluster.launch(
+  flags.keep ? { ...settings, dir: await mkdtemp(join(tmpdir(), 'commitlog-soak-')) } : settings,
+);
+await cluster.untilAllVote();
+print(`three nodes run in ${cluster.dir}`);
+const { counts, samples } = await runSoak(flags, cluster, print);
+await cluster.stop();
+const problems = problemsOf(counts, samples);
+print(problems.length === 0 ? 'passed' : `FAILED: ${problems.join('; ')}`);
+printResult(flags, { ...counts, drift: driftOf(samples) });
+process.exit(problems.length === 0 ? 0 : 1);

@@ -1,0 +1,61 @@
+/** Short-lived clients. Each connects, appends to some logs as a new producer, and ends. */
+
+import { randomUUID } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import type { IncomingMessage } from 'node:http';
+import { request } from 'node:https';
+import { text } from 'node:stream/consumers';
+import { kafkajsOf, patientKafkajs, whileConnected } from '../cluster/kafka-access.js';
+import type { ProcessCluster } from '../cluster/process-cluster.js';
+import { connectSdk } from '../cluster/sdk.js';
+import type { Accounts } from './accounts.js';
+import type { Ledger } from './ledger.js';
+
+export interface VisitComponents {
+  readonly cluster: ProcessCluster;
+  readonly accounts: Accounts;
+}
+
+export async function visitBySdk(ledgers: readonly Ledger[], { cluster, accounts }: VisitComponents): Promise<void> {
+  const client = await connectSdk(cluster);
+  await Promise.all(
+    ledgers.map((ledger) => accounts.append(ledger, 1, (records) => client.log(ledger.log).appendBatch(records))),
+  );
+  await client.close();
+}
+
+export async function visitByKafka(ledgers: readonly Ledger[], { cluster, accounts }: VisitComponents): Promise<void> {
+  const kafka = await kafkajsOf(cluster, patientKafkajs);
+  await whileConnected(kafka.producer({ idempotent: true }), async (producer) => {
+    for (const ledger of ledgers) {
+      await accounts.append(ledger, 2, (records) => producer.send({ topic: ledger.log, messages: [...records] }));
+    }
+  });
+}
+
+/** Each log gets a client of its own. The clients use the nodes in turn. */
+export async function visitByHttp(
+  ledgers: readonly Ledger[],
+  token: string,
+  { cluster, accounts }: VisitComponents,
+): Promise<void> {
+  const ca = await readFile(cluster.tlsFiles('writer').ca);
+  for (const [at, ledger] of ledgers.entries()) {
+    const { host, httpPort } = cluster.nodes[at % cluster.nodes.length]!;
+    const url = `https://${host}:${httpPort}/streams/${ledger.log}`;
+    const headers = {
+      authorization: `Bearer ${token}`,
+      'content-type': 'application/octet-stream',
+      'producer-id': randomUUID(),
+      'producer-epoch': 0,
+      'producer-seq': 0,
+    };
+    await accounts.append(ledger, 1, async ([record]) => {
+      const response = await new Promise<IncomingMessage>((resolve, reject) => {
+        request(url, { method: 'POST', ca, headers, agent: false }, resolve).on('error', reject).end(record!.value);
+      });
+      const body = await text(response);
+      if (response.statusCode !== 200) throw new Error(`expected the status 200, got ${response.statusCode}: ${body}`);
+    });
+  }
+}
