@@ -61,7 +61,7 @@ async function openLocked(
 ): Promise<CompleteLog> {
   const { cluster, log, batchBytesMax, checkpoint } = settings;
   const pool = new FilePool(directory, settings.openFilesMax);
-  const home: SegmentHome = { directory, pool, identity: { cluster, log } };
+  const home: SegmentHome = { directory, pool, identity: { cluster, log }, settings };
   const found = await directory.files.list(directory.path);
   if (!found.includes(names.manifest)) {
     await requireFreshDirectory(directory, found);

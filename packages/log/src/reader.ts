@@ -113,7 +113,8 @@ export class Reader {
       requireStanding(from);
       const segment = this.#segmentOf(target);
       try {
-        const point = placeIn(segment, target) ?? (await segment.locate(target));
+        const point =
+          placeIn(segment, target) ?? (await segment.locate(target).finally(() => this.#segments.searched(segment)));
         const place = { segment, point, generation };
         if (point.previous.index < this.#segments.start.index && 'time' in target) {
           // Trimmed batches are not found by time, even if they are still on disk.
@@ -144,7 +145,7 @@ export class Reader {
       requireRange('index', index, this.#segments.all[0]!.base.index, this.#segments.end.index);
       const segment = this.#segments.firstWhere((end) => end.index >= index);
       try {
-        return { segment, point: await segment.positionAt(index) };
+        return { segment, point: await segment.positionAt(index).finally(() => this.#segments.searched(segment)) };
       } catch (error) {
         if (this.#segments.all.includes(segment)) throw error;
       }

@@ -9,6 +9,7 @@ import { encodeManifest, type Manifest } from './format/manifest.js';
 import { encodeSegmentHeader, segmentHeaderBytes } from './format/segment-header.js';
 import type { SyncedMark } from './format/synced.js';
 import { Generation } from './generation.js';
+import { IndexCache } from './index-cache.js';
 import { names } from './layout.js';
 import type { LogPosition } from './position.js';
 import { letGo, reclaim } from './reclaim.js';
@@ -16,6 +17,9 @@ import type { ScanPoint } from './scan.js';
 import { Segment, type SegmentHome } from './segment.js';
 import { SparseIndex } from './sparse-index.js';
 import type { SyncedFile } from './synced-file.js';
+
+/** Number of committed checkpoints that stay. The older one replaces a damaged one. */
+const checkpointsKept = 2;
 
 /** The segments of a log as found on disk. */
 export interface SegmentSetState {
@@ -57,6 +61,7 @@ interface Beginning extends Omit<Committed, 'segments'> {
 export class SegmentSet {
   readonly #home: SegmentHome;
   readonly #synced: SyncedFile;
+  readonly #indexes: IndexCache;
   #start: LogPosition;
   #nextSegmentId: number;
   #segments: readonly Segment[];
@@ -71,6 +76,7 @@ export class SegmentSet {
   constructor(home: SegmentHome, synced: SyncedFile, state: SegmentSetState) {
     this.#home = home;
     this.#synced = synced;
+    this.#indexes = new IndexCache(home.settings?.indexBytesMax ?? Number.POSITIVE_INFINITY);
     this.#start = state.start;
     this.#nextSegmentId = state.nextSegmentId;
     this.#segments = state.segments;
@@ -147,6 +153,13 @@ export class SegmentSet {
     return this.#segments[low]!;
   }
 
+  /** Call this after a search in a segment, which may have loaded its index. */
+  searched(segment: Segment): void {
+    // The index of the active segment has no file, and that of a damaged one leads past its holes.
+    if (segment === this.active || segment.holes.length > 0) this.#indexes.remove(segment);
+    else this.#indexes.use(segment);
+  }
+
   /** Returns an id for a new segment. */
   takeId(): number {
     this.#nextSegmentId += 1;
@@ -164,6 +177,10 @@ export class SegmentSet {
     await sealed.saveIndex();
     const before = sealed.isEmpty ? this.#segments.slice(0, -1) : this.#segments;
     await this.#begin(sealed.end, { start: this.#start, before, state, isStateOptional: true });
+    this.searched(sealed);
+    const committed = this.#home.settings?.committedIndex?.() ?? 0;
+    const oldestKept = this.#checkpoints.filter(({ index }) => index <= committed).at(-checkpointsKept)?.index ?? 0;
+    await this.#discardCheckpoints(({ index }) => index < oldestKept);
   }
 
   /** Removes everything after a batch boundary of a segment. */
@@ -293,6 +310,7 @@ export class SegmentSet {
   async #discard(segments: readonly Segment[]): Promise<void> {
     const { directory, pool } = this.#home;
     for (const segment of segments) {
+      this.#indexes.remove(segment);
       await reclaim(() => pool.forget(segment.file));
       for (const name of segment.files) await reclaim(() => directory.removeIfThere(name));
     }
@@ -329,7 +347,7 @@ export class SegmentSet {
     await directory.syncNames();
   }
 
-  /** Removes checkpoints of batches that are no longer part of the log. */
+  /** Removes checkpoints that are no longer needed. A crash may bring them back. */
   async #discardCheckpoints(isObsolete: (key: CheckpointKey) => boolean): Promise<void> {
     const { directory } = this.#home;
     const obsolete = this.#checkpoints.filter(isObsolete);
@@ -349,7 +367,7 @@ export async function createSegment(
   base: LogPosition,
 ): Promise<{ segment: Segment; file: OpenFile }> {
   const extent = { id, base, end: base, bytes: segmentHeaderBytes };
-  const segment = new Segment(extent, home, { index: new SparseIndex(base) });
+  const segment = new Segment(extent, home, { index: new SparseIndex(base, home.settings?.indexSpacingBytes) });
   const file = await home.directory.createWith(segment.file, encodeSegmentHeader(segment.header));
   return { segment, file };
 }

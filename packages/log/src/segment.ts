@@ -12,11 +12,12 @@ import { letGo, reclaim } from './reclaim.js';
 import { isHeaderOf } from './resync.js';
 import { readRange, type ScanEnd, type ScanPoint, scan } from './scan.js';
 import { positionAfter } from './sequence.js';
+import type { LogSettings } from './settings.js';
 import { type IndexEntry, SparseIndex } from './sparse-index.js';
 import { type SurveyedSegment, survey, wholeSegment } from './survey.js';
 import { type WalkEnd, walk } from './walk.js';
 
-/** A batch is at most 32 KiB after the position that the index returns. */
+/** Maximum size of the first read in the search for a batch. */
 const seekWindowBytes = 64 * 1024;
 /** Maximum size of one read, below the operating system's limit of 2^31 − 1. */
 const readBytesMax = 1 << 30;
@@ -41,6 +42,7 @@ export interface SegmentHome {
   /** The files open for reading. */
   readonly pool: FilePool;
   readonly identity: LogIdentity;
+  readonly settings?: Pick<LogSettings, 'indexSpacingBytes' | 'indexBytesMax' | 'committedIndex'>;
 }
 
 /**
@@ -57,6 +59,7 @@ export class Segment {
   bytes: number;
   readonly #home: SegmentHome;
   #index: SparseIndex | undefined;
+  #loading: Promise<SparseIndex> | undefined;
   #surveying: Promise<void> | undefined;
   #holes: readonly Damage[] = [];
 
@@ -121,6 +124,7 @@ export class Segment {
       base: this.base,
       known,
       until: this.bytes,
+      indexSpacingBytes: this.#home.settings?.indexSpacingBytes,
       path: this.#home.directory.pathOf(this.file),
     };
   }
@@ -333,6 +337,8 @@ export class Segment {
       // bound.
       previous: { ...this.base, index: start.index - 1, nextOffset: start.offset },
     };
+    // The batch usually ends before the next entry of the index.
+    const spanBytes = (index.positionAbove(start.index) ?? this.bytes) - start.position;
     const isTarget = (bytes: Buffer, at: number): boolean => {
       if ('index' in target) return indexOf(bytes, at) >= target.index;
       if ('offset' in target) return nextOffsetOf(bytes, at) > target.offset;
@@ -341,7 +347,7 @@ export class Segment {
     return await this.#withFile((file) =>
       scan(file, from, {
         until: this.bytes,
-        windowBytes: seekWindowBytes,
+        windowBytes: Math.max(headerBytes, Math.min(seekWindowBytes, spanBytes)),
         checkBodies: false,
         visit: (bytes, at) => (isTarget(bytes, at) ? 'stop' : undefined),
       }),
@@ -351,6 +357,14 @@ export class Segment {
   /** Returns the index from memory or from its file, or rebuilds it. */
   async #loadIndex(): Promise<SparseIndex> {
     if (this.#index !== undefined) return this.#index;
+    // Concurrent readers share one read.
+    this.#loading ??= this.#readIndex().finally(() => {
+      this.#loading = undefined;
+    });
+    return await this.#loading;
+  }
+
+  async #readIndex(): Promise<SparseIndex> {
     // The file is a cache: if it cannot be read, the index is rebuilt.
     const cached = await this.#home.directory.readAround(this.indexFile).catch(() => undefined);
     this.#index ??= cached && SparseIndex.decode(cached, this.id, this.base, this.bytes);

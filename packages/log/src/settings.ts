@@ -4,6 +4,7 @@ import type { Clock, Files } from '@commitlog/runtime';
 import { LogError } from './errors.js';
 import { segmentHeaderBytes } from './format/segment-header.js';
 import type { LogPosition } from './position.js';
+import { spacingBytesDefault } from './sparse-index.js';
 
 /** Settings of a log. Only `dir` is required. */
 export interface LogSettings {
@@ -68,6 +69,21 @@ export interface LogSettings {
   /** Maximum number of unused files that stay open for reading, 1 to 65,536. Default: 64. */
   readonly openFilesMax?: number;
   /**
+   * Distance between the batches in a segment's index, 64 to 32,768 bytes. A search reads about
+   * this much, and each entry takes 20 bytes. Default: 32 KiB.
+   */
+  readonly indexSpacingBytes?: number;
+  /**
+   * Memory for the indexes of sealed segments, 0 to 2^40 bytes. The others are read from their
+   * files when they are needed. Default: 1 MiB.
+   */
+  readonly indexBytesMax?: number;
+  /**
+   * Returns the last index that the owner will never truncate. Of the checkpoints up to there, only
+   * the newest two are kept. Default: each checkpoint stays as long as its segment.
+   */
+  readonly committedIndex?: () => number;
+  /**
    * Called when a segment is about to be sealed. Returns the state that the owner derived from the
    * log up to and including batch `at.index`, which is saved next to the log, or `undefined`. It is
    * synchronous, so it runs exactly between two batches. If it throws, the append that caused it is
@@ -91,6 +107,7 @@ export function resolveSettings(settings: LogSettings): ResolvedSettings {
     segmentBatches,
     create = true,
     checkpoint = () => undefined,
+    committedIndex = () => 0,
   } = settings ?? {};
   requireDir(dir);
   for (const [name, id] of Object.entries({ cluster, storageId })) {
@@ -99,12 +116,14 @@ export function resolveSettings(settings: LogSettings): ResolvedSettings {
   }
   if (typeof create !== 'boolean') throw invalid('create', 'true or false', create);
   if (typeof checkpoint !== 'function') throw invalid('checkpoint', 'a function', checkpoint);
+  if (typeof committedIndex !== 'function') throw invalid('committedIndex', 'a function', committedIndex);
   return {
     dir,
     cluster,
     storageId,
     create,
     checkpoint,
+    committedIndex,
     log: integer('log', settings.log ?? 0, 0, Number.MAX_SAFE_INTEGER),
     segmentBytes: integer('segmentBytes', settings.segmentBytes ?? 128 * mebibyte, 4096, 2 ** 31),
     segmentMs: segmentMs === undefined ? undefined : integer('segmentMs', segmentMs, 1, Number.MAX_SAFE_INTEGER),
@@ -121,6 +140,13 @@ export function resolveSettings(settings: LogSettings): ResolvedSettings {
     pendingBytesMax: integer('pendingBytesMax', settings.pendingBytesMax ?? 64 * mebibyte, 1, 2 ** 40),
     directBytesPerSecond: integer('directBytesPerSecond', settings.directBytesPerSecond ?? 32 * mebibyte, 0, 2 ** 40),
     openFilesMax: integer('openFilesMax', settings.openFilesMax ?? 64, 1, 65_536),
+    indexSpacingBytes: integer(
+      'indexSpacingBytes',
+      settings.indexSpacingBytes ?? spacingBytesDefault,
+      headerBytes,
+      spacingBytesDefault,
+    ),
+    indexBytesMax: integer('indexBytesMax', settings.indexBytesMax ?? mebibyte, 0, 2 ** 40),
   };
 }
 

@@ -16,19 +16,20 @@ export interface IndexEntry {
 }
 
 /** One entry per this many bytes of log. */
-const spacingBytes = 32 * 1024;
+export const spacingBytesDefault: number = 32 * 1024;
 const capacityMin = 16;
 const entryBytes = 20;
 const fileHeaderBytes = 20;
 const magic = 0x31584449; // "IDX1"
 
 /**
- * The positions of some batches of a segment: the first, then one about every 32 KiB. Index,
- * offset, position and time all increase together, so one binary search serves every look-up. An
- * entry takes 20 bytes, a GiB of log 0.6 MB.
+ * The positions of some batches of a segment: the first, then one about every 32 KiB by default.
+ * Index, offset, position and time all increase together, so one binary search serves every
+ * look-up. An entry takes 20 bytes, a GiB of log 0.6 MB.
  */
 export class SparseIndex {
   readonly #base: LogPosition;
+  readonly #spacingBytes: number;
   #count = 0;
   // Index, offset and position are stored relative to the segment's start: a segment is below 4
   // GiB, each index takes at least one byte of it, and `SegmentPlan` limits its records.
@@ -38,7 +39,8 @@ export class SparseIndex {
   #times = new Float64Array(capacityMin);
 
   /** @param base the point before the segment's first batch */
-  constructor(base: LogPosition) {
+  constructor(base: LogPosition, spacingBytes: number = spacingBytesDefault) {
+    this.#spacingBytes = spacingBytes;
     this.#base = base;
   }
 
@@ -61,7 +63,7 @@ export class SparseIndex {
 
   /** Whether a batch at this position is far enough from the last entry to be added. */
   isDue(position: number): boolean {
-    return this.#count === 0 || position - this.#positions[this.#count - 1]! >= spacingBytes;
+    return this.#count === 0 || position - this.#positions[this.#count - 1]! >= this.#spacingBytes;
   }
 
   /** Adds the next batch, however near the last entry is. */

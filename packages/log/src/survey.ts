@@ -24,6 +24,8 @@ export interface SurveyedSegment {
   readonly until: number;
   /** Path of the file, for messages. */
   readonly path: string;
+  /** See `LogSettings.indexSpacingBytes`. */
+  readonly indexSpacingBytes?: number | undefined;
 }
 
 /** The result of reading a whole segment. */
@@ -53,7 +55,7 @@ export interface SurveyVisitor {
  */
 export async function survey(file: OpenFile, segment: SurveyedSegment, visitor: SurveyVisitor = {}): Promise<Survey> {
   const { base, known, until, path } = segment;
-  const index = new SparseIndex(base);
+  const index = new SparseIndex(base, segment.indexSpacingBytes);
   const holes: Damage[] = [];
   const found = segmentHeaderProblem(await readRange(file, 0, segmentHeaderBytes), segment.header, path);
   if (found?.isForeign)

@@ -51,8 +51,9 @@ it.each(['', 'a\0b', undefined as unknown as string])('refuses the directory %j'
 });
 
 it('uses the documented defaults when only the directory is set', () => {
-  const { checkpoint, ...rest } = resolveSettings({ dir });
+  const { checkpoint, committedIndex, ...rest } = resolveSettings({ dir });
   expect(checkpoint({ index: 0, term: 0, nextOffset: 0, appendTime: 0 })).toBeUndefined();
+  expect(committedIndex()).toBe(0);
   expect(rest).toEqual({
     dir,
     cluster: '0'.repeat(32),
@@ -67,6 +68,8 @@ it('uses the documented defaults when only the directory is set', () => {
     pendingBytesMax: 64 * 2 ** 20,
     directBytesPerSecond: 32 * 2 ** 20,
     openFilesMax: 64,
+    indexSpacingBytes: 32_768,
+    indexBytesMax: 2 ** 20,
   });
 });
 
