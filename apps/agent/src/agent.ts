@@ -277,6 +277,7 @@ export class Agent {
         traceViewers: () => this.#trace.viewers,
         logs: () => activity.observe(this.#node?.logSamples() ?? []),
         lastRuns: () => this.#node?.lastRuns() ?? [],
+        background: () => this.#node?.logs.replicas,
         pendingLetters: async () => (await this.#node?.pendingLetters()) ?? [],
         groupLags: async () => (await this.#node?.groupLags()) ?? [],
       },

@@ -26,6 +26,7 @@ export {
   type BackgroundRequest,
 } from './background-budget.js';
 export type { FrozenLog, MovedLog } from './carried/move-source.js';
+export type { CarrierUsage, CleaningSettings } from './cleaning/carrier-cleaner.js';
 export type {
   CompactionComponents,
   CompactionProgress,

@@ -4,13 +4,14 @@ import { batchBytesMaxDefault } from '@commitlog/record';
 import { Appender } from './append/appender.js';
 import type { AppendedLog } from './append/leadership.js';
 import { LogAppender } from './append/log-appender.js';
+import { BackgroundBudget } from './background-budget.js';
+import { CarrierCleaner, type CarrierUsage } from './cleaning/carrier-cleaner.js';
 import { Compactor, checkedCompaction } from './compaction/compactor.js';
 import { type SurvivingEnds, survivingEnds } from './copies/survivor.js';
 import { carriedOverheadBytes } from './entries/carried-batch.js';
 import { closed, failed, ReplicatedLogError } from './errors.js';
 import { randomOpenedId } from './producers/producer-table.js';
 import { Reader } from './read/reader.js';
-import { CarrierCleaner } from './retention/carrier-cleaner.js';
 import { Retention } from './retention/retention.js';
 import { TrimmedSpace } from './retention/trimmed-space.js';
 import { Administration, type TrimOptions } from './serving/administration.js';
@@ -78,20 +79,28 @@ export class ReplicatedLog extends ServedLog {
       pendingBytesMax: () => compactor()?.pendingBytesMax ?? Number.POSITIVE_INFINITY,
     };
     const newProducerId = (): number => (settings.producerIds === 'random' ? randomOpenedId(random) : 0);
-    const ofAll = new Appender({ group, format, pendingBytesMax, newProducerId, turns });
+    const ofAll = new Appender({
+      group,
+      format,
+      pendingBytesMax,
+      newProducerId,
+      turns,
+      isHeld: () => this.#cleaner.holdsAppends,
+    });
     const appender = new LogAppender(ofAll, own);
     const reader = new Reader({ log, state, group, committed, reportDamage, isCompacted });
     const requireTrimmable = (): void => requireNoCarried(storage);
     const administration = new Administration({ log, state, group, appender, reportDamage, requireTrimmable });
     // No record is too old at the time 0.
     const nowMs = (): number => (isClockTrusted() ? clock.wallMs() : 0);
+    const measure = storage.measure.bind(storage);
     super({ state, group, appender, reader, administration, compactor });
     this.#newCompactor = () =>
       new Compactor(settings, {
         ...{ log, state, group, applied: committed, clock, random, nowMs, reportDamage },
         node: components.compaction,
         confirm: () => administration.confirm(),
-        measure: () => storage.measure(),
+        measure,
       });
     this.#storage = storage;
     this.#host = host;
@@ -108,22 +117,27 @@ export class ReplicatedLog extends ServedLog {
     const trim = appender.trim.bind(appender);
     const pace = scrubPace ?? new ScrubPace();
     this.#scrub = new Scrub(scrub, { log, state, group, clock, pace, reportDamage, onProblem });
-    this.#cleaner = new CarrierCleaner({ log, state, carried, group, format, clock, trim, reportDamage });
+    const policyOf = (id: string): RetentionPolicy => settings.carriedRetention?.(id) ?? {};
+    const { budget = new BackgroundBudget({ clock }), freeBytesOn } = components;
+    this.#cleaner = new CarrierCleaner(
+      { ...settings.cleaning, segmentBytes: storage.segmentBytes },
+      { log, state, carried, group, format, clock, budget, trim, policyOf, measure, freeBytesOn, reportDamage },
+    );
     this.#space = new TrimmedSpace(settings, { log, state, group, files, pace, clock, onProblem, reportDamage });
     this.#retention = new Retention(retention, {
       ...{ log, state, group, clock, nowMs, trim },
       firstNeeded: () => carried.firstNeeded,
       isCurrent: (policy) => isRetentionCurrent(policy).catch(() => false),
       isPaused: () => compactor()?.isRunning === true,
-      afterCheck: async () => await compactor()?.check(),
+      afterCheck: async () => {
+        this.#cleaner.check();
+        await compactor()?.check();
+      },
       beforeCheck: async () => {
         this.#space.check();
         await this.#carrier.packIdle();
         if (!group.isLeader) return;
-        const policyOf = (id: string): RetentionPolicy => settings.carriedRetention?.(id) ?? {};
         await this.#carrier.retain({ nowMs, policyOf, isCurrent: isRetentionCurrent });
-        // Copying can take minutes, and must not delay the next check.
-        this.#cleaner.start();
       },
     });
     this.#scrub.start();
@@ -141,6 +155,7 @@ export class ReplicatedLog extends ServedLog {
       retention: _retention,
       compaction,
       scrub: _scrub,
+      cleaning: _cleaning,
       pendingBytesMax: _pending,
       appendBytesMax: _append,
       carriedRetention: _carriedRetention,
@@ -248,6 +263,11 @@ export class ReplicatedLog extends ServedLog {
     return [...this.#storage.carried].filter(([, { stage }]) => stage !== 'open').map(([id]) => id);
   }
 
+  /** What the logs that share this log's Raft group cost this member. */
+  get carrierUsage(): CarrierUsage {
+    return this.#cleaner.usage;
+  }
+
   /** The index of the last entry that has removed records of a log in this log's Raft group. */
   get lastRemoval(): number {
     return this.#storage.carried.lastDropped;
@@ -320,6 +340,7 @@ export class ReplicatedLog extends ServedLog {
     this.#appender.onApplied(this.#own);
     this.#committed.set(this.#storage.state.applied.index);
     this.#carrier.onApplied();
+    this.#cleaner.onApplied();
     this.#space.drop();
     if (this.#storage.isCompacted) this.enableCompaction();
     this.#compactor?.onApplied(entries);
@@ -336,6 +357,7 @@ export class ReplicatedLog extends ServedLog {
     this.#isEnded = true;
     this.#retention.stop();
     this.#compactor?.stop();
+    this.#cleaner.stop();
     this.#space.stop();
     void this.#scrub.stop();
     this.#appender.end(error);

@@ -3,6 +3,7 @@ import type { GroupInit, MemberId, Problem, RaftHost, Role, Term, TraceSink } fr
 import type { Random } from '@commitlog/runtime';
 import type { AppendTurns } from './append/append-turns.js';
 import type { BackgroundBudget } from './background-budget.js';
+import type { CleaningSettings } from './cleaning/carrier-cleaner.js';
 import type { CompactionComponents, CompactionSettings } from './compaction/compactor.js';
 import type { RetentionSettings } from './retention/retention.js';
 import type { LogMoves } from './serving/carried-replica.js';
@@ -25,6 +26,8 @@ export interface ReplicatedLogSettings extends Omit<LogStorageSettings, 'isSnaps
    * also keeps all if its policy is invalid, or if this function throws.
    */
   readonly carriedRetention?: (id: string) => RetentionPolicy;
+  /** Only with `carriesLogs`. */
+  readonly cleaning?: CleaningSettings;
   /** Only with `isCompacted`. */
   readonly compaction?: CompactionSettings;
   /** Search for damage that no reader has found. Default: no search. */
@@ -60,6 +63,11 @@ export interface ReplicatedLogComponents extends LogStorageComponents {
   readonly scrubPace?: ScrubPace;
   /** Pass the same one to all logs of a node, so that their background work takes turns. */
   readonly budget?: BackgroundBudget;
+  /**
+   * The free disk space of another node in bytes, or `undefined`. It must not reject. Without it,
+   * the leader of a shared group assumes that other disks are like its own, until they are full.
+   */
+  readonly freeBytesOn?: (node: string) => Promise<number | undefined>;
   /** Needed if logs that share this log's Raft group move to groups of their own. */
   readonly moves?: LogMoves;
   /**

@@ -1,5 +1,13 @@
 import { basename, dirname } from 'node:path';
-import { type Files, hasErrorCode, type Lock, LockedError, type OpenFile, type OpenMode } from './files.js';
+import {
+  type DiskSpace,
+  type Files,
+  hasErrorCode,
+  type Lock,
+  LockedError,
+  type OpenFile,
+  type OpenMode,
+} from './files.js';
 
 /**
  * Maximum number of files that are written at the same time. Each takes a file descriptor, and the
@@ -105,6 +113,11 @@ export class NewFiles implements Files {
 
   async syncDirectory(directory: string): Promise<void> {
     if (this.#isSettled) await this.#files.syncDirectory(directory);
+  }
+
+  async space(directory: string): Promise<DiskSpace> {
+    const space = await this.#files.space?.(this.#isDeferring ? this.#durable : directory);
+    return space ?? { usedBytes: 0, freeBytes: Number.POSITIVE_INFINITY };
   }
 
   async freeBytes(directory: string): Promise<number> {

@@ -35,6 +35,7 @@ import { type ClientServices, clientServices } from '../grpc/client-services.js'
 import type { LogHandlers } from '../grpc/log-service.js';
 import { requestService } from '../grpc/request-service.js';
 import { ClusterStreams } from '../http/cluster-streams.js';
+import { cleaningAlarms } from '../observability/background-work.js';
 import type { LogRun } from '../observability/compaction-metrics.js';
 import { DiskGauge } from '../observability/disk-gauge.js';
 import type { LogSample } from '../observability/log-activity.js';
@@ -89,7 +90,7 @@ export class ClusterNode implements ClientServices {
     const { clusterId, clusterName, nodeId } = identity;
     const founding = foundingState(configuration, identity);
     this.view = local.view;
-    local.alarms.watch(() => [...logs.sealer.alarms, ...logs.catchUp.alarms()]);
+    local.alarms.watch(() => [...logs.sealer.alarms, ...logs.catchUp.alarms(), ...cleaningAlarms(logs.replicas)]);
     const namedLogs = () => (features.has('system') ? logs : undefined);
     const { forwarding, host } = parts;
     const broker = new Broker({

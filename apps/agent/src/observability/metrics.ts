@@ -8,6 +8,7 @@ import type { Member as GossipMember, Membership } from '@commitlog/membership';
 import type { ReplicatedLog, ScrubProgress } from '@commitlog/replicated-log';
 import type { Clock } from '@commitlog/runtime';
 import { Counter, Gauge, Registry } from 'prom-client';
+import { type BackgroundWork, registerBackgroundMetrics } from './background-work.js';
 import { type CompactionObserver, type LogRun, registerCompactionMetrics } from './compaction-metrics.js';
 import type { LogValues } from './log-activity.js';
 import { processMetrics } from './process-metrics.js';
@@ -48,6 +49,7 @@ export interface MetricsComponents {
   readonly logs: () => readonly LogValues[];
   /** The last runs of compaction on the logs that this node leads. */
   readonly lastRuns: () => Iterable<LogRun>;
+  readonly background?: () => BackgroundWork | undefined;
   /** How far consumer groups are behind in the logs that this node leads. */
   readonly groupLags: () => Promise<readonly GroupLag[]>;
   /** The dead letters from the logs that this node leads. */
@@ -89,6 +91,7 @@ export class Metrics {
     this.observer = registerCallMetrics(this.registry);
     this.observeAppend = registerAppendMetrics(this.registry, components.clock);
     this.observeCompaction = registerCompactionMetrics(this.registry, components.lastRuns);
+    registerBackgroundMetrics(this.registry, () => components.background?.());
     this.observeHttp = registerHttpMetrics(this.registry);
     this.#problems = new Counter({
       name: 'commitlog_problems_total',

@@ -31,7 +31,10 @@ import { type HostedLogInit, ReplicaOpener, type ReplicaOpenerComponents } from 
 
 export interface ReplicasComponents
   extends Omit<ReplicaOpenerComponents, 'shared' | 'register' | 'carried' | 'rules' | 'carrierOf' | 'currentEntry'>,
-    Pick<ReplicatedLogComponents, 'host' | 'files' | 'clock' | 'random' | 'scrubPace' | 'isClockTrusted'>,
+    Pick<
+      ReplicatedLogComponents,
+      'host' | 'files' | 'clock' | 'random' | 'scrubPace' | 'freeBytesOn' | 'isClockTrusted'
+    >,
     Required<Pick<ReplicatedLogComponents, 'onProblem'>> {
   readonly quarantine: ReplicaQuarantine;
   readonly catalog: Pick<Catalog, 'watch' | 'entries'>;
@@ -92,6 +95,7 @@ export class Replicas {
     const shared: ReplicatedLogComponents = {
       ...{ host, files, clock, random, onProblem },
       ...(scrubPace && { scrubPace }),
+      ...(components.freeBytesOn && { freeBytesOn: components.freeBytesOn }),
       ...(isClockTrusted && { isClockTrusted }),
       // In the directory of `default`, which every node has on the disk of its replicas.
       reserve: new Reserve(`${init.dir}/${components.defaultLog.id}`, files, sharedReserve),

@@ -28,7 +28,7 @@ import type { Quarantine } from '../quarantine/quarantine.js';
 import { GrpcSystemPeers } from '../system/grpc-system-peers.js';
 import { SystemGroup, type SystemGroupInit } from '../system/system-group.js';
 import { grpcNetwork, type Network, type NodeTransport } from './network.js';
-import { claimSender } from './space-claims.js';
+import { claimSender, freeBytesOn } from './space-claims.js';
 
 export interface NodeSettings {
   readonly identity: Identity;
@@ -79,6 +79,7 @@ export interface NodeParts {
   readonly log: ReplicatedLog;
   readonly system: SystemGroup;
   readonly space: CompactionSpace;
+  readonly freeBytesOn: (node: string) => Promise<number | undefined>;
   readonly scrubPace: ScrubPace;
   readonly onProblem: (problem: Problem | ScrubProblem) => void;
   /** Whether gossip sees a node alive, or only suspects it. */
@@ -234,6 +235,7 @@ export async function openParts(
     log,
     system,
     space,
+    freeBytesOn: (node) => freeBytesOn(node, { forwarding, isUp: mayAnswer }),
     scrubPace,
     onProblem,
     mayAnswer,

@@ -17,15 +17,31 @@ const principal = { kind: 'client', subject: 'compaction' } as const;
 export function claimSender(self: string, components: ClaimSenderComponents): CompactionSpaceComponents['ask'] {
   const { forwarding, features, isUp } = components;
   const ask: CompactionSpaceComponents['ask'] = async (node, bytes, leftOutOf) => {
+    const { channel, release } = forwarding.open(node, { ...ofThisNode, principal });
+    const client = channel.client(inspectionV1.InspectionServiceDefinition);
+    return (await client.claimSpace({ node: self, bytes, leftOutOf }, { timeoutMs }).finally(release)).disk;
+  };
+  return async (node, ...claim) => {
+    // After an error, the node is down or out of reach.
+    if (features.has('spaceClaims')) return isUp(node) ? await ask(node, ...claim).catch(() => undefined) : undefined;
+    const freeBytes = await freeBytesOn(node, components);
+    return freeBytes === undefined ? undefined : { freeBytes };
+  };
+}
+
+/** The free disk space of another node; `undefined` if it does not answer. */
+export async function freeBytesOn(
+  node: string,
+  { forwarding, isUp }: Omit<ClaimSenderComponents, 'features'>,
+): Promise<number | undefined> {
+  if (!isUp(node)) return undefined;
+  try {
     const { channel, settings, release } = forwarding.open(node, { ...ofThisNode, principal });
-    if (features.has('spaceClaims')) {
-      const client = channel.client(inspectionV1.InspectionServiceDefinition);
-      return (await client.claimSpace({ node: self, bytes, leftOutOf }, { timeoutMs }).finally(release)).disk;
-    }
     const client = channel.client(adminV1.AdminServiceDefinition);
     const { diskFreeBytes } = await client.getClusterStatus({}, { ...settings, timeoutMs }).finally(release);
-    return diskFreeBytes === undefined ? undefined : { freeBytes: Number(diskFreeBytes) };
-  };
-  // After an error, the node is down or out of reach.
-  return async (node, ...claim) => (isUp(node) ? await ask(node, ...claim).catch(() => undefined) : undefined);
+    return diskFreeBytes === undefined ? undefined : Number(diskFreeBytes);
+  } catch {
+    // The node is down or out of reach.
+    return undefined;
+  }
 }

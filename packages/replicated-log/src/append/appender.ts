@@ -63,6 +63,8 @@ export interface AppenderComponents {
   /** Returns the id of a new producer; 0 for the index of its registration. */
   readonly newProducerId: () => number;
   readonly turns?: AppendTurns | undefined;
+  /** Whether records must wait for the cleaner of the group. */
+  readonly isHeld?: () => boolean;
 }
 
 /** Cost of a proposal in addition to its bytes. */
@@ -158,7 +160,9 @@ export class Appender {
     if (this.#end !== undefined) throw this.#end;
     if (!group.isLeader) throw notLeader(group.leader);
     const ofLog = wanted.kind === 'data' ? log.pendingBytesMax?.() : undefined;
-    if (ofLog === 0) throw compacting();
+    if (ofLog === 0) throw waitsFor('a compaction must free disk space');
+    if (wanted.kind === 'data' && this.#with.isHeld?.() === true)
+      throw waitsFor('cleaning must free disk space or memory');
     const pendingBytesMax = Math.min(this.#with.pendingBytesMax, ofLog ?? Number.POSITIVE_INFINITY);
     // If nothing is waiting, accept a batch of any size. Otherwise the limit could refuse a batch
     // in every attempt.
@@ -458,8 +462,8 @@ function overloaded(bytesMax: number): ReplicatedLogError {
   return new ReplicatedLogError('overloaded', message);
 }
 
-function compacting(): ReplicatedLogError {
-  const message = 'a compaction must free disk space first, so nothing was appended: try again in a moment';
+function waitsFor(work: string): ReplicatedLogError {
+  const message = `${work} first, so nothing was appended: try again in a moment`;
   return new ReplicatedLogError('overloaded', message);
 }
 

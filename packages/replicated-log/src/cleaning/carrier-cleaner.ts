@@ -1,138 +1,270 @@
-import { type Log, LogError, type LogPosition } from '@commitlog/log';
-import type { Index, RaftGroup } from '@commitlog/raft';
-import { type Clock, sleep } from '@commitlog/runtime';
-import type { CarriedLogs } from '../carried/carried-logs.js';
-import type { BatchFormat } from '../entries/batch-format.js';
-import type { LogState } from '../state/log-state.js';
+import { LogError, type RetentionPolicy } from '@commitlog/log';
+import { type Index, RaftError, type RaftGroup } from '@commitlog/raft';
+import type { Timer } from '@commitlog/runtime';
+import type { BackgroundBudget } from '../background-budget.js';
+import { ReplicatedLogError } from '../errors.js';
+import { cleanShortDisk, isTight, nextTask, type Situation, type Task } from './cleaning-rules.js';
+import { Erasure } from './erasure.js';
+import { selectGathering } from './gathering.js';
+import { OldestSegment, type OldestSegmentComponents, sizeOf } from './oldest-segment.js';
 import { copyParts } from './part-copier.js';
+import { VoterDisks, type VoterDisksComponents } from './voter-disks.js';
 
-export interface CarrierCleanerComponents {
-  /** The log of the group. */
-  readonly log: Pick<Log, 'slices' | 'segments'>;
-  readonly state: LogState;
-  readonly carried: CarriedLogs;
-  readonly group: Pick<RaftGroup, 'isLeader' | 'proposeAll' | 'read'>;
-  readonly format: BatchFormat;
-  readonly clock: Clock;
-  /** Moves the start of the group's log. Each member begins a new segment then. */
-  readonly trim: (start: LogPosition) => Promise<void>;
+/** When the leader of a group copies the batches of the logs that share it. */
+export interface CleaningSettings {
+  /**
+   * Number of surplus parts from which on they are gathered to save memory. At three times as many,
+   * appends wait for that. Default: 32,768.
+   */
+  readonly surplusParts?: number;
+  /** Age in ms at which a segment that may have removed records is erased. Default: 23 hours. */
+  readonly eraseAfterMs?: number;
+}
+
+/** What the logs that share a Raft group cost one of its members. */
+export interface CarrierUsage {
+  /** Number of ranges of the group's log that contain their batches. Each costs memory. */
+  readonly parts: number;
+  /** Size of the entries that no log needs. */
+  readonly unusedBytes: number;
+  /** Space to add to this member's full disk, so that those entries can be freed. Usually 0. */
+  readonly missingBytes: number;
+  /** The error that keeps this leader from copying, if there is one. */
+  readonly failure: unknown;
+}
+
+export interface CarrierCleanerComponents extends OldestSegmentComponents, VoterDisksComponents {
+  readonly group: Pick<RaftGroup, 'isLeader' | 'status' | 'proposeAll' | 'read'>;
+  readonly budget: BackgroundBudget;
+  readonly policyOf: (id: string) => RetentionPolicy;
   /** Requests known damaged entries from other members. */
   readonly reportDamage: () => void;
 }
 
-/** Fewer segments are not worth the copies. */
-const segmentsMin = 4;
-/** Pause after each segment, so that copying does not slow appends down. */
-const pauseMs = 50;
-/** Records that were removed from a log stay on the disks for at most about this time. */
-const erasedAfterMs = 86_400_000;
-/** A run on request begins this long after the previous run, so that many requests share it. */
-const restMsMin = 2000;
+const hourMs = 3_600_000;
+/** Changes in quick succession share one check. */
+const checkAfterMs = 10;
+const checkRemovalsAfterMs = 100;
+const retryAfterMs = 1000;
+/** Appends wait no longer for a step that does not end. */
+const holdMsMax = 10_000;
+/** A member counts as far behind if it lacks this many segments. */
+const lagSegments = 8;
 
 /**
- * Copies the batches that carried logs still need from the oldest segments of the group's log to
- * its end. Then retention removes these segments. This happens while more than half of the log is
- * not needed, so that each copied byte frees at least another one. And once a day, everything is
- * copied if records were removed, so that they do not stay on the disks. `erase` does that at once.
+ * Keeps the cost of a carrier in line with its live records, by copying batches to the end of the
+ * group's log: to free unused space, to erase removed records, and to gather scattered batches. The
+ * leader takes one step at a time, within its node's budget. `cleaning-rules.ts` chooses each step
+ * from the present state alone, so any leader continues.
  */
 export class CarrierCleaner {
+  readonly #settings: { readonly segmentBytes: number; readonly surplusParts: number };
   readonly #with: CarrierCleanerComponents;
-  /** All members have begun a new segment after this entry. */
-  #sealedAfter: Index = 0;
-  /** Records that the entries up to this one have removed must leave the disks now. */
-  #urgent: Index = 0;
-  #isRunning = false;
-  #restsUntilMs = 0;
+  readonly #oldest: OldestSegment;
+  readonly #erasure: Erasure;
+  readonly #disks: VoterDisks;
+  /** The state at the last check that entries have caused. */
+  #seen = { writtenBytes: 0, lastDropped: 0, term: 0 };
+  #nextCheck: { readonly timer: Timer; readonly afterMs: number } | undefined;
+  /** The step that waits for its turn, or runs. */
+  #step: { readonly task: Task; readonly waiting: AbortController } | undefined;
+  #previous: Task['kind'] | undefined;
+  #isReviewDue = false;
+  /** Gathering has found nothing to do, and waits until the group has written this much. */
+  #gathersFromBytes = 0;
+  #holdsUntilMs: number | undefined;
+  #missingBytes = 0;
+  #failure: unknown;
+  #isStopped = false;
 
-  constructor(components: CarrierCleanerComponents) {
+  constructor(settings: CleaningSettings & { readonly segmentBytes: number }, components: CarrierCleanerComponents) {
+    const { segmentBytes, surplusParts = 32_768, eraseAfterMs = 23 * hourMs } = settings;
+    this.#settings = { segmentBytes, surplusParts };
     this.#with = components;
+    this.#oldest = new OldestSegment(components);
+    this.#erasure = new Erasure(eraseAfterMs, components);
+    this.#disks = new VoterDisks(components);
   }
 
-  /** Begins a run, unless one is in progress. */
-  start(): void {
-    const { clock } = this.#with;
-    if (this.#isRunning) return;
-    this.#isRunning = true;
-    const beganMs = clock.monotonicMs();
-    void this.run()
-      .catch(() => {})
-      .finally(() => {
-        const nowMs = clock.monotonicMs();
-        this.#restsUntilMs = nowMs + Math.max(restMsMin, nowMs - beganMs);
-        this.#isRunning = false;
-      });
+  get holdsAppends(): boolean {
+    return this.#holdsUntilMs !== undefined && this.#with.clock.monotonicMs() < this.#holdsUntilMs;
+  }
+
+  get usage(): CarrierUsage {
+    const { log, carried, group } = this.#with;
+    return {
+      parts: carried.totals.parts,
+      unusedBytes: carried.writtenBytes === 0 ? 0 : Math.max(0, sizeOf(log.segments) - carried.neededBytes),
+      missingBytes: group.status.isStorageRefusing ? this.#missingBytes : 0,
+      failure: group.isLeader ? this.#failure : undefined,
+    };
+  }
+
+  /** Call this regularly, on each member. */
+  check(): void {
+    const { state, clock, carried } = this.#with;
+    const canGather = carried.writtenBytes > carried.totals.rangeBytes;
+    // After an hour without entries, the earlier reviews have found everything.
+    this.#isReviewDue ||= canGather && clock.wallMs() - state.applied.appendTime < hourMs;
+    this.#checkAfter(checkAfterMs);
+  }
+
+  /** Appends can fill a disk between two regular checks. */
+  onApplied(): void {
+    const { writtenBytes, lastDropped } = this.#with.carried;
+    const { term } = this.#with.state.applied;
+    const hasGrown = writtenBytes - this.#seen.writtenBytes >= this.#settings.segmentBytes / 8;
+    if (!hasGrown && lastDropped === this.#seen.lastDropped && term === this.#seen.term) return;
+    this.#seen = { writtenBytes, lastDropped, term };
+    this.#checkAfter(hasGrown ? checkAfterMs : checkRemovalsAfterMs);
   }
 
   /** See `ReplicatedLog.eraseRemoved`. */
   erase(through: Index): boolean {
-    const { state, group, clock } = this.#with;
-    if (state.start.index >= through) return true;
-    this.#urgent = Math.max(this.#urgent, through);
-    if (group.isLeader && clock.monotonicMs() >= this.#restsUntilMs) this.start();
+    if (this.#with.state.start.index >= through) return true;
+    this.#erasure.request(through);
+    this.#checkAfter(checkAfterMs);
     return false;
   }
 
-  /**
-   * Ends early if this member does not lead, or an entry is not committed. The next run continues.
-   */
-  async run(): Promise<void> {
-    const { log, state, carried, group, clock } = this.#with;
-    const isDue = this.#urgent > state.start.index || clock.wallMs() - state.start.appendTime >= erasedAfterMs;
-    const hasOwnRecords = state.applied.nextOffset > state.start.nextOffset;
-    if (isDue && !hasOwnRecords && carried.lastDropped > state.start.index && (await this.#erase())) return;
-    const { segments } = log;
-    const { neededBytes } = carried;
-    if (segments.length < segmentsMin || neededBytes === 0) return;
-    let bytes = segments.reduce((sum, segment) => sum + segment.bytes, 0);
-    for (const segment of segments.slice(0, -1)) {
-      if (!group.isLeader || bytes < 2 * neededBytes) return;
-      if (!(await this.#tryCopy(segment.end.index))) return;
-      bytes -= segment.bytes;
+  stop(): void {
+    this.#isStopped = true;
+    this.#nextCheck?.timer.cancel();
+    this.#step?.waiting.abort();
+  }
+
+  #checkAfter(afterMs: number): void {
+    const { carried, clock } = this.#with;
+    const isPlanned = this.#nextCheck !== undefined && this.#nextCheck.afterMs <= afterMs;
+    if (this.#isStopped || carried.writtenBytes === 0 || isPlanned) return;
+    this.#nextCheck?.timer.cancel();
+    const timer = clock.after(afterMs, () => {
+      this.#nextCheck = undefined;
+      this.#check().catch((error: unknown) => this.#failed(error));
+    });
+    this.#nextCheck = { timer, afterMs };
+  }
+
+  /** Begins the next step. A step that still waits for its turn gives way to a more urgent one. */
+  async #check(): Promise<void> {
+    const { group, clock } = this.#with;
+    if (!group.isLeader) this.#erasure.endRun();
+    if (!group.isLeader && !group.status.isStorageRefusing) return;
+    const situation = await this.#situation();
+    const task = this.#taskFor(situation);
+    if (task?.holdsAppends !== true || this.#failure !== undefined) this.#holdsUntilMs = undefined;
+    else this.#holdsUntilMs ??= clock.monotonicMs() + holdMsMax;
+    if (this.#step !== undefined) {
+      if (task !== undefined && task.urgency > this.#step.task.urgency) this.#step.waiting.abort();
+    } else if (task !== undefined) {
+      await this.#takeStep(task);
+    } else if (group.isLeader && !this.#isStopped) {
+      this.#failure = undefined;
+      const isErased = (await this.#erasure.reasonAfter(this.#with.state.start)) !== undefined;
+      // Otherwise retention removes the freed segments.
+      if (isErased || isTight(situation)) await this.#oldest.trim();
     }
   }
 
-  /** Copies all batches to new segments, and removes the others. @returns whether that is done */
-  async #erase(): Promise<boolean> {
-    const { log, state, carried, group, trim } = this.#with;
-    // A slow disk may have begun its segment before an earlier entry.
-    const isSealed = log.segments.at(-1)!.base.index >= this.#sealedAfter;
-    if (this.#sealedAfter <= state.start.index || !isSealed) {
-      const { index } = state.applied;
-      await trim(state.start);
-      this.#sealedAfter = index;
-    }
-    // The leader's own disk may be the last one to store the trim. Then the next run continues.
-    const start = log.segments.find(({ base }) => base.index >= this.#sealedAfter)?.base;
-    if (start?.nextOffset !== state.start.nextOffset || !(await this.#tryCopy(start.index))) return false;
-    await group.read();
-    if (carried.firstNeeded <= start.index) return false;
-    await trim(start);
-    return true;
+  async #situation(): Promise<Situation> {
+    const { log, carried, group } = this.#with;
+    const { segmentBytes, surplusParts } = this.#settings;
+    const free = await this.#disks.measure();
+    const unusedBytes = await this.#oldest.unusedBytes();
+    const { base, bytes } = this.#oldest.held[0]!;
+    const recent = log.segments.at(-lagSegments)?.base.index ?? 0;
+    return {
+      // Earlier releases wrote larger segments.
+      segmentBytes: Math.max(segmentBytes, bytes),
+      neededBytes: carried.neededBytes,
+      unusedBytes,
+      partPressure: carried.writtenBytes < this.#gathersFromBytes ? 0 : carried.totals.surplusParts / surplusParts,
+      free,
+      erasure: this.#erasure.isRunDue() ? 'requested' : await this.#erasure.reasonAfter(base),
+      hasLaggard: group.status.members.some(({ steadyMs, match }) => steadyMs > 0 && match < recent),
+      isReviewDue: this.#isReviewDue,
+    };
   }
 
-  /** Returns false if a batch was trimmed meanwhile, or is damaged on this disk. */
-  async #tryCopy(upTo: Index): Promise<boolean> {
+  /** The next task, unless its copies would not fit. They would only use up the reserve. */
+  #taskFor(situation: Situation): Task | undefined {
+    const { free, segmentBytes } = situation;
+    const task = nextTask(situation, this.#previous);
+    const copiesSegment = task !== undefined && task.kind !== 'gathering';
+    const copyBytes = copiesSegment && isTight(situation) ? this.#oldest.copyBytes : 0;
+    this.#missingBytes = 0;
+    if (copyBytes <= free.forCopiesBytes) return this.#with.group.isLeader && !this.#isStopped ? task : undefined;
+    // Later steps may copy more than this one.
+    if (cleanShortDisk(situation) !== undefined)
+      this.#missingBytes = Math.ceil(copyBytes + segmentBytes - free.forCopiesBytes);
+    this.#checkAfter(retryAfterMs);
+    return undefined;
+  }
+
+  async #takeStep(task: Task): Promise<void> {
+    const { budget, clock } = this.#with;
+    const waiting = new AbortController();
+    const { signal } = waiting;
+    this.#step = { task, waiting };
     try {
-      return await this.#copy(upTo);
+      await budget.run({ kind: task.kind, urgency: task.urgency, signal }, () => this.#run(task));
+      this.#failure = undefined;
+      if (this.#holdsUntilMs !== undefined) this.#holdsUntilMs = clock.monotonicMs() + holdMsMax;
     } catch (error) {
-      // Without a repair, each later run would stop at the same entry.
-      if (error instanceof LogError && error.damage !== undefined) this.#with.reportDamage();
-      return false;
+      if (error !== signal.reason) throw error;
+    } finally {
+      this.#step = undefined;
     }
+    this.#checkAfter(checkAfterMs);
   }
 
-  /** Copies the parts of all logs that begin in the entries up to `upTo`. */
-  async #copy(upTo: Index): Promise<boolean> {
-    const { log, carried, clock } = this.#with;
-    for (const { end } of log.segments) {
-      if (carried.firstNeeded > upTo) break;
-      const through = Math.min(end.index, upTo);
-      await copyParts(
-        Array.from(carried, ([, each]) => ({ log: each, parts: each.partList.beginningThrough(through) })),
-        this.#with,
-      );
-      await sleep(pauseMs, clock);
+  /** @returns the size of the copies */
+  async #run({ kind }: Task): Promise<number> {
+    const { state, log } = this.#with;
+    // The wait for the turn may have been long.
+    const situation = await this.#situation();
+    if (this.#taskFor(situation)?.kind !== kind) return 0;
+    this.#previous = kind;
+    if (kind === 'gathering') return await this.#gather(situation.partPressure > 1 ? 'memory' : 'reads');
+    await this.#oldest.catchUp();
+    if (this.#erasure.isRunDue()) {
+      await this.#oldest.seal();
+      this.#erasure.beginRun(log.segments.at(-1)!.base.index);
     }
-    return true;
+    const bytes = await this.#oldest.copy();
+    await this.#oldest.catchUp();
+    // Each trim writes a snapshot, and begins a segment.
+    const worthBytes = isTight(situation) ? 0 : Math.max(situation.segmentBytes, 4 * state.encodedBytesMax);
+    const isErased =
+      situation.erasure !== undefined &&
+      (await this.#erasure.reasonAfter(this.#oldest.held[0]!.base)) !== situation.erasure;
+    if (isErased || this.#oldest.freedBytes >= worthBytes) await this.#oldest.trim();
+    return bytes;
+  }
+
+  async #gather(purpose: 'memory' | 'reads'): Promise<number> {
+    const { carried, clock, policyOf } = this.#with;
+    const bytesMax = this.#settings.segmentBytes / 2;
+    const isShortLived = (id: string): boolean => (policyOf(id).ageMsMax ?? Number.POSITIVE_INFINITY) <= hourMs;
+    const selection = selectGathering(carried, { purpose, bytesMax, nowMs: clock.wallMs(), isShortLived });
+    if (selection.length === 0) {
+      if (purpose === 'reads') this.#isReviewDue = false;
+      else this.#gathersFromBytes = carried.writtenBytes + bytesMax;
+      return 0;
+    }
+    await this.#oldest.catchUp();
+    const bytes = await copyParts(selection, this.#with);
+    await this.#oldest.catchUp();
+    return bytes;
+  }
+
+  #failed(error: unknown): void {
+    // Without a repair, each later step would stop at the same entry.
+    if (error instanceof LogError && error.damage !== undefined) this.#with.reportDamage();
+    const isOvertaken = error instanceof LogError && error.code === 'out-of-range';
+    // The leader has changed or is overloaded, or a trim has come first.
+    const isPassing = isOvertaken || error instanceof ReplicatedLogError || error instanceof RaftError;
+    if (isPassing) this.#checkAfter(retryAfterMs);
+    else this.#failure = error;
   }
 }

@@ -52,6 +52,16 @@ export function isKept(batch: Buffer): boolean {
   return typeOf(batch) === batchTypes.kept;
 }
 
+/** Whether an entry repeats a batch of a log that shares the group. */
+function isCarriedCopy(batch: Buffer): boolean {
+  return typeOf(batch) === batchTypes.carried && decodeCarried(batch).kind === 'copy';
+}
+
+/** Such an entry may borrow from a full disk's reserve, because a trim then frees its original. */
+export function isCopy(batch: Buffer): boolean {
+  return isKept(batch) || isCarriedCopy(batch);
+}
+
 /** Whether an entry is the first one that a step of a compaction copies. */
 export function beginsCopy({ data }: Entry): boolean {
   const batch = bufferOf(data);

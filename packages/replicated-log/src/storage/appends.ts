@@ -3,7 +3,7 @@ import { isNoSpace, type Log, LogError } from '@commitlog/log';
 import type { Entry, Index } from '@commitlog/raft';
 import { indexOf, termOf } from '@commitlog/record';
 import { bufferOf } from '@commitlog/runtime';
-import { isKept } from '../entries/entries.js';
+import { isCopy } from '../entries/entries.js';
 import type { Reserve } from './reserve.js';
 
 interface Append {
@@ -51,8 +51,8 @@ export class Appends {
     if (appends.length === 0) return;
     this.#waiting = [];
     const areSmall = appends.every(this.#isSmall);
-    // The many entries of a compaction share a write, as long as there is space.
-    if (areSmall && !appends.some(({ batches }) => batches.some(isKept))) return await this.#appendSmall(appends);
+    // Copies are many, so they share a write, as long as there is space.
+    if (areSmall && !appends.some(({ batches }) => batches.some(isCopy))) return await this.#appendSmall(appends);
     try {
       if (!this.#reserve.isWhole) await this.#requireReserve();
       await this.#append(appends);
@@ -72,20 +72,31 @@ export class Appends {
   async #appendSmall(appends: readonly Append[]): Promise<void> {
     const firstBig = appends.findIndex((append) => !this.#isSmall(append));
     const small = firstBig < 0 ? appends : appends.slice(0, firstBig);
-    // One at a time, because the log may write only some of several before the disk is full.
     for (const append of small) {
-      for (const batch of append.batches) {
-        const write = (): Promise<unknown> => this.#log.appendStamped([batch]);
-        try {
-          await (isKept(batch)
-            ? this.#reserve.lend(batch.length, write)
-            : this.#reserve.spend(write, this.#reserve.urgentBytes));
-        } catch (error) {
-          if (isNoSpace(error)) await this.#withoutWhole([append]);
-          throw error;
-        }
+      try {
+        await this.#appendFromReserve(append.batches);
+      } catch (error) {
+        if (isNoSpace(error)) await this.#withoutWhole([append]);
+        throw error;
       }
       this.done += 1;
+    }
+  }
+
+  async #appendFromReserve(batches: readonly Buffer[]): Promise<void> {
+    for (let from = 0, to = 1; from < batches.length; from = to, to += 1) {
+      const areCopies = isCopy(batches[from]!);
+      while (areCopies && to < batches.length && isCopy(batches[to]!)) to += 1;
+      const some = batches.slice(from, to);
+      const bytes = some.reduce((sum, { length }) => sum + length, 0);
+      let isRetry = false;
+      const write = (): Promise<unknown> => {
+        // The log may have written some of them before the disk was full.
+        const rest = isRetry ? some.filter((batch) => indexOf(batch) > this.#log.durable.index) : some;
+        isRetry = true;
+        return this.#log.appendStamped(rest);
+      };
+      await (areCopies ? this.#reserve.lend(bytes, write) : this.#reserve.spend(write, this.#reserve.urgentBytes));
     }
   }
 

@@ -17,10 +17,11 @@ import { batchBytesMaxDefault, indexOf, termOf } from '@commitlog/record';
 import { bufferOf, type Clock, type Files, removeIfThere } from '@commitlog/runtime';
 import { CarriedLogs } from '../carried/carried-logs.js';
 import { BatchFormat, type BatchFormatComponents } from '../entries/batch-format.js';
-import { beginsCopy, entriesOf, entryOf, isKept, trimmedThrough } from '../entries/entries.js';
+import { beginsCopy, entriesOf, entryOf, isCopy, isKept, trimmedThrough } from '../entries/entries.js';
 import { LogState } from '../state/log-state.js';
 import { Appends } from './appends.js';
 import { beginAfter } from './beginning.js';
+import { carrierIndex, carrierSegmentBytes, cleaningReserveBytes, sparseCheckpoints } from './carrier-files.js';
 import { Configurations } from './configurations.js';
 import { foundingBatch } from './founding.js';
 import { Repairs } from './repairs.js';
@@ -40,7 +41,7 @@ import { termRuns, termStamps } from './term-runs.js';
 type Persist = Extract<StorageOperation, { kind: 'persist' }>;
 
 /** Settings of a member's disk. All except `dir` and `founders` are settings of the log. */
-export interface LogStorageSettings extends Omit<LogSettings, 'checkpoint'> {
+export interface LogStorageSettings extends Omit<LogSettings, 'checkpoint' | 'committedIndex'> {
   /**
    * The member's own directory. It must contain no other files. The log is in its subdirectory
    * `log`.
@@ -122,6 +123,8 @@ const segmentBatches = 32_768;
  * the disk counts as full.
  */
 const roomBytesMax = 512 * 1024;
+/** As in `LogSettings`. */
+const segmentBytesDefault = 128 * 1024 * 1024;
 /** Upper estimate for the size of a segment's entry in the manifest. */
 const manifestEntryBytes = 256;
 /** Maximum number of unreadable entries that a failed read reports. */
@@ -149,6 +152,8 @@ export class LogStorage implements RaftStorage {
   readonly state: LogState;
   /** The logs that share the Raft group of this one. Part of `state`. */
   readonly carried: CarriedLogs;
+  /** @internal */
+  readonly segmentBytes: number;
   readonly #configurations: Configurations;
   readonly #snapshots: Snapshots;
   readonly #repairs: Repairs;
@@ -167,13 +172,14 @@ export class LogStorage implements RaftStorage {
   staysOut: ((hasCopy: boolean) => boolean) | undefined;
   #snapshotProblem: RaftError | undefined;
 
-  private constructor(settings: SnapshotsSettings & { readonly roomBytes: number }, parts: Parts) {
+  private constructor(settings: SnapshotsSettings & { readonly segmentBytes: number }, parts: Parts) {
     this.log = parts.log;
     this.format = parts.format;
     this.state = parts.state;
     this.carried = parts.carried;
     this.#clock = parts.clock;
-    this.#roomBytes = settings.roomBytes;
+    this.segmentBytes = settings.segmentBytes;
+    this.#roomBytes = Math.min(settings.segmentBytes, roomBytesMax);
     this.#carriesLogs = settings.carriesLogs;
     this.#configurations = parts.configurations;
     this.#repairs = parts.repairs;
@@ -195,8 +201,8 @@ export class LogStorage implements RaftStorage {
     const { files, clock, newAppendClock, isEssentialData, reserve: shared } = components;
     const { dir, founders, firstOffset = 0, producersMax, isSnapshotDerivable = true, ...others } = settings;
     const { carriesLogs = false, carriedRangeBytes, isCompacted = false, ...ofLog } = others;
-    const { batchBytesMax = batchBytesMaxDefault, segmentBytes = roomBytesMax } = settings;
-    const roomBytes = Math.min(segmentBytes, roomBytesMax);
+    const { batchBytesMax = batchBytesMaxDefault, segmentBytes: bytesMax = segmentBytesDefault } = settings;
+    const segmentBytes = carriesLogs ? await carrierSegmentBytes(bytesMax, dir, files) : bytesMax;
     const first = founders === undefined ? undefined : foundingBatch(founders);
     const { reserve, isNew } = await reserveOf(dir, files, shared);
     const carried = new CarriedLogs({ producersMax, rangeBytes: carriedRangeBytes });
@@ -204,9 +210,14 @@ export class LogStorage implements RaftStorage {
     const logSettings = {
       groupBytesMax,
       segmentBatches,
+      ...(carriesLogs && carrierIndex),
       ...ofLog,
+      segmentBytes,
       dir: `${dir}/log`,
-      checkpoint: () => state.encode(),
+      checkpoint: carriesLogs
+        ? sparseCheckpoints(state, carried, () => log.checkpoints.length > 0)
+        : () => state.encode(),
+      committedIndex: () => state.applied.index,
     };
     const open = (): Promise<CompleteLog> =>
       openLog(logSettings, { files, clock }).catch(async (error: unknown) => {
@@ -215,7 +226,7 @@ export class LogStorage implements RaftStorage {
         throw error;
       });
     // New logs must not use up the reserve of others.
-    const log = await (isNew ? open() : reserve.spend(open));
+    const log: CompleteLog = await (isNew ? open() : reserve.spend(open));
     try {
       if (reserve === shared) await removeIfThere(files, `${dir}/RESERVE`);
       const snapshot = await SnapshotFile.open(dir, files);
@@ -228,13 +239,13 @@ export class LogStorage implements RaftStorage {
       await staged.clear();
       const tail = (): LogPosition => log.tail;
       const isLent = (batch: Buffer): boolean =>
-        isKept(batch) ? reserve.hasSurplus : isEssentialData?.(batch) === true;
+        isCopy(batch) ? reserve.hasSurplus : isEssentialData?.(batch) === true;
       const format = new BatchFormat(
         { batchBytesMax },
         { clock: newAppendClock?.(tail) ?? clock, tail, isEssentialData: isLent },
       );
       const storage = new LogStorage(
-        { roomBytes, isDerivable: isSnapshotDerivable, carriesLogs, isCompacted },
+        { segmentBytes, isDerivable: isSnapshotDerivable, carriesLogs, isCompacted },
         { log, format, state, carried, clock, configurations, file: snapshot, repairs, reserve, staged },
       );
       storage.#snapshotProblem = await storage.#snapshots.rederive();
@@ -391,7 +402,7 @@ export class LogStorage implements RaftStorage {
   }
 
   /**
-   * What can be written before the disk counts as full, and what a compaction may write after that.
+   * What can be written before the disk counts as full, and what copies may take after that.
    *
    * @internal
    */
@@ -429,11 +440,13 @@ export class LogStorage implements RaftStorage {
   #beginsSegment(entry: Entry): boolean {
     if (beginsCopy(entry)) return true;
     const index = trimmedThrough(entry);
-    return index !== undefined && (this.#carriesLogs || index > this.log.segments.at(-1)!.base.index);
+    if (index === undefined) return false;
+    return this.#carriesLogs || this.carried.writtenBytes > 0 || index > this.log.segments.at(-1)!.base.index;
   }
 
   #growReserve(): Promise<void> {
-    return this.#reserve.growFor(manifestEntryBytes * this.log.segments.length, this.state.encodedBytesMax);
+    const copyBytes = cleaningReserveBytes(this.carried, this.segmentBytes);
+    return this.#reserve.growFor(manifestEntryBytes * this.log.segments.length, this.state.encodedBytesMax, copyBytes);
   }
 
   /** Executes the parts of an operation that are not appends. */

@@ -48,6 +48,8 @@ export class Reserve {
   #manifestBytes = 0;
   /** The same for their next snapshots. */
   #snapshotBytes = 0;
+  /** The same for the copies with which they free space. It is part of the surplus. */
+  #copyBytes = 0;
   #isRewritten = false;
   /** Runs one operation at a time. */
   #turn: Promise<unknown> = Promise.resolve();
@@ -85,8 +87,8 @@ export class Reserve {
   }
 
   /**
-   * Whether the reserve is larger than its own purposes need. A compaction may borrow the surplus,
-   * because it frees as much as it writes.
+   * Whether the reserve is larger than its own purposes need. Compaction and cleaning may borrow
+   * the surplus, because they free as much as they write.
    *
    * @internal
    */
@@ -117,15 +119,19 @@ export class Reserve {
   /**
    * A start and a trim write a new manifest next to the old one, and a trim also a new snapshot.
    * From now on, the reserve is whole only with twice these sizes. {@link fill} allocates them.
+   *
+   * @param copyBytes further space, for copies of records that are needed to free a full disk
    */
-  async growFor(manifestBytes: number, snapshotBytes = 0): Promise<void> {
+  async growFor(manifestBytes: number, snapshotBytes = 0, copyBytes = 0): Promise<void> {
     const [manifest, snapshot] = [inWholePieces(manifestBytes), inWholePieces(snapshotBytes)];
-    if (manifest <= this.#manifestBytes && snapshot <= this.#snapshotBytes) return;
+    const copies = inWholePieces(copyBytes);
+    if (manifest <= this.#manifestBytes && snapshot <= this.#snapshotBytes && copies <= this.#copyBytes) return;
     await this.#inTurn(async () => {
       this.#manifestBytes = Math.max(this.#manifestBytes, manifest);
       this.#snapshotBytes = Math.max(this.#snapshotBytes, snapshot);
-      this.#bytes = Math.max(this.#bytes, this.#neededBytes);
-      if (this.#wholeBytes < this.#neededBytes) this.#isWhole = false;
+      this.#copyBytes = Math.max(this.#copyBytes, copies);
+      this.#bytes = Math.max(this.#bytes, this.#wholeBytesMin);
+      if (this.#wholeBytes < this.#wholeBytesMin) this.#isWhole = false;
     });
   }
 
@@ -219,6 +225,10 @@ export class Reserve {
     return Math.max(bytesMin, 2 * this.#manifestBytes) + 2 * this.#snapshotBytes;
   }
 
+  get #wholeBytesMin(): number {
+    return this.#neededBytes + this.#copyBytes;
+  }
+
   /** Hundreds of logs that share the reserve ask the same each second. */
   #recent<T>(question: 'free' | 'room', nowMs: number, ask: () => Promise<T>): Promise<T> {
     const known = this.#answers.get(question);
@@ -256,7 +266,7 @@ export class Reserve {
     try {
       const isAmple = this.#bytes > bytesMin && this.#isAmple(await this.#freeBytes());
       this.#isSmall = this.#bytes > bytesMin && !isAmple;
-      const needed = Math.max(this.#wholeBytes, this.#neededBytes);
+      const needed = Math.max(this.#wholeBytes, this.#wholeBytesMin);
       this.#isWhole = await this.#withFile(async (file) => {
         if (isAmple && (await this.#allocate(file, this.#bytes))) return true;
         if (await this.#allocate(file, needed)) return true;

@@ -1,7 +1,6 @@
-import { origin, type RetentionPolicy } from '@commitlog/log';
+import type { RetentionPolicy } from '@commitlog/log';
 import { expect, test, vi } from 'vitest';
 import type { CarriedLog } from '../../src/index.js';
-import { CarrierCleaner, type CarrierCleanerComponents } from '../../src/retention/carrier-cleaner.js';
 import { batchOf, Logs, valuesIn } from '../logs.js';
 
 /** About 18 of the batches below fill a segment. */
@@ -156,27 +155,6 @@ test('ends a slow reader of a removed log whose segments are gone', async () => 
   await untilSmall(logs);
   await expect(logs.settled(records.next())).rejects.toMatchObject({ code: 'closed' });
   await logs.stop();
-});
-
-test('finishes the daily erasing although more records are removed between its runs', async () => {
-  const at = (index: number) => ({ ...origin, index });
-  const state = { start: at(0), applied: at(10) };
-  const carried = Object.assign([], { lastDropped: 10, firstNeeded: Number.POSITIVE_INFINITY, neededBytes: 0 });
-  const segments = [{ base: at(0) }];
-  const trims: number[] = [];
-  const cleaner = new CarrierCleaner({
-    ...{ state, carried, log: { segments } },
-    group: { isLeader: true, read: async () => state.applied.index },
-    clock: { wallMs: () => 2 * 86_400_000 },
-    trim: async ({ index }: { index: number }) => void trims.push(index),
-  } as unknown as CarrierCleanerComponents);
-  // The first trim only begins a new segment, which this disk does not have yet.
-  await cleaner.run();
-  segments.push({ base: at(10) });
-  state.applied = at(12);
-  carried.lastDropped = 12;
-  await cleaner.run();
-  expect(trims).toEqual([0, 10]);
 });
 
 test('does not trim the log of a group that carries others', async () => {

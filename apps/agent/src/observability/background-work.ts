@@ -1,0 +1,72 @@
+import type { Alarm } from '@commitlog/cluster/internal';
+import type { BackgroundBudget, BackgroundCost, CarrierUsage, ReplicatedLog } from '@commitlog/replicated-log';
+import { Counter, Gauge, type Registry } from 'prom-client';
+
+type Group = Pick<ReplicatedLog, 'carrierUsage'>;
+
+/** The replicas of a node, and the budget of their background work. */
+export interface BackgroundWork {
+  readonly budget: Pick<BackgroundBudget, 'costs'>;
+  groups(): Iterable<readonly [log: unknown, group: Group]>;
+}
+
+/** @param work `undefined` while the node starts */
+export function registerBackgroundMetrics(registry: Registry, work: () => BackgroundWork | undefined): void {
+  const registers = [registry];
+  const counter = (name: string, help: string, read: (cost: BackgroundCost) => number): void => {
+    new Counter({
+      name,
+      help,
+      labelNames: ['kind'],
+      registers,
+      collect() {
+        this.reset();
+        for (const [kind, cost] of Object.entries(work()?.budget.costs ?? {})) this.inc({ kind }, read(cost));
+      },
+    });
+  };
+  const gauge = (name: string, help: string, field: 'parts' | 'unusedBytes'): void => {
+    new Gauge({
+      name,
+      help,
+      registers,
+      collect() {
+        const known = work();
+        if (known === undefined) this.remove();
+        else this.set(sumOf(usagesOf(known), field));
+      },
+    });
+  };
+  counter(
+    'commitlog_background_seconds_total',
+    'Duration of the background work that this node has led, by kind.',
+    ({ ms }) => ms / 1000,
+  );
+  counter('commitlog_background_bytes_total', 'Bytes that this work has copied, by kind.', ({ bytes }) => bytes);
+  gauge('commitlog_small_log_parts', 'Number of separate places in which this node stores small logs.', 'parts');
+  gauge('commitlog_small_log_unused_bytes', 'Bytes in the files of small logs that no log needs.', 'unusedBytes');
+}
+
+/** Reports the cleaning of small logs if it cannot go on by itself. */
+export function* cleaningAlarms(work: BackgroundWork): Generator<Alarm, void, undefined> {
+  const usages = usagesOf(work);
+  const blocked = usages.filter(({ missingBytes }) => missingBytes > 0);
+  if (blocked.length > 0) {
+    const megabytes = (field: 'unusedBytes' | 'missingBytes'): number => Math.ceil(sumOf(blocked, field) / 1e6);
+    const message = `Its disk is too full to free ${megabytes('unusedBytes')} MB of removed records, because the other records in the same files must be copied first. Add ${megabytes('missingBytes')} MB of disk space.`;
+    yield { kind: 'cleaning-needs-space', message };
+  }
+  const failure = usages.find((usage) => usage.failure !== undefined)?.failure;
+  if (failure instanceof Error) {
+    const message = `It cannot free or erase the removed records of small logs: ${failure.message}. Check its disk.`;
+    yield { kind: 'cleaning-failed', message, isWarning: true };
+  }
+}
+
+function usagesOf(work: BackgroundWork): CarrierUsage[] {
+  return Array.from(work.groups(), ([, { carrierUsage }]) => carrierUsage);
+}
+
+function sumOf(usages: readonly CarrierUsage[], field: 'parts' | 'unusedBytes' | 'missingBytes'): number {
+  return usages.reduce((sum, usage) => sum + usage[field], 0);
+}

@@ -1,0 +1,59 @@
+import type { Buffer } from 'node:buffer';
+import type { LogSettings } from '@commitlog/log';
+import type { Files } from '@commitlog/runtime';
+import type { CarriedLogs } from '../carried/carried-logs.js';
+import type { LogState } from '../state/log-state.js';
+
+/*
+ * How the files of a log differ if other logs share its Raft group.
+ */
+
+const mebibyte = 1024 * 1024;
+/** A disk holds at least this many segments, so that the reserve is a small part of it. */
+const segmentsPerDisk = 128;
+/** Three leaders may each copy a segment onto one disk, and parts reach beyond their segment. */
+const reservedSegments = 4;
+/** The entries between two checkpoints have at least this many times the size of one. */
+const checkpointFactor = 16;
+
+/** A reader wants single entries, so the index leads closer to them than in other logs. */
+export const carrierIndex: Pick<LogSettings, 'indexSpacingBytes' | 'indexBytesMax'> = {
+  indexSpacingBytes: 1024,
+  indexBytesMax: 4 * mebibyte,
+};
+
+/** Smaller segments on a small disk. Similar disks get the same size, and so the same segments. */
+export async function carrierSegmentBytes(bytesMax: number, dir: string, files: Files): Promise<number> {
+  // A new member has no directory yet. Opening the log reports other errors.
+  const space = await files.space?.(dir.slice(0, dir.lastIndexOf('/') + 1) || '.').catch(() => undefined);
+  if (space === undefined) return bytesMax;
+  return Math.min(bytesMax, Math.max(mebibyte, powerOfTwoBelow((space.usedBytes + space.freeBytes) / segmentsPerDisk)));
+}
+
+/** The space that the cleaner's copies may need on a full disk. It grows in few steps. */
+export function cleaningReserveBytes({ neededBytes }: CarriedLogs, segmentBytes: number): number {
+  return Math.min(2 * powerOfTwoBelow(neededBytes), reservedSegments * segmentBytes);
+}
+
+/**
+ * The state of thousands of logs can be as large as a segment, so not each segment gets it.
+ *
+ * @param hasCheckpoint whether the log still has one. It can replace a damaged snapshot
+ */
+export function sparseCheckpoints(
+  state: LogState,
+  carried: CarriedLogs,
+  hasCheckpoint: () => boolean,
+): () => Buffer | undefined {
+  let dueBytes = 0;
+  return () => {
+    if (carried.writtenBytes < dueBytes && hasCheckpoint()) return undefined;
+    const encoded = state.encode();
+    dueBytes = carried.writtenBytes + checkpointFactor * encoded.length;
+    return encoded;
+  };
+}
+
+function powerOfTwoBelow(bytes: number): number {
+  return 2 ** Math.floor(Math.log2(bytes));
+}
