@@ -3,6 +3,7 @@ import { memberId, RaftError, RaftHost } from '@commitlog/raft';
 import { type ProcessComponents, SimulatedMember, storageIdOf } from '@commitlog/simulation/cluster';
 import type { LogMember } from '../src/conformance/index.js';
 import {
+  BackgroundBudget,
   ReplicatedLog,
   type ReplicatedLogComponents,
   type ReplicatedLogSettings,
@@ -20,6 +21,9 @@ const groupBytes = 16_384;
 
 /** A node with its replicated log. */
 export class Member extends SimulatedMember<ReplicatedLog, Plan> {
+  /** That of its last process. */
+  budget: BackgroundBudget | undefined;
+
   /** The log that it serves, while it runs. */
   get log(): ReplicatedLog | undefined {
     return this.service;
@@ -48,6 +52,7 @@ export class Member extends SimulatedMember<ReplicatedLog, Plan> {
     const nodes = ['a', 'b', 'c', 'd', 'e'].slice(0, plan.members);
     const founders = { voters: nodes.map((node) => memberId(node, storageIdOf(0))), learners: [] };
     const retainedBytes = plan.isCarried ? groupBytes : plan.retainedBytes;
+    this.budget = new BackgroundBudget(components);
     const opening = this.openLog(
       {
         ...{ id: 'log', node: this.node, dir, storageId: storageIdOf(this.wipes) },
@@ -56,13 +61,15 @@ export class Member extends SimulatedMember<ReplicatedLog, Plan> {
         directBytesPerSecond: plan.directBytesPerSecond,
         producersMax: plan.producersMax,
         carriesLogs: plan.isCarried,
-        carriedRangeBytes: plan.segmentBytes / 4,
+        carriedRangeBytes: plan.segmentBytes / 2,
+        cleaning: { surplusParts: 2, eraseAfterMs: plan.eraseAfterMs },
+        ...(plan.isCarried && { indexBytesMax: 200 }),
         carriedRetention: (id) => (id === 'checked' && plan.retainedBytes > 0 ? { bytesMax: plan.retainedBytes } : {}),
         ...(retainedBytes > 0 && { retention: { bytesMax: retainedBytes, checkMs: retentionCheckMs } }),
         scrub: { bytesPerSecond: plan.scrubBytesPerSecond, everyMs: scrubEveryMs },
         raft: { electionTimeoutMs, heartbeatMs: 100, readTimeoutMs: 1500 },
       },
-      { host, ...components },
+      { host, budget: this.budget, ...components },
     );
     return { host, opening };
   }

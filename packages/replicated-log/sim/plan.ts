@@ -37,6 +37,8 @@ export interface Plan extends ClusterPlan {
   readonly hasRests: boolean;
   /** Whether the log shares its Raft group with another one. */
   readonly isCarried: boolean;
+  /** Age at which the segments of that group are erased. */
+  readonly eraseAfterMs: number;
   /** Low, so that members switch between direct and cached writes often; 0 disables the former. */
   readonly directBytesPerSecond: number;
   /** Set if the log is compacted by key. Such a run has its own callers and invariants. */
@@ -92,6 +94,7 @@ function drawUncompacted(seed: string): Plan {
     scrubBytesPerSecond: ofScrub.pick([0, 262_144]),
     hasRests: ofRests.chance(0.25),
     isCarried: ofCarried.chance(0.25),
+    eraseAfterMs: ofCarried.pick([1000, 60_000]),
     directBytesPerSecond: ofDirect.pick([0, 0, 1, 50]),
   };
 }

@@ -11,6 +11,7 @@ import {
   Requester,
 } from '../src/conformance/index.js';
 import { randomProducerId } from '../src/index.js';
+import { CarrierLimits } from './carrier-limits.js';
 import { CompactedRun } from './compaction/run.js';
 import { Decay } from './decay.js';
 import { fillTogether } from './full-disks.js';
@@ -71,7 +72,9 @@ class LogRun {
       ...(plan.http === 'none' ? [] : [new Requester('h', components)]),
       ...(plan.hasKafka ? [new KafkaProducer(randomProducerId(random), components)] : []),
       ...(plan.hasExactTrims ? [this.#trimmer] : []),
-      ...(plan.isCarried ? [new Neighbour(this.#members, world)] : []),
+      ...(plan.isCarried
+        ? [new Neighbour(this.#members, world, sometimes), new CarrierLimits(this.#members, world, sometimes)]
+        : []),
     ];
   }
 
