@@ -71,6 +71,7 @@ export type {
 export { lineageOf, parseLineage } from './read/lineage.js';
 export type { ReadFrom, ReadOptions } from './read/reader.js';
 export { ReplicatedLog } from './replicated-log.js';
+export type { ProducerExpirySettings } from './retention/producer-expiry.js';
 export type { RetentionSettings } from './retention/retention.js';
 export type { LogDescription, TrimOptions } from './serving/administration.js';
 export type { CarriedLog } from './serving/carried-log.js';

@@ -5,6 +5,7 @@ import { Appender } from './append/appender.js';
 import type { AppendedLog } from './append/leadership.js';
 import { LogAppender } from './append/log-appender.js';
 import { BackgroundBudget } from './background-budget.js';
+import { CarriedProducers } from './carried/carried-producers.js';
 import { CarrierCleaner, type CarrierUsage } from './cleaning/carrier-cleaner.js';
 import { Compactor, checkedCompaction } from './compaction/compactor.js';
 import { type SurvivingEnds, survivingEnds } from './copies/survivor.js';
@@ -12,6 +13,7 @@ import { carriedOverheadBytes } from './entries/carried-batch.js';
 import { closed, failed, ReplicatedLogError } from './errors.js';
 import { randomOpenedId } from './producers/producer-table.js';
 import { Reader } from './read/reader.js';
+import { ProducerExpiry } from './retention/producer-expiry.js';
 import { Retention } from './retention/retention.js';
 import { TrimmedSpace } from './retention/trimmed-space.js';
 import { Administration, type TrimOptions } from './serving/administration.js';
@@ -47,6 +49,7 @@ export class ReplicatedLog extends ServedLog {
   readonly #scrub: Scrub;
   readonly #committed: Watermark;
   readonly #carrier: Carrier;
+  readonly #carriedProducers: CarriedProducers;
   #compactor: Compactor | undefined;
   #isEnded = false;
   #closing: Promise<void> | undefined;
@@ -58,7 +61,11 @@ export class ReplicatedLog extends ServedLog {
     components: ReplicatedLogComponents,
   ) {
     const { host, files, clock, random, turns, scrubPace, moves, isClockTrusted = () => true } = components;
-    const { isRetentionCurrent = async () => true, onCarried, onProblem = () => {} } = components;
+    const {
+      isRetentionCurrent = async () => true,
+      canExpireProducers = () => false,
+      onProblem = () => {},
+    } = components;
     const { log, state, format, carried } = storage;
     const { pendingBytesMax = pendingBytesMaxDefault, retention = {}, scrub = { bytesPerSecond: 0 } } = settings;
     const { batchBytesMax = batchBytesMaxDefault, appendBytesMax = () => batchBytesMax } = settings;
@@ -79,12 +86,28 @@ export class ReplicatedLog extends ServedLog {
       pendingBytesMax: () => compactor()?.pendingBytesMax ?? Number.POSITIVE_INFINITY,
     };
     const newProducerId = (): number => (settings.producerIds === 'random' ? randomOpenedId(random) : 0);
+    const carriedProducers = new CarriedProducers(carried);
+    const onCarried = (id: string): void => {
+      carriedProducers.onChanged(id);
+      components.onCarried?.(id);
+    };
+    const expiry: ProducerExpiry = new ProducerExpiry(settings.producerExpiry ?? {}, {
+      state,
+      group,
+      clock,
+      isClockTrusted,
+      carried: carriedProducers,
+      isEnabled: canExpireProducers,
+      commit: (entry) => appender.expire(entry),
+    });
     const ofAll = new Appender({
       group,
       format,
       pendingBytesMax,
       newProducerId,
       turns,
+      canExpireProducers,
+      isCrowded: () => expiry.isCrowded,
       isHeld: () => this.#cleaner.holdsAppends,
     });
     const appender = new LogAppender(ofAll, own);
@@ -107,6 +130,7 @@ export class ReplicatedLog extends ServedLog {
     this.#group = group;
     this.#committed = committed;
     this.#own = own;
+    this.#carriedProducers = carriedProducers;
     this.#appender = ofAll;
     this.#reader = reader;
     this.#carrier = new Carrier({
@@ -135,6 +159,7 @@ export class ReplicatedLog extends ServedLog {
       },
       beforeCheck: async () => {
         this.#space.check();
+        expiry.check();
         await this.#carrier.packIdle();
         if (!group.isLeader) return;
         await this.#carrier.retain({ nowMs, policyOf, isCurrent: isRetentionCurrent });
@@ -156,6 +181,7 @@ export class ReplicatedLog extends ServedLog {
       compaction,
       scrub: _scrub,
       cleaning: _cleaning,
+      producerExpiry: _producerExpiry,
       pendingBytesMax: _pending,
       appendBytesMax: _append,
       carriedRetention: _carriedRetention,
@@ -291,6 +317,11 @@ export class ReplicatedLog extends ServedLog {
   override async trim(beforeOffset: number, options?: TrimOptions): Promise<number> {
     requireNoCarried(this.#storage);
     return await super.trim(beforeOffset, options);
+  }
+
+  /** Number of remembered producers in all logs of this Raft group, including those of HTTP. */
+  get producerCount(): number {
+    return this.#storage.state.producerCount + this.#carriedProducers.count;
   }
 
   /** Progress of the search for damage since this member was opened. */

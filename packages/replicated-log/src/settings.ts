@@ -5,6 +5,7 @@ import type { AppendTurns } from './append/append-turns.js';
 import type { BackgroundBudget } from './background-budget.js';
 import type { CleaningSettings } from './cleaning/carrier-cleaner.js';
 import type { CompactionComponents, CompactionSettings } from './compaction/compactor.js';
+import type { ProducerExpirySettings } from './retention/producer-expiry.js';
 import type { RetentionSettings } from './retention/retention.js';
 import type { LogMoves } from './serving/carried-replica.js';
 import type { LogStorageComponents, LogStorageSettings } from './storage/log-storage.js';
@@ -49,6 +50,8 @@ export interface ReplicatedLogSettings extends Omit<LogStorageSettings, 'isSnaps
    * that log would take a producer of this one for one of its own. Default: `index`.
    */
   readonly producerIds?: 'index' | 'random';
+  /** Only with `canExpireProducers`. Checked together with `retention`. */
+  readonly producerExpiry?: ProducerExpirySettings;
   /** Raft's own settings. */
   readonly raft?: Omit<Partial<GroupInit>, 'self' | 'trailing' | 'snapshotEvery'>;
 }
@@ -79,6 +82,11 @@ export interface ReplicatedLogComponents extends LogStorageComponents {
   readonly isRetentionCurrent?: (policy: RetentionPolicy, carriedId?: string) => Promise<boolean>;
   /** Needed with `isCompacted`. */
   readonly compaction?: CompactionComponents;
+  /**
+   * Whether logs forget idle producers. Return true only once every member runs a release that has
+   * this option. Default: always false.
+   */
+  readonly canExpireProducers?: (() => boolean) | undefined;
   /** While this returns false, nothing is removed for its age. Default: always true. */
   readonly isClockTrusted?: () => boolean;
   /** Called when a log that shares this log's Raft group has changed. It must not throw. */

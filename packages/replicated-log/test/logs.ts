@@ -39,6 +39,7 @@ export class Logs {
   compaction: CompactionComponents | undefined;
   /** For the member that starts next. */
   reserve: Reserve | undefined;
+  canExpireProducers = false;
   readonly #hosts: RaftHost[] = [];
   readonly #paused: Set<number> = new Set();
   readonly #settings: Partial<ReplicatedLogSettings>;
@@ -70,6 +71,7 @@ export class Logs {
       files: this.disks[at]!.files,
       random: this.random.fork(`start ${this.#starts}`),
       reserve: this.reserve,
+      canExpireProducers: () => this.canExpireProducers,
       ...(this.moves && { moves: this.moves }),
       ...(this.compaction && { compaction: this.compaction }),
       ...(this.scrubPace && { scrubPace: this.scrubPace }),

@@ -45,12 +45,12 @@ export function appendedOf({ baseOffset, term, appendTime, isDuplicate }: Append
 
 export async function answerOpenProducer(
   session: RecordSession,
-  { log, name, group, groupEpoch: epoch, attempt }: logV1.OpenProducerRequest,
+  { log, name, group, groupEpoch: epoch, attempt, isTemporary }: logV1.OpenProducerRequest,
   addressOf: AddressOf,
 ): Promise<logV1.OpenProducerResponse> {
   const groupEpoch = epoch === undefined ? undefined : requireInteger('group_epoch', epoch, 0);
   try {
-    const opened = await session.openProducer(callOf(log), { name, group, groupEpoch, attempt });
+    const opened = await session.openProducer(callOf(log), { name, group, groupEpoch, attempt, isTemporary });
     return {
       producerId: BigInt(opened.producerId),
       epoch: opened.producerEpoch,

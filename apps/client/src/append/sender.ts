@@ -35,6 +35,8 @@ const promptRetriesMax = 3;
  * fence this producer.
  */
 const namedOpenMs = 1000;
+/** Half of the time after which a log forgets an idle producer that the program has not named. */
+const renewAfterMs = 30 * 60_000;
 
 /**
  * - `closed`: no producer is open.
@@ -77,6 +79,8 @@ export class Sender {
   #identity: ProducerIdentity | undefined;
   /** Start of the last request to open the producer, by the monotonic clock. */
   #openingSinceMs = 0;
+  /** When the log last saw the producer, by the wall clock, which also counts a suspension. */
+  #seenMs = 0;
   #wasOpen = false;
   #isPumpDue = false;
   /**
@@ -264,6 +268,7 @@ export class Sender {
     if (oldest !== undefined) this.#timeouts.acknowledged(oldest.sinceMs);
     this.#wasOpen = true;
     this.#identity = identity;
+    this.#seenMs = this.#with.clock.wallMs();
     this.#inFlight.restartSequences();
     this.#phase = 'ready';
     this.#openers.settle();
@@ -394,6 +399,7 @@ export class Sender {
    */
   #pump(isUrgent = false): void {
     this.#unsent.removeEmpty();
+    this.#dropIdleIdentity();
     if (this.#phase === 'closed' && (this.#unsent.batches.length > 0 || !this.#openers.isEmpty)) {
       if (this.#with.wire.delays?.('open', this.#resume)) return;
       this.#phase = 'opening';
@@ -411,6 +417,18 @@ export class Sender {
     }
   }
 
+  /**
+   * Gives up a producer that the log may have forgotten. If the response to its next batch were
+   * lost, the log could not tell the outcome, and the append would fail.
+   */
+  #dropIdleIdentity(): void {
+    if (this.#phase !== 'ready' || this.#settings.isNamed || !this.#inFlight.isEmpty) return;
+    if (this.#with.clock.wallMs() - this.#seenMs < renewAfterMs) return;
+    this.#identity = undefined;
+    this.#phase = 'closed';
+    this.#reset();
+  }
+
   /** A server of an older release would end the stream, and with it the appends of others. */
   #refuseTooLarge(batch: PendingBatch): void {
     const error = tooLarge({ bytes: batch.byteLength, count: batch.count }, this.#with.wire.batchBytesMax);
@@ -423,6 +441,7 @@ export class Sender {
 
   #applied(batch: PendingBatch, position: BatchPosition): void {
     this.#inFlight.remove(batch);
+    this.#seenMs = this.#with.clock.wallMs();
     if (this.#phase === 'ready') this.#backoff.reset();
     this.#unsent.release(batch);
     this.#timeouts.acknowledged(batch.entries[0]!.sinceMs);

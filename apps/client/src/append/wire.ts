@@ -14,6 +14,8 @@ export interface ProducerWireInit {
   readonly log: string;
   /** The producer's name. */
   readonly name: string;
+  /** Whether the log may forget the producer when it is idle. Default: false. */
+  readonly isTemporary?: boolean;
   readonly deadlineMs: number;
   /** As in `AppendRequest`. Default: false. */
   readonly allowsMovedKeys?: boolean | undefined;
@@ -135,9 +137,9 @@ export class ProducerWire implements Wire {
 
   open(): void {
     this.#beginTurn('open');
-    const { log, name, deadlineMs, owner } = this.#init;
+    const { log, name, isTemporary, deadlineMs, owner } = this.#init;
     const ofGroup = owner && { group: owner.group, groupEpoch: BigInt(owner.epoch) };
-    const request = { log, name, attempt: this.#with.nextAttempt(), ...ofGroup };
+    const request = { log, name, isTemporary, attempt: this.#with.nextAttempt(), ...ofGroup };
     const attempt = { abort: new AbortController() };
     this.#attempt = attempt;
     const { client, directory, turns, clock } = this.#with;

@@ -238,7 +238,7 @@ export class LogScope {
     const producer = name ?? this.#drawName();
     const { connections } = this;
     const { directory, calls, senders } = this.#awake();
-    const init = { log, name: producer, deadlineMs, owner, allowsMovedKeys, compression };
+    const init = { log, name: producer, isTemporary: !how.isNamed, deadlineMs, owner, allowsMovedKeys, compression };
     const nextAttempt = () => connections.nextAttempt();
     const { turns, timeouts } = connections;
     const wire = new ProducerWire(init, { client: calls, directory, turns, clock, backgroundClock, nextAttempt });

@@ -492,3 +492,21 @@ test('sends none of the cancelled appends that waited for space', async () => {
   expect(wire.sent.flatMap(({ values }) => values)).toEqual(['a', 'c', 'e']);
   expect(sender).toMatchObject({ pending: 0, pendingBytes: 0, hasRoom: true });
 });
+
+test.each([
+  { isNamed: false, minutes: 29, opens: 1 },
+  { isNamed: false, minutes: 31, opens: 2 },
+  { isNamed: true, minutes: 31, opens: 1 },
+])('opens $opens times around $minutes idle minutes (named: $isNamed)', async ({ isNamed, minutes, opens }) => {
+  const { sender, wire, clock, opened } = openSender({ mode: 'stream', isNamed });
+  for (const offset of [0, 1]) {
+    await clock.pass(minutes * 60_000);
+    const told = outcomeOf(sender.append({ value: Buffer.from('a') }));
+    await clock.pass(0);
+    opened();
+    sender.answered(place(offset));
+    await clock.pass(0);
+    expect(told).toEqual({ offset });
+  }
+  expect(wire.opens).toBe(opens);
+});

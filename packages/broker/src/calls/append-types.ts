@@ -43,6 +43,8 @@ export interface ProducerRequest {
   readonly group?: string | undefined;
   /** The epoch in which the group has assigned the producer. */
   readonly groupEpoch?: number | undefined;
+  /** The log may forget the producer when it is idle. Ignored with `group`. Default: false. */
+  readonly isTemporary?: boolean | undefined;
   /** Orders the requests of one client, so that a delayed one cannot fence a later one. */
   readonly attempt?: { readonly clientId: bigint; readonly number: bigint } | undefined;
 }

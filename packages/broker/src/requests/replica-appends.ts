@@ -32,10 +32,12 @@ export async function appendToReplica(
 
 export async function openOnReplica(
   replica: ServedLog,
-  { name, group, groupEpoch }: ProducerRequest,
+  { name, group, groupEpoch, isTemporary }: ProducerRequest,
   { principal, signal }: Caller,
 ): Promise<OpenedProducer> {
-  return await withApiErrors(replica.openProducer({ subject: ownerOf(principal, group), name, groupEpoch, signal }));
+  const subject = ownerOf(principal, group);
+  const options = { subject, name, groupEpoch, isTemporary: isTemporary && group === undefined, signal };
+  return await withApiErrors(replica.openProducer(options));
 }
 
 /** The owner of a producer. No client has a subject that begins with `#`. */

@@ -40,8 +40,11 @@ export class LogPeer {
     return Number((await this.#log.produce({ log, record }, this.#settings)).offset);
   }
 
-  async openProducer(log: string, { name, group, groupEpoch, attempt }: ProducerRequest): Promise<ProducerAnswer> {
-    const request = { log, name, group, attempt, groupEpoch: toBigInt(groupEpoch) };
+  async openProducer(
+    log: string,
+    { name, group, groupEpoch, attempt, isTemporary }: ProducerRequest,
+  ): Promise<ProducerAnswer> {
+    const request = { log, name, group, attempt, isTemporary, groupEpoch: toBigInt(groupEpoch) };
     const answer = await this.#log.openProducer(request, this.#settings);
     const { producerId, epoch, lastOffset, partitions, logId, growth, hash = '' } = answer;
     return {

@@ -177,6 +177,7 @@ export class NodeLogs {
     this.replicas = new Replicas(init, {
       ...{ ...components, store, catalog, nodes, changes: this.changes },
       defaultLog: { id: defaultId, log },
+      canExpireProducers: () => features.has('producerExpiry'),
       beforeLoss: () => mark.clear(),
       onLog: (changed) => this.#generationEnds.note(changed),
     });

@@ -33,7 +33,7 @@ export interface ReplicasComponents
   extends Omit<ReplicaOpenerComponents, 'shared' | 'register' | 'carried' | 'rules' | 'carrierOf' | 'currentEntry'>,
     Pick<
       ReplicatedLogComponents,
-      'host' | 'files' | 'clock' | 'random' | 'scrubPace' | 'freeBytesOn' | 'isClockTrusted'
+      'host' | 'files' | 'clock' | 'random' | 'scrubPace' | 'freeBytesOn' | 'isClockTrusted' | 'canExpireProducers'
     >,
     Required<Pick<ReplicatedLogComponents, 'onProblem'>> {
   readonly quarantine: ReplicaQuarantine;
@@ -99,6 +99,7 @@ export class Replicas {
       ...(isClockTrusted && { isClockTrusted }),
       // In the directory of `default`, which every node has on the disk of its replicas.
       reserve: new Reserve(`${init.dir}/${components.defaultLog.id}`, files, sharedReserve),
+      canExpireProducers: components.canExpireProducers,
       budget: this.budget,
       turns: new AppendTurns(components),
       moves: {

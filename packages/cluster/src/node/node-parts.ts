@@ -185,6 +185,7 @@ export async function openParts(
     host,
     scrubPace,
     isClockTrusted,
+    canExpireProducers: () => features.has('producerExpiry'),
     onRole: (role, term, leader, cause) => {
       logger.info({ role, term, leader }, `raft: ${role} in term ${term} (${cause})`);
       wakeup.ring();

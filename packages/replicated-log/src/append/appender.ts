@@ -1,9 +1,10 @@
 import type { LogPosition } from '@commitlog/log';
 import type { MemberId, ProposalOutcome, RaftGroup, Role, Term } from '@commitlog/raft';
-import { indexOf, plainLengthOf } from '@commitlog/record';
+import { indexOf, plainLengthOf, producerIdOf } from '@commitlog/record';
 import type { BatchFormat } from '../entries/batch-format.js';
-import { encodeMetadata, encodeRegistration, encodeTrim } from '../entries/control-batches.js';
+import { encodeExpiry, encodeMetadata, encodeRegistration, encodeTrim } from '../entries/control-batches.js';
 import { closed, frozen, metadataMismatch, notLeader, outcomeError, ReplicatedLogError, removed } from '../errors.js';
+import type { Expiry } from '../producers/expiry.js';
 import type { ProducerOwner, Registration } from '../producers/producer.js';
 import type { LogState } from '../state/log-state.js';
 import type { ChainLink } from './append-chain.js';
@@ -25,6 +26,7 @@ export interface DataToAppend extends BatchTerms {
 type Wanted =
   | ({ readonly kind: 'data' } & DataToAppend)
   | { readonly kind: 'open'; readonly owner: ProducerOwner }
+  | { readonly kind: 'expiry'; readonly expiry: Expiry }
   | { readonly kind: 'trim'; readonly start: LogPosition; readonly cutOffset?: number | undefined }
   /** Computes the new metadata from the current one when the entry is proposed. */
   | { readonly kind: 'metadata'; readonly change: (current: string) => string };
@@ -62,6 +64,10 @@ export interface AppenderComponents {
   readonly pendingBytesMax: number;
   /** Returns the id of a new producer; 0 for the index of its registration. */
   readonly newProducerId: () => number;
+  /** Whether all members know temporary producers. */
+  readonly canExpireProducers: () => boolean;
+  /** Whether the carried logs have reached their limit of producers. */
+  readonly isCrowded: () => boolean;
   readonly turns?: AppendTurns | undefined;
   /** Whether records must wait for the cleaner of the group. */
   readonly isHeld?: () => boolean;
@@ -76,6 +82,8 @@ const feeBytes = 64;
 const setsInFlightMax = 4;
 /** A set of this size does not wait for more appends. */
 const setBytesMin = 64 * 1024;
+/** A carried log may have this number of producers, however many the other logs have. */
+const producersGranted = 16;
 
 /**
  * Appends at the leader, to all logs of a Raft group. Appends wait until its term has begun, and
@@ -311,7 +319,7 @@ export class Appender {
     const { log, wanted } = waiting;
     const reign = leadership.reignOf(log);
     waiting.isProposed = true;
-    const judgement = judgementOf(waiting, reign);
+    const judgement = this.#judgementOf(waiting, leadership, reign);
     if (judgement.kind === 'answer') this.#settle(waiting, Promise.resolve(judgement.result), asDuplicate);
     if (judgement.kind === 'refuse') {
       linkOf(wanted)?.refuse();
@@ -319,9 +327,10 @@ export class Appender {
     }
     if (judgement.kind !== 'propose') {
       if (wanted.kind === 'data') this.#with.format.release(wanted.batch);
+      if (reign.isIdle) leadership.forget(log);
       return;
     }
-    const opening = wanted.kind === 'open' ? reign.opening(wanted.owner, this.#with.newProducerId) : undefined;
+    const opening = wanted.kind === 'open' ? this.#openingOf(wanted.owner, reign) : undefined;
     const registration = opening?.registration;
     // This may throw, so it comes before the reign counts any batch.
     const accepted = acceptedOf(log, reign, batchOf(wanted, registration, log.state), registration);
@@ -329,12 +338,30 @@ export class Appender {
     if (first !== undefined) accept(acceptedOf(log, reign, encodeRegistration(first), first), judged);
     accept({ ...accepted, link: linkOf(wanted) }, judged);
     const { item } = accepted;
+    if (wanted.kind === 'expiry') leadership.addExpiry(item, wanted.expiry, log);
     this.#settle(waiting, item.outcome, ({ baseOffset, term, appendTime }) => {
       const appended = { baseOffset, term, appendTime, isDuplicate: false };
       if (opening === undefined) return appended;
       const registered = { ...registration!, id: registration!.id || item.index };
       return { ...appended, opening: { ...opening, registration: registered } };
     });
+  }
+
+  /** Adds the rules of the whole group to those of one log. */
+  #judgementOf(waiting: Waiting, leadership: Leadership, reign: Reign): Judgement {
+    const { log, wanted } = waiting;
+    const judgement = judgementOf(waiting, reign);
+    if (judgement.kind !== 'propose') return judgement;
+    if (wanted.kind === 'data' && leadership.isExpiring(wanted.batch, reign))
+      return { kind: 'refuse', error: expiring() };
+    const isCarried = log.entryOf !== undefined;
+    const isFull = isCarried && this.#with.isCrowded() && log.state.producerCount >= producersGranted;
+    return isFull && addsProducer(wanted, reign) ? { kind: 'refuse', error: crowded() } : judgement;
+  }
+
+  #openingOf(owner: ProducerOwner, reign: Reign): Opening {
+    const { canExpireProducers, newProducerId } = this.#with;
+    return reign.opening(canExpireProducers() ? owner : { ...owner, isTemporary: undefined }, newProducerId);
   }
 
   /**
@@ -430,6 +457,12 @@ function judgementByContent(log: AppendedLog, wanted: Wanted, reign: Reign): Jud
   return error === undefined ? judgement : { kind: 'refuse', error, after: Promise.resolve() };
 }
 
+/** @param wanted has passed the checks of its log */
+function addsProducer(wanted: Wanted, reign: Reign): boolean {
+  if (wanted.kind === 'open') return reign.holderOf(wanted.owner) === undefined;
+  return wanted.kind === 'data' && producerIdOf(wanted.batch) !== 0 && reign.senderOf(wanted.batch) === undefined;
+}
+
 function sizeRefusalOf(log: AppendedLog, batch: Buffer): ReplicatedLogError | undefined {
   // Another client may send a batch that compression has made longer.
   const actual = Math.max(plainLengthOf(batch), batch.length);
@@ -447,6 +480,8 @@ function batchOf(wanted: Wanted, registration: Registration | undefined, state: 
       return encodeTrim(wanted.start, wanted.cutOffset);
     case 'metadata':
       return encodeMetadata(wanted.change(state.metadata));
+    case 'expiry':
+      return encodeExpiry(wanted.expiry);
     case 'open':
       return encodeRegistration(registration!);
   }
@@ -464,6 +499,17 @@ function overloaded(bytesMax: number): ReplicatedLogError {
 
 function waitsFor(work: string): ReplicatedLogError {
   const message = `${work} first, so nothing was appended: try again in a moment`;
+  return new ReplicatedLogError('overloaded', message);
+}
+
+function expiring(): ReplicatedLogError {
+  const message = 'the log is forgetting idle producers, so nothing was appended: try again in a moment';
+  return new ReplicatedLogError('overloaded', message);
+}
+
+function crowded(): ReplicatedLogError {
+  const message =
+    'the small logs of this Raft group have too many producers for a new one: keep clients open for longer, and try again when idle producers have expired';
   return new ReplicatedLogError('overloaded', message);
 }
 

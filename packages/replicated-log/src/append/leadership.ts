@@ -1,6 +1,8 @@
 import type { Buffer } from 'node:buffer';
 import type { Term } from '@commitlog/raft';
+import { type Expiry, isExpired } from '../producers/expiry.js';
 import type { LogState } from '../state/log-state.js';
+import type { InFlight } from './in-flight.js';
 import { Reign } from './reign.js';
 
 /** A log to which the leader of a Raft group appends. */
@@ -32,6 +34,8 @@ export class Leadership {
   /** Number of sets of proposals that are not committed yet. */
   setsInFlight = 0;
   readonly #reigns: Map<AppendedLog, Reign> = new Map();
+  /** The expiries that are proposed and not applied, with the group's own log, which has them. */
+  readonly #expiries: Map<InFlight, { readonly expiry: Expiry; readonly log: AppendedLog }> = new Map();
 
   constructor(term: Term) {
     this.term = term;
@@ -52,14 +56,35 @@ export class Leadership {
     return this.#reigns.has(log);
   }
 
+  /** Notes an expiry that will be proposed. */
+  addExpiry(item: InFlight, expiry: Expiry, log: AppendedLog): void {
+    this.#expiries.set(item, { expiry, log });
+    // Raft has refused it, or this leadership is over.
+    item.outcome.catch(() => this.#expiries.delete(item));
+  }
+
+  /**
+   * Whether an expiry in flight may forget the producer of a batch. The batch must not follow it,
+   * because the log would store it without its sequence, and not recognise a retry.
+   */
+  isExpiring(batch: Buffer, reign: Reign): boolean {
+    const producer = this.#expiries.size === 0 ? undefined : reign.senderOf(batch);
+    return producer !== undefined && [...this.#expiries.values()].some(({ expiry }) => isExpired(producer, expiry));
+  }
+
   /** Handles newly applied entries of a log. */
   applied(log: AppendedLog): void {
     const reign = this.#reigns.get(log);
     reign?.applied();
     if (reign?.isIdle === true) this.#reigns.delete(log);
+    for (const [item, proposed] of this.#expiries) {
+      if (proposed.log !== log || item.index > log.state.applied.index) continue;
+      this.#expiries.delete(item);
+      for (const each of this.#reigns.values()) each.dropViews();
+    }
   }
 
-  /** A log has left the group. */
+  /** Drops the view of a log that has left the group, or has no proposals in flight. */
   forget(log: AppendedLog): void {
     this.#reigns.delete(log);
   }

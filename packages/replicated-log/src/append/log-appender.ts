@@ -1,4 +1,5 @@
 import type { LogPosition } from '@commitlog/log';
+import type { Expiry } from '../producers/expiry.js';
 import type { ProducerOwner } from '../producers/producer.js';
 import type { Appended, Appender, DataToAppend } from './appender.js';
 import type { AppendedLog } from './leadership.js';
@@ -22,6 +23,11 @@ export class LogAppender {
   async open(owner: ProducerOwner, signal?: AbortSignal): Promise<Opening> {
     const { opening } = await this.#appender.append(this.#log, { kind: 'open', owner }, signal);
     return opening!;
+  }
+
+  /** Only for the group's own log. */
+  async expire(expiry: Expiry): Promise<void> {
+    await this.#appender.append(this.#log, { kind: 'expiry', expiry });
   }
 
   async trim(start: LogPosition, cutOffset?: number): Promise<void> {

@@ -5,6 +5,7 @@ import { baseOffsetOf, countOf, indexOf } from '@commitlog/record';
 import { type CarriedRecord, overheadBytesOf } from '../entries/carried-batch.js';
 import { positionAfter } from '../entries/entries.js';
 import { jsonBytesOf } from '../json-bytes.js';
+import type { Expiry } from '../producers/expiry.js';
 import { decodeState, stateFrom } from '../state/derived-state.js';
 import { type CarriedState, LogState } from '../state/log-state.js';
 import { VarintReader, varintBytesMax, writeVarint } from '../varints.js';
@@ -110,6 +111,13 @@ export class CarriedLogState {
     const before = { ...after, index: after.index - 1, nextOffset: baseOffsetOf(batch) };
     this.partList.relocate(carriedBatch(after, entry, batch.length), { before, isCopied: true, written });
     this.partList.dropThrough(this.state.start.index);
+  }
+
+  /** @internal Applies an expiry. A frozen log keeps the state that its new group begins with. */
+  expire(expiry: Expiry): void {
+    if (this.stage !== 'open') return;
+    this.state.expire(expiry);
+    this.#forgetEncoded();
   }
 
   /** Keeps only the start and the end of the log, and whether it is closed. */
@@ -272,6 +280,14 @@ export class CarriedLogs implements CarriedState {
     let sum = fixedBytesMax;
     for (const log of this.#logs.values()) sum += log.encodedBytesMax;
     return sum;
+  }
+
+  /** @internal */
+  expire(expiry: Expiry): void {
+    for (const id of expiry.logs ?? []) {
+      this.#logs.get(id)?.expire(expiry);
+      this.#changed.add(id);
+    }
   }
 
   encode(): Buffer | undefined {

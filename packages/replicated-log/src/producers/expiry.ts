@@ -46,6 +46,12 @@ export function isExpired(producer: Producer, { seenBeforeMs }: Expiry): boolean
   return producer.batches.seenMs < (seenBeforeMs[kindOf(producer)] ?? 0);
 }
 
+/** Whether an expiry would forget a temporary or a Kafka producer of a log. */
+export function hasExpired(summary: ProducerSummary, { seenBeforeMs: { temporary = 0, kafka = 0 } }: Expiry): boolean {
+  const { temporarySeenMs = Number.POSITIVE_INFINITY, kafkaSeenMs = Number.POSITIVE_INFINITY } = summary;
+  return temporarySeenMs < temporary || kafkaSeenMs < kafka;
+}
+
 /** @param http the number of HTTP producers */
 export function summaryOf(producers: Iterable<Producer>, http: number): ProducerSummary {
   const oldestMs: Partial<Record<ProducerKind, number>> = {};

@@ -77,6 +77,11 @@ export interface OpenProducerOptions {
    * refuses a lower epoch than the highest one that has opened this producer.
    */
   readonly groupEpoch?: number | undefined;
+  /**
+   * The log may forget the producer when it is idle: see `ProducerExpirySettings`. Its batches then
+   * fail with `unknown-producer`. Ignored with `groupEpoch`. Default: false.
+   */
+  readonly isTemporary?: boolean | undefined;
   readonly signal?: AbortSignal;
 }
 
@@ -368,7 +373,8 @@ export class ServedLog {
     const { subject = '', name = '', groupEpoch, signal } = options;
     if (groupEpoch !== undefined) requireInteger('groupEpoch', groupEpoch);
     for (const [field, value] of Object.entries({ subject, name })) requireShort(field, value);
-    const owner: ProducerOwner = { subject, name, groupEpoch };
+    const isTemporary = options.isTemporary === true && groupEpoch === undefined;
+    const owner: ProducerOwner = { subject, name, groupEpoch, isTemporary };
     const { registration, lastOffset } = await this.#with.appender.open(owner, signal);
     const { id: producerId, epoch: producerEpoch } = registration;
     return { producerId, producerEpoch, ...(lastOffset !== undefined && { lastOffset }) };

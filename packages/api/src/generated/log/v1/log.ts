@@ -326,7 +326,15 @@ export interface OpenProducerRequest {
     | bigint
     | undefined;
   /** Keeps a delayed request from fencing the producer that a later request has opened. */
-  attempt?: OpenAttempt | undefined;
+  attempt?:
+    | OpenAttempt
+    | undefined;
+  /**
+   * The log may forget the producer after an hour without a batch. Its batches then get
+   * UNKNOWN_PRODUCER. Set this unless another process will open the same name. Ignored with
+   * `group`, and below protocol number 16.
+   */
+  isTemporary?: boolean | undefined;
 }
 
 /**
@@ -1891,7 +1899,7 @@ export const CompactionView: MessageFns<CompactionView> = {
 };
 
 function createBaseOpenProducerRequest(): OpenProducerRequest {
-  return { log: "", name: "", group: undefined, groupEpoch: undefined, attempt: undefined };
+  return { log: "", name: "", group: undefined, groupEpoch: undefined, attempt: undefined, isTemporary: undefined };
 }
 
 export const OpenProducerRequest: MessageFns<OpenProducerRequest> = {
@@ -1913,6 +1921,9 @@ export const OpenProducerRequest: MessageFns<OpenProducerRequest> = {
     }
     if (message.attempt !== undefined) {
       OpenAttempt.encode(message.attempt, writer.uint32(114).fork()).join();
+    }
+    if (message.isTemporary !== undefined) {
+      writer.uint32(120).bool(message.isTemporary);
     }
     return writer;
   },
@@ -1970,6 +1981,14 @@ export const OpenProducerRequest: MessageFns<OpenProducerRequest> = {
             message.attempt = OpenAttempt.decode(reader, reader.uint32());
             continue;
           }
+          case 15: {
+            if (tag !== 120) {
+              break;
+            }
+
+            message.isTemporary = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1996,6 +2015,7 @@ export const OpenProducerRequest: MessageFns<OpenProducerRequest> = {
     message.attempt = (object.attempt !== undefined && object.attempt !== null)
       ? OpenAttempt.fromPartial(object.attempt)
       : undefined;
+    message.isTemporary = object.isTemporary ?? undefined;
     return message;
   },
 };
