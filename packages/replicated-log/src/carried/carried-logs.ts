@@ -272,7 +272,9 @@ export class CarriedLogs implements CarriedState {
     this.#written += overheadBytesOf(id) + ('batch' in record ? record.batch.length : 0);
     const isTrimmed = (this.#logs.get(id)?.state.start.nextOffset ?? 0) > firstOffset;
     // A copy may have been on its way while its batch was removed. It must be erased, too.
-    const isLate = kind === 'copy' && this.#logs.get(id)?.partOf(indexOf(record.batch)) === undefined;
+    // Padding has no index.
+    const isLate =
+      kind === 'copy' && indexOf(record.batch) > 0 && this.#logs.get(id)?.partOf(indexOf(record.batch)) === undefined;
     if (isTrimmed || isLate || kind === 'release' || kind === 'removal') this.#lastDropped = entry.index;
   }
 

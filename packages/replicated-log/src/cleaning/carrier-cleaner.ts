@@ -178,6 +178,7 @@ export class CarrierCleaner {
       segmentBytes: Math.max(segmentBytes, bytes),
       neededBytes: carried.neededBytes,
       unusedBytes,
+      hasRemovals: carried.lastDropped > base.index,
       partPressure: carried.writtenBytes < this.#gathersFromBytes ? 0 : carried.totals.surplusParts / surplusParts,
       free,
       erasure: this.#erasure.isRunDue() ? 'requested' : await this.#erasure.reasonAfter(base),

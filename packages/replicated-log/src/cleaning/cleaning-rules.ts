@@ -7,6 +7,8 @@ export interface Situation {
   readonly neededBytes: number;
   /** Size of the other entries in the segments that the logs hold. */
   readonly unusedBytes: number;
+  /** Whether those segments may contain removed records. */
+  readonly hasRemovals: boolean;
   /** The surplus parts, as a multiple of the number at which gathering begins. */
   readonly partPressure: number;
   readonly free: FreeSpace;
@@ -29,7 +31,7 @@ export interface Task {
 
 /** Numbers of segments. */
 const segments = {
-  /** Less unused space is not worth any copy. */
+  /** Less unused space is not worth copying a large carrier. */
   unusedMin: 1 / 16,
   /** The same while the disk has plenty of space. */
   tolerated: 2,
@@ -66,8 +68,18 @@ export function isTight({ free, segmentBytes }: Situation): boolean {
  * The unused entries may lie behind all needed ones, which must be copied first. So cleaning begins
  * while twice their size is still free.
  */
-export function cleanShortDisk({ free, unusedBytes, neededBytes, segmentBytes }: Situation): Task | undefined {
-  if (unusedBytes < segments.unusedMin * segmentBytes) return undefined;
+export function cleanShortDisk({
+  free,
+  unusedBytes,
+  neededBytes,
+  segmentBytes,
+  hasRemovals,
+}: Situation): Task | undefined {
+  if (unusedBytes < segments.unusedMin * segmentBytes) {
+    // The remains of many small carriers add up, and each takes only one step.
+    const isCheap = hasRemovals && neededBytes <= segmentBytes;
+    return isCheap && free.quorumBytes === 0 ? { kind: 'cleaning', urgency: 1 } : undefined;
+  }
   const isNearlyFull = free.quorumBytes < segments.lastFree * segmentBytes;
   // On a full disk, any gain is worth the work.
   const pays = unusedBytes >= gainMin.quorum * neededBytes || free.quorumBytes === 0;

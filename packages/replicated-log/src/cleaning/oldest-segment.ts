@@ -3,7 +3,7 @@ import type { RaftGroup } from '@commitlog/raft';
 import { type Clock, sleep } from '@commitlog/runtime';
 import { overheadBytesOf } from '../entries/carried-batch.js';
 import type { LogState } from '../state/log-state.js';
-import { copyParts, type LogParts, type PartCopierComponents } from './part-copier.js';
+import { copyParts, type LogParts, type PartCopierComponents, paddingBytesFor } from './part-copier.js';
 
 export interface OldestSegmentComponents extends PartCopierComponents {
   readonly log: CompleteLog;
@@ -50,8 +50,9 @@ export class OldestSegment {
 
   /** What `copy` would write. */
   get copyBytes(): number {
-    let sum = 0;
-    for (const { log, parts } of this.#selection()) {
+    const selection = this.#selection();
+    let sum = paddingBytesFor(selection, this.#with.carried);
+    for (const { log, parts } of selection) {
       const overheadBytes = overheadBytesOf(log.id);
       for (const { base, end, bytes } of parts) {
         const kept = end.index - Math.max(base.index, log.state.start.index);

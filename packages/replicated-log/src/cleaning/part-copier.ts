@@ -1,6 +1,7 @@
-import type { Buffer } from 'node:buffer';
+import { Buffer } from 'node:buffer';
 import type { Log } from '@commitlog/log';
 import type { Index, RaftGroup } from '@commitlog/raft';
+import { encodeBatch } from '@commitlog/record';
 import type { CarriedLogState, CarriedLogs } from '../carried/carried-logs.js';
 import type { CarriedPart } from '../carried/carried-part.js';
 import { PartSearch, placedBatch, rangeOf, visitEntries } from '../carried/part-search.js';
@@ -36,15 +37,47 @@ const proposalMax = { bytes: 512 * 1024, entries: 1024 } as const;
  * Copies parts to the end of the group's log, on its leader. It reads them into memory in one pass,
  * and proposes them log by log, so that each member merges the copies of a log into one part.
  *
- * @param selection has each log once
+ * @param selection has each log once, with at least one part
  * @returns the size of the copies, once they are committed
  * @throws LogError if an entry cannot be read; ReplicatedLogError if a copy is not committed
  */
 export async function copyParts(selection: readonly LogParts[], components: PartCopierComponents): Promise<number> {
   const copies = await readCopies(selection, components);
-  let copiedBytes = 0;
-  while (copies.length > 0) copiedBytes += await commit(copies.splice(0, proposalLength(copies)), components);
+  const { carried, group } = components;
+  let copiedBytes = await commit(paddingFor(selection, components), group);
+  while (copies.length > 0) {
+    // A batch that was removed meanwhile must not return to the disks.
+    const entries = copies
+      .splice(0, proposalLength(copies))
+      .filter(({ log, index }) => carried.has(log.id) && carried.of(log.id) === log && log.partOf(index) !== undefined)
+      .map(({ entry }) => entry);
+    copiedBytes += await commit(entries, group);
+  }
   return copiedBytes;
+}
+
+/**
+ * What the group must write before these parts can move. If a log was trimmed inside copies that
+ * can still grow, all releases would add the new copies to the trimmed ones, and keep those too.
+ */
+export function paddingBytesFor(selection: readonly LogParts[], { writtenBytes, totals }: CarriedLogs): number {
+  return selection.reduce((most, { log, parts }) => {
+    const { isCopied, base, writtenBefore } = parts[0]!;
+    const isTrimmed = isCopied && log.partOf(base.index + 1) === undefined;
+    return isTrimmed ? Math.max(most, writtenBefore + totals.rangeBytes + 1 - writtenBytes) : most;
+  }, 0);
+}
+
+/** Copies of an unstamped batch, which is in no log, so that members ignore them. */
+function paddingFor(selection: readonly LogParts[], { carried, format }: PartCopierComponents): Buffer[] {
+  const pieceBytes = Math.ceil(carried.totals.rangeBytes / 16);
+  return Array.from({ length: Math.ceil(paddingBytesFor(selection, carried) / pieceBytes) }, () =>
+    format.carry({
+      kind: 'copy',
+      log: selection[0]!.log.id,
+      batch: encodeBatch([{ value: Buffer.alloc(pieceBytes) }]),
+    }),
+  );
 }
 
 async function readCopies(
@@ -84,11 +117,7 @@ function proposalLength(copies: readonly Copy[]): number {
   return copies.length;
 }
 
-async function commit(copies: readonly Copy[], { carried, group }: PartCopierComponents): Promise<number> {
-  // A batch that was removed meanwhile must not return to the disks.
-  const entries = copies
-    .filter(({ log, index }) => carried.has(log.id) && carried.of(log.id) === log && log.partOf(index) !== undefined)
-    .map(({ entry }) => entry);
+async function commit(entries: readonly Buffer[], group: PartCopierComponents['group']): Promise<number> {
   for (const outcome of await Promise.all(group.proposeAll(entries).map((placed) => placed.outcome))) {
     if (outcome.kind !== 'committed') throw outcomeError(outcome);
   }

@@ -97,8 +97,8 @@ export class FirstSegment {
   async #copy(id: number, bytes: number): Promise<void> {
     const { log, files } = this.#with;
     const freeBytes = (await files.freeBytes?.(this.#init.dir)) ?? Number.POSITIVE_INFINITY;
-    // A compaction must free its space on a small disk, too.
-    if (this.#isStopped || freeBytes < 2 * bytes + (this.isErasing ? 0 : spareBytes)) return;
+    // Compaction and cleaning must erase records on a small disk, too.
+    if (this.#isStopped || freeBytes < 2 * bytes + (this.isErasing || this.#init.carriesLogs ? 0 : spareBytes)) return;
     await log.shorten(id);
   }
 }

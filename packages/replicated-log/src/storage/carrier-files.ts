@@ -11,8 +11,8 @@ import type { LogState } from '../state/log-state.js';
 const mebibyte = 1024 * 1024;
 /** A disk holds at least this many segments, so that the reserve is a small part of it. */
 const segmentsPerDisk = 128;
-/** Three leaders may each copy a segment onto one disk, and parts reach beyond their segment. */
-const reservedSegments = 4;
+/** The leaders of this many carriers may copy onto one disk at the same time. */
+const copyingMax = 3;
 /** The entries between two checkpoints have at least this many times the size of one. */
 const checkpointFactor = 16;
 
@@ -31,8 +31,17 @@ export async function carrierSegmentBytes(bytesMax: number, dir: string, files: 
 }
 
 /** The space that the cleaner's copies may need on a full disk. It grows in few steps. */
-export function cleaningReserveBytes({ neededBytes }: CarriedLogs, segmentBytes: number): number {
-  return Math.min(2 * powerOfTwoBelow(neededBytes), reservedSegments * segmentBytes);
+export function cleaningReserveBytes(
+  { neededBytes, totals }: CarriedLogs,
+  segmentBytes: number,
+  segments: readonly { readonly bytes: number }[],
+): number {
+  // Parts reach beyond their segment, and may need padding.
+  const stepBytes = (bytes: number): number =>
+    Math.min(2 * powerOfTwoBelow(neededBytes), bytes + 2 * totals.rangeBytes);
+  // A large batch or an earlier release may have made a larger segment.
+  const largestBytes = segments.reduce((largest, { bytes }) => Math.max(largest, bytes), 0);
+  return Math.max(copyingMax * stepBytes(segmentBytes), stepBytes(largestBytes));
 }
 
 /**

@@ -445,8 +445,9 @@ export class LogStorage implements RaftStorage {
   }
 
   #growReserve(): Promise<void> {
-    const copyBytes = cleaningReserveBytes(this.carried, this.segmentBytes);
-    return this.#reserve.growFor(manifestEntryBytes * this.log.segments.length, this.state.encodedBytesMax, copyBytes);
+    const { segments } = this.log;
+    const copyBytes = cleaningReserveBytes(this.carried, this.segmentBytes, segments);
+    return this.#reserve.growFor(manifestEntryBytes * segments.length, this.state.encodedBytesMax, copyBytes);
   }
 
   /** Executes the parts of an operation that are not appends. */

@@ -170,3 +170,20 @@ test('erases a removed record when its segment is old, although others are remov
   expect(logs.isOnDisk('<secret>')).toBe(false);
   await logs.finish();
 });
+
+test('erases in one step although a log was trimmed inside its newest copies', async () => {
+  const logs = await new Carriers('trimmed copies', { carriedRangeBytes: 1 << 20, segmentBytes: 1 << 24 }).startAll();
+  const group = await logs.leading();
+  const purge = async (id: string) => {
+    await logs.write([id], 1);
+    await logs.empty([id]);
+    await logs.until('the log is erased', () => group.eraseRemoved(group.lastRemoval) && !logs.isOnDisk(`<${id}>`));
+  };
+  await logs.write(['kept'], 3);
+  await purge('first');
+  await logs.settled(group.carried('kept').trim(1));
+  logs.expected.get('kept')!.shift();
+  await purge('second');
+  expect(group.member.status.lastIndex).toBeLessThan(60);
+  await logs.finish();
+});
