@@ -40,8 +40,6 @@ export class CarriedLogState {
   readonly newest: NewestBatches = new NewestBatches();
   /** @internal */
   readonly partList: PartList;
-  /** Most logs do not change between two checkpoints. */
-  #encoded: Buffer | undefined;
   #encodedBytesMax: number | undefined;
 
   /** @internal */
@@ -83,9 +81,10 @@ export class CarriedLogState {
    * @param written what the group had written before that entry, in bytes
    */
   append(batch: Buffer, entry: LogPosition, written: number): void {
-    this.#forgetEncoded();
-    const before = this.state.applied;
+    this.#encodedBytesMax = undefined;
     const { term, appendTime } = entry;
+    // A part begins with the time of its first batch, so that retention need not read it.
+    const before = { ...this.state.applied, appendTime };
     const after = { index: before.index + 1, term, nextOffset: before.nextOffset + countOf(batch), appendTime };
     this.partList.append(carriedBatch(after, entry.index, batch.length), { before, isCopied: false, written });
     this.newest.add(batch, after);
@@ -95,7 +94,7 @@ export class CarriedLogState {
 
   /** Applies the next batch, which has its position already. The log starts before the first. */
   restored(batch: Buffer, entry: Index, written: number): void {
-    this.#forgetEncoded();
+    this.#encodedBytesMax = undefined;
     const after = positionAfter(batch);
     if (this.isNew) this.state.resume(stateFrom({ ...after, index: after.index - 1, nextOffset: baseOffsetOf(batch) }));
     const origin = { before: this.state.applied, isCopied: true, written };
@@ -107,7 +106,7 @@ export class CarriedLogState {
   copied(batch: Buffer, entry: Index, written: number): void {
     const after = positionAfter(batch);
     if (this.partOf(after.index) === undefined) return;
-    this.#forgetEncoded();
+    this.#encodedBytesMax = undefined;
     const before = { ...after, index: after.index - 1, nextOffset: baseOffsetOf(batch) };
     this.partList.relocate(carriedBatch(after, entry, batch.length), { before, isCopied: true, written });
     this.partList.dropThrough(this.state.start.index);
@@ -117,7 +116,7 @@ export class CarriedLogState {
   expire(expiry: Expiry): void {
     if (this.stage !== 'open') return;
     this.state.expire(expiry);
-    this.#forgetEncoded();
+    this.#encodedBytesMax = undefined;
   }
 
   /** Keeps only the start and the end of the log, and whether it is closed. */
@@ -126,7 +125,7 @@ export class CarriedLogState {
     const { start, cutOffset, applied, isClosed } = this.state;
     this.state.resume({ ...stateFrom(applied), start, cutOffset, requests: { producers: [], isClosed } });
     this.partList.dropThrough(applied.index);
-    this.#forgetEncoded();
+    this.#encodedBytesMax = undefined;
   }
 
   /** Upper bound for this log's share of the group's encoded state. */
@@ -138,16 +137,6 @@ export class CarriedLogState {
   }
 
   encode(): Buffer {
-    this.#encoded ??= this.#encode();
-    return this.#encoded;
-  }
-
-  #forgetEncoded(): void {
-    this.#encoded = undefined;
-    this.#encodedBytesMax = undefined;
-  }
-
-  #encode(): Buffer {
     const state = this.state.encode();
     const head = Buffer.allocUnsafe(varintBytesMax);
     return Buffer.concat([head.subarray(0, writeVarint(head, 0, state.length)), state, this.partList.encode()]);
@@ -160,7 +149,9 @@ export class CarriedLogState {
     const state = decodeState(bytes.subarray(reader.at, reader.at + stateBytes));
     reader.at += stateBytes;
     this.state.resume(state);
-    this.#forgetEncoded();
+    // Otherwise a start would need the memory for the tables of all logs at once.
+    this.state.pack();
+    this.#encodedBytesMax = undefined;
     this.partList.resume(reader);
     return reader.at;
   }

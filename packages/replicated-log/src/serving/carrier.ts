@@ -3,11 +3,13 @@ import { type Clock, sleep } from '@commitlog/runtime';
 import type { CarriedLogState, CarriedLogs } from '../carried/carried-logs.js';
 import { requireCarriedId } from '../entries/carried-batch.js';
 import { closed, type ReplicatedLogError } from '../errors.js';
+import { DueLogs, type DueLogsComponents } from '../retention/due-logs.js';
 import { CarriedLog } from './carried-log.js';
 import type { CarriedLogComponents } from './carried-replica.js';
 
 export interface CarrierComponents extends CarriedLogComponents {
   readonly carried: CarriedLogs;
+  readonly groupLog: CarriedLogComponents['groupLog'] & DueLogsComponents['groupLog'];
   readonly clock: Clock;
   readonly onCarried: ((id: string) => void) | undefined;
 }
@@ -38,10 +40,12 @@ export class Carrier {
   readonly #with: CarrierComponents;
   /** The logs that were asked for. Their users may still hold them. */
   readonly #logs: Map<string, CarriedLog> = new Map();
+  readonly #due: DueLogs;
   #ended: ReplicatedLogError | undefined;
 
   constructor(components: CarrierComponents) {
     this.#with = components;
+    this.#due = new DueLogs(components);
   }
 
   /** @throws TypeError for an invalid id */
@@ -99,10 +103,18 @@ export class Carrier {
     };
     const retain = async (id: string): Promise<void> => {
       const policy = policyOf(id);
-      if (policy.ageMsMax === undefined && policy.bytesMax === undefined) return;
       await this.log(id).retain(policy, nowMs(), () => ask(policy, id));
     };
-    const ids = Array.from(carried, ([id]) => id);
+    const ids: string[] = [];
+    await this.#due.refresh();
+    const beganMs = nowMs();
+    await this.#visit((log) => {
+      try {
+        if (this.#due.mayBeDue(log, policyOf(log.id), beganMs)) ids.push(log.id);
+      } catch {
+        // A missing policy must not hold up the other logs.
+      }
+    });
     const waiting = ids.values();
     const work = async (): Promise<void> => {
       for (const id of waiting) {

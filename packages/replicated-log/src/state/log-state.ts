@@ -7,22 +7,19 @@ import { controlRecordOf } from '../entries/control-batches.js';
 import { positionAfter } from '../entries/entries.js';
 import type { SwitchFields } from '../entries/switch-batch.js';
 import { jsonBytesOf } from '../json-bytes.js';
-import { type Expiry, type ProducerSummary, summaryOf } from '../producers/expiry.js';
+import type { Expiry, ProducerSummary } from '../producers/expiry.js';
 import { changeOf } from '../producers/log-request.js';
-import { encodeProducers } from '../producers/producer-codec.js';
-import { ProducerTable } from '../producers/producer-table.js';
-import { RequestTable } from '../producers/request-table.js';
+import type { ProducerTable } from '../producers/producer-table.js';
+import type { RequestTable } from '../producers/request-table.js';
 import { type DerivedState, decodeState, encodeState } from './derived-state.js';
 import { type Copies, type History, hasCompaction, historyBytesMax, type Switched } from './history.js';
 import { afterKept, afterSwitch, afterTrim, withCut } from './history-changes.js';
-import { PackedState, type StateTables, tablesOf } from './packed-state.js';
-import { TimeIndex } from './time-index.js';
+import { LiveTables, type StateTables } from './state-tables.js';
+import type { TimeIndex } from './time-index.js';
 import type { TimeRange } from './time-ranges.js';
 
 /** Maximum encoded size of the positions of a state, and of the names of its fields. */
 const fixedBytesMax = 512;
-/** A larger state is not packed, because unpacking it would delay the next append. */
-const packedBytesMax = 64 * 1024;
 
 /** The state of the logs that share the Raft group of a log. */
 export interface CarriedState {
@@ -46,7 +43,7 @@ export interface CarriedState {
 export class LogState {
   readonly #producersMax: number | undefined;
   readonly #carried: CarriedState | undefined;
-  #tables: StateTables | PackedState;
+  #tables: StateTables;
   /** Whether a batch was applied since the last call of `packIfIdle`. */
   #hasApplied = false;
   #start: LogPosition = origin;
@@ -61,11 +58,7 @@ export class LogState {
   constructor(producersMax?: number, carried?: CarriedState) {
     this.#producersMax = producersMax;
     this.#carried = carried;
-    this.#tables = {
-      producers: new ProducerTable(producersMax),
-      requests: new RequestTable(producersMax),
-      times: new TimeIndex(),
-    };
+    this.#tables = new LiveTables(producersMax);
   }
 
   /** The logical start of Raft's log. A compacted log has earlier records in its `history`. */
@@ -135,17 +128,17 @@ export class LogState {
 
   /** @internal Number of producers, including those of HTTP requests. */
   get producerCount(): number {
-    return this.openedProducers + (this.#packed?.producerSummary.http ?? this.#requests.size);
+    return this.openedProducers + this.#tables.httpProducers;
   }
 
   /** @internal The same without those of HTTP requests. */
   get openedProducers(): number {
-    return this.#packed?.openedProducers ?? this.#producers.size;
+    return this.#tables.openedProducers;
   }
 
   /** @internal Visits every producer. The result is small, and can be kept without this state. */
   get producerSummary(): ProducerSummary {
-    return this.#packed?.producerSummary ?? summaryOf(this.#producers, this.#requests.size);
+    return this.#tables.producerSummary;
   }
 
   /** See `ServedLog.timeRangeAt`. As of the same point as `producers`. */
@@ -155,7 +148,7 @@ export class LogState {
 
   /** Whether the log was closed. Then `applied` is its final end, except for control batches. */
   get isClosed(): boolean {
-    return (this.#packed ?? this.#requests).isClosed && this.#applied.index >= this.#derived.index;
+    return this.#tables.isClosed && this.#applied.index >= this.#derived.index;
   }
 
   /** The metadata of the log's users, as of the same point as `producers`. */
@@ -169,7 +162,6 @@ export class LogState {
    * @param after the position after it. Default: as its leader has stamped it
    */
   apply(batch: Buffer, after: LogPosition = positionAfter(batch)): void {
-    this.#unpack();
     this.#hasApplied = true;
     this.#applied = after;
     // The snapshot at the start of the log belongs to a later point, so the state already contains
@@ -218,43 +210,35 @@ export class LogState {
 
   /** Upper bound for the size of what `encode` returns. It visits no producer, so it is cheap. */
   get encodedBytesMax(): number {
-    if (this.#packed !== undefined) return this.#packed.encodedBytes;
-    const tableBytes = this.#producers.encodedBytesMax + this.#requests.encodedBytesMax;
     const listBytes = (this.#carried?.encodedBytesMax ?? 0) + historyBytesMax(this.#switched);
-    return fixedBytesMax + jsonBytesOf(this.#metadata) + tableBytes + listBytes + this.#times.encodedBytesMax;
+    return fixedBytesMax + jsonBytesOf(this.#metadata) + this.#tables.encodedBytesMax + listBytes;
   }
 
   encode(): Buffer {
-    if (this.#packed !== undefined) return this.#packed.encode();
+    const { requests, producers, times } = this.#tables.saved;
     return encodeState({
       start: this.#start,
       cutOffset: this.#cutOffset,
       applied: this.#applied,
       derived: this.#derived,
       metadata: this.#metadata,
-      requests: this.#requests.saved,
-      producers: encodeProducers(this.#producers),
+      requests,
+      producers,
       carried: this.#carried?.encode(),
       history: this.#history,
       copies: this.#copies,
-      times: this.#times.saved,
+      times,
     });
   }
 
-  /**
-   * Keeps the state encoded until the next use of its tables. No caller may hold one of them.
-   *
-   * @param encoded what `encode` returns, if the caller has it
-   * @internal
-   */
-  pack(encoded?: Buffer): void {
-    if (this.#packed !== undefined || this.encodedBytesMax > packedBytesMax) return;
-    this.#tables = new PackedState(encoded ?? this.encode(), this.#unpack());
-    // Mostly they are equal, and a decoded state has an object for each.
+  /** @internal Keeps the tables encoded until their next use. No caller may hold one of them. */
+  pack(): void {
+    this.#tables = this.#tables.pack();
+    // A decoded state has an object for each position, also for equal ones.
     if (this.#derived.index === this.#applied.index) this.#derived = this.#applied;
   }
 
-  /** @internal Packs the state, unless a batch was applied since the last call. */
+  /** @internal Packs the tables, unless a batch was applied since the last call. */
   packIfIdle(): void {
     if (!this.#hasApplied) this.pack();
     this.#hasApplied = false;
@@ -262,13 +246,13 @@ export class LogState {
 
   /** @internal */
   get isPacked(): boolean {
-    return this.#packed !== undefined;
+    return !(this.#tables instanceof LiveTables);
   }
 
   /** Restores the state that was saved on this disk. */
   resume(saved: DerivedState): void {
     this.#cutOffset = saved.cutOffset;
-    this.#tables = tablesOf(saved, this.#producersMax);
+    this.#tables = new LiveTables(this.#producersMax, saved);
     this.#moveTo(saved);
     this.#applied = saved.applied;
     this.#derived = saved.derived;
@@ -289,10 +273,6 @@ export class LogState {
     this.resume({ ...state, applied: state.start });
   }
 
-  get #packed(): PackedState | undefined {
-    return this.#tables instanceof PackedState ? this.#tables : undefined;
-  }
-
   get #producers(): ProducerTable {
     return this.#unpack().producers;
   }
@@ -305,10 +285,10 @@ export class LogState {
     return this.#unpack().times;
   }
 
-  /** Each change of the state must call this, because it outdates the packed bytes. */
-  #unpack(): StateTables {
-    if (this.#tables instanceof PackedState) this.#tables = this.#tables.unpack(this.#producersMax);
-    return this.#tables;
+  #unpack(): LiveTables {
+    const tables = this.#tables.unpack(this.#producersMax);
+    this.#tables = tables;
+    return tables;
   }
 
   get #switched(): Switched {

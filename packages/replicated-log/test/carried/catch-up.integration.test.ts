@@ -93,6 +93,7 @@ async function catchUp({ seen, missed }: History, way: Way): Promise<CaughtUp> {
   const filler = group.carried('filler');
   for (let at = 0; at < 20; at += 1) await logs.settled(filler.append(batchOf(['x'.repeat(3000)])));
   await logs.settled(filler.remove());
+  await logs.until('the filler is erased', () => group.eraseRemoved(group.lastRemoval));
   await logs.until('the missed entries are trimmed', () => group.describe().firstIndex > lastMissed);
   await logs.pass(50);
   logs.goOn(away);

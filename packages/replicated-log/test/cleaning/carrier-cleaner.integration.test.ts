@@ -94,7 +94,7 @@ test('applies the retention settings of other logs while that fails for one log'
   const logs = await new Logs('failed retention', { ...settings, carriedRetention }).startAll();
   const group = await logs.leading();
   const retain = vi.spyOn(group.carried('old'), 'retain').mockRejectedValue(new Error('a batch is damaged'));
-  await fill(logs, 'busy', 20);
+  for (const id of ['old', 'busy']) await fill(logs, id, 20);
   await logs.until('the other log is trimmed', () => group.carried('busy').firstOffset > 0);
   expect(retain).toHaveBeenCalled();
   await logs.stop();

@@ -1,7 +1,7 @@
 import { afterEach, expect, test, vi } from 'vitest';
+import { CarriedBatches } from '../../src/carried/carried-batches.js';
 import { encodeRequest } from '../../src/index.js';
-import { LogState } from '../../src/state/log-state.js';
-import { PackedState } from '../../src/state/packed-state.js';
+import { LiveTables, PackedTables } from '../../src/state/state-tables.js';
 import { batchOf, Logs, valuesIn } from '../logs.js';
 
 const checkMs = 50;
@@ -18,7 +18,7 @@ test('describes and reads an idle log without unpacking it, and still knows a re
   await logs.settle();
   const [description, range] = [tea.describe(), tea.timeRangeAt(0)];
   await logs.pass(3 * checkMs);
-  const unpack = vi.spyOn(PackedState.prototype, 'unpack');
+  const unpack = vi.spyOn(PackedTables.prototype, 'unpack');
 
   expect([tea.describe(), tea.isClosed, await valuesIn(tea)]).toEqual([description, true, ['0 a']]);
   expect(unpack).not.toHaveBeenCalled();
@@ -51,7 +51,7 @@ test('does not pack the state on which proposals in flight are based', async () 
   const producer = await logs.settled(tea.openProducer());
   await logs.settle();
   await logs.pass(20);
-  const pack = vi.spyOn(LogState.prototype, 'pack');
+  const pack = vi.spyOn(LiveTables.prototype, 'pack');
   logs.cutOff(leader);
 
   const appended = Promise.allSettled([tea.append(batchOf(['a'], producer))]);
@@ -61,5 +61,24 @@ test('does not pack the state on which proposals in flight are based', async () 
   logs.heal();
   await logs.settled(appended);
   await logs.until('it is packed', () => pack.mock.calls.length > 0);
+  await logs.stop();
+});
+
+test('retention reads a log only once its first record is due, also in an older carrier', async () => {
+  const carriedRetention = (id: string) => (id === 'tea' ? { ageMsMax: 1000, bytesMax: 10_000 } : {});
+  const logs = await new Logs('not due', { ...settings, carriedRetention }).startAll();
+  const group = await logs.leading();
+  await logs.settled(group.carried('lasting').append(batchOf(['a'])));
+  await logs.pass(1500);
+  const read = vi.spyOn(CarriedBatches.prototype, 'read');
+  const tea = group.carried('tea');
+  await logs.settled(tea.append(batchOf(['a'])));
+  await logs.pass(800);
+  await logs.settled(tea.append(batchOf(['b'])));
+  expect(read).not.toHaveBeenCalled();
+
+  await logs.pass(400);
+
+  expect(await valuesIn(tea)).toEqual(['1 b']);
   await logs.stop();
 });
