@@ -1,6 +1,6 @@
 import { LastUses } from '@commitlog/cluster';
 import { nodeOf } from '@commitlog/raft';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { NodeStates } from '../src/placement/node-states.js';
 import type { Nodes } from '../src/placement/placement.js';
 import { Placer } from '../src/placer.js';
@@ -297,4 +297,39 @@ test('counts the logs that lack replicas, and copies those in use first', async 
   expect(placer.underReplicated).toBe(8);
   for (const log of logs) expect(await replicasOf(system, log.name)).toHaveLength(inUse.includes(log) ? 3 : 1);
   placer.stop();
+});
+
+test('looks at a log that expires later only once a minute, and deletes it in time', async () => {
+  const system = await TestSystem.open('later');
+  const find = () => system.result(system.catalog.find('chat', { isCurrent: true }));
+  await system.result(system.catalog.create('chat', {}, { ttlSeconds: 100 }));
+  placerOf(system).start();
+  await system.pass(3000);
+  const idleMs = vi.spyOn(LastUses.prototype, 'idleMs');
+  await system.pass(50_000);
+  expect(idleMs).not.toHaveBeenCalled();
+  idleMs.mockRestore();
+
+  await system.pass(55_000);
+  expect(await find()).toBeDefined();
+  await system.pass(6000);
+  expect(await find()).toBeUndefined();
+});
+
+test('counts the small logs of a carrier with too few voters, except deleted ones', async () => {
+  const system = await TestSystem.open('small');
+  const { nodes } = system;
+  system.smallBytesMax = 1000;
+  system.nodes = new Map([['a', 'up']]);
+  for (const name of 'xyz') await active(system, name);
+  const placer = placerOf(system);
+  placer.start();
+  await system.pass(2000);
+  expect(placer.underReplicated).toBe(0);
+
+  system.nodes = nodes;
+  await system.result(system.catalog.delete('z'));
+  await system.pass(2000);
+
+  expect(placer.underReplicated).toBe(2);
 });

@@ -58,12 +58,12 @@ export const settingsRecord: z.ZodType<LogSettings> = z.looseObject({
 const logRecord = z.looseObject({
   name: z.string(),
   group: z.string(),
-  carrier: z.string().exactOptional(),
+  carrier: z.string().transform(sharing<string>()).exactOptional(),
   formerCarrier: z.string().exactOptional(),
   isUrgent: z.boolean().exactOptional(),
   isCarrier: z.boolean().exactOptional(),
   isFull: z.boolean().exactOptional(),
-  settings: settingsRecord,
+  settings: settingsRecord.transform(sharing<LogSettings>()),
   state: z.enum(['created', 'active', 'deleted', 'purged']),
   createdMs: z.number(),
   deletedMs: z.number().exactOptional(),
@@ -153,6 +153,17 @@ export function entryChange({ log, revision, replicas }: StoredEntry, operations
 
 /** Number of records of each kind that are kept parsed. */
 const parsedMax = 512;
+
+/** A node keeps many logs decoded, and most have equal settings. Those share one value. */
+function sharing<T>(): (value: T) => T {
+  const shared = new Map<string, T>();
+  return (value) => {
+    const text = JSON.stringify(value);
+    if (shared.size === parsedMax) shared.clear();
+    if (!shared.has(text)) shared.set(text, value);
+    return shared.get(text)!;
+  };
+}
 
 /** Requests to a log read the same records again and again, so recent results are shared. */
 export function parserOf<T>(schema: z.ZodType<T>): (value: Uint8Array) => T {

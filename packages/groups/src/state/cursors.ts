@@ -51,13 +51,13 @@ export class Cursors {
   }
 
   change(log: string, cursor: StoredCursor): void {
-    this.#all.set(log, cursor);
+    this.#all.set(log, compact(cursor));
     this.#changed.add(log);
   }
 
   /** As {@link change}, if only the position has advanced. That is cheaper to store. */
   move(log: string, cursor: StoredCursor): void {
-    this.#all.set(log, cursor);
+    this.#all.set(log, compact(cursor));
     this.#moved.add(log);
   }
 
@@ -104,4 +104,9 @@ export class Cursors {
     moved.clear();
     return { cursors };
   }
+}
+
+/** V8 gives an object that a spread has extended a hidden class of its own, of about 400 bytes. */
+function compact(cursor: StoredCursor): StoredCursor {
+  return Object.assign({}, cursor);
 }
