@@ -36,7 +36,7 @@ export type {
 export { CompactionPace } from './compaction/pace.js';
 export type { CompactionPolicy } from './compaction/run.js';
 export { CompactionSpace, type CompactionSpaceComponents, type DiskSpace } from './compaction/space.js';
-export { type MoveSettings, moveLog } from './copies/moved-log.js';
+export { type MoveSettings, MoveWriter, moveLog } from './copies/moved-log.js';
 export { RestoredCarrier, type RestoredRecords, type RestoreSettings, restoreLog } from './copies/restored-log.js';
 export {
   readStoredCarried,

@@ -195,6 +195,7 @@ export class ReplicatedLog extends ServedLog {
     try {
       if (storage.snapshotProblem)
         onProblem?.({ group: id, kind: 'snapshot-unreadable', error: storage.snapshotProblem });
+      await components.fill?.(storage);
       await beforeJoining?.();
       group = await host.open(
         id,

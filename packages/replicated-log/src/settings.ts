@@ -8,7 +8,7 @@ import type { CompactionComponents, CompactionSettings } from './compaction/comp
 import type { ProducerExpirySettings } from './retention/producer-expiry.js';
 import type { RetentionSettings } from './retention/retention.js';
 import type { LogMoves } from './serving/carried-replica.js';
-import type { LogStorageComponents, LogStorageSettings } from './storage/log-storage.js';
+import type { LogStorage, LogStorageComponents, LogStorageSettings } from './storage/log-storage.js';
 import type { ScrubPace, ScrubProblem, ScrubSettings } from './storage/scrub.js';
 
 /**
@@ -105,6 +105,8 @@ export interface ReplicatedLogComponents extends LogStorageComponents {
    * rejects, the member never takes part, and `open` fails with the same error.
    */
   readonly beforeJoining?: () => Promise<void>;
+  /** Writes the first content of a new member, before `beforeJoining`. @internal */
+  readonly fill?: (storage: LogStorage) => Promise<void>;
   /**
    * Receives every event of Raft from the first one on. `member.watch` starts later, and can be
    * stopped.

@@ -276,9 +276,8 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'packages/catalog/src/replicas/arrival.ts',
-        find: 'const prepared = await log.prepareMove(signal);',
-        replace:
-          'const prepared = await log.prepareMove(signal); if (carrier.member.isLeader) await log.freeze().then(() => log.release());',
+        find: 'await copy.begin();',
+        replace: 'await copy.begin(); if (carrier.member.isLeader) await log.freeze().then(() => log.release());',
       },
     ],
   },

@@ -71,6 +71,9 @@ function isUsable({ carried, isPartial, standing, firstOffset, nextOffset }: Rep
  */
 function hasArrived(own: ReplicaCopy, inCarrier: ReplicaCopy | undefined): boolean {
   const { nextOffset = 0, carried } = inCarrier ?? {};
+  // A move writes the log's state after its last batch.
+  if (own.isPartial && carried?.stage === 'frozen' && own.nextOffset === nextOffset && isUsable(inCarrier!))
+    return false;
   // The end of an open log is not final: that replica has not seen the log's last batches.
   const isFinal = nextOffset > 0 && carried?.stage !== 'open';
   return own.nextOffset >= nextOffset && (isFinal || !own.isPartial);

@@ -20,6 +20,7 @@ it.each([
   ['a replica that has left to a member that is behind it', {}, copy(2, 9, { standing: 'behind' }), copy(2, 5)],
   ['the new group of a move that the catalog has missed', small, copy(1002, 7), copy(2, 5, frozen)],
   ['the carrier to an incomplete move', moved, copy(2, 5, frozen), copy(1002, 3)],
+  ['the carrier to a move that lacks only the state', small, copy(2, 5, frozen), copy(2, 5, { isPartial: true })],
   ['a frozen copy to a released one', moved, copy(2, 5, frozen), copy(3, 5, released)],
   [
     'an intact carrier to one whose end is hidden',

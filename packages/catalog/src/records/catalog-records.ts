@@ -121,6 +121,7 @@ const replicaRecord = z.looseObject({
   state: z.enum(['wanted', 'leaving', 'lost', 'left']),
   disk: z.string().exactOptional(),
   isJoining: z.boolean().exactOptional(),
+  isCaughtUp: z.boolean().exactOptional(),
 });
 
 export function encodeLog({ id: _id, ...record }: CatalogLog): Uint8Array {

@@ -147,6 +147,8 @@ export interface CatalogReplica {
   readonly disk?: string;
   /** The group has other members, which this replica learns the log from. It does not vote yet. */
   readonly isJoining?: boolean;
+  /** This founder has copied nearly all of a log that leaves its carrier. Absent once created. */
+  readonly isCaughtUp?: boolean;
 }
 
 /** A log together with its replicas. */

@@ -32,8 +32,16 @@ export class ReplicaRegister {
    * @returns the replica as it is now. Its `disk` is another one if it was created there
    */
   async setCreated(replica: CatalogReplica, disk: string): Promise<CatalogReplica | undefined> {
-    return await this.#change(replica, (found) =>
-      found.disk === undefined && found.state !== 'left' ? { ...found, disk } : found,
+    return await this.#change(replica, (found) => {
+      const { isCaughtUp: _, ...created } = found;
+      return isUncreated(found) ? { ...created, disk } : found;
+    });
+  }
+
+  /** Called by a founder that has copied nearly all of a log from its carrier. */
+  async setCaughtUp(replica: CatalogReplica): Promise<void> {
+    await this.#change(replica, (found) =>
+      isUncreated(found) && !found.isCaughtUp ? { ...found, isCaughtUp: true } : found,
     );
   }
 
@@ -133,4 +141,8 @@ export class ReplicaRegister {
       return known?.transaction === undefined ? await plan(true) : known;
     });
   }
+}
+
+function isUncreated({ disk, state }: CatalogReplica): boolean {
+  return disk === undefined && state !== 'left';
 }

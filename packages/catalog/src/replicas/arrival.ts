@@ -1,13 +1,24 @@
-import { type LogStorageComponents, type MoveSettings, moveLog, type ReplicatedLog } from '@commitlog/replicated-log';
-import { type NewFiles, sleep } from '@commitlog/runtime';
+import { type LogStorage, MoveWriter, type ReplicatedLog } from '@commitlog/replicated-log';
+import { type Files, type NewFiles, sleep } from '@commitlog/runtime';
+import type { NodeState, Nodes } from '../placement/placement.js';
 import type { CatalogEntry, CatalogLog, CatalogReplica } from '../records/catalog-types.js';
+import type { ReplicaRegister } from '../records/replica-register.js';
+import { checkEveryMs, MoveCopy, type MoveCopyComponents } from './move-copy.js';
+import type { MoveRules } from './move-rules.js';
 
 export interface ArrivalInit {
   /** The directory that contains one directory for each replica. */
   readonly dir: string;
 }
 
-export interface ArrivalComponents extends LogStorageComponents {
+export interface ArrivalComponents extends Pick<MoveCopyComponents, 'budget' | 'clock'> {
+  readonly files: Files;
+  readonly rules: MoveRules;
+  readonly register: Pick<ReplicaRegister, 'setCaughtUp'>;
+  /** The nodes of the cluster. */
+  readonly nodes: () => Nodes;
+  /** The log in this node's copy of the catalog. */
+  readonly entry: () => CatalogEntry;
   /** The replica of a carrier on this node, if it is open. */
   readonly carrierOf: (id: string) => ReplicatedLog | undefined;
   /** Reads a log from the catalog, with every change that was answered before the call. */
@@ -17,13 +28,16 @@ export interface ArrivalComponents extends LogStorageComponents {
 /** Ends a copy that the catalog no longer asks for. */
 export const outdatedCopy: Error = new Error('the log has moved, or has other founders');
 
-/** The other founders wait this long for the carrier's leader, and then begin again. */
-const frozenMsMax = 10_000;
-const checkEveryMs = 5;
+/**
+ * The carrier's leader waits for the other founders as long as its own copy took, plus this time.
+ * Founders of earlier releases never report, and give up after 10 s.
+ */
+const patienceMsMin = 5000;
+/** The other founders wait this much longer for the leader, and then begin again. */
+const frozenMsMax = 60_000;
+const runningStates: readonly NodeState[] = ['up', 'busy', 'full', 'draining'];
 /** Space that a new replica needs besides its records. */
 const roomBytes = 2 * 1024 * 1024;
-/** A log can grow while it waits for its move. A larger one is copied directly to the disk. */
-const inMemoryBytesMax = 16 * 1024 * 1024;
 
 /** Brings one log from its carrier to a replica of its own on this node. */
 export class Arrival {
@@ -51,51 +65,90 @@ export class Arrival {
   }
 
   /**
-   * Creates the directory of a founder from the log's batches in its carrier. The founder on the
-   * carrier's leader freezes the log, once it has read most of them.
+   * Fills the storage of a founder with the log's batches from its carrier. Appends continue until
+   * the founders have nearly all of them.
    *
-   * @param newFiles keeps the copy in memory. Appends wait for the copy, which otherwise takes
-   * about 200 disk operations, one after the other
-   * @returns `newFiles` if it has the copy, and must be settled; `undefined` if the disk has it
+   * @param target the new storage, and its files, which this writes to the disk
    * @throws `outdatedCopy`; another error if that is not possible now. The directory may be
    * incomplete
    */
   async copy(
-    { id, carrier: carrierId, founders }: CatalogLog,
-    settings: Omit<MoveSettings, 'source' | 'voters'>,
-    newFiles?: NewFiles,
-  ): Promise<NewFiles | undefined> {
-    const { carrierOf, files, clock } = this.#with;
-    const carrier = carrierOf(carrierId!);
+    described: CatalogLog,
+    replica: CatalogReplica,
+    target: { readonly storage: LogStorage; readonly files: NewFiles },
+  ): Promise<void> {
+    const { carrierOf, entry, rules, budget, clock } = this.#with;
+    const carrier = carrierOf(described.carrier!);
     if (carrier === undefined) throw new Error('the shared group of the log is not open on this node');
     if (this.#isStopped) throw new Error('this node stops');
     this.#copying = new AbortController();
     const { signal } = this.#copying;
-    const log = carrier.carried(id);
-    // A log that cannot move should not be frozen.
-    const neededBytes = (carrier.carriedSize(id)?.bytes ?? 0) + roomBytes;
-    const freeBytes = (await files.freeBytes?.(this.#init.dir)) ?? Number.POSITIVE_INFINITY;
-    if (freeBytes < neededBytes) throw new Error(`the log needs ${neededBytes} free bytes to move`);
-    const prepared = await log.prepareMove(signal);
-    for (const endMs = clock.monotonicMs() + frozenMsMax; !log.isFrozen; await sleep(checkEveryMs, clock, signal)) {
-      signal.throwIfAborted();
-      if (clock.monotonicMs() >= endMs) throw new Error('the leader of the shared group has not frozen the log');
-      // The next turn tries again, or another leader does.
-      if (carrier.member.isLeader && !log.isMoving) log.freeze().catch(() => {});
-    }
-    const inMemory = (carrier.carriedSize(id)?.bytes ?? 0) <= inMemoryBytesMax ? newFiles : undefined;
-    const components = { ...this.#with, files: inMemory ?? files };
-    await moveLog({ ...settings, voters: founders!, source: prepared.frozen() }, components);
-    return inMemory;
+    const log = carrier.carried(described.id);
+    await this.#requireSpace(carrier.carriedSize(described.id)?.bytes ?? 0);
+    const writer = new MoveWriter(described.founders!, target.storage);
+    const copy = new MoveCopy(rules.limits, { log, writer, budget, clock, signal });
+    // In memory, this saves dozens of disk operations.
+    await copy.begin();
+    await target.files.settle();
+    const beganMs = clock.monotonicMs();
+    const urgency = rules.reasonFor(described, carrier)?.urgency ?? 0;
+    await copy.catchUpInBudget(urgency, () => entry().replicas.some(({ isCaughtUp }) => isCaughtUp));
+    await copy.catchUp();
+    await this.#followUntilFrozen(copy, replica, patienceMsMin + clock.monotonicMs() - beganMs);
+    await copy.finish();
   }
 
   /** Call this when the log has changed in the catalog. */
   changed(before: CatalogLog, after: CatalogLog): void {
-    if (after.carrier !== before.carrier || after.group !== before.group) this.#copying?.abort(outdatedCopy);
+    const isPurged = after.state === 'purged' && before.state !== 'purged';
+    const isOutdated = isPurged || after.carrier !== before.carrier || after.group !== before.group;
+    if (isOutdated) this.#copying?.abort(outdatedCopy);
   }
 
   stop(): void {
     this.#isStopped = true;
     this.#copying?.abort(new Error('this node stops'));
+  }
+
+  /** A log that cannot move should not be frozen. */
+  async #requireSpace(logBytes: number): Promise<void> {
+    const neededBytes = logBytes + roomBytes;
+    const freeBytes = (await this.#with.files.freeBytes?.(this.#init.dir)) ?? Number.POSITIVE_INFINITY;
+    if (freeBytes < neededBytes) throw new Error(`the log needs ${neededBytes} free bytes to move`);
+  }
+
+  /** The founder on the carrier's leader freezes the log, once the others have caught up too. */
+  async #followUntilFrozen(copy: MoveCopy, replica: CatalogReplica, patienceMs: number): Promise<void> {
+    const { register, clock } = this.#with;
+    const { log, signal } = copy;
+    const sinceMs = clock.monotonicMs();
+    let isReported = false;
+    while (!log.isFrozen) {
+      if (log.member.state !== 'running') throw new Error('the shared group of the log has stopped on this node');
+      const waitedMs = clock.monotonicMs() - sinceMs;
+      if (waitedMs >= patienceMs + frozenMsMax)
+        throw new Error('the leader of the shared group has not frozen the log');
+      if (!copy.isShort && !isReported) {
+        isReported = true;
+        // Without the report, the leader only waits longer.
+        register.setCaughtUp(replica).catch(() => {});
+      }
+      if (log.member.isLeader && !log.isMoving) {
+        const areReady = copy.isShort || this.#haveOthersCaughtUp(replica);
+        // After a failure, the next turn tries again, or another leader does.
+        if (areReady || waitedMs >= patienceMs) log.freeze().catch(() => {});
+      }
+      await sleep(checkEveryMs, clock, signal);
+      signal.throwIfAborted();
+      await copy.catchUp();
+    }
+  }
+
+  /** Only founders on running nodes count. */
+  #haveOthersCaughtUp(own: CatalogReplica): boolean {
+    const { entry, nodes } = this.#with;
+    const states = nodes();
+    const others = entry().replicas.filter(({ id, state }) => id !== own.id && state === 'wanted');
+    return others.every(({ node, isCaughtUp }) => isCaughtUp || !runningStates.includes(states.get(node) ?? 'gone'));
   }
 }

@@ -137,12 +137,9 @@ export class HostedLog {
     try {
       while (this.#hasNews && !this.#isClosed) {
         this.#hasNews = false;
-        const { limit, newLimit } = this.#with;
-        await (this.#isNew ? newLimit : limit)
-          .run(() => this.#pass())
-          .catch((error: unknown) => {
-            if (error !== outdatedCopy) throw error;
-          });
+        await this.#passInTurn().catch((error: unknown) => {
+          if (error !== outdatedCopy) throw error;
+        });
       }
       this.#failures.attemptSucceeded();
     } catch (error) {
@@ -154,6 +151,13 @@ export class HostedLog {
       // In the same turn as the last check for news, so that none is missed.
       this.#settling = undefined;
     }
+  }
+
+  #passInTurn(): Promise<void> {
+    const { limit, newLimit } = this.#with;
+    // A move can take minutes, and must not hold up other logs. Each carrier allows only a few.
+    if (this.#entry.log.carrier !== undefined) return this.#pass();
+    return (this.#isNew ? newLimit : limit).run(() => this.#pass());
   }
 
   #tryAgain(delayMs: number): void {

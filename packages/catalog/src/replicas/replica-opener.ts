@@ -1,5 +1,6 @@
 import type { RetentionPolicy } from '@commitlog/log';
 import {
+  type LogStorage,
   ReplicatedLog,
   type ReplicatedLogComponents,
   type ReplicatedLogSettings,
@@ -46,7 +47,7 @@ export interface HostedLogInit {
 }
 
 export interface ReplicaOpenerComponents
-  extends Pick<ArrivalComponents, 'carrierOf' | 'currentEntry'>,
+  extends Pick<ArrivalComponents, 'carrierOf' | 'currentEntry' | 'budget'>,
     Pick<ContinuationComponents, 'store' | 'rewindCursors' | 'logger'>,
     Pick<LogCompactionComponents, 'nodeCompaction'> {
   /** What all replicated logs of this node share. */
@@ -94,9 +95,10 @@ export class ReplicaOpener {
     this.#init = init;
     this.#owner = owner;
     this.#with = components;
-    const { carrierOf, currentEntry } = components;
-    const { files, clock, reserve } = components.shared;
-    this.arrival = new Arrival(init, { files, clock, reserve, carrierOf, currentEntry });
+    const { carrierOf, currentEntry, register, rules, nodes, budget } = components;
+    const { files, clock } = components.shared;
+    const { entry } = owner;
+    this.arrival = new Arrival(init, { files, clock, budget, carrierOf, currentEntry, entry, register, rules, nodes });
   }
 
   directoryOf({ id }: CatalogReplica): string {
@@ -112,23 +114,23 @@ export class ReplicaOpener {
     if (isNew) await this.#deleteLeftovers(replica);
     // The node's data directory: its name was synced when it was opened.
     const durable = dir.slice(0, dir.lastIndexOf('/'));
-    const newFiles = isNew ? new NewFiles(shared.files, durable, { defersDirectories: true }) : undefined;
-    const files = isCopied
-      ? await this.arrival.copy(log, { ...settings, dir: this.directoryOf(replica), storageId: replica.id }, newFiles)
-      : newFiles;
+    const files = isNew ? new NewFiles(shared.files, durable, { defersDirectories: true }) : undefined;
+    const fill = async (storage: LogStorage): Promise<void> => {
+      if (files === undefined) return;
+      await (isCopied ? this.arrival.copy(log, replica, { storage, files }) : files.settle());
+    };
     const beforeJoining = async (): Promise<void> => {
       if (!isNew) return;
-      await files?.settle();
       const noted = await register.setCreated(replica, disk);
       if (noted?.disk !== disk) throw new Error(`replica ${replica.id} was removed or created elsewhere meanwhile`);
     };
     const replicated = await ReplicatedLog.open(
       {
         ...replicaSettings(log, settings, carried),
-        ...{ node, dir: this.directoryOf(replica), storageId: replica.id, create: files !== undefined },
+        ...{ node, dir: this.directoryOf(replica), storageId: replica.id, create: isNew },
         ...(isNew && !isCopied && founders && { founders: { voters: founders, learners: [] } }),
       },
-      { ...this.#componentsOf(replica), ...(files && { files }), beforeJoining },
+      { ...this.#componentsOf(replica), ...(files && { files }), fill, beforeJoining },
     );
     this.#owner.onOpen({ replica, log: replicated, ...this.#leaderTasks(log, replicated) });
     // A log that moves is frozen meanwhile, so its other founders do not wait for the first one.

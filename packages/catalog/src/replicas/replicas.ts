@@ -30,7 +30,10 @@ import { MoveRules, moveLimits } from './move-rules.js';
 import { type HostedLogInit, ReplicaOpener, type ReplicaOpenerComponents } from './replica-opener.js';
 
 export interface ReplicasComponents
-  extends Omit<ReplicaOpenerComponents, 'shared' | 'register' | 'carried' | 'rules' | 'carrierOf' | 'currentEntry'>,
+  extends Omit<
+      ReplicaOpenerComponents,
+      'shared' | 'register' | 'carried' | 'rules' | 'budget' | 'carrierOf' | 'currentEntry'
+    >,
     Pick<
       ReplicatedLogComponents,
       'host' | 'files' | 'clock' | 'random' | 'scrubPace' | 'freeBytesOn' | 'isClockTrusted' | 'canExpireProducers'
@@ -110,6 +113,7 @@ export class Replicas {
     const register = new ReplicaRegister(this.#with);
     const ofOpeners: ReplicaOpenerComponents = {
       ...{ ...this.#with, shared, register, carried: this.#carried },
+      budget: this.budget,
       rules: new MoveRules(
         { ...moveLimits, ...init.moveLimits, smallBytesMax: init.smallBytesMax ?? 0 },
         { groups: () => this.groups(), clock },

@@ -1,44 +1,88 @@
-import type { ReplicatedLog } from '@commitlog/replicated-log';
-import { SimulatedClock, SimulatedDisk } from '@commitlog/simulation';
-import { expect, it } from 'vitest';
+import { encodeBatch } from '@commitlog/record';
+import type { CarriedLog } from '@commitlog/replicated-log';
+import { sleep } from '@commitlog/runtime';
+import { afterEach, expect, it } from 'vitest';
 import type { CatalogLog } from '../../src/records/catalog-types.js';
-import { Arrival, outdatedCopy } from '../../src/replicas/arrival.js';
+import { LogNodes } from './log-nodes.js';
 
-const moved: CatalogLog = {
-  ...{ id: 'orders', name: 'orders', group: 'first', state: 'active', createdMs: 0, founders: [] },
-  settings: { replicas: 3, retention: {} },
-};
-const moving: CatalogLog = { ...moved, carrier: 'carrier-1' };
+const stepBytes = 4000;
+const values = Array.from({ length: 20 }, (_, at) => `${at}`.padEnd(1000));
+let nodes: LogNodes;
 
-/** The error of a founder that waits for the freezing while the log changes in the catalog. */
-async function errorAfter(changed: CatalogLog): Promise<unknown> {
-  const clock = new SimulatedClock();
-  const { files } = new SimulatedDisk();
-  const carrier = {
-    member: { isLeader: false },
-    carriedSize: () => undefined,
-    carried: () => ({ isFrozen: false, prepareMove: async () => undefined }),
-  } as unknown as ReplicatedLog;
-  const arrival = new Arrival(
-    { dir: '/' },
-    { files, clock, carrierOf: () => carrier, currentEntry: async () => undefined },
-  );
-  const error = arrival.copy(moving, { dir: '/replica' }).catch((cause: unknown) => cause);
-  const pass = async (ms: number): Promise<void> => {
-    for (let turn = 0; turn < 50; turn += 1) await Promise.resolve();
-    clock.advance(ms);
-  };
-  await pass(100);
-  arrival.changed(moving, changed);
-  await pass(10_000);
-  return await error;
+afterEach(() => nodes.stop());
+
+/** A log of several steps, led by `a`. Other work occupies the budgets of some nodes for a time. */
+async function movingLog(busyNodes: string, busyMs: number): Promise<{ log: CatalogLog; carried: CarriedLog }> {
+  nodes = await LogNodes.open('arrival', 'abc', 21_000, {}, { moveLimits: { stepBytes } });
+  const { system } = nodes;
+  const { id } = await system.result(system.catalog.create('orders', {}));
+  const { log } = await system.result(system.catalog.activate(id, 'a'));
+  for (const value of values) await nodes.append(log, value);
+  for (const node of busyNodes) {
+    const { budget } = nodes.running.get(node)!.replicas;
+    for (let ms = 0; ms < busyMs; ms += 1000) {
+      void budget.run({ kind: 'cleaning', urgency: 1 }, () => sleep(1000, system.clock).then(() => 0));
+    }
+  }
+  await system.pass(500);
+  return { log, carried: (await nodes.leader(log)) as CarriedLog };
 }
 
-it('ends a copy when the log has moved, or has other founders', async () => {
-  expect(await errorAfter(moved)).toBe(outdatedCopy);
-  expect(await errorAfter({ ...moving, group: 'second' })).toBe(outdatedCopy);
+function movedBytesOf(node: string): number {
+  return nodes.running.get(node)!.replicas.budget.costs.moving.bytes;
+}
+
+it('takes appends until all founders have copied the log', async () => {
+  const { log, carried } = await movingLog('c', 2000);
+  expect(movedBytesOf('a')).toBeGreaterThan(20_000);
+  expect(movedBytesOf('c')).toBe(0);
+  await nodes.append(log, 'meanwhile');
+  await nodes.system.until('the log is frozen', () => carried.isFrozen);
+  expect(movedBytesOf('c')).toBeGreaterThan(20_000);
+  await nodes.system.until('the log has moved', () => carried.hasMoved);
+  expect(await nodes.valuesOf(log)).toEqual([...values, 'meanwhile']);
+  expect(nodes.complaints).toEqual([]);
 });
 
-it('waits for the freezing through other changes of the log', async () => {
-  expect(`${await errorAfter({ ...moving, state: 'deleted' })}`).toContain('has not frozen the log');
+it('moves although founders do not report, which then skip the budget', async () => {
+  const { log, carried } = await movingLog('bc', 20_000);
+  await nodes.system.until('the log has moved', () => carried.hasMoved);
+  expect(movedBytesOf('b')).toBe(0);
+  expect(await nodes.valuesOf(log)).toEqual(values);
+});
+
+it.each([
+  ['inside', 10],
+  ['after', 21],
+])('keeps producers and a trim %s the copied records, also after a power cut', async (_, firstOffset) => {
+  const { log, carried } = await movingLog('c', 2000);
+  const { system } = nodes;
+  const producer = await system.result(carried.openProducer());
+  const batchOf = (baseSequence: number) =>
+    encodeBatch([{ value: Buffer.from('late') }], { ...producer, baseSequence });
+  for (const sequence of [0, 1]) await system.result(carried.append(batchOf(sequence)));
+  await system.result(carried.trim(firstOffset));
+  await system.until('the log has moved', () => carried.hasMoved);
+  const { log: moved } = await nodes.entryOf(log);
+  const expectState = async (): Promise<void> => {
+    expect(await nodes.valuesOf(moved)).toEqual([...values, 'late', 'late'].slice(firstOffset));
+    const retry = await system.result((await nodes.leader(moved)).append(batchOf(1)));
+    expect(retry).toMatchObject({ baseOffset: 21, isDuplicate: true });
+    expect(nodes.open(moved).map((replica) => replica.firstOffset)).toEqual(Array(3).fill(firstOffset));
+  };
+  await expectState();
+  for (const node of 'abc') await nodes.cutPower(node);
+  for (const node of 'abc') await nodes.start(node);
+  await expectState();
+});
+
+it('ends the copy of a log that is purged', async () => {
+  const { log } = await movingLog('abc', 20_000);
+  const { system } = nodes;
+  expect(await nodes.replicasOn('b')).toHaveLength(2);
+  await system.result(system.catalog.delete('orders'));
+  await system.result(system.catalog.purge(log));
+  await system.pass(500);
+  expect(await nodes.replicasOn('b')).toHaveLength(1);
+  expect(nodes.complaints).toEqual([]);
 });

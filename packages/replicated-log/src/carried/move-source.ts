@@ -1,4 +1,5 @@
 import type { Buffer } from 'node:buffer';
+import { LogError, type LogPosition } from '@commitlog/log';
 import type { Index, RaftGroup, Term } from '@commitlog/raft';
 import { batchBytesMaxLargest, batches, indexOf } from '@commitlog/record';
 import { type DerivedState, decodeState } from '../state/derived-state.js';
@@ -23,6 +24,12 @@ export interface FrozenLog {
   readonly term: Term;
 }
 
+/** Consecutive batches of a log that still takes appends, and its start when they were read. */
+interface MoveStep {
+  readonly start: LogPosition;
+  readonly batches: readonly Buffer[];
+}
+
 interface MoveSourceComponents {
   readonly carried: CarriedLogState;
   readonly log: CarriedBatches;
@@ -30,10 +37,12 @@ interface MoveSourceComponents {
   readonly signal: AbortSignal;
 }
 
-/** Maximum size of the batches that are read in advance. */
+/** Maximum size of the batches that `prepare` keeps in memory. */
 const preparedBytesMax = 16 * 1024 * 1024;
 /** Number of parts that are read at the same time. On a busy node, each read waits for its turn. */
 const readingMax = 8;
+/** Each part costs a read, however small it is. */
+const partsPerStep = 128;
 
 /**
  * Reads a log before it is frozen. Its batches may be spread over much of the group's log, and
@@ -42,11 +51,14 @@ const readingMax = 8;
 export class MoveSource implements MovedLog {
   readonly #with: MoveSourceComponents;
   readonly #prepared: Buffer[] = [];
+  /** The last batch that `takeStep` has returned. */
+  #taken: Index = 0;
 
-  private constructor(components: MoveSourceComponents) {
+  constructor(components: MoveSourceComponents) {
     this.#with = components;
   }
 
+  /** For a caller that writes nothing before the log is frozen. */
   static async prepare(components: MoveSourceComponents): Promise<MoveSource> {
     const source = new MoveSource(components);
     const { start, applied } = components.carried.state;
@@ -59,11 +71,64 @@ export class MoveSource implements MovedLog {
     return source;
   }
 
+  get start(): LogPosition {
+    return this.#with.carried.state.start;
+  }
+
+  /** The estimated number of steps up to the present end of the log, as a fraction. */
+  stepsLeft(stepBytes: number): number {
+    let sum = 0;
+    for (const { steps } of this.#rangesLeft(stepBytes)) sum += steps;
+    return sum;
+  }
+
+  /** Reads about `stepBytes` of the next batches. `frozen` leaves them out. */
+  async takeStep(stepBytes: number): Promise<MoveStep> {
+    const { start } = this;
+    const first = this.#next;
+    const read: Buffer[] = [];
+    try {
+      for await (const batch of this.#read(first, this.#endOfStep(stepBytes))) read.push(batch);
+    } catch (error) {
+      // After a trim, the next step begins at the new start.
+      const isTrimmed = error instanceof LogError && error.code === 'out-of-range' && this.start.index >= first;
+      if (!isTrimmed) throw error;
+    }
+    this.#taken = first + read.length - 1;
+    return { start, batches: read };
+  }
+
   frozen(): FrozenLog {
     const { carried, group } = this.#with;
     if (carried.stage !== 'frozen') throw new Error(`expected a frozen log, and "${carried.id}" is ${carried.stage}`);
     const state = decodeState(carried.state.encode());
-    return { state, batches: this.#batches(state.start.index + 1, state.applied.index), term: group.status.term };
+    return { state, batches: this.#batches(this.#next, state.applied.index), term: group.status.term };
+  }
+
+  get #next(): Index {
+    return Math.max(this.#taken, this.start.index) + 1;
+  }
+
+  #endOfStep(stepBytes: number): Index {
+    let [last, room] = [this.#next - 1, 1];
+    for (const { count, steps } of this.#rangesLeft(stepBytes)) {
+      if (steps >= room) return last + Math.ceil(count * (room / steps));
+      last += count;
+      room -= steps;
+    }
+    return last;
+  }
+
+  /** For each part: the number of its batches that are not taken yet, and the steps for them. */
+  *#rangesLeft(stepBytes: number): Generator<{ readonly count: number; readonly steps: number }, void, undefined> {
+    const { carried } = this.#with;
+    const taken = this.#next - 1;
+    for (let part = carried.partOf(taken + 1); part !== undefined; part = carried.partOf(part.end.index + 1)) {
+      const { base, end, bytes } = part;
+      const count = end.index - Math.max(base.index, taken);
+      const bytesLeft = (bytes * count) / (end.index - base.index);
+      yield { count, steps: Math.max(bytesLeft / stepBytes, 1 / partsPerStep) };
+    }
   }
 
   async *#batches(first: Index, last: Index): AsyncGenerator<Buffer, void, undefined> {

@@ -1,10 +1,11 @@
 import type { Buffer } from 'node:buffer';
 import type { LogPosition } from '@commitlog/log';
-import type { MemberId } from '@commitlog/raft';
+import type { Configuration, MemberId } from '@commitlog/raft';
 import { stampBatch } from '@commitlog/record';
 import type { FrozenLog } from '../carried/move-source.js';
 import { entryOf, positionAfter } from '../entries/entries.js';
-import { beginAfter, laterTerms } from '../storage/beginning.js';
+import { encodeState, stateFrom } from '../state/derived-state.js';
+import { installBeginning, laterTerms } from '../storage/beginning.js';
 import { LogStorage, type LogStorageComponents, type LogStorageSettings } from '../storage/log-storage.js';
 
 export interface MoveSettings extends Omit<LogStorageSettings, 'founders' | 'firstOffset'> {
@@ -28,21 +29,44 @@ export async function moveLog(
   { voters, source, ...settings }: MoveSettings,
   components: LogStorageComponents,
 ): Promise<void> {
-  const { state, batches, term } = source;
-  const [start, end] = [inNewGroup(state.start), inNewGroup(state.applied)];
   const storage = await LogStorage.open(settings, components);
   try {
-    const configuration = { voters, outgoing: [], learners: [] };
-    // All founders need the same snapshot, and their indexes of times may differ.
-    const beginning = { ...state, start, applied: start, derived: end, times: undefined };
-    await beginAfter(storage, start, configuration, beginning);
+    await new MoveWriter(voters, storage).finish(source);
+  } finally {
+    await storage.close();
+  }
+}
+
+/**
+ * Fills the empty storage of a founder, as {@link moveLog} describes. Most batches can be written
+ * while the log still takes appends in its old group.
+ *
+ * @internal
+ */
+export class MoveWriter {
+  readonly #configuration: Configuration;
+  readonly #storage: LogStorage;
+
+  constructor(voters: readonly MemberId[], storage: LogStorage) {
+    this.#configuration = { voters, outgoing: [], learners: [] };
+    this.#storage = storage;
+  }
+
+  /**
+   * Writes the next batches, and changes their headers.
+   *
+   * @param start of the log in its old group. If a trim has overtaken the copy, it continues there
+   */
+  async write(start: LogPosition, batches: AsyncIterable<Buffer> | Iterable<Buffer>): Promise<void> {
+    const storage = this.#storage;
+    if (storage.log.tail.index < inNewGroup(start).index) await this.#beginAfter(inNewGroup(start));
     let group: Buffer[] = [];
     let groupBytes = 0;
     const flush = async (): Promise<void> => {
       await storage.write([{ kind: 'persist', entries: group.map(entryOf), repairs: [] }]);
       [group, groupBytes] = [[], 0];
     };
-    let last = start;
+    let last = storage.log.tail;
     for await (const batch of batches) {
       const { index, term, appendTime } = inNewGroup(positionAfter(batch));
       stampBatch(batch, { index, term, baseOffset: last.nextOffset, appendTime });
@@ -52,13 +76,42 @@ export async function moveLog(
       if (groupBytes >= groupBytesMax) await flush();
     }
     await flush();
-    if (last.index !== end.index || last.nextOffset !== end.nextOffset) {
-      throw new Error(`expected the batches of a frozen log up to offset ${end.nextOffset}, found ${last.nextOffset}`);
+  }
+
+  /** Writes the remaining batches and the state. Then a member can run on the storage. */
+  async finish({ state, batches, term }: FrozenLog): Promise<void> {
+    const storage = this.#storage;
+    await this.write(state.start, batches);
+    const [start, end] = [inNewGroup(state.start), inNewGroup(state.applied)];
+    const { tail } = storage.log;
+    if (tail.index !== end.index || tail.nextOffset !== end.nextOffset) {
+      throw new Error(`expected the batches of a frozen log up to offset ${end.nextOffset}, found ${tail.nextOffset}`);
     }
+    // The batches count as applied, so that no append waits while the member reads them again.
+    // All founders need the same snapshot, and their indexes of times may differ.
+    const moved = { ...state, start, applied: end, derived: end, times: undefined };
+    const snapshot = {
+      id: `moved.${start.index}.${start.term}`,
+      index: start.index,
+      term: start.term,
+      configuration: this.#configuration,
+      configurationIndex: start.index,
+    };
     const hardState = { term: Math.max(term, end.term) + laterTerms, vote: null, commit: end.index };
-    await storage.write([{ kind: 'persist', hardState, entries: [], repairs: [] }]);
-  } finally {
-    await storage.close();
+    await storage.write([
+      { kind: 'save-snapshot', snapshot, data: encodeState(moved), logStart: start.index },
+      { kind: 'persist', hardState, entries: [], repairs: [] },
+    ]);
+    storage.state.resume(moved);
+  }
+
+  /**
+   * The first snapshot names an end that no copy reaches, so that a restore knows an unfinished
+   * one. `storage.state` stays empty, so that no member continues from a checkpoint of this time.
+   */
+  async #beginAfter(start: LogPosition): Promise<void> {
+    const unfinished = { ...stateFrom(start), derived: { ...start, index: Number.MAX_SAFE_INTEGER } };
+    await installBeginning(this.#storage, start, this.#configuration, encodeState(unfinished));
   }
 }
 

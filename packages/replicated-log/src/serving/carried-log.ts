@@ -189,6 +189,12 @@ export class CarriedLog extends ServedLog {
     return MoveSource.prepare({ carried, group, log, signal });
   }
 
+  /** Reads a log that is about to move in steps, for a `MoveWriter`. @internal */
+  moveSource(signal: AbortSignal): MoveSource {
+    const { carried, group, log } = this.#replica;
+    return new MoveSource({ carried, group, log, signal });
+  }
+
   /**
    * Removes the batches of a frozen log. It stays frozen until it is removed, so that a member
    * which has not heard of the move cannot begin it again. Works only on the leader.

@@ -19,7 +19,18 @@ export async function beginAfter(
   configuration: Configuration,
   state: DerivedState = stateFrom(start),
 ): Promise<void> {
-  const { index, term } = start;
+  const data = encodeState(state);
+  await installBeginning(storage, start, configuration, data);
+  storage.state.restore(data);
+}
+
+/** The part of {@link beginAfter} that changes the disk. */
+export async function installBeginning(
+  storage: Pick<RaftStorage, 'write'>,
+  { index, term }: LogPosition,
+  configuration: Configuration,
+  data: Uint8Array,
+): Promise<void> {
   const meta: SnapshotMeta = {
     id: `beginning.${index}.${term}`,
     index,
@@ -27,10 +38,8 @@ export async function beginAfter(
     configuration,
     configurationIndex: index,
   };
-  const data = encodeState(state);
   await storage.write([
     { kind: 'stage-chunk', snapshot: meta, offset: 0, data },
     { kind: 'persist', install: meta, hardState: { term, vote: null, commit: index }, entries: [], repairs: [] },
   ]);
-  storage.state.restore(data);
 }
