@@ -4,7 +4,7 @@ import type { NodeProcess, ProcessCluster } from '../../cluster/process-cluster.
 import { eventually } from '../../cluster/waiting.js';
 
 const smallValue = Buffer.alloc(256, 'x');
-/** Together more than the default of `small-log.max-bytes`. */
+/** Together more than the 8 MiB that make a log busy. */
 const largeValues = Array.from({ length: 10 }, () => Buffer.alloc(1_000_000, 'x'));
 /** A call that takes longer is repeated on another node. */
 const attemptMs = 5000;

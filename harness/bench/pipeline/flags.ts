@@ -22,7 +22,7 @@ export const flagTable = {
   warmUp: integer({ min: 0, max: 600, default: 120 }, 'SECONDS'),
   /** Load at a fixed rate before its measurement. */
   leadIn: integer({ min: 0, max: 600, default: 5 }, 'SECONDS'),
-  seconds: integer({ min: 1, max: 600, default: 60 }),
+  seconds: integer({ min: 1, max: 3600, default: 60 }),
   /** Replaces `seconds` in the cases with a fixed rate. */
   fixedRateSeconds: integer({ min: 1, max: 600, default: undefined }),
 };

@@ -10,6 +10,10 @@ export interface Delivery {
   readonly p99Ms: number;
   /** Records that the group delivered again. They count only once. */
   readonly repeated: number;
+  /** Records per second in each whole minute. Only the SDK's driver reports this, and the next. */
+  readonly minutes?: readonly number[];
+  /** The longest wait for an acknowledgement, including the warm-up or the lead-in. */
+  readonly longestAppendMs?: number;
 }
 
 export interface Round extends Delivery, Usage {
@@ -22,10 +26,12 @@ export interface Round extends Delivery, Usage {
 
 type Summary = Omit<Round, 'repeated' | 'waitingCores'>;
 
-/** The median of each figure, but the worst memory, moves and warm-up. `null` without a round. */
+/** The median of each figure, but the worst memory, wait, moves and warm-up. */
 export function summaryOf(rounds: readonly Round[]): Summary | null {
   if (rounds.length === 0) return null;
-  const figure = (name: keyof Delivery | keyof Usage): number => median(rounds.map((round) => round[name]));
+  const figure = (name: 'recordsPerSecond' | 'p50Ms' | 'p99Ms' | 'serverCores'): number =>
+    median(rounds.map((round) => round[name]));
+  const { minutes } = rounds[0]!;
   return {
     recordsPerSecond: figure('recordsPerSecond'),
     p50Ms: figure('p50Ms'),
@@ -38,13 +44,17 @@ export function summaryOf(rounds: readonly Round[]): Summary | null {
     },
     movedPartitions: Math.max(...rounds.map(({ movedPartitions }) => movedPartitions)),
     warmUp: (rounds.find(({ warmUp }) => !warmUp.isLevel) ?? rounds[0]!).warmUp,
+    ...(minutes && {
+      minutes: minutes.map((_, at) => median(rounds.map((round) => round.minutes![at]!))),
+      longestAppendMs: Math.max(...rounds.map((round) => round.longestAppendMs!)),
+    }),
   };
 }
 
 /** A summary without nested objects, for a table. */
 export function rowOf(summary: Summary | null): object {
   if (summary === null) return {};
-  const { cpuUsPerRecord, warmUp, ...figures } = summary;
+  const { cpuUsPerRecord, warmUp, minutes: _, ...figures } = summary;
   return { ...figures, nodesUs: cpuUsPerRecord.nodes, clientUs: cpuUsPerRecord.client, isLevel: warmUp.isLevel };
 }
 
@@ -57,10 +67,13 @@ export function caseText({ partitions, rate }: Case): string {
 }
 
 export function roundText(round: Round): string {
+  const { minutes = [], longestAppendMs } = round;
   return [
     `${round.recordsPerSecond}/s, p50 ${round.p50Ms} ms, p99 ${round.p99Ms} ms`,
     `${round.serverCores} cores (waiting systems ${round.waitingCores}), ${round.peakRssMb} MB`,
     `${round.cpuUsPerRecord.nodes} µs per record on the nodes and ${round.cpuUsPerRecord.client} in the client`,
+    ...(longestAppendMs === undefined ? [] : [`no failed append, the longest took ${longestAppendMs} ms`]),
+    ...(minutes.length > 1 ? [`by minute: ${minutes.join(' ')}`] : []),
     ...(round.movedPartitions > 0 ? [`${round.movedPartitions} partitions moved`] : []),
     ...(round.repeated > 0 ? [`${round.repeated} records repeated`] : []),
   ].join(', ');

@@ -14,8 +14,6 @@ import { type Pass, passMs, valueBytes, type WarmUp, warmUp } from './warm-up.js
 
 const openMsMax = 300_000;
 const answerMsMax = 120_000;
-/** More partitions take too long to grow out of their carriers. */
-const movingPartitionsMax = 100;
 /** Three replicas of a record, with its key and framing. */
 const storedBytesPerRecord = 3 * (valueBytes + 32);
 
@@ -43,7 +41,6 @@ export class RunningSystem {
       minMs: this.#logsCreated === 1 ? this.#system.firstWarmUpMsMin : 0,
       maxMs: 1000 * this.#flags.warmUp,
       measuredMs: 1000 * this.#flags.seconds,
-      movingPartitions: this.#system.hasMoves && partitions <= movingPartitionsMax ? partitions : 0,
     };
     return await warmUp(plan, () => this.#pass());
   }

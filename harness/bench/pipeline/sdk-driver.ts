@@ -26,6 +26,7 @@ const inFlightMax = 20_000;
 /** Records between two pauses, at full speed. */
 const burstMax = 2000;
 const drainMsMax = 100_000;
+const minuteMs = 60_000;
 const noise = randomBytes(valueBytes);
 
 const [sdkUrl, settings] = process.argv.slice(2) as [string, string];
@@ -42,6 +43,10 @@ class Pipeline {
   #group!: Consumer<Uint8Array>;
   #sent = 0;
   #acknowledged = 0;
+  #failedAppends = 0;
+  #longestAppendMs = 0;
+  /** Records per second in the whole minutes of the present load. */
+  #minutes: number[] = [];
   #failure: Error | undefined;
   /** At a fixed rate, record number `first` was due at `startMs`. */
   #pace = { rate: 0, startMs: 0, first: 0 };
@@ -61,23 +66,29 @@ class Pipeline {
     while (this.#group.logs.length < this.#partitions) await this.#pause(50);
     // The first append to a partition creates its replicas.
     while (this.#sent < keyCount) this.#appendDue();
-    while (this.#arrivals.count < this.#sent) await this.#pause(50);
+    while (Math.min(this.#arrivals.count, this.#acknowledged) < this.#sent) await this.#pause(50);
+    this.#longestAppendMs = 0;
   }
 
   async load(rate: number, measuredMs: number): Promise<Delivery> {
     const [startMs, repeatedBefore] = [performance.now(), this.#arrivals.repeated];
     if (rate !== this.#pace.rate) this.#pace = { rate, startMs, first: this.#sent };
     this.#window = { untilMs: startMs + measuredMs, sampleEvery: rate === 0 ? 10 : 1, records: 0, latenciesMs: [] };
-    while (performance.now() < this.#window.untilMs) {
-      this.#appendDue();
-      await this.#pause(1);
+    this.#minutes = [];
+    for (let endMs = minuteMs; endMs <= measuredMs; endMs += minuteMs) {
+      const before = this.#window.records;
+      await this.#appendUntil(startMs + endMs);
+      this.#minutes.push(Math.round(((this.#window.records - before) * 1000) / minuteMs));
     }
+    await this.#appendUntil(this.#window.untilMs);
     const msAt = (percent: number): number => rounded(percentile(this.#window.latenciesMs, percent), 2);
     return {
       recordsPerSecond: Math.round((this.#window.records * 1000) / measuredMs),
       p50Ms: msAt(50),
       p99Ms: msAt(99),
       repeated: this.#arrivals.repeated - repeatedBefore,
+      minutes: this.#minutes,
+      longestAppendMs: Math.round(this.#longestAppendMs),
     };
   }
 
@@ -92,6 +103,7 @@ class Pipeline {
       }
       await this.#pause(10);
     }
+    this.#longestAppendMs = 0;
   }
 
   async close(): Promise<void> {
@@ -107,15 +119,31 @@ class Pipeline {
     await this.#writer.close();
   }
 
+  async #appendUntil(untilMs: number): Promise<void> {
+    while (performance.now() < untilMs) {
+      this.#appendDue();
+      await this.#pause(1);
+    }
+  }
+
   #appendDue(): void {
+    const [sentMs, sentBefore] = [performance.now(), this.#sent];
+    let answers = 0;
+    // Only the last answer of a burst reads the clock.
+    const acknowledge = (): void => {
+      this.#acknowledged += 1;
+      answers += 1;
+      if (answers === count) this.#longestAppendMs = Math.max(this.#longestAppendMs, performance.now() - sentMs);
+    };
     const { rate, startMs, first } = this.#pace;
     const due = rate === 0 ? this.#sent + burstMax : first + Math.floor(((performance.now() - startMs) * rate) / 1000);
     for (const end = Math.min(due, this.#arrivals.count + inFlightMax); this.#sent < end; this.#sent += 1) {
       const value = Buffer.from(noise);
       value.writeDoubleBE(rate === 0 ? performance.now() : startMs + ((this.#sent - first) * 1000) / rate);
       value.writeDoubleBE(this.#sent, 8);
-      this.#log.append(value, { key: `k${this.#sent % keyCount}` }).then(this.#acknowledge, this.#fail);
+      this.#log.append(value, { key: `k${this.#sent % keyCount}` }).then(acknowledge, this.#failAppend);
     }
+    const count = this.#sent - sentBefore;
   }
 
   #handle({ records }: Batch): void {
@@ -133,11 +161,16 @@ class Pipeline {
 
   async #pause(ms: number): Promise<void> {
     await sleep(ms);
-    if (this.#failure !== undefined) throw this.#failure;
+    if (this.#failure === undefined) return;
+    const minutes = this.#minutes.join(' ');
+    throw new Error(
+      `${this.#failure} (${this.#failedAppends} failed appends; records per second by minute: ${minutes})`,
+    );
   }
 
-  readonly #acknowledge = (): void => {
-    this.#acknowledged += 1;
+  readonly #failAppend = (error: Error): void => {
+    this.#failedAppends += 1;
+    this.#fail(error);
   };
 
   readonly #fail = (error: Error): void => {

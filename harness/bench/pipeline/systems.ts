@@ -10,8 +10,6 @@ import type { SystemName } from './flags.js';
 
 /** Servers, and a driver with the commands of sdk-driver.ts. */
 export interface PipelineSystem extends System<Driver> {
-  /** Whether partitions leave their carriers when they grow. */
-  readonly hasMoves: boolean;
   /** A JVM gains speed in steps, so its rate can look level long before it is. */
   readonly firstWarmUpMsMin: number;
 }
@@ -34,7 +32,6 @@ export function systemOf(name: SystemName, baseline: string | undefined): Pipeli
       return byKafka(inOwnGroups());
     case 'kafka':
       return {
-        hasMoves: false,
         firstWarmUpMsMin: 90_000,
         prepare: prepareKafka,
         async start(cluster) {
@@ -50,7 +47,6 @@ function commitlogOf(checkout: string): PipelineSystem {
   const program = resolve(checkout, 'dist/lib/main.js');
   const sdk = pathToFileURL(resolve(checkout, 'dist/lib/index.js')).href;
   return {
-    hasMoves: true,
     firstWarmUpMsMin: 0,
     nodes: { program: [program, 'agent'], hasDefaultTiming: true },
     async prepare() {
@@ -69,13 +65,12 @@ function commitlogOf(checkout: string): PipelineSystem {
 /** Each partition has its own Raft group from the start. */
 function inOwnGroups(): PipelineSystem {
   const commitlog = commitlogOf(root);
-  return { ...commitlog, hasMoves: false, nodes: { ...commitlog.nodes, flags: ['--small-log-max-bytes', '0'] } };
+  return { ...commitlog, nodes: { ...commitlog.nodes, flags: ['--small-log-max-bytes', '0'] } };
 }
 
 /** The same nodes with their listener for Kafka's clients, and the driver that Kafka gets. */
 function byKafka(commitlog: PipelineSystem): PipelineSystem {
   return {
-    hasMoves: commitlog.hasMoves,
     firstWarmUpMsMin: 60_000,
     nodes: { ...commitlog.nodes, hasKafka: true },
     prepare: async () => (await commitlog.prepare()) ?? (await prepareKafka()),

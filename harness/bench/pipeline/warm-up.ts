@@ -11,12 +11,10 @@ export interface Pass {
 
 export interface WarmUpPlan {
   readonly minMs: number;
-  /** Counts from the last move. The moves themselves get three times as long. */
+  /** Counts from the last move. With moves, the whole warm-up may take four times as long. */
   readonly maxMs: number;
   /** The time for which the disk must last afterwards. */
   readonly measuredMs: number;
-  /** The partitions that must have left their carriers. */
-  readonly movingPartitions: number;
 }
 
 export interface WarmUp {
@@ -29,28 +27,24 @@ export interface WarmUp {
 
 export const passMs = 5000;
 export const valueBytes = 256;
-/** The default of `small-log.max-bytes`. */
-const smallBytesMax = 8 * 1024 * 1024;
 /** The rate is level if that of these last passes is close to that of as many before them. */
 const comparedPasses = 3;
 const changeMax = 0.05;
 
-/** Runs passes until the partitions have moved, and the rate is level. */
+/** Runs passes until no more partitions move, and the rate is level. */
 export async function warmUp(plan: WarmUpPlan, runPass: () => Promise<Pass>): Promise<WarmUp> {
   const rates: number[] = [];
   let [groups, passesUntilMoved] = [0, 0];
   for (;;) {
     const pass = await runPass();
     rates.push(pass.recordsPerSecond);
-    const bytes = (sum(rates) * passMs * valueBytes) / 1000;
-    const areLarge = bytes >= plan.movingPartitions * smallBytesMax && pass.groups >= plan.movingPartitions;
-    if (plan.movingPartitions > 0 && (!areLarge || pass.groups > groups)) passesUntilMoved = rates.length;
+    if (rates.length > 1 && pass.groups > groups) passesUntilMoved = rates.length;
     groups = pass.groups;
 
     const elapsedMs = rates.length * passMs;
     const steady = rates.slice(passesUntilMoved);
     const isLevel = elapsedMs >= plan.minMs && areLevel(steady);
-    const isLate = steady.length === 0 ? elapsedMs >= 3 * plan.maxMs : steady.length * passMs >= plan.maxMs;
+    const isLate = elapsedMs >= 4 * plan.maxMs || steady.length * passMs >= plan.maxMs;
     if (isLevel || isLate || pass.diskLastsMs < 1.5 * plan.measuredMs) {
       const latest = rates.slice(-comparedPasses);
       return { seconds: elapsedMs / 1000, isLevel, recordsPerSecond: Math.round(sum(latest) / latest.length) };

@@ -4,7 +4,7 @@ import { type Pass, type WarmUpPlan, warmUp } from '../../../bench/pipeline/warm
 /** @param passAt gets the second at which the pass ends */
 function run(plan: Partial<WarmUpPlan>, passAt: (second: number) => Partial<Pass>) {
   let second = 0;
-  return warmUp({ minMs: 0, maxMs: 120_000, measuredMs: 60_000, movingPartitions: 0, ...plan }, async () => {
+  return warmUp({ minMs: 0, maxMs: 120_000, measuredMs: 60_000, ...plan }, async () => {
     second += 5;
     return { recordsPerSecond: 50_000, groups: 0, diskLastsMs: Infinity, ...passAt(second) };
   });
@@ -29,17 +29,12 @@ it.each([
 });
 
 it('compares only the rates after the last move', async () => {
-  const result = await run({ movingPartitions: 100 }, (second) => ({ groups: Math.min(104, second / 1.25) }));
+  const result = await run({}, (second) => ({ groups: Math.min(104, second / 1.25) }));
   expect(result).toMatchObject({ seconds: 130 + 30, isLevel: true });
 });
 
-it('waits until the partitions have passed 8 MiB', async () => {
-  const result = await run({ movingPartitions: 1 }, () => ({ recordsPerSecond: 1000, groups: 2 }));
-  expect(result).toMatchObject({ seconds: 30 + 30, isLevel: true });
-});
-
-it('is not level if the partitions never move', async () => {
-  expect(await run({ movingPartitions: 12 }, () => ({ groups: 4 }))).toMatchObject({ seconds: 360, isLevel: false });
+it('is not level if the moves never end', async () => {
+  expect(await run({}, (second) => ({ groups: second }))).toMatchObject({ seconds: 480, isLevel: false });
 });
 
 it('leaves disk space for the measurement', async () => {
