@@ -75,6 +75,7 @@ export class NodeService implements Service {
         metrics: { problem: () => {}, observeAppend: () => () => {}, observeCompaction: () => {} },
         retention: { checkMs: init.plan.retentionCheckMs },
         pendingBytesMax: init.plan.pendingBytesMax,
+        smallLogLimits: init.plan.smallLogLimits,
       });
       return new NodeService(node, opened);
     } catch (error) {

@@ -12,6 +12,7 @@ import { logsPath, NodeService } from './node-service.js';
 import { ObservedHost } from './observed-host.js';
 import type { Plan } from './plan.js';
 import type { Quorums } from './quorums.js';
+import { loggedStates } from './states.js';
 
 export interface NodeInit {
   readonly node: string;
@@ -129,6 +130,8 @@ export class SimulatedNode extends SimulatedMember<NodeService, Plan> {
     const at = (level: string) => (fields: object, message: string) => {
       const told = 'error' in fields ? { error: String(fields.error) } : {};
       this.world.trace(level, { node: this.node, message, ...fields, ...told });
+      const state = 'reason' in fields ? `${message}: ${String(fields.reason)}` : message;
+      if (loggedStates.includes(state)) this.#with.sometimes.reached(state);
       // No simulated fault makes an older copy, and the quarantine logs each finding.
       const finding = level === 'error' ? this.service?.finding : undefined;
       if (finding !== undefined) this.world.violated('no quarantine', `${this.node}: ${finding}`);

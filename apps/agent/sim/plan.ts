@@ -1,3 +1,4 @@
+import type { SmallLogLimits } from '@commitlog/catalog/internal';
 import type { CallerPlan } from '@commitlog/replicated-log/conformance';
 import { SeededRandom } from '@commitlog/simulation';
 import type { ChannelsPlan } from './network/channels.js';
@@ -25,6 +26,7 @@ export interface Plan extends ChannelsPlan {
   readonly awaitsLeaders: boolean;
   /** Size up to which logs share a Raft group; 0 if each has its own. */
   readonly smallBytesMax: number;
+  readonly smallLogLimits: SmallLogLimits;
   /** Size of the appends that may wait at a leader. Default: that of the product. */
   readonly pendingBytesMax?: number;
   /** Whether nodes are removed without being drained, and added again with their disks. */
@@ -64,11 +66,26 @@ export function drawPlan(seed: string): Plan {
     hasNights: random.chance(0.5),
     awaitsLeaders: random.chance(0.25),
     smallBytesMax: random.pick([0, 3000, 12_000, 50_000]),
+    smallLogLimits: drawSmallLogLimits(random.fork('small logs')),
     hasReturns: random.fork('returns').chance(0.25),
     retentionCheckMs: random.fork('retention').pick([2000, 2000, 60_000]),
     hasOldCopies: random.fork('old copies').chance(0.5),
     breakRate: random.fork('breaks').pick([0, 0.01, 0.05]),
     hasOperations: random.fork('operations').chance(0.4),
+  };
+}
+
+/** Limits that a few logs of some kilobytes reach. */
+function drawSmallLogLimits(random: SeededRandom): SmallLogLimits {
+  return {
+    moveLimits: {
+      busyBytes: random.pick([2500, 10_000]),
+      busyMs: 2000,
+      largeBytes: random.pick([5000, 25_000]),
+      groupsMax: random.pick([2, 6, 100]),
+      stepBytes: random.pick([1000, 4000, 100_000]),
+    },
+    carrierCapacity: { logs: random.pick([2, 100]), bytes: random.pick([4000, 100_000]) },
   };
 }
 

@@ -1,3 +1,10 @@
+/** States that nodes tell in their own logs: a message, followed by its reason if it has one. */
+export const loggedStates: readonly string[] = [
+  ...['settings', 'size-limit', 'busy', 'large'].map((reason) => `a log moves to a group of its own: ${reason}`),
+  'a shared group is full',
+  'a shared group takes logs again',
+];
+
 /**
  * Rare states that the simulation must reach. A set of seeds that never reaches one of them proves
  * nothing about it, and fails.
@@ -40,6 +47,7 @@ export const states: readonly string[] = [
   'a deleted log was purged',
   'a log moved out of a shared group',
   'a log in a shared group was purged',
+  ...loggedStates,
   'a log slept',
   'a batch was answered by another leader than it was sent to first',
   'a linearizable read was served by a follower',

@@ -27,6 +27,6 @@ export { transact } from './records/transact.js';
 export { recoveryServices } from './recovery/replicas-service.js';
 export { enforcedPartitioning } from './replicas/fence.js';
 export { LogChanges } from './replicas/log-changes.js';
-export type { SharedLogSettings } from './replicas/replica-opener.js';
+export type { SharedLogSettings, SmallLogLimits } from './replicas/replica-opener.js';
 export { isSealed, mayLackSeal } from './replicas/seal.js';
 export { sealSender } from './replicas/send-seal.js';

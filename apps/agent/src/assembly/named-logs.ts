@@ -1,5 +1,5 @@
 import { NodeLogs } from '@commitlog/catalog';
-import { sealSender } from '@commitlog/catalog/internal';
+import { type SmallLogLimits, sealSender } from '@commitlog/catalog/internal';
 import type { NodeComponents, NodeParts } from '@commitlog/cluster/internal';
 import { rewindCursors } from '@commitlog/groups/internal';
 import { CompactionPace } from '@commitlog/replicated-log';
@@ -13,6 +13,8 @@ export interface NamedLogsComponents extends NodeComponents {
   readonly retention?: { readonly checkMs: number };
   /** Replaces that of named logs, so that a simulation reaches it. */
   readonly pendingBytesMax?: number | undefined;
+  /** The same for moves and carriers. @internal */
+  readonly smallLogLimits?: SmallLogLimits | undefined;
 }
 
 /** The logs besides `default`. */
@@ -31,6 +33,7 @@ export function namedLogsOf(configuration: Configuration, parts: NodeParts, comp
         appendBytesMax: () => batchBytesMaxUnder(log.metadata, founding),
       },
       smallBytesMax: configuration['small-log.max-bytes'],
+      ...components.smallLogLimits,
       graceMs: configuration['voter.replace-after'],
       zone: configuration.zone,
       defaultRetention: defaultRetention(configuration),

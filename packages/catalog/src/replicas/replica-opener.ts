@@ -46,6 +46,9 @@ export interface HostedLogInit {
   readonly carrierCapacity?: CarrierContent | undefined;
 }
 
+/** The limits of small logs that no setting changes. */
+export type SmallLogLimits = Pick<HostedLogInit, 'moveLimits' | 'carrierCapacity'>;
+
 export interface ReplicaOpenerComponents
   extends Pick<ArrivalComponents, 'carrierOf' | 'currentEntry' | 'budget'>,
     Pick<ContinuationComponents, 'store' | 'rewindCursors' | 'logger'>,

@@ -10,11 +10,9 @@ import { type Fault, SimulatedDisk } from '@commitlog/simulation';
 import type { NodeState } from '../../src/placement/placement.js';
 import { Placer } from '../../src/placer.js';
 import type { CatalogEntry, CatalogLog } from '../../src/records/catalog-types.js';
-import type { HostedLogInit } from '../../src/replicas/replica-opener.js';
+import type { SmallLogLimits } from '../../src/replicas/replica-opener.js';
 import { Replicas } from '../../src/replicas/replicas.js';
 import { defaultEntry, TestSystem } from '../logs/test-system.js';
-
-type Limits = Pick<HostedLogInit, 'moveLimits' | 'carrierCapacity'>;
 
 interface RunningNode {
   readonly host: RaftHost;
@@ -45,7 +43,7 @@ export class LogNodes {
   readonly quarantines: Map<string, Quarantine> = new Map();
   readonly #violations: string[] = [];
   #settings = {};
-  #limits: Limits = {};
+  #limits: SmallLogLimits = {};
   #deletions = 0;
   #disks = 0;
   #starts = 0;
@@ -70,7 +68,7 @@ export class LogNodes {
     names = 'abc',
     smallBytesMax = 0,
     settings = {},
-    limits: Limits = {},
+    limits: SmallLogLimits = {},
   ): Promise<LogNodes> {
     const nodes = new LogNodes(await TestSystem.open(seed));
     nodes.#settings = settings;
