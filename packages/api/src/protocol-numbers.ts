@@ -86,6 +86,8 @@ export const protocolNumbers = {
   keyLookups: 15,
   /** Entries with which a log forgets idle producers. */
   producerExpiry: 16,
+  /** The founders of a moving log report when they have copied it. */
+  moveReports: 16,
 } as const;
 
 /** The protocol numbers that this release knows, both included. */

@@ -1,3 +1,4 @@
+import type { Features } from '@commitlog/api/peer';
 import { type LogStorage, MoveWriter, type ReplicatedLog } from '@commitlog/replicated-log';
 import { type Files, type NewFiles, sleep } from '@commitlog/runtime';
 import type { NodeState, Nodes } from '../placement/placement.js';
@@ -14,6 +15,8 @@ export interface ArrivalInit {
 export interface ArrivalComponents extends Pick<MoveCopyComponents, 'budget' | 'clock'> {
   readonly files: Files;
   readonly rules: MoveRules;
+  /** Default: other nodes may run any release. */
+  readonly features?: Features | undefined;
   readonly register: Pick<ReplicaRegister, 'setCaughtUp'>;
   /** The nodes of the cluster. */
   readonly nodes: () => Nodes;
@@ -29,11 +32,11 @@ export interface ArrivalComponents extends Pick<MoveCopyComponents, 'budget' | '
 export const outdatedCopy: Error = new Error('the log has moved, or has other founders');
 
 /**
- * The carrier's leader waits for the other founders as long as its own copy took, plus this time.
- * Founders of earlier releases never report, and give up after 10 s.
+ * The carrier's leader waits for all founders as long as its own copy took, plus this time.
+ * Founders of earlier releases give up after 10 s.
  */
 const patienceMsMin = 5000;
-/** The other founders wait this much longer for the leader, and then begin again. */
+/** If the log is not frozen this much later, a founder deletes its copy and begins again. */
 const frozenMsMax = 60_000;
 const runningStates: readonly NodeState[] = ['up', 'busy', 'full', 'draining'];
 /** Space that a new replica needs besides its records. */
@@ -127,16 +130,16 @@ export class Arrival {
       if (log.member.state !== 'running') throw new Error('the shared group of the log has stopped on this node');
       const waitedMs = clock.monotonicMs() - sinceMs;
       if (waitedMs >= patienceMs + frozenMsMax)
-        throw new Error('the leader of the shared group has not frozen the log');
+        throw new Error('the log was not frozen in time: check the disk space of its other nodes');
       if (!copy.isShort && !isReported) {
         isReported = true;
         // Without the report, the leader only waits longer.
         register.setCaughtUp(replica).catch(() => {});
       }
-      if (log.member.isLeader && !log.isMoving) {
-        const areReady = copy.isShort || this.#haveOthersCaughtUp(replica);
+      const mayFreeze = log.member.isLeader && !log.isMoving;
+      if (mayFreeze && (copy.isShort || this.#areFoundersReady(replica, waitedMs >= patienceMs))) {
         // After a failure, the next turn tries again, or another leader does.
-        if (areReady || waitedMs >= patienceMs) log.freeze().catch(() => {});
+        log.freeze().catch(() => {});
       }
       await sleep(checkEveryMs, clock, signal);
       signal.throwIfAborted();
@@ -144,11 +147,20 @@ export class Arrival {
     }
   }
 
-  /** Only founders on running nodes count. */
-  #haveOthersCaughtUp(own: CatalogReplica): boolean {
-    const { entry, nodes } = this.#with;
+  /** @param isLate whether the time to wait for all founders is over */
+  #areFoundersReady(own: CatalogReplica, isLate: boolean): boolean {
+    const { entry, nodes, features } = this.#with;
+    // Founders of earlier releases never report.
+    if (isLate && features?.has('moveReports') !== true) return true;
+    const { log, replicas } = entry();
+    const others = replicas.filter(({ id, state }) => id !== own.id && state === 'wanted');
+    const reports = 1 + others.filter(({ isCaughtUp }) => isCaughtUp).length;
+    // Without a quorum of copies, for example on full disks, the log would stay frozen.
+    if (2 * reports <= log.founders!.length) return false;
     const states = nodes();
-    const others = entry().replicas.filter(({ id, state }) => id !== own.id && state === 'wanted');
-    return others.every(({ node, isCaughtUp }) => isCaughtUp || !runningStates.includes(states.get(node) ?? 'gone'));
+    return (
+      isLate ||
+      others.every(({ node, isCaughtUp }) => isCaughtUp || !runningStates.includes(states.get(node) ?? 'gone'))
+    );
   }
 }

@@ -50,7 +50,7 @@ export interface HostedLogInit {
 export type SmallLogLimits = Pick<HostedLogInit, 'moveLimits' | 'carrierCapacity'>;
 
 export interface ReplicaOpenerComponents
-  extends Pick<ArrivalComponents, 'carrierOf' | 'currentEntry' | 'budget'>,
+  extends Pick<ArrivalComponents, 'carrierOf' | 'currentEntry' | 'budget' | 'features'>,
     Pick<ContinuationComponents, 'store' | 'rewindCursors' | 'logger'>,
     Pick<LogCompactionComponents, 'nodeCompaction'> {
   /** What all replicated logs of this node share. */
@@ -98,10 +98,8 @@ export class ReplicaOpener {
     this.#init = init;
     this.#owner = owner;
     this.#with = components;
-    const { carrierOf, currentEntry, register, rules, nodes, budget } = components;
     const { files, clock } = components.shared;
-    const { entry } = owner;
-    this.arrival = new Arrival(init, { files, clock, budget, carrierOf, currentEntry, entry, register, rules, nodes });
+    this.arrival = new Arrival(init, { ...components, files, clock, entry: owner.entry });
   }
 
   directoryOf({ id }: CatalogReplica): string {

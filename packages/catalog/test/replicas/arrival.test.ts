@@ -44,11 +44,20 @@ it('takes appends until all founders have copied the log', async () => {
   expect(nodes.complaints).toEqual([]);
 });
 
-it('moves although founders do not report, which then skip the budget', async () => {
+it('freezes without a quorum of reports only if nodes may run an earlier release', async () => {
   const { log, carried } = await movingLog('bc', 20_000);
+  await nodes.system.pass(7000);
+  expect(carried.isFrozen).toBe(false);
+  nodes.protocol = 15;
   await nodes.system.until('the log has moved', () => carried.hasMoved);
   expect(movedBytesOf('b')).toBe(0);
   expect(await nodes.valuesOf(log)).toEqual(values);
+});
+
+it('moves without a single founder that is late', async () => {
+  const { carried } = await movingLog('c', 20_000);
+  await nodes.system.until('the log has moved', () => carried.hasMoved);
+  expect(movedBytesOf('c')).toBe(0);
 });
 
 it.each([

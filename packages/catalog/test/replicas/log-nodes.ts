@@ -105,6 +105,7 @@ export class LogNodes {
           add: ({ storageId }) => this.quarantined.add(storageId),
         },
         isClockTrusted: () => this.isClockTrusted,
+        features: featuresOf(() => this.protocol),
         nodeCompaction: {
           pace: new CompactionPace(),
           features: featuresOf(() => this.protocol),
