@@ -218,7 +218,7 @@ async function createCluster(scenario: AnyScenario, dir: string) {
     nodes: nodeNames.length,
     hasKafka,
     program,
-    ...('isOverload' in scenario ? { hasDefaultTiming: true } : { flags: [...agentFlags, ...flags] }),
+    ...('isOverload' in scenario ? { hasDefaultTiming: true, flags } : { flags: [...agentFlags, ...flags] }),
     ...(disks && { dataDir: (name: string) => join(disks.of({ name }).path, 'data') }),
     ...(network && { placeOf: (name: string) => network.placeOf(name) }),
   });

@@ -70,7 +70,7 @@ export interface Scenario {
 /** The part of a scenario that describes its cluster. */
 export type Setup = Omit<Scenario, 'cycles' | 'cycle'>;
 
-/** It runs for a time instead of in cycles, on nodes with default settings. */
+/** It runs for a time instead of in cycles, on nodes with default timeouts. */
 export interface OverloadScenario extends Setup {
   readonly isOverload: true;
 }
