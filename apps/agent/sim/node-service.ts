@@ -76,6 +76,7 @@ export class NodeService implements Service {
         retention: { checkMs: init.plan.retentionCheckMs },
         pendingBytesMax: init.plan.pendingBytesMax,
         smallLogLimits: init.plan.smallLogLimits,
+        carrierSettings: init.plan.carrierSettings,
       });
       return new NodeService(node, opened);
     } catch (error) {

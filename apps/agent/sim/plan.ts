@@ -1,4 +1,4 @@
-import type { SmallLogLimits } from '@commitlog/catalog/internal';
+import type { SharedLogSettings, SmallLogLimits } from '@commitlog/catalog/internal';
 import type { CallerPlan } from '@commitlog/replicated-log/conformance';
 import { SeededRandom } from '@commitlog/simulation';
 import type { ChannelsPlan } from './network/channels.js';
@@ -27,6 +27,7 @@ export interface Plan extends ChannelsPlan {
   /** Size up to which logs share a Raft group; 0 if each has its own. */
   readonly smallBytesMax: number;
   readonly smallLogLimits: SmallLogLimits;
+  readonly carrierSettings: Pick<SharedLogSettings, 'carriedRangeBytes' | 'cleaning'>;
   /** Size of the appends that may wait at a leader. Default: that of the product. */
   readonly pendingBytesMax?: number;
   /** Whether nodes are removed without being drained, and added again with their disks. */
@@ -67,6 +68,10 @@ export function drawPlan(seed: string): Plan {
     awaitsLeaders: random.chance(0.25),
     smallBytesMax: random.pick([0, 3000, 12_000, 50_000]),
     smallLogLimits: drawSmallLogLimits(random.fork('small logs')),
+    carrierSettings: {
+      carriedRangeBytes: 2048,
+      cleaning: { surplusParts: 2, eraseAfterMs: random.fork('erasure').pick([5000, 3_600_000]) },
+    },
     hasReturns: random.fork('returns').chance(0.25),
     retentionCheckMs: random.fork('retention').pick([2000, 2000, 60_000]),
     hasOldCopies: random.fork('old copies').chance(0.5),

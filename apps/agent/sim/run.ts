@@ -14,6 +14,7 @@ import { drawOrderPlan, OrderRun } from './overload/order-run.js';
 import { drawOverloadPlan, OverloadRun } from './overload/overload-run.js';
 import { drawPlan, type Plan, randomOf } from './plan.js';
 import { Sleepers } from './sleepers.js';
+import { AgeingRun, ageingStates, drawAgeingPlan } from './space/ageing-run.js';
 import { drawSpacePlan, SpaceRun } from './space/space-run.js';
 import { states } from './states.js';
 
@@ -36,11 +37,12 @@ const absentMs = 5000;
 
 /** One run of a cluster. `seed` determines everything that happens in it. */
 export async function runSeed(seed: string, components: RunComponents): Promise<RunResult> {
-  const sometimes = new Sometimes([...states, ...growthStates]);
+  const sometimes = new Sometimes([...states, ...growthStates, ...ageingStates]);
   // These have small clusters of their own.
   const sideRuns = [
     { name: 'growth', plan: drawGrowthPlan(seed), Run: GrowthRun },
     { name: 'space', plan: drawSpacePlan(seed), Run: SpaceRun },
+    { name: 'ageing', plan: drawAgeingPlan(seed), Run: AgeingRun },
     { name: 'order', plan: drawOrderPlan(seed), Run: OrderRun },
     { name: 'overload', plan: drawOverloadPlan(seed), Run: OverloadRun },
     ...(drawPlan(seed).hasOperations

@@ -16,6 +16,8 @@ export function drawOperationsPlan(seed: string): Plan {
   const nodes = random.pick([3, 3, 3, 4, 5]);
   return {
     ...drawPlan(seed),
+    // A restore derives the parts of a carrier with the default range.
+    carrierSettings: {},
     ...{ nodes, nodesMax: nodes, logs: random.pick([6, 16]), replicas: [3, 3, 5], rounds: 3, graceMs: 4000 },
     targetVoters: nodes === 5 ? random.pick([3, 5]) : 3,
   };

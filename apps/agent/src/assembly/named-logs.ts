@@ -1,5 +1,5 @@
 import { NodeLogs } from '@commitlog/catalog';
-import { type SmallLogLimits, sealSender } from '@commitlog/catalog/internal';
+import { type SharedLogSettings, type SmallLogLimits, sealSender } from '@commitlog/catalog/internal';
 import type { NodeComponents, NodeParts } from '@commitlog/cluster/internal';
 import { rewindCursors } from '@commitlog/groups/internal';
 import { CompactionPace } from '@commitlog/replicated-log';
@@ -15,6 +15,8 @@ export interface NamedLogsComponents extends NodeComponents {
   readonly pendingBytesMax?: number | undefined;
   /** The same for moves and carriers. @internal */
   readonly smallLogLimits?: SmallLogLimits | undefined;
+  /** The same for the cleaning of carriers. @internal */
+  readonly carrierSettings?: Pick<SharedLogSettings, 'carriedRangeBytes' | 'cleaning'>;
 }
 
 /** The logs besides `default`. */
@@ -28,6 +30,7 @@ export function namedLogsOf(configuration: Configuration, parts: NodeParts, comp
       ...{ node, disk, dir: directory.logsPath },
       settings: {
         ...sharedLogSettings(configuration, identity),
+        ...components.carrierSettings,
         retention,
         ...(components.pendingBytesMax !== undefined && { pendingBytesMax: components.pendingBytesMax }),
         appendBytesMax: () => batchBytesMaxUnder(log.metadata, founding),
