@@ -156,7 +156,7 @@ export class HostedLog {
   #passInTurn(): Promise<void> {
     const { limit, newLimit } = this.#with;
     // A move can take minutes, and must not hold up other logs. Each carrier allows only a few.
-    if (this.#entry.log.carrier !== undefined) return this.#pass();
+    if (this.#isNew && this.#entry.log.carrier !== undefined) return this.#pass();
     return (this.#isNew ? newLimit : limit).run(() => this.#pass());
   }
 
