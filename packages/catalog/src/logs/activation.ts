@@ -78,7 +78,7 @@ export class Activation {
     return undefined;
   }
 
-  /** The first one from this slot on. Carriers are never removed, so emptied ones are used again. */
+  /** The first one from this slot on. Carriers are never removed, so emptied ones are reused. */
   async #carrierWithRoom(slot: CarrierSlot, names: readonly string[], known: Nodes): Promise<CatalogEntry> {
     const id = carrierIdOf(slot);
     const finding =

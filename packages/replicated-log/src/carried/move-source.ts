@@ -30,6 +30,12 @@ interface MoveStep {
   readonly batches: readonly Buffer[];
 }
 
+/** The batches of one part that no step has taken yet, and the steps that they need. */
+interface RangeLeft {
+  readonly count: number;
+  readonly steps: number;
+}
+
 interface MoveSourceComponents {
   readonly carried: CarriedLogState;
   readonly log: CarriedBatches;
@@ -119,8 +125,7 @@ export class MoveSource implements MovedLog {
     return last;
   }
 
-  /** For each part: the number of its batches that are not taken yet, and the steps for them. */
-  *#rangesLeft(stepBytes: number): Generator<{ readonly count: number; readonly steps: number }, void, undefined> {
+  *#rangesLeft(stepBytes: number): Generator<RangeLeft, void, undefined> {
     const { carried } = this.#with;
     const taken = this.#next - 1;
     for (let part = carried.partOf(taken + 1); part !== undefined; part = carried.partOf(part.end.index + 1)) {
