@@ -22,6 +22,8 @@ export interface ProducerIdentity {
 export interface ProducerProgress {
   readonly identity: ProducerIdentity;
   readonly nextSequence: number;
+  /** When the log last saw the producer, by the wall clock. */
+  readonly seenMs: number;
 }
 
 /** Position of a batch in the log. */

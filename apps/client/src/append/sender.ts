@@ -160,7 +160,9 @@ export class Sender {
 
   /** `undefined` while no producer is open. */
   get progress(): ProducerProgress | undefined {
-    return this.#identity && { identity: this.#identity, nextSequence: this.#inFlight.nextSequence };
+    return (
+      this.#identity && { identity: this.#identity, nextSequence: this.#inFlight.nextSequence, seenMs: this.#seenMs }
+    );
   }
 
   /** The error that new appends get, once the sender accepts no more. */
@@ -207,7 +209,8 @@ export class Sender {
   }
 
   /** Replaces a sender that was {@link isReplaceable}. Call it before the first append. */
-  continueFrom({ identity, nextSequence }: ProducerProgress): void {
+  continueFrom({ identity, nextSequence, seenMs }: ProducerProgress): void {
+    this.#seenMs = seenMs;
     this.#wasOpen = true;
     this.#identity = identity;
     this.#inFlight.restartSequences(nextSequence);

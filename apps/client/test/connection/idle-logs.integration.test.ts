@@ -119,6 +119,8 @@ test('a partitioned log continues after a sleep, during which it has grown', asy
   await log.append('routed', { key: 'a' });
   idle();
   await client.logs.change('grown', { partitions: 2 });
+  // A read waits until the first partition refuses the keys that have moved.
+  await valuesOf((await given().client.partitioned('grown')).read());
   const placed = await Promise.all(keys.map((key) => log.append(key, { key })));
   expect(new Set(placed.map(({ partition }) => partition))).toEqual(new Set([0, 1]));
   expect((await valuesOf(log.read())).sort()).toEqual(['first', 'direct', 'routed', ...keys].sort());
