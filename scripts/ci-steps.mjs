@@ -299,7 +299,7 @@ export const steps = [
     name: 'soak',
     of: 'harness',
     what: 'three processes under a light load, whose calendars advance by four weeks',
-    command: 'node --conditions=@commitlog/source --import tsx harness/soak/main.ts --minutes 1 --logs 200 --rate 100',
+    command: 'node --conditions=@commitlog/source --import tsx harness/soak/main.ts --minutes 1 --rate 100',
     judged: 'exit',
   },
   {

@@ -24,7 +24,7 @@ import { runSoak } from './run.js';
 
 const flags = readFlags('pnpm cluster:soak', {
   minutes: integer({ min: 1, max: 600, default: 30 }),
-  logs: integer({ min: 4, max: 50_000, default: 2000 }),
+  logs: integer({ min: 4, max: 50_000, default: undefined }),
   rate: integer({ min: 1, max: 100_000, default: undefined }),
   keep: toggle,
 });
@@ -36,7 +36,9 @@ const cluster = await ProcessCluster.launch(
 );
 await cluster.untilAllVote();
 print(`three nodes run in ${cluster.dir}`);
-const { counts, samples } = await runSoak(flags, cluster, print);
+// Each log is read as often in a short run as in a long one, which would leave no time to append.
+const logs = flags.logs ?? Math.min(2000, 200 * flags.minutes);
+const { counts, samples } = await runSoak({ ...flags, logs }, cluster, print);
 await cluster.stop();
 const problems = problemsOf(counts, samples);
 print(problems.length === 0 ? 'passed' : `FAILED: ${problems.join('; ')}`);
