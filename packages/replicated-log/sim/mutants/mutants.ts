@@ -142,8 +142,8 @@ const uncompactedMutants: readonly Mutant[] = [
     trap: 'the producers are dropped from checkpoints and snapshots',
     patches: [
       {
-        file: 'replicated-log/src/state/log-state.ts',
-        find: 'producers: encodeProducers(this.#producers),',
+        file: 'replicated-log/src/state/state-tables.ts',
+        find: 'producers: encodeProducers(this.producers),',
         replace: 'producers: Buffer.alloc(0),',
       },
     ],
@@ -260,8 +260,8 @@ const uncompactedMutants: readonly Mutant[] = [
     isRare: true,
     patches: [
       {
-        file: 'replicated-log/src/state/log-state.ts',
-        find: 'requests: this.#requests.saved,',
+        file: 'replicated-log/src/state/state-tables.ts',
+        find: 'requests: this.requests.saved,',
         replace: 'requests: undefined,',
       },
     ],
