@@ -5,7 +5,7 @@ import type { SystemStore } from '@commitlog/cluster';
 import { replayGroupOf } from '@commitlog/record';
 import type { Clock, Logger } from '@commitlog/runtime';
 import { GroupAdministration, requireNoKafkaMembers } from './administration/administration.js';
-import { KafkaExpiry } from './kafka/kafka-expiry.js';
+import { expireKafkaGroups } from './kafka/kafka-expiry.js';
 import { KafkaGroups } from './kafka/kafka-groups.js';
 import { GroupAccess } from './logs/group-access.js';
 import { type IndexedLog, LogIndex } from './logs/log-index.js';
@@ -27,6 +27,8 @@ import {
   requireWish,
 } from './requests.js';
 import { reportedResults } from './restore/restored-cursors.js';
+import { ExpiryScan } from './rounds/expiry-scan.js';
+import { expirePurgedCursors } from './rounds/purged-cursors.js';
 import { type FindGroup, Rounds } from './rounds/rounds.js';
 import { reportedDeaths } from './state/crashes.js';
 import type { Group, MemberReport, Selection, WantedStart } from './state/group.js';
@@ -72,7 +74,7 @@ export class GroupCoordinator {
   readonly administration: GroupAdministration;
   /** Serves the members that are Kafka clients. */
   readonly kafka: KafkaGroups;
-  readonly #expiry: KafkaExpiry;
+  readonly #expiry: ExpiryScan;
   readonly #with: GroupCoordinatorComponents;
   readonly #access: GroupAccess;
   readonly #index: LogIndex;
@@ -112,9 +114,12 @@ export class GroupCoordinator {
     });
     this.#replays = new ReplayMembers({ index, rounds: this.#rounds });
     this.administration = new GroupAdministration({ ...components, access, index, rounds: this.#rounds });
-    const ofKafka = { isLeading: () => true, ...components, index, rounds: this.#rounds };
-    this.kafka = new KafkaGroups(ofKafka);
-    this.#expiry = new KafkaExpiry(ofKafka);
+    const shared = { isLeading: () => true, ...components, index, rounds: this.#rounds };
+    this.kafka = new KafkaGroups(shared);
+    this.#expiry = new ExpiryScan(
+      [(entries) => expireKafkaGroups(entries, shared), (entries) => expirePurgedCursors(entries, shared)],
+      shared,
+    );
     this.#unwatchPolicy = access.onChange(() => {
       this.#selections.clear();
       this.#checked = new WeakMap();

@@ -3,6 +3,7 @@ import type { LogPartition } from '@commitlog/catalog';
 import {
   decodeLog,
   isForksOnly,
+  keys,
   ownCopy,
   partitionedNameOf,
   partitionNames,
@@ -226,6 +227,18 @@ export class LogIndex {
     this.#with.onChange(id);
     if (current === undefined) this.#with.onPurged(id);
   }
+}
+
+/**
+ * Whether the log of a stored cursor has left the catalog. Ids are never used again, so it never
+ * comes back. This node's copy is recent enough, because it has the cursor, which is newer than the
+ * log. A linearizable read for each deleted log would hold up the rounds of all groups.
+ */
+export async function isPurged(
+  id: string,
+  { index, store }: { readonly index: Pick<LogIndex, 'get'>; readonly store: SystemStore },
+): Promise<boolean> {
+  return index.get(id) === undefined && (await store.get(keys.log(id), ownCopy)) === undefined;
 }
 
 function namesOf(log: IndexedLog | undefined): readonly string[] {

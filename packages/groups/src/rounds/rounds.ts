@@ -1,10 +1,9 @@
 import { ApiError, isNativeGroupName } from '@commitlog/api';
-import { keys } from '@commitlog/catalog/internal';
 import type { SystemStore } from '@commitlog/cluster';
 import { pagesOf } from '@commitlog/cluster/internal';
 import type { Operation } from '@commitlog/kv';
 import type { Clock, Logger } from '@commitlog/runtime';
-import type { LogIndex } from '../logs/log-index.js';
+import { isPurged, type LogIndex } from '../logs/log-index.js';
 import { remember, subscriptionLimits } from '../logs/subscriptions.js';
 import { emptyRoster } from '../state/classic-members.js';
 import { Group, type StoredParts } from '../state/group.js';
@@ -309,7 +308,7 @@ export class Rounds {
     const record = found ? decodeGroup(found) : { createdMs, ...(creator?.isKafka && { kafkaUsedMs: createdMs }) };
     const createRevision = found?.createRevision ?? (await this.#office.write([putRecord(name, record)]));
     const group = new Group({ name, record, createRevision }, stored, clock.monotonicMs(), memberTimeoutMs, index);
-    for (const log of stored.cursors.keys()) if (await this.#isPurged(log)) group.forget(log);
+    for (const log of stored.cursors.keys()) if (await isPurged(log, this.#with)) group.forget(log);
     this.#groups.set(name, group);
     return undefined;
   }
@@ -338,11 +337,6 @@ export class Rounds {
       }
     }
     return { cursors, latest, revision, roster };
-  }
-
-  /** Ids are never used again, so a log that is missing in the current catalog never comes back. */
-  async #isPurged(log: string): Promise<boolean> {
-    return this.#with.index.get(log) === undefined && (await this.#with.store.get(keys.log(log))) === undefined;
   }
 
   /** From time to time, returns the groups that can leave the memory once they are stored. */

@@ -376,6 +376,8 @@ export class Group {
 
   /** Deletes the cursor in a log. */
   forget(log: string): void {
+    this.#checked.delete(log);
+    this.#starts.delete(log);
     if (!this.#cursors.delete(log)) return;
     for (const { logs } of this.#members.values()) logs.delete(log);
     this.#isPlanStale = true;
