@@ -74,9 +74,10 @@ export class LogRequests {
       try {
         const result = await this.#append(log, { ...request, producer: own }, caller, leader);
         const isDuplicate = result.outcome === 'duplicate';
-        this.#producers.release(key, own, isDuplicate || result.outcome === 'appended');
+        this.#producers.release(key, own, isDuplicate || result.outcome === 'appended' ? 'appended' : 'refused');
         return isDuplicate ? { outcome: 'appended', end: result.end, isClosed: result.isClosed } : result;
       } catch (error) {
+        this.#producers.release(key, own, 'failed');
         if (!hasErrorCode(error, 'UNKNOWN_PRODUCER')) throw error;
       }
     }

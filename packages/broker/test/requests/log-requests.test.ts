@@ -64,10 +64,10 @@ it('waits until a busy log has room', async () => {
   expect((await append(overloaded, overloaded, appended)).result).toEqual(appended);
 });
 
-it('uses another producer when the log has forgotten the first one', async () => {
+it('begins a new epoch when the log has forgotten the producer', async () => {
   const { result, producers } = await append({ outcome: 'gap', expected: 0 }, appended);
   expect(result).toEqual(appended);
-  expect(producers[1]).not.toBe(producers[0]);
+  expect(producers).toEqual([expect.stringMatching(/,1,0$/), producers[0]!.replace(/,1,0$/, ',2,0')]);
 });
 
 it('does not append again with another producer if an earlier attempt may be in the log', async () => {
