@@ -24,6 +24,8 @@ export interface ForwardedCall {
 }
 
 interface Connection {
+  /** `host:port`. */
+  readonly target: string;
   readonly channel: ApiChannel;
   calls: number;
   cancelled: number;
@@ -54,8 +56,8 @@ const cancelledMax = 500;
 /** Passes calls of clients on to other nodes. The calls share connections. */
 export class Forwarding {
   readonly #with: ForwardingComponents;
-  /** By `host:port`. */
-  readonly #connections = new Map<string, Connection[]>();
+  /** By node. */
+  readonly #connections = new Map<string, readonly Connection[]>();
 
   constructor(components: ForwardingComponents) {
     this.#with = components;
@@ -75,7 +77,7 @@ export class Forwarding {
     signal.throwIfAborted();
     const target = this.#with.addressOf(node);
     if (target === undefined) throw new ApiError('UNAVAILABLE', `the address of node "${node}" is not known yet`);
-    const connection = this.#connectionTo(target);
+    const connection = this.#connectionTo(node, target);
     connection.calls += 1;
     const leftMs = deadlineMs - this.#with.clock.wallMs();
     return {
@@ -87,7 +89,8 @@ export class Forwarding {
       },
       release: (isLeft) => {
         if (isLeft === true || signal.aborted) connection.cancelled += 1;
-        this.#release(target, connection);
+        connection.calls -= 1;
+        if (connection.calls === 0) this.#closeUnused(node);
       },
     };
   }
@@ -97,24 +100,28 @@ export class Forwarding {
     this.#connections.clear();
   }
 
-  #connectionTo(target: string): Connection {
-    const connections = this.#connections.get(target) ?? [];
-    this.#connections.set(target, connections);
-    const free = connections.find(({ calls, cancelled }) => calls < callsMax && cancelled < cancelledMax);
+  #connectionTo(node: string, target: string): Connection {
+    const connections = this.#connections.get(node) ?? [];
+    const free = connections.find((each) => each.calls < callsMax && isUsable(each, target));
     if (free !== undefined) return free;
-    const connection = { channel: openChannel(target, this.#with), calls: 0, cancelled: 0 };
-    connections.push(connection);
+    const connection = { target, channel: openChannel(target, this.#with), calls: 0, cancelled: 0 };
+    this.#connections.set(node, [...connections, connection]);
     return connection;
   }
 
-  /** Keeps one usable connection without calls open. */
-  #release(target: string, connection: Connection): void {
-    connection.calls -= 1;
-    const connections = this.#connections.get(target) ?? [];
-    if (connection.calls > 0 || !connections.includes(connection)) return;
-    const usable = connections.filter(({ cancelled }) => cancelled < cancelledMax);
-    if (usable.length === 1 && usable[0] === connection) return;
-    connections.splice(connections.indexOf(connection), 1);
-    connection.channel.close();
+  /** Closes the connections without calls, unless one is the node's only usable connection. */
+  #closeUnused(node: string): void {
+    const connections = this.#connections.get(node) ?? [];
+    const target = this.#with.addressOf(node);
+    const usable = connections.filter((each) => isUsable(each, target));
+    const spare = usable.some(({ calls }) => calls > 0) ? undefined : usable[0];
+    const kept = connections.filter((each) => each.calls > 0 || each === spare);
+    for (const each of connections) if (!kept.includes(each)) each.channel.close();
+    this.#connections.set(node, kept);
   }
+}
+
+/** @param target the node's present address. In Kubernetes, each restart may change it */
+function isUsable(connection: Connection, target: string | undefined): boolean {
+  return connection.target === target && connection.cancelled < cancelledMax;
 }

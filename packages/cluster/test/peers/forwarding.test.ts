@@ -1,7 +1,7 @@
 import { type CallContext, ChannelCredentials } from '@commitlog/api';
 import { SimulatedClock } from '@commitlog/simulation';
-import { expect, it } from 'vitest';
-import { Forwarding } from '../../src/peers/forwarding.js';
+import { expect, it, vi } from 'vitest';
+import { Forwarding, ofThisNode } from '../../src/peers/forwarding.js';
 
 it('opens no call for a client that has left, so that connections stay free', () => {
   const forwarding = new Forwarding({
@@ -21,4 +21,27 @@ it('opens no call for a client that has left, so that connections stay free', ()
   expect(forwarding.open('n2', call(new AbortController().signal)).channel).toBe(channel);
   release();
   forwarding.close();
+});
+
+it('closes the connections to former addresses of a node once their calls have ended', () => {
+  let address = '';
+  const forwarding = new Forwarding({
+    addressOf: () => address,
+    newChannel: () => ({ close: vi.fn() }) as never,
+    credentials: ChannelCredentials.createInsecure(),
+    clock: new SimulatedClock(),
+  });
+  const callAt = (next: string) => {
+    address = next;
+    return forwarding.open('n2', ofThisNode);
+  };
+  const ended = callAt('first');
+  ended.release();
+  const running = callAt('second');
+  const newest = callAt('third');
+  newest.release();
+  const closes = () => [ended, running, newest].map(({ channel }) => vi.mocked(channel).close.mock.calls.length);
+  expect(closes()).toEqual([1, 0, 0]);
+  running.release();
+  expect(closes()).toEqual([1, 1, 0]);
 });
