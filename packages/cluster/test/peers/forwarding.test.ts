@@ -27,7 +27,7 @@ it('closes the connections to former addresses of a node once their calls have e
   let address = '';
   const forwarding = new Forwarding({
     addressOf: () => address,
-    newChannel: () => ({ close: vi.fn() }) as never,
+    newChannel: () => ({ close: vi.fn<() => void>() }) as never,
     credentials: ChannelCredentials.createInsecure(),
     clock: new SimulatedClock(),
   });
