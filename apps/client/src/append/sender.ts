@@ -147,14 +147,14 @@ export class Sender {
     return this.#identity;
   }
 
-  /** Whether a caller waits for the producer to be opened. */
-  get needsProducer(): boolean {
-    return this.#identity === undefined && (this.pending > 0 || !this.#openers.isEmpty);
+  /** Whether a caller waits for an append, or for the producer to be opened. */
+  get hasCallers(): boolean {
+    return this.pending > 0 || !this.#openers.isEmpty;
   }
 
   /** Whether a new sender with the same name and {@link progress} would behave like this one. */
   get isReplaceable(): boolean {
-    const isSettled = this.pending === 0 && this.#inFlight.isEmpty && this.#openers.isEmpty;
+    const isSettled = !this.hasCallers && this.#inFlight.isEmpty;
     return this.#settings.mode === 'independent' && isSettled && (this.#phase === 'ready' || this.#phase === 'closed');
   }
 

@@ -56,11 +56,14 @@ export interface DirectoryComponents {
    * Default: 3.
    */
   readonly askedMax?: number;
+  /** Whether there is a connection to a server. Only for a log that can be created again. */
+  readonly isConnected?: (address: string) => boolean;
 }
 
 /**
  * The servers and the leader, as reported by the servers. Of two responses, the one with the higher
- * term counts. A term has at most one leader, so a former leader cannot replace the current one.
+ * term counts. A term has at most one leader, so a former leader cannot replace a current one that
+ * the client can reach.
  */
 export class Directory implements Cluster {
   /** If the log was opened as a partition: how the client has last learned to divide records. */
@@ -279,11 +282,21 @@ export class Directory implements Cluster {
 
   /** Applies a response that is newer than the known state, or completes it for the same term. */
   update({ term, servers, batchBytesMax = batchBytesMaxDefault, acceptsLz4 = false }: ClusterAnswer): void {
-    if (servers.length === 0 || term < this.#term) return;
+    if (servers.length === 0 || (term < this.#term && !this.#hasOnlyReachableLeader(servers))) return;
     this.#batchBytesMax = batchBytesMax;
     this.#acceptsLz4 = acceptsLz4;
     if (term === this.#term && !hasLeader({ servers }) && this.leader !== undefined) return;
     this.#change(term, servers);
+  }
+
+  /**
+   * A new log with the same name may have a lower term. If the response is merely outdated, its
+   * leader refuses or forwards the appends, and the next response with a higher term replaces it.
+   */
+  #hasOnlyReachableLeader(servers: readonly ClusterServer[]): boolean {
+    const isReachableLeader = ({ isLeader, address }: ClusterServer): boolean =>
+      isLeader && this.#with.isConnected?.(address) === true;
+    return servers.some(isReachableLeader) && !this.#servers.some(isReachableLeader);
   }
 
   #change(term: number, servers: readonly ClusterServer[]): void {

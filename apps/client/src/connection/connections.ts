@@ -135,7 +135,8 @@ export class Connections {
       return { log, servers, leader: directory.leader, isForAppend: isForAppend() };
     };
     const ask = (minLeaderTerm?: number) => this.#locator.locate(wanted, minLeaderTerm);
-    const directory = new Directory(this.#init.servers, { ask, pause: () => this.#pause(), askedMax: 1 });
+    const isConnected = (address: string): boolean => this.cluster.connected.has(address);
+    const directory = new Directory(this.#init.servers, { ask, pause: () => this.#pause(), askedMax: 1, isConnected });
     this.#target.followLeader(directory);
     this.#directories.add(directory);
     return directory;

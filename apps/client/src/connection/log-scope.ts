@@ -332,7 +332,7 @@ export class LogScope {
   #newState(): Awake {
     const senders = new Map<Sender, ProducerWire>();
     // With `auto-create`, a lookup for an append creates the log. So a caller must be waiting.
-    const isForAppend = (): boolean => [...senders.keys()].some(({ needsProducer }) => needsProducer);
+    const isForAppend = (): boolean => [...senders.keys()].some(({ hasCallers }) => hasCallers);
     const directory = this.connections.openDirectory(this.init.log, isForAppend);
     if (this.first !== this) this.#table.noteAwake(this);
     return {

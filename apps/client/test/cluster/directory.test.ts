@@ -21,6 +21,17 @@ describe('of two responses', () => {
     expect(directory.leader).toBe(leader);
   });
 
+  test.each([
+    [['n1:1'], 'n1:1'],
+    [['n1:1', 'n2:1'], 'n2:1'],
+    [['n3:1'], 'n2:1'],
+  ])('uses a lower term if only its leader is connected: %j', (connected, leader) => {
+    const directory = new Directory(['seed:1'], { ...silent, isConnected: (address) => connected.includes(address) });
+    directory.update(answer(2, 'n2'));
+    directory.update(answer(1, 'n1'));
+    expect(directory.leader).toBe(leader);
+  });
+
   test('has no leader after a response with a higher term and without a leader', () => {
     const directory = new Directory(['seed:1'], silent);
     directory.update(answer(2, 'n2'));

@@ -19,10 +19,10 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-function given() {
+function given(servers = cluster.addresses) {
   const backgroundClock = new SimulatedClock();
   const first = new LogScope(
-    { log: 'default', servers: cluster.addresses, deadlineMs: 60_000, pendingBytesMax: 1 << 21 },
+    { log: 'default', servers, deadlineMs: 60_000, pendingBytesMax: 1 << 21 },
     {
       credentials: ChannelCredentials.createInsecure(),
       clock: nodeClock,
@@ -65,6 +65,21 @@ test('a refresh does not create a purged log, but an append does', async () => {
   expect(await first.of('purged').directory.refresh()).toBe(true);
   await expect(client.logs.describe('purged')).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
   expect(await client.log('purged').append('c')).toMatchObject({ offset: 0 });
+});
+
+test('an append creates a purged log again while its former leader is down', async () => {
+  const three = await createTestCluster({ settings: { 'auto-create': true } });
+  onTestFinished(() => three.stop());
+  const { first, client } = given(three.addresses);
+  await client.log('purged').append('a');
+  const { directory } = first.of('purged');
+  // As after many elections, so that the new log has a lower term.
+  directory.update({ term: 100, servers: directory.servers });
+  await client.logs.delete('purged');
+  await client.logs.purge('purged');
+  await three.stopNode(directory.servers.find(({ isLeader }) => isLeader)!.id);
+  await until('the connection has ended', () => !first.connections.cluster.connected.has(directory.leader!));
+  expect(await client.log('purged').append('b')).toMatchObject({ offset: 0 });
 });
 
 test('an idle log frees its sender, and continues its producer and sequence', async () => {
