@@ -13,7 +13,7 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'packages/catalog/src/replicas/replica-opener.ts',
-        find: 'storageId: replica.id, create: files !== undefined }',
+        find: 'storageId: replica.id, create: isNew }',
         replace: 'storageId: replica.id, create: true }',
       },
     ],
@@ -68,7 +68,7 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'packages/catalog/src/replicas/replica-opener.ts',
-        find: 'const noted = await register.setCreated(replica, disk);',
+        find: 'const noted = await (isCopied ? this.arrival.insistOn(note) : note());',
         replace: 'const noted = { disk };',
       },
     ],
@@ -76,7 +76,9 @@ export const mutants: readonly Mutant[] = [
   {
     name: 'new-replica-never-written',
     trap: 'a new replica takes part before its files are on the disk',
-    patches: [{ file: 'packages/catalog/src/replicas/replica-opener.ts', find: 'await files?.settle();', replace: '' }],
+    patches: [
+      { file: 'packages/catalog/src/replicas/replica-opener.ts', find: ': files.settle()', replace: ': undefined' },
+    ],
   },
   {
     name: 'founded-twice',

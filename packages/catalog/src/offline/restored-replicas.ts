@@ -9,7 +9,7 @@ import { type CarrierKind, canShare, carrierIdOf, carrierKindOf, fillOf, newCarr
 import { defaultSettings } from '../logs/log-settings.js';
 import { encodeLog, encodeReplica, keys, memberOf } from '../records/catalog-records.js';
 import type { CatalogEntry, CatalogLog, CatalogReplica } from '../records/catalog-types.js';
-import { moveLimits } from '../replicas/move-rules.js';
+import { type MoveLimits, moveLimits } from '../replicas/move-rules.js';
 import { carrierSegmentBytesMax } from '../replicas/replica-settings.js';
 import { type CatalogContent, RestoredPartitions } from './restored-partitions.js';
 
@@ -28,8 +28,6 @@ interface FilledCarrier {
   bytes: number;
 }
 
-/** A larger log gets a group of its own. A node with a lower limit moves further logs out. */
-const smallBytesMax = moveLimits.largeBytes;
 /** The logs of a carrier share their append times, so a log that is further ahead stays apart. */
 const aheadMsMax = 60_000;
 
@@ -44,8 +42,16 @@ export class RestoredReplicas {
   readonly #with: Components;
   readonly #carriers: Map<string, FilledCarrier> = new Map();
   readonly #smallLogs: Record<CarrierKind, number> = { lasting: 0, expiring: 0, capped: 0 };
+  readonly #limits: Pick<MoveLimits, 'largeBytes' | 'groupsMax'>;
+  #ownGroups = 0;
 
-  constructor(identity: Identity, components: Components) {
+  /** @param limits as for moves. A node with a lower size limit moves further logs out */
+  constructor(
+    identity: Identity,
+    components: Components,
+    limits: Pick<MoveLimits, 'largeBytes' | 'groupsMax'> = moveLimits,
+  ) {
+    this.#limits = limits;
     this.#identity = identity;
     this.#with = components;
   }
@@ -60,20 +66,22 @@ export class RestoredReplicas {
    * @returns as {@link addDefault} does
    */
   async add(log: CatalogLog, records: RestoredRecords): Promise<LogPosition | undefined> {
-    const { first, isAll, batches } = await peek(records.batches, smallBytesMax);
+    const { first, isAll, batches } = await peek(records.batches, this.#limits.largeBytes);
     const last = first.at(-1);
     if (last === undefined && records.emptyAt === undefined) {
       this.#entries.push({ log, replicas: [] });
       return undefined;
     }
     const isAhead = last !== undefined && appendTimeOf(last) > this.#with.clock.wallMs() + aheadMsMax;
-    if (!isAll || isAhead || !canShare(log))
+    const isLarge = !isAll && this.#ownGroups < this.#limits.groupsMax;
+    if (isLarge || isAhead || !canShare(log)) {
+      this.#ownGroups += 1;
       return await restoreLog({ ...records, batches, ...this.#found(log) }, this.#with);
+    }
     const carrier = this.#nextCarrier(carrierKindOf(log));
     carrier.logs += 1;
-    carrier.bytes += first.reduce((sum, { length }) => sum + length, 0);
     this.#entries.push({ log: { ...log, state: 'active', carrier: carrier.id }, replicas: [] });
-    return await carrier.writer.add(log.id, { ...records, batches });
+    return await carrier.writer.add(log.id, { ...records, batches: countedIn(carrier, batches) });
   }
 
   /** Syncs the carriers, and returns the keys of the new catalog. */
@@ -118,6 +126,16 @@ export class RestoredReplicas {
     const { clusterId: cluster, nodeId: node } = this.#identity;
     const dir = this.#with.directory.logPath(replica);
     return { dir, storageId: replica, cluster, node, batchBytesMax: batchBytesMaxLargest };
+  }
+}
+
+async function* countedIn(
+  carrier: FilledCarrier,
+  batches: AsyncIterable<Buffer>,
+): AsyncGenerator<Buffer, void, undefined> {
+  for await (const batch of batches) {
+    carrier.bytes += batch.length;
+    yield batch;
   }
 }
 

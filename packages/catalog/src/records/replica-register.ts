@@ -38,11 +38,13 @@ export class ReplicaRegister {
     });
   }
 
-  /** Called by a founder that has copied nearly all of a log from its carrier. */
-  async setCaughtUp(replica: CatalogReplica): Promise<void> {
-    await this.#change(replica, (found) =>
-      isUncreated(found) && !found.isCaughtUp ? { ...found, isCaughtUp: true } : found,
-    );
+  /** A founder has copied nearly all of a log from its carrier, or lost that copy. */
+  async setCaughtUp(replica: CatalogReplica, isCaughtUp: boolean): Promise<void> {
+    await this.#change(replica, (found) => {
+      const { isCaughtUp: wasCaughtUp = false, ...rest } = found;
+      if (!isUncreated(found) || wasCaughtUp === isCaughtUp) return found;
+      return isCaughtUp ? { ...rest, isCaughtUp } : rest;
+    });
   }
 
   /**

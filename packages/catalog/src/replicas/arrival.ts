@@ -1,6 +1,6 @@
 import type { Features } from '@commitlog/api/peer';
 import { type LogStorage, MoveWriter, type ReplicatedLog } from '@commitlog/replicated-log';
-import { type Files, type NewFiles, sleep } from '@commitlog/runtime';
+import { type Files, type Logger, type NewFiles, sleep } from '@commitlog/runtime';
 import type { NodeState, Nodes } from '../placement/placement.js';
 import type { CatalogEntry, CatalogLog, CatalogReplica } from '../records/catalog-types.js';
 import type { ReplicaRegister } from '../records/replica-register.js';
@@ -14,6 +14,7 @@ export interface ArrivalInit {
 
 export interface ArrivalComponents extends Pick<MoveCopyComponents, 'budget' | 'clock'> {
   readonly files: Files;
+  readonly logger: Logger;
   readonly rules: MoveRules;
   /** Default: other nodes may run any release. */
   readonly features?: Features | undefined;
@@ -36,16 +37,22 @@ export const outdatedCopy: Error = new Error('the log has moved, or has other fo
  * Founders of earlier releases give up after 10 s.
  */
 const patienceMsMin = 5000;
-/** If the log is not frozen this much later, a founder deletes its copy and begins again. */
-const frozenMsMax = 60_000;
+/** If the log is not frozen after this many such waits, a founder deletes its copy and retries. */
+const patiencesMax = 12;
+/** The leader may not take a log for short although this founder does. Then it needs a report. */
+const shortReportMs = 1000;
+const retryMs = 1000;
 const runningStates: readonly NodeState[] = ['up', 'busy', 'full', 'draining'];
 /** Space that a new replica needs besides its records. */
 const roomBytes = 2 * 1024 * 1024;
+/** A copy leaves as much space for appends as it takes, up to this size. */
+const spareBytesMax = 64 * 1024 * 1024;
 
 /** Brings one log from its carrier to a replica of its own on this node. */
 export class Arrival {
   readonly #init: ArrivalInit;
   readonly #with: ArrivalComponents;
+  /** Ends the attempt that has begun with `logOf`. */
   #copying: AbortController | undefined;
   #isStopped = false;
 
@@ -62,6 +69,7 @@ export class Arrival {
    */
   async logOf(replica: CatalogReplica, seen: CatalogLog): Promise<CatalogLog> {
     if (seen.carrier === undefined) return seen;
+    this.#copying = new AbortController();
     const current = await this.#with.currentEntry(seen.id);
     if (current?.replicas.some(({ id, state }) => id === replica.id && state !== 'left')) return current.log;
     throw new Error(`replica ${replica.id} was removed meanwhile`);
@@ -80,25 +88,52 @@ export class Arrival {
     replica: CatalogReplica,
     target: { readonly storage: LogStorage; readonly files: NewFiles },
   ): Promise<void> {
-    const { carrierOf, entry, rules, budget, clock } = this.#with;
+    const { carrierOf, entry, register, rules, budget, clock } = this.#with;
     const carrier = carrierOf(described.carrier!);
     if (carrier === undefined) throw new Error('the shared group of the log is not open on this node');
     if (this.#isStopped) throw new Error('this node stops');
-    this.#copying = new AbortController();
-    const { signal } = this.#copying;
+    const { signal } = this.#copying!;
+    signal.throwIfAborted();
+    // The report is of a copy that was interrupted.
+    if (replica.isCaughtUp) await register.setCaughtUp(replica, false);
     const log = carrier.carried(described.id);
-    await this.#requireSpace(carrier.carriedSize(described.id)?.bytes ?? 0);
     const writer = new MoveWriter(described.founders!, target.storage);
     const copy = new MoveCopy(rules.limits, { log, writer, budget, clock, signal });
-    // In memory, this saves dozens of disk operations.
-    await copy.begin();
-    await target.files.settle();
-    const beganMs = clock.monotonicMs();
-    const urgency = rules.reasonFor(described, carrier)?.urgency ?? 0;
-    await copy.catchUpInBudget(urgency, () => entry().replicas.some(({ isCaughtUp }) => isCaughtUp));
-    await copy.catchUp();
-    await this.#followUntilFrozen(copy, replica, patienceMsMin + clock.monotonicMs() - beganMs);
-    await copy.finish();
+    const logBytes = carrier.carriedSize(described.id)?.bytes ?? 0;
+    rules.arrivingBytes += logBytes;
+    try {
+      await this.#requireSpace(log.isFrozen ? logBytes : rules.arrivingBytes + Math.min(logBytes, spareBytesMax));
+      // In memory, this saves dozens of disk operations.
+      await copy.begin();
+      await target.files.settle();
+      const beganMs = clock.monotonicMs();
+      const urgency = rules.reasonFor(described, carrier)?.urgency ?? 0;
+      await copy.catchUpInBudget(urgency, () => entry().replicas.some(({ isCaughtUp }) => isCaughtUp));
+      await copy.catchUp();
+      await this.#followUntilFrozen(copy, replica, patienceMsMin + clock.monotonicMs() - beganMs);
+      await copy.finish();
+    } catch (error) {
+      // If this fails, the next attempt withdraws the report.
+      if (!signal.aborted) register.setCaughtUp(replica, false).catch(() => {});
+      throw error;
+    } finally {
+      rules.arrivingBytes -= logBytes;
+    }
+  }
+
+  /** Repeats a call after `copy` until it succeeds. A new copy would keep the log frozen longer. */
+  async insistOn<T>(call: () => Promise<T>): Promise<T> {
+    const { signal } = this.#copying!;
+    for (;;) {
+      try {
+        return await call();
+      } catch (error) {
+        signal.throwIfAborted();
+        this.#with.logger.warn({ error, log: this.#with.entry().log.name }, 'a moving log waits for the catalog');
+        await sleep(retryMs, this.#with.clock, signal);
+        signal.throwIfAborted();
+      }
+    }
   }
 
   /** Call this when the log has changed in the catalog. */
@@ -114,8 +149,8 @@ export class Arrival {
   }
 
   /** A log that cannot move should not be frozen. */
-  async #requireSpace(logBytes: number): Promise<void> {
-    const neededBytes = logBytes + roomBytes;
+  async #requireSpace(bytes: number): Promise<void> {
+    const neededBytes = bytes + roomBytes;
     const freeBytes = (await this.#with.files.freeBytes?.(this.#init.dir)) ?? Number.POSITIVE_INFINITY;
     if (freeBytes < neededBytes) throw new Error(`the log needs ${neededBytes} free bytes to move`);
   }
@@ -129,12 +164,12 @@ export class Arrival {
     while (!log.isFrozen) {
       if (log.member.state !== 'running') throw new Error('the shared group of the log has stopped on this node');
       const waitedMs = clock.monotonicMs() - sinceMs;
-      if (waitedMs >= patienceMs + frozenMsMax)
+      if (waitedMs >= patiencesMax * patienceMs)
         throw new Error('the log was not frozen in time: check the disk space of its other nodes');
-      if (!copy.isShort && !isReported) {
+      if (!isReported && (!copy.isShort || waitedMs >= shortReportMs)) {
         isReported = true;
         // Without the report, the leader only waits longer.
-        register.setCaughtUp(replica).catch(() => {});
+        register.setCaughtUp(replica, true).catch(() => {});
       }
       const mayFreeze = log.member.isLeader && !log.isMoving;
       if (mayFreeze && (copy.isShort || this.#areFoundersReady(replica, waitedMs >= patienceMs))) {
@@ -153,14 +188,14 @@ export class Arrival {
     // Founders of earlier releases never report.
     if (isLate && features?.has('moveReports') !== true) return true;
     const { log, replicas } = entry();
-    const others = replicas.filter(({ id, state }) => id !== own.id && state === 'wanted');
+    const states = nodes();
+    const others = replicas.filter(
+      ({ id, state, node }) =>
+        id !== own.id && state === 'wanted' && runningStates.includes(states.get(node) ?? 'gone'),
+    );
     const reports = 1 + others.filter(({ isCaughtUp }) => isCaughtUp).length;
     // Without a quorum of copies, for example on full disks, the log would stay frozen.
     if (2 * reports <= log.founders!.length) return false;
-    const states = nodes();
-    return (
-      isLate ||
-      others.every(({ node, isCaughtUp }) => isCaughtUp || !runningStates.includes(states.get(node) ?? 'gone'))
-    );
+    return isLate || others.every(({ isCaughtUp }) => isCaughtUp);
   }
 }

@@ -96,7 +96,7 @@ export class MoveCopy {
     const waiting = new AbortController();
     const { signal } = waiting;
     const watch = async (): Promise<void> => {
-      while (!signal.aborted && !this.signal.aborted && !isOverdue()) await sleep(checkEveryMs, clock, signal);
+      while (!signal.aborted && !this.signal.aborted && !isOverdue()) await sleep(checkEveryMs, clock, this.signal);
       waiting.abort();
     };
     void watch();

@@ -116,13 +116,16 @@ export class ReplicaOpener {
     // The node's data directory: its name was synced when it was opened.
     const durable = dir.slice(0, dir.lastIndexOf('/'));
     const files = isNew ? new NewFiles(shared.files, durable, { defersDirectories: true }) : undefined;
+    let isFilled = false;
     const fill = async (storage: LogStorage): Promise<void> => {
       if (files === undefined) return;
       await (isCopied ? this.arrival.copy(log, replica, { storage, files }) : files.settle());
+      isFilled = true;
     };
     const beforeJoining = async (): Promise<void> => {
       if (!isNew) return;
-      const noted = await register.setCreated(replica, disk);
+      const note = (): Promise<CatalogReplica | undefined> => register.setCreated(replica, disk);
+      const noted = await (isCopied ? this.arrival.insistOn(note) : note());
       if (noted?.disk !== disk) throw new Error(`replica ${replica.id} was removed or created elsewhere meanwhile`);
     };
     const replicated = await ReplicatedLog.open(
@@ -132,7 +135,11 @@ export class ReplicaOpener {
         ...(isNew && !isCopied && founders && { founders: { voters: founders, learners: [] } }),
       },
       { ...this.#componentsOf(replica), ...(files && { files }), fill, beforeJoining },
-    );
+    ).catch(async (error: unknown) => {
+      // An unfinished copy may have filled the disk. If this fails, the next attempt deletes it.
+      if (isCopied && !isFilled) await this.#deleteLeftovers(replica).catch(() => {});
+      throw error;
+    });
     this.#owner.onOpen({ replica, log: replicated, ...this.#leaderTasks(log, replicated) });
     // A log that moves is frozen meanwhile, so its other founders do not wait for the first one.
     const first = founders?.[0];

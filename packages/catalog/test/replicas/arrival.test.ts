@@ -1,8 +1,11 @@
 import { encodeBatch } from '@commitlog/record';
 import type { CarriedLog } from '@commitlog/replicated-log';
 import { sleep } from '@commitlog/runtime';
-import { afterEach, expect, it } from 'vitest';
+import { afterEach, expect, it, vi } from 'vitest';
+import { readEntry } from '../../src/records/catalog-records.js';
 import type { CatalogLog } from '../../src/records/catalog-types.js';
+import { ReplicaRegister } from '../../src/records/replica-register.js';
+import { Arrival } from '../../src/replicas/arrival.js';
 import { LogNodes } from './log-nodes.js';
 
 const stepBytes = 4000;
@@ -94,4 +97,33 @@ it('ends the copy of a log that is purged', async () => {
   await system.pass(500);
   expect(await nodes.replicasOn('b')).toHaveLength(1);
   expect(nodes.complaints).toEqual([]);
+});
+
+it('does not count the report of a founder that has stopped, and withdraws it at the start', async () => {
+  const { log, carried } = await movingLog('c', 30_000);
+  const isReported = async () => {
+    const stored = await nodes.system.result(readEntry(nodes.system.store, log.id, { isCurrent: true }));
+    return stored!.replicas.find(({ replica }) => replica.node === 'b')!.replica.isCaughtUp;
+  };
+  expect(await isReported()).toBe(true);
+  await nodes.cutPower('b');
+  await nodes.system.pass(7000);
+  expect(carried.isFrozen).toBe(false);
+  nodes.disks.get('b')!.capacityBytes = nodes.disks.get('b')!.usedBytes + 1_000_000;
+  await nodes.start('b');
+  nodes.setState('b', 'down');
+  await nodes.system.pass(2000);
+  expect(await isReported()).toBeUndefined();
+  expect(await nodes.replicasOn('b')).toHaveLength(1);
+});
+
+it('keeps its copy while the catalog does not take the note of its creation', async () => {
+  const { carried } = await movingLog('c', 2000);
+  const [noted, copies] = [vi.spyOn(ReplicaRegister.prototype, 'setCreated'), vi.spyOn(Arrival.prototype, 'copy')];
+  noted.mockRejectedValue(new Error('no leader'));
+  await nodes.system.until('all founders have tried twice', () => noted.mock.calls.length >= 6);
+  noted.mockRestore();
+  await nodes.system.until('the log has moved', () => carried.hasMoved);
+  expect(copies).not.toHaveBeenCalled();
+  copies.mockRestore();
 });

@@ -4,7 +4,7 @@ import type { Configuration, MemberId } from '@commitlog/raft';
 import { stampBatch } from '@commitlog/record';
 import type { FrozenLog } from '../carried/move-source.js';
 import { entryOf, positionAfter } from '../entries/entries.js';
-import { encodeState, stateFrom } from '../state/derived-state.js';
+import { encodeState, stateFrom, unfinishedIndex } from '../state/derived-state.js';
 import { installBeginning, laterTerms } from '../storage/beginning.js';
 import { LogStorage, type LogStorageComponents, type LogStorageSettings } from '../storage/log-storage.js';
 
@@ -110,7 +110,7 @@ export class MoveWriter {
    * one. `storage.state` stays empty, so that no member continues from a checkpoint of this time.
    */
   async #beginAfter(start: LogPosition): Promise<void> {
-    const unfinished = { ...stateFrom(start), derived: { ...start, index: Number.MAX_SAFE_INTEGER } };
+    const unfinished = { ...stateFrom(start), derived: { ...start, index: unfinishedIndex } };
     await installBeginning(this.#storage, start, this.#configuration, encodeState(unfinished));
   }
 }

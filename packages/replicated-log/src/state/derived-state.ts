@@ -39,6 +39,9 @@ export interface DerivedState {
   readonly times?: SavedTimes | undefined;
 }
 
+/** As the index of `derived`, it marks the placeholder for the state of an unfinished copy. */
+export const unfinishedIndex: number = Number.MAX_SAFE_INTEGER;
+
 /** A state has the lowest version that fits it. Releases refuse those that they would misread. */
 const versions = { plain: 1, compacted: 2, cut: 3 } as const;
 const points = ['start', 'applied', 'derived'] as const;

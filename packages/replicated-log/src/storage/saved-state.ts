@@ -2,7 +2,7 @@ import type { Buffer } from 'node:buffer';
 import { type Log, LogError, type LogPosition, origin } from '@commitlog/log';
 import type { Index } from '@commitlog/raft';
 import { isKept } from '../entries/entries.js';
-import { type DerivedState, decodeState, stateFrom } from '../state/derived-state.js';
+import { type DerivedState, decodeState, stateFrom, unfinishedIndex } from '../state/derived-state.js';
 import { hasCompaction } from '../state/history.js';
 import { surelyContains } from './term-runs.js';
 
@@ -72,7 +72,7 @@ export async function hasKeptEntries(log: Log): Promise<boolean> {
 
 function stateReaching(index: Index, checkpoint?: DerivedState, snapshot?: Buffer): DerivedState | undefined {
   return [checkpoint, snapshot && decodeState(snapshot)].find(
-    (state) => state !== undefined && state.derived.index >= index,
+    (state) => state !== undefined && state.derived.index >= index && state.derived.index !== unfinishedIndex,
   );
 }
 
