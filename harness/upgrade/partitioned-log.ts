@@ -16,7 +16,7 @@ export class PartitionedLog {
   readonly #new: Commitlog;
   /** Whether the old release stores only the partitions, as ordinary logs. */
   readonly #needsAdoption: boolean;
-  /** Whether the old release can add partitions. */
+  /** Whether the old release can add partitions. Then `GrownLog` tests that. */
   readonly #hasGrowth: boolean;
   /** Number of records with each key. */
   #count = 0;

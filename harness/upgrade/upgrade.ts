@@ -7,9 +7,12 @@ import { until } from '../cluster/waiting.js';
 import { type Judgement, judge } from '../faults/judge.js';
 import { Load } from '../faults/load.js';
 import { isCaughtUp } from '../faults/stage.js';
+import { AgedCarrier } from './aged-carrier.js';
+import { GrownLog } from './grown-log.js';
 import { KeyedData } from './keyed-data.js';
 import { MixedGroup } from './mixed-group.js';
 import { NamedLogs } from './named-logs.js';
+import { type BackedUpData, backUp, requireRestored } from './old-backup.js';
 import { PartitionedLog } from './partitioned-log.js';
 import { currentRelease, programOf, protocolOf, runnableRelease } from './release.js';
 import { SdkClient } from './sdk-client.js';
@@ -34,14 +37,24 @@ export interface UpgradeResult extends Judgement {
 export async function upgradeFrom(commit: string, dir: string, say: (step: string) => void): Promise<UpgradeResult> {
   say(`making ${commit} runnable`);
   const release = await runnableRelease(commit);
-  const hasKeyedData = (await protocolOf(release)) >= protocolNumbers.compaction;
+  const protocol = await protocolOf(release);
+  const hasKafka = protocol >= protocolNumbers.compaction;
+  // Only the aged carrier needs HTTP.
+  const hasHttp = protocol >= protocolNumbers.growth;
   const flags = ['--segment-max-bytes', '1 MiB'];
-  const cluster = await ProcessCluster.create({ dir, program: programOf(release), flags, hasKafka: hasKeyedData });
+  const cluster = await ProcessCluster.create({
+    dir,
+    program: programOf(release),
+    flags,
+    hasKafka,
+    hasHttp,
+    hasTokens: hasHttp,
+  });
   try {
     await cluster.start(...cluster.nodes);
     say(`${commit} writes data`);
     const written = await writeData(cluster);
-    return { from: commit, ...(await underLoad(cluster, { release, hasKeyedData }, written, say)) };
+    return { from: commit, ...(await underLoad(cluster, release, written, say)) };
   } finally {
     await cluster.stop();
   }
@@ -49,13 +62,16 @@ export async function upgradeFrom(commit: string, dir: string, say: (step: strin
 
 async function underLoad(
   cluster: ProcessCluster,
-  { release, hasKeyedData }: { readonly release: string; readonly hasKeyedData: boolean },
+  release: string,
   written: WrittenData,
   say: (step: string) => void,
 ): Promise<Omit<UpgradeResult, 'from'>> {
   const named = (await statusOf(cluster)).store && new NamedLogs(cluster, release);
   await named?.write();
-  const keyed = hasKeyedData ? await KeyedData.write(cluster, release) : undefined;
+  const leader = await cluster.leader(3);
+  // The leader last: until then, an old leader serves new followers.
+  const [first, ...others] = [...cluster.nodes.filter((node) => node !== leader), leader];
+  const { backedUp, carrier } = await writeAndBackUp(cluster, release, first!);
   const group = named && (await MixedGroup.start(cluster, release));
   const partitioned = named && (await PartitionedLog.start(cluster, release));
   const load = await Load.start(cluster, { writers: 4, recordsPerBatch: 10 });
@@ -66,17 +82,15 @@ async function underLoad(
   // Otherwise the old release reads everything that this one stores.
   const isNumberRaised = ((await statusOf(cluster)).protocol ?? 0) < peerProtocol.max;
   const beganMs = performance.now();
-  const leader = await cluster.leader(3);
-  // The leader last: until then, an old leader serves new followers.
-  const [first, ...others] = [...cluster.nodes.filter((node) => node !== leader), leader];
   say(`${first!.name} runs this release, and goes back`);
   await replace(cluster, first!, currentRelease, written);
   await named?.useMixed();
   await group?.work();
   await partitioned?.work();
-  await keyed?.work();
+  for (const data of backedUp) await data.work();
   await replace(cluster, first!, release, written);
   for (const node of [first!, ...others]) {
+    if (node === leader) await carrier?.copy();
     say(`${node.name} runs this release`);
     await replace(cluster, node, currentRelease, written);
     await load.acknowledge(100);
@@ -91,7 +105,7 @@ async function underLoad(
   await until('every node votes in the key-value store', async () => (await statusOf(cluster)).store?.voters === 3);
   await group?.finish();
   await partitioned?.finish();
-  await keyed?.finish();
+  for (const data of backedUp) await data.finish();
   // Of the old SDK's readers, none can read what comes now.
   for (const client of clients) await client.stop();
   let afterUpgrade = 'the old release serves again';
@@ -108,7 +122,7 @@ async function underLoad(
   await load.collect();
   const judgement = judge(load.history);
   await named?.requireWhole();
-  await keyed?.requireRestored();
+  if (backedUp.length > 0) await requireRestored(cluster, backedUp);
   say('the log has no work, and sleeps');
   await requireSleep(cluster);
   const errors = clients.flatMap((client) => client.errors);
@@ -119,6 +133,24 @@ async function underLoad(
     longestPauseMs,
     wayBack: { duringUpgrade: 'the old release serves again', afterUpgrade },
   };
+}
+
+/** The old release writes the kinds of data that it supports. @param first is upgraded first */
+async function writeAndBackUp(
+  cluster: ProcessCluster,
+  release: string,
+  first: NodeProcess,
+): Promise<{ readonly backedUp: readonly BackedUpData[]; readonly carrier?: AgedCarrier | undefined }> {
+  const protocol = await protocolOf(release);
+  if (protocol < protocolNumbers.compaction) return { backedUp: [] };
+  const backedUp: BackedUpData[] = [await KeyedData.write(cluster, release)];
+  let carrier: AgedCarrier | undefined;
+  if (protocol >= protocolNumbers.growth) {
+    carrier = await AgedCarrier.write(cluster, release, first);
+    backedUp.push(carrier, await GrownLog.write(cluster, release));
+  }
+  await backUp(cluster, release);
+  return { backedUp, carrier };
 }
 
 /** Stops a node, and starts it again with another release. */

@@ -76,9 +76,15 @@ export async function requireSound(cluster: ProcessCluster, { name }: NodeProces
   if (!isSound) throw new Error(`the log of ${name} is damaged: ${JSON.stringify(findings)}`);
 }
 
-async function append(cluster: ProcessCluster, node: NodeProcess, batch: Buffer): Promise<logV1.Appended> {
+/** Sends a batch to a node once. @param log empty for `default` */
+export async function append(
+  cluster: ProcessCluster,
+  node: NodeProcess,
+  batch: Buffer,
+  log = '',
+): Promise<logV1.Appended> {
   const stream = cluster.client(node, logV1.LogDefinition).append({ timeoutMs: 30_000 });
-  void stream.write({ log: '', batch });
+  void stream.write({ log, batch });
   stream.end();
   for await (const { result } of stream) {
     if (result?.$case === 'appended') return result.value;
