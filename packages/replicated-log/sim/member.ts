@@ -10,9 +10,12 @@ import {
   type ServedLog,
 } from '../src/index.js';
 import type { Plan } from './plan.js';
+import { shortExpiry } from './returning-producer.js';
 
 const dir = '/member';
 const retentionCheckMs = 700;
+/** The checks of retention also find idle producers. */
+const expiryCheckMs = 100;
 const scrubEveryMs = 1500;
 const electionTimeoutMs = 300;
 
@@ -65,11 +68,12 @@ export class Member extends SimulatedMember<ReplicatedLog, Plan> {
         cleaning: { surplusParts: 2, eraseAfterMs: plan.eraseAfterMs },
         ...(plan.isCarried && { indexBytesMax: 200 }),
         carriedRetention: (id) => (id === 'checked' && plan.retainedBytes > 0 ? { bytesMax: plan.retainedBytes } : {}),
+        ...(plan.hasExpiry && { producerExpiry: shortExpiry, retention: { checkMs: expiryCheckMs } }),
         ...(retainedBytes > 0 && { retention: { bytesMax: retainedBytes, checkMs: retentionCheckMs } }),
         scrub: { bytesPerSecond: plan.scrubBytesPerSecond, everyMs: scrubEveryMs },
         raft: { electionTimeoutMs, heartbeatMs: 100, readTimeoutMs: 1500 },
       },
-      { host, budget: this.budget, ...components },
+      { host, budget: this.budget, canExpireProducers: () => plan.hasExpiry, ...components },
     );
     return { host, opening };
   }

@@ -31,6 +31,8 @@ export interface Plan extends ClusterPlan {
    * first batch would be stored again.
    */
   readonly hasKafka: boolean;
+  /** Whether idle producers expire, and some return. The Kafka producer above must not expire. */
+  readonly hasExpiry: boolean;
   /** Speed of the search for undetected damage; 0 disables it. */
   readonly scrubBytesPerSecond: number;
   /** Whether all callers rest from time to time, and the log sleeps then. */
@@ -56,7 +58,14 @@ export function drawPlan(seed: string): Plan {
   const isCompacted = !plan.isCarried && random.chance(1 / 3);
   if (!isCompacted) return plan;
   // The model forgets no producer. The checks at the end take as long as the omitted rounds.
-  return { ...plan, isCarried: false, producersMax: 1000, rounds: 130, compaction: drawCompaction(random) };
+  return {
+    ...plan,
+    isCarried: false,
+    hasExpiry: false,
+    producersMax: 1000,
+    rounds: 130,
+    compaction: drawCompaction(random),
+  };
 }
 
 function drawUncompacted(seed: string): Plan {
@@ -72,6 +81,7 @@ function drawUncompacted(seed: string): Plan {
   const segmentBytes = random.pick([4096, 4096, 16_384]);
   const producersMax = random.pick([2, 1000, 1000]);
   const retainedBytes = random.pick([0, 0, 16_384]);
+  const hasKafka = producersMax > 2 && ofKafka.chance(0.3);
   return {
     members,
     segmentBytes,
@@ -90,7 +100,8 @@ function drawUncompacted(seed: string): Plan {
     faultRate: members === 1 ? random.pick([0, 0.2]) : random.pick([0, 0.5, 1, 1.5]),
     decay: members === 1 ? 'none' : random.pick(['bits', 'wipes', 'none']),
     http: ofHttp.pick(['none', 'none', 'requests', 'closing'] as const),
-    hasKafka: producersMax > 2 && ofKafka.chance(0.3),
+    hasKafka,
+    hasExpiry: producersMax > 2 && !hasKafka && randomOf(seed).fork('expiry').chance(0.6),
     scrubBytesPerSecond: ofScrub.pick([0, 262_144]),
     hasRests: ofRests.chance(0.25),
     isCarried: ofCarried.chance(0.25),

@@ -19,6 +19,7 @@ import { KafkaProducer } from './kafka-producer.js';
 import { forCallers, Member } from './member.js';
 import { Neighbour } from './neighbour.js';
 import { drawPlan, type Plan, randomOf } from './plan.js';
+import { ReturningProducer } from './returning-producer.js';
 import { states } from './states.js';
 import { Trimmer } from './trimmer.js';
 
@@ -65,12 +66,16 @@ class LogRun {
     const members = this.#members.map(forCallers);
     const components: CallerComponents = { world, history: this.history, sometimes, members };
     this.#trimmer = new Trimmer(components);
+    const returningIds = plan.hasExpiry
+      ? [undefined, undefined, randomProducerId(random), randomProducerId(random)]
+      : [];
     this.#callers = [
       ...Array.from({ length: plan.producers }, (_, at) => new Producer(`p${at}`, components)),
       ...Array.from({ length: plan.readers }, () => new LogReader(components)),
       new ConditionalAppender('c', components),
       ...(plan.http === 'none' ? [] : [new Requester('h', components)]),
       ...(plan.hasKafka ? [new KafkaProducer(randomProducerId(random), components)] : []),
+      ...returningIds.map((kafkaId, at) => new ReturningProducer(`r${at}`, kafkaId, components)),
       ...(plan.hasExactTrims ? [this.#trimmer] : []),
       ...(plan.isCarried
         ? [new Neighbour(this.#members, world, sometimes), new CarrierLimits(this.#members, world, sometimes)]

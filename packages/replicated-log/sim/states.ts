@@ -11,6 +11,8 @@ export const states: readonly string[] = [
   'a batch was sent again after a gap',
   'a producer was fenced',
   'a producer was forgotten',
+  'a temporary producer expired',
+  'the retry of an expired Kafka producer was refused',
   'a Kafka batch came before the first of its epoch',
   'the first batch of a Kafka epoch was repeated',
   'a Kafka producer raised its epoch',

@@ -1,5 +1,6 @@
 import type { Mutant } from '@commitlog/simulation/mutants';
 import { compactionMutants } from './compaction-mutants.js';
+import { expiryMutants } from './expiry-mutants.js';
 import { kafkaMutants } from './kafka-mutants.js';
 
 const uncompactedMutants: readonly Mutant[] = [
@@ -408,6 +409,7 @@ const uncompactedMutants: readonly Mutant[] = [
     ],
   },
   ...kafkaMutants,
+  ...expiryMutants,
 ];
 
 /** Gives every seed the kind of log that can show a bug, so that no time is spent on the other. */

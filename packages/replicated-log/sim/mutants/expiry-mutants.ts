@@ -1,0 +1,35 @@
+import type { Mutant } from '@commitlog/simulation/mutants';
+
+function planted(name: string, trap: string, file: string, find: string, replace: string): Mutant {
+  return {
+    name: `expiry-${name}`,
+    trap,
+    isRare: true,
+    patches: [{ file: `replicated-log/src/${file}`, find, replace }],
+  };
+}
+
+/** Planted bugs in the expiry of idle producers. */
+export const expiryMutants: readonly Mutant[] = [
+  planted(
+    'followed-by-a-batch',
+    'a batch is proposed behind the entry that forgets its producer',
+    'append/leadership.ts',
+    'this.#expiries.size === 0',
+    'true',
+  ),
+  planted(
+    'keeps-no-sequence',
+    'the late retry of an expired Kafka producer counts as its first batch',
+    'producers/producer-table.ts',
+    'if (stopped.length > 0)',
+    'if (false)',
+  ),
+  planted(
+    'ignores-the-lifetime',
+    'a producer is forgotten while its retries must be recognised',
+    'retention/producer-expiry.ts',
+    'temporary: nowMs - temporaryMs',
+    'temporary: nowMs',
+  ),
+];
