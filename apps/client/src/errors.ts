@@ -45,7 +45,7 @@ export type CommitlogErrorCode =
    * more records. Open another.
    */
   | 'PRODUCER_FAILED'
-  /** The log forgot the producer, because 100,000 others have appended since. */
+  /** The log forgot the producer, because it has too many, or after an hour without a batch. */
   | 'PRODUCER_FORGOTTEN'
   /** Too many appends, or changes of a table, are waiting in this process. */
   | 'OVERLOADED'

@@ -43,7 +43,7 @@ export const batchTypes = {
   configuration: 3,
   /** New logical start of the log. */
   trim: 4,
-  /** Id and epoch of a producer. */
+  /** Id and epoch of a producer, or the expiry of idle producers. */
   producer: 5,
   /** Other state that the users of the log agree on. */
   metadata: 6,

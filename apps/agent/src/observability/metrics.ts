@@ -28,7 +28,7 @@ export interface MetricsComponents {
   readonly clock: Clock;
   readonly log: () => ReplicatedLog | undefined;
   /** The replicas on this node that are Raft groups: `default`, other logs, and carriers. */
-  readonly replicas: () => readonly Pick<ReplicatedLog, 'member' | 'scrubbed'>[];
+  readonly replicas: () => readonly Pick<ReplicatedLog, 'member' | 'scrubbed' | 'producerCount'>[];
   /** The key-value store of the cluster. */
   readonly store: () => Pick<KvStore, 'member'> | undefined;
   readonly gossip: () => Membership | undefined;
@@ -239,6 +239,10 @@ export class Metrics {
       'Damaged batches on this disk that other nodes are asked for.',
       ({ status }) => status.unreadable,
     );
+    this.#gauge('commitlog_producers', 'Number of producers that the logs on this node remember.', () => {
+      const groups = replicas();
+      return groups.length === 0 ? undefined : groups.reduce((total, { producerCount }) => total + producerCount, 0);
+    });
   }
 
   #ofDelays({ replicas, store, gossip, clock }: MetricsComponents): void {

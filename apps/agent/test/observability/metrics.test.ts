@@ -61,7 +61,7 @@ it.each([undefined, 12.5])('has the days of the revocation list only if there is
 
 function replicaOf({ leader = 'n1@a' as string | null, unreadable = 0, bytes = 0 }) {
   const status = { unreadable, configuration: { configuration: { voters: [] } } };
-  const replica = { member: { leader, status }, scrubbed: { bytes, rounds: 0, damagedBatches: 0 } };
+  const replica = { member: { leader, status }, producerCount: 2, scrubbed: { bytes, rounds: 0, damagedBatches: 0 } };
   return replica as unknown as ReturnType<MetricsComponents['replicas']>[number];
 }
 
@@ -72,6 +72,11 @@ it('counts damage and missing leaders in all logs and in the store', async () =>
   });
   expect(values.get('commitlog_raft_unreadable_batches')).toBe(3);
   expect(values.get('commitlog_raft_leaderless_groups')).toBe(2);
+});
+
+it('counts the producers of all logs', async () => {
+  const values = await scraped({ replicas: () => [replicaOf({}), replicaOf({})] });
+  expect(values.get('commitlog_producers')).toBe(4);
 });
 
 it('keeps the checked bytes of a replica that has left this node', async () => {

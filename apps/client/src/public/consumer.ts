@@ -180,7 +180,7 @@ export interface Consumer<T> extends AsyncIterable<ConsumedRecord<T>> {
    * run are written. So its other effects may repeat. Results are written again after `commitlog
    * group reset` and {@link seek}. Up to a second of results may be written again if a process died
    * and, before another one takes over, the output log was deleted, its retention has removed the
-   * last results, or 100,000 other producers have appended to it. The same holds if a consumer
+   * last results, or it has had to forget one of too many producers. The same holds if a consumer
    * closed or gave up a log while its appends failed.
    *
    * **In a partitioned log,** each result goes to the partition of its key. Each run of the handler

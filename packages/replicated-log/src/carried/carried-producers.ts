@@ -8,6 +8,11 @@ const shedShare = 1 / 4;
 /** Members apply an expiry in one turn, so it names at most this number of logs. */
 const logsPerExpiryMax = 256;
 
+interface LogSummary {
+  readonly id: string;
+  readonly summary: ProducerSummary;
+}
+
 /** Counts the producers of the logs that share a Raft group, and finds those to forget. */
 export class CarriedProducers {
   readonly #carried: CarriedLogs;
@@ -77,7 +82,7 @@ export class CarriedProducers {
   }
 
   /** Leaves out frozen logs, which take their producers to another group. */
-  *#summariesOf(ids: Iterable<string>): Generator<{ readonly id: string; readonly summary: ProducerSummary }> {
+  *#summariesOf(ids: Iterable<string>): Generator<LogSummary> {
     for (const id of ids) {
       const log = this.#carried.of(id);
       if (log.stage === 'open') yield { id, summary: log.state.producerSummary };
