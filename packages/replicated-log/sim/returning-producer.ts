@@ -55,7 +55,7 @@ export class ReturningProducer {
     const options = { registersProducer: isKafka, beginsAnywhere: isKafka };
     let appendedMs: number | undefined;
     for (let attempt = 0; this.#hasMore; attempt += 1) {
-      await world.pause(attempt === 0 || world.random.chance(0.3) ? 3 * lifetimeMs : 100);
+      await world.pause(world.random.chance(0.4) ? 3 * lifetimeMs : 100);
       const answer = await ask(leading(this.#with), (log, signal) =>
         log.append(encodeBatch(records, { ...producer, baseSequence }), { ...options, signal }),
       );

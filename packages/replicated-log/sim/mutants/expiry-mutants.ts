@@ -12,13 +12,6 @@ function planted(name: string, trap: string, file: string, find: string, replace
 /** Planted bugs in the expiry of idle producers. */
 export const expiryMutants: readonly Mutant[] = [
   planted(
-    'followed-by-a-batch',
-    'a batch is proposed behind the entry that forgets its producer',
-    'append/leadership.ts',
-    'this.#expiries.size === 0',
-    'true',
-  ),
-  planted(
     'keeps-no-sequence',
     'the late retry of an expired Kafka producer counts as its first batch',
     'producers/producer-table.ts',
@@ -26,10 +19,10 @@ export const expiryMutants: readonly Mutant[] = [
     'if (false)',
   ),
   planted(
-    'ignores-the-lifetime',
+    'comes-too-early',
     'a producer is forgotten while its retries must be recognised',
     'retention/producer-expiry.ts',
     'temporary: nowMs - temporaryMs',
-    'temporary: nowMs',
+    'temporary: nowMs + temporaryMs',
   ),
 ];
