@@ -43,7 +43,7 @@ export class Broker {
       uses: this.#uses,
       unansweredBytes: { sdk: 0, others: 0 },
       followed: { partitions: 0 },
-      attempts: new OpenAttempts(),
+      attempts: new OpenAttempts(components.clock),
       leaders: new LogLeaders(routed),
       reader,
       times: new TimeSearches({ ...routed, reader }),

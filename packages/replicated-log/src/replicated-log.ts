@@ -147,7 +147,17 @@ export class ReplicatedLog extends ServedLog {
       { ...settings.cleaning, segmentBytes: storage.segmentBytes },
       { log, state, carried, group, format, clock, budget, trim, policyOf, measure, freeBytesOn, reportDamage },
     );
-    this.#space = new TrimmedSpace(settings, { log, state, group, files, pace, clock, onProblem, reportDamage });
+    this.#space = new TrimmedSpace(settings, {
+      log,
+      state,
+      group,
+      files,
+      pace,
+      clock,
+      onProblem,
+      reportDamage,
+      producerCount: () => this.producerCount,
+    });
     this.#retention = new Retention(retention, {
       ...{ log, state, group, clock, nowMs, trim },
       firstNeeded: () => carried.firstNeeded,

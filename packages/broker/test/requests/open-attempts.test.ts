@@ -13,7 +13,7 @@ it.each([
   ['another group', 'ann', { ...requestOf(0n), group: 'billing' }],
   ['another epoch', 'ann', { ...requestOf(0n), groupEpoch: 5 }],
 ])('admits %s, and still refuses an earlier attempt', (_what, subject, request) => {
-  const attempts = new OpenAttempts();
+  const attempts = new OpenAttempts({ wallMs: () => 0 });
   attempts.admit('ann', requestOf(2n));
 
   attempts.admit(subject, request);
@@ -22,9 +22,24 @@ it.each([
 });
 
 it('remembers the last 10,000 producers', () => {
-  const attempts = new OpenAttempts();
+  const attempts = new OpenAttempts({ wallMs: () => 0 });
   for (let clientId = 0n; clientId <= 10_000n; clientId += 1n) attempts.admit('ann', requestOf(1n, clientId));
 
   expect(() => attempts.admit('ann', requestOf(0n, 1n))).toThrow('with a later request');
   expect(() => attempts.admit('ann', requestOf(0n, 0n))).not.toThrow();
+});
+
+it('forgets only temporary producers after an hour', () => {
+  let nowMs = 0;
+  const attempts = new OpenAttempts({ wallMs: () => nowMs });
+  const admit = (number: bigint, clientId: bigint, isTemporary: boolean) =>
+    attempts.admit('ann', { ...requestOf(number, clientId), isTemporary });
+  for (const isTemporary of [true, false]) admit(1n, 1n, isTemporary);
+  expect(() => admit(0n, 1n, true)).toThrow('with a later request');
+
+  nowMs = 3_600_000;
+  for (const isTemporary of [true, false]) admit(1n, 2n, isTemporary);
+
+  expect(() => admit(0n, 1n, true)).not.toThrow();
+  expect(() => admit(0n, 1n, false)).toThrow('with a later request');
 });

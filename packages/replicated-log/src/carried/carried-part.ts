@@ -65,7 +65,7 @@ export class RememberedBatches {
 
   /** A part was read. */
   keep({ firstEntry }: CarriedPart, batches: CarriedBatch[]): void {
-    this.#forget(firstEntry);
+    this.forget(firstEntry);
     this.#lists.set(firstEntry, batches);
     this.#added(batches.length);
   }
@@ -79,6 +79,11 @@ export class RememberedBatches {
     else this.keep(part, batches);
   }
 
+  forget(firstEntry: Index): void {
+    this.#count -= this.#lists.get(firstEntry)?.length ?? 0;
+    this.#lists.delete(firstEntry);
+  }
+
   clear(): void {
     this.#lists.clear();
     this.#count = 0;
@@ -90,12 +95,7 @@ export class RememberedBatches {
     // A tenth at once, because each iteration of a map first skips the slots of deleted keys.
     for (const oldest of this.#lists.keys()) {
       if (this.#count <= 0.9 * this.#max) return;
-      this.#forget(oldest);
+      this.forget(oldest);
     }
-  }
-
-  #forget(firstEntry: Index): void {
-    this.#count -= this.#lists.get(firstEntry)?.length ?? 0;
-    this.#lists.delete(firstEntry);
   }
 }

@@ -4,12 +4,16 @@ import { FirstSegment, type FirstSegmentComponents, type FirstSegmentInit } from
 export interface TrimmedSpaceComponents extends FirstSegmentComponents {
   readonly group: Pick<RaftGroup, 'id' | 'snapshot'>;
   readonly onProblem: ProblemSink;
+  /** Returns the number of producers in all logs of the group. */
+  readonly producerCount: () => number;
 }
 
 /** A state up to this size is saved after each trim. */
 const smallStateBytes = 256 * 1024;
 /** Interval between snapshots of a larger state, unless they free more space than they write. */
 const largeStateEveryMs = 300_000;
+/** Fewer producers take no more than a small state. */
+const manyProducers = 2500;
 
 /**
  * Frees the space before the log's logical start, on each member. A snapshot removes whole
@@ -23,6 +27,8 @@ export class TrimmedSpace {
   #droppedMs = Number.NEGATIVE_INFINITY;
   /** The start whose snapshot has failed or is delayed. The next check tries again. */
   #postponed: Index | undefined;
+  /** The highest number of producers that the newest snapshot may contain. */
+  #savedProducersMax = 0;
   #isStopped = false;
 
   constructor(init: FirstSegmentInit, components: TrimmedSpaceComponents) {
@@ -33,14 +39,17 @@ export class TrimmedSpace {
 
   /** The logical start may have moved: delete the segments before it. */
   drop(): void {
-    const { log, state, group, clock, onProblem } = this.#with;
+    const { log, state, group, clock, onProblem, producerCount } = this.#with;
     const { index } = state.start;
-    if (this.#isDropping || this.#isStopped || log.start.index >= index || this.#postponed === index) return;
+    this.#savedProducersMax = Math.max(this.#savedProducersMax, producerCount());
+    if (this.#isDropping || this.#isStopped || this.#postponed === index) return;
+    if (log.start.index >= index && !this.#isSnapshotOutdated) return;
     if (!this.#isSnapshotDue) {
       this.#postponed = index;
       return;
     }
     this.#isDropping = true;
+    this.#savedProducersMax = producerCount();
     group
       .snapshot()
       .then(() => {
@@ -67,6 +76,13 @@ export class TrimmedSpace {
   stop(): void {
     this.#isStopped = true;
     this.#first.stop();
+  }
+
+  /** The newest snapshot stays in memory, so it is replaced when half of its producers are gone. */
+  get #isSnapshotOutdated(): boolean {
+    const { log, state, producerCount } = this.#with;
+    const hasSnapshot = state.start.index > 0 && state.start.index === log.start.index;
+    return hasSnapshot && this.#savedProducersMax > manyProducers + 2 * producerCount();
   }
 
   get #isSnapshotDue(): boolean {

@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { openLog } from '@commitlog/log';
 import { SimulatedClock, SimulatedDisk } from '@commitlog/simulation';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { TrimmedSpace, type TrimmedSpaceComponents } from '../../src/retention/trimmed-space.js';
 import { ScrubPace } from '../../src/storage/scrub.js';
 import { batchOf } from '../logs.js';
@@ -13,10 +13,13 @@ async function opened(encodedBytesMax: number) {
   for (let at = 0; at < 20; at += 1) await log.append(batchOf(['.'.repeat(1000)]));
   const state = { start: log.start, encodedBytesMax };
   const disk = { freeBytes: 2 ** 30 };
+  const producers = { count: 0 };
+  const snapshot = vi.fn(() => log.trimBefore(state.start.index + 1));
   const space = new TrimmedSpace({ dir: '/log' }, {
     ...{ log, state, clock, pace: new ScrubPace() },
     files: { freeBytes: async () => disk.freeBytes },
-    group: { snapshot: () => log.trimBefore(state.start.index + 1) },
+    group: { snapshot },
+    producerCount: () => producers.count,
   } as unknown as TrimmedSpaceComponents);
   const checkAfter = async (ms: number): Promise<void> => {
     clock.advance(ms);
@@ -27,7 +30,7 @@ async function opened(encodedBytesMax: number) {
     state.start = await log.positionAt(index);
     await checkAfter(0);
   };
-  return { log, disk, trim, checkAfter };
+  return { log, disk, producers, snapshot, trim, checkAfter };
 }
 
 test('frees a small part of a segment within a day, if the disk has space for the copy', async () => {
@@ -51,4 +54,17 @@ test('does not save a large state after each trim', async () => {
   expect(log.start.index).toBe(1);
   await checkAfter(30_000);
   expect(log.start.index).toBe(2);
+});
+
+test('replaces its snapshot once when most producers have expired', async () => {
+  const { producers, snapshot, trim, checkAfter } = await opened(100);
+  producers.count = 20_000;
+  await trim(1);
+  const snapshots: number[] = [];
+  for (const count of [15_000, 200, 0]) {
+    producers.count = count;
+    await checkAfter(30_000);
+    snapshots.push(snapshot.mock.calls.length);
+  }
+  expect(snapshots).toEqual([1, 2, 2]);
 });
