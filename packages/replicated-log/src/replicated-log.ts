@@ -107,7 +107,7 @@ export class ReplicatedLog extends ServedLog {
       newProducerId,
       turns,
       canExpireProducers,
-      isCrowded: () => expiry.isCrowded,
+      isCrowded: (isNamed) => expiry.isCrowded(isNamed),
       isHeld: () => this.#cleaner.holdsAppends,
     });
     const appender = new LogAppender(ofAll, own);

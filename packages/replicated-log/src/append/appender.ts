@@ -4,8 +4,8 @@ import { indexOf, plainLengthOf, producerIdOf } from '@commitlog/record';
 import type { BatchFormat } from '../entries/batch-format.js';
 import { encodeExpiry, encodeMetadata, encodeRegistration, encodeTrim } from '../entries/control-batches.js';
 import { closed, frozen, metadataMismatch, notLeader, outcomeError, ReplicatedLogError, removed } from '../errors.js';
-import type { Expiry } from '../producers/expiry.js';
-import type { ProducerOwner, Registration } from '../producers/producer.js';
+import { type Expiry, producersGranted } from '../producers/expiry.js';
+import { isShared, type ProducerOwner, type Registration } from '../producers/producer.js';
 import type { LogState } from '../state/log-state.js';
 import type { ChainLink } from './append-chain.js';
 import type { AppendTurns } from './append-turns.js';
@@ -66,8 +66,8 @@ export interface AppenderComponents {
   readonly newProducerId: () => number;
   /** Whether all members know temporary producers. */
   readonly canExpireProducers: () => boolean;
-  /** Whether the carried logs have reached their limit of producers. */
-  readonly isCrowded: () => boolean;
+  /** Whether the carried logs are at their limit of producers, which is higher for named ones. */
+  readonly isCrowded: (isNamed: boolean) => boolean;
   readonly turns?: AppendTurns | undefined;
   /** Whether records must wait for the cleaner of the group. */
   readonly isHeld?: () => boolean;
@@ -82,8 +82,6 @@ const feeBytes = 64;
 const setsInFlightMax = 4;
 /** A set of this size does not wait for more appends. */
 const setBytesMin = 64 * 1024;
-/** A carried log may have this number of producers, however many the other logs have. */
-const producersGranted = 16;
 
 /**
  * Appends at the leader, to all logs of a Raft group. Appends wait until its term has begun, and
@@ -355,13 +353,19 @@ export class Appender {
     if (wanted.kind === 'data' && leadership.isExpiring(wanted.batch, reign))
       return { kind: 'refuse', error: expiring() };
     const isCarried = log.entryOf !== undefined;
-    const isFull = isCarried && this.#with.isCrowded() && log.state.producerCount >= producersGranted;
+    const isNamed = wanted.kind === 'open' && wanted.owner.isTemporary !== true && isShared(wanted.owner);
+    const isFull = isCarried && this.#with.isCrowded(isNamed) && log.state.producerCount >= producersGranted;
     return isFull && addsProducer(wanted, reign) ? { kind: 'refuse', error: crowded() } : judgement;
   }
 
   #openingOf(owner: ProducerOwner, reign: Reign): Opening {
     const { canExpireProducers, newProducerId } = this.#with;
-    return reign.opening(canExpireProducers() ? owner : { ...owner, isTemporary: undefined }, newProducerId);
+    const opening = reign.opening(owner, newProducerId);
+    // Earlier releases ignore both fields, and all members need the same table.
+    const registration: Registration = canExpireProducers()
+      ? { ...opening.registration, isDated: true }
+      : { ...opening.registration, isTemporary: undefined };
+    return { ...opening, registration };
   }
 
   /**

@@ -1,4 +1,4 @@
-import { type Expiry, hasExpired, kindOf, type ProducerSummary } from '../producers/expiry.js';
+import { type Expiry, hasExpired, kindOf, type ProducerSummary, producersGranted } from '../producers/expiry.js';
 import type { CarriedLogs } from './carried-logs.js';
 
 /** The producers that do not expire, in the order in which a crowded group gives them up. */
@@ -18,7 +18,7 @@ export class CarriedProducers {
   readonly #carried: CarriedLogs;
   /** Only of the logs that have producers. */
   readonly #counts: Map<string, number> = new Map();
-  /** The logs that may have producers that expire. Searches visit no others. */
+  /** The logs that may have producers or sequences that expire. Searches visit no others. */
   readonly #watched: Set<string> = new Set();
   #count = 0;
 
@@ -32,15 +32,13 @@ export class CarriedProducers {
 
   /** Call this when a log has changed, or was removed. */
   onChanged(id: string): void {
-    const count = this.#carried.has(id) ? this.#carried.of(id).state.producerCount : 0;
+    const state = this.#carried.has(id) ? this.#carried.of(id).state : undefined;
+    const count = state?.producerCount ?? 0;
     this.#count += count - (this.#counts.get(id) ?? 0);
-    if (count > 0) {
-      this.#counts.set(id, count);
-      this.#watched.add(id);
-    } else {
-      this.#counts.delete(id);
-      this.#watched.delete(id);
-    }
+    if (count > 0) this.#counts.set(id, count);
+    else this.#counts.delete(id);
+    if (count > 0 || state?.producerSummary.sequencesMs !== undefined) this.#watched.add(id);
+    else this.#watched.delete(id);
   }
 
   /** The entries that apply an expiry to all logs in which it forgets a producer. */
@@ -48,7 +46,8 @@ export class CarriedProducers {
     const due: string[] = [];
     for (const { id, summary } of this.#summariesOf(this.#watched)) {
       if (hasExpired(summary, expiry)) due.push(id);
-      else if ((summary.temporarySeenMs ?? summary.kafkaSeenMs) === undefined) this.#watched.delete(id);
+      else if ((summary.temporarySeenMs ?? summary.kafkaSeenMs ?? summary.sequencesMs) === undefined)
+        this.#watched.delete(id);
     }
     const expiries: Expiry[] = [];
     while (due.length > 0) expiries.push({ ...expiry, logs: due.splice(0, logsPerExpiryMax) });
@@ -59,7 +58,8 @@ export class CarriedProducers {
    * The entry that forgets the oldest of the producers that do not expire, if there are more than
    * `lastingMax`. It spares each kind that has at most a third of that number.
    *
-   * @param idleBeforeMs producers that were seen since then are kept
+   * @param idleBeforeMs producers that were seen since then are kept. Those of HTTP have no times,
+   * so logs without a batch since then give them up first
    */
   shedding(lastingMax: number, idleBeforeMs: number): Expiry | undefined {
     if (this.#count <= lastingMax) return undefined;
@@ -68,12 +68,12 @@ export class CarriedProducers {
     if (sumOf(totals) <= lastingMax) return undefined;
     const at = totals.findIndex((total) => total > lastingMax / lastingKinds.length);
     const kind = lastingKinds[at]!;
-    const logs = all
-      .filter(({ summary }) => summary[kind] >= totals[at]! / all.length)
-      .sort((one, other) => other.summary[kind] - one.summary[kind])
-      .slice(0, logsPerExpiryMax)
-      .map(({ id }) => id);
-    if (kind === 'http') return { seenBeforeMs: {}, httpShare: shedShare, logs };
+    if (kind === 'http') {
+      const isIdle = (id: string): boolean => this.#carried.of(id).state.applied.appendTime < idleBeforeMs;
+      const idle = all.filter(({ id, summary }) => summary.http > producersGranted && isIdle(id));
+      return { seenBeforeMs: {}, httpShare: shedShare, logs: fullestOf(idle.length > 0 ? idle : all, kind) };
+    }
+    const logs = fullestOf(all, kind);
     const producers = logs.flatMap((id) => [...this.#carried.of(id).state.producers]);
     const ofKind = producers.filter((producer) => kindOf(producer) === kind);
     const seenMs = Float64Array.from(ofKind, ({ batches }) => batches.seenMs).sort();
@@ -88,6 +88,16 @@ export class CarriedProducers {
       if (log.stage === 'open') yield { id, summary: log.state.producerSummary };
     }
   }
+}
+
+/** The ids of the logs with the most producers of a kind. None is below the mean. */
+function fullestOf(logs: readonly LogSummary[], kind: (typeof lastingKinds)[number]): readonly string[] {
+  const mean = sumOf(logs.map(({ summary }) => summary[kind])) / logs.length;
+  return logs
+    .filter(({ summary }) => summary[kind] >= mean)
+    .sort((one, other) => other.summary[kind] - one.summary[kind])
+    .slice(0, logsPerExpiryMax)
+    .map(({ id }) => id);
 }
 
 function sumOf(numbers: readonly number[]): number {

@@ -32,8 +32,16 @@ export type ControlRecord =
   /** Ends a compaction by key. */
   | { readonly kind: 'switch'; readonly fields: SwitchFields };
 
-export function encodeRegistration({ id, epoch, subject, name, groupEpoch, isTemporary }: Registration): Buffer {
-  const body = JSON.stringify({ id, epoch, subject, name, groupEpoch, isTemporary });
+export function encodeRegistration({
+  id,
+  epoch,
+  subject,
+  name,
+  groupEpoch,
+  isTemporary,
+  isDated,
+}: Registration): Buffer {
+  const body = JSON.stringify({ id, epoch, subject, name, groupEpoch, isTemporary, isDated });
   return encodeControlBatch(batchTypes.producer, Buffer.from(body));
 }
 

@@ -18,6 +18,8 @@ export type ProducerKind = 'temporary' | 'kafka' | 'unmarked' | 'named';
 export interface Expiry {
   /** Forgets the producers of each kind that were last seen before this time, in ms since 1970. */
   readonly seenBeforeMs: Readonly<Partial<Record<ProducerKind, number>>>;
+  /** Forgets the `LastSequences` from before this time, in ms since 1970. Default: 0. */
+  readonly sequencesBeforeMs?: number;
   /** Forgets this share of the HTTP producers, oldest first. They have no times. Default: 0. */
   readonly httpShare?: number;
   /** The carried logs to which it applies. Default: the group's own log. */
@@ -30,11 +32,16 @@ export interface ProducerSummary {
   readonly temporarySeenMs: number | undefined;
   /** The same for Kafka's producers. */
   readonly kafkaSeenMs: number | undefined;
+  /** The time of the oldest of the `LastSequences`. */
+  readonly sequencesMs: number | undefined;
   /** The numbers of the producers that do not expire. */
   readonly unmarked: number;
   readonly named: number;
   readonly http: number;
 }
+
+/** A carried log may have this number of producers, however many the other logs have. */
+export const producersGranted = 16;
 
 export function kindOf(producer: Producer): ProducerKind {
   if (producer.isTemporary === true) return 'temporary';
@@ -46,14 +53,22 @@ export function isExpired(producer: Producer, { seenBeforeMs }: Expiry): boolean
   return producer.batches.seenMs < (seenBeforeMs[kindOf(producer)] ?? 0);
 }
 
-/** Whether an expiry would forget a temporary or a Kafka producer of a log. */
-export function hasExpired(summary: ProducerSummary, { seenBeforeMs: { temporary = 0, kafka = 0 } }: Expiry): boolean {
-  const { temporarySeenMs = Number.POSITIVE_INFINITY, kafkaSeenMs = Number.POSITIVE_INFINITY } = summary;
-  return temporarySeenMs < temporary || kafkaSeenMs < kafka;
+/** Whether an expiry would forget a temporary producer, a Kafka producer or a last sequence. */
+export function hasExpired(summary: ProducerSummary, { seenBeforeMs, sequencesBeforeMs }: Expiry): boolean {
+  const isBefore = (timeMs: number | undefined, limitMs = 0): boolean => timeMs !== undefined && timeMs < limitMs;
+  return (
+    isBefore(summary.temporarySeenMs, seenBeforeMs.temporary) ||
+    isBefore(summary.kafkaSeenMs, seenBeforeMs.kafka) ||
+    isBefore(summary.sequencesMs, sequencesBeforeMs)
+  );
 }
 
 /** @param http the number of HTTP producers */
-export function summaryOf(producers: Iterable<Producer>, http: number): ProducerSummary {
+export function summaryOf(
+  producers: Iterable<Producer>,
+  http: number,
+  sequencesMs: number | undefined,
+): ProducerSummary {
   const oldestMs: Partial<Record<ProducerKind, number>> = {};
   const counts = { unmarked: 0, named: 0 };
   for (const producer of producers) {
@@ -62,5 +77,5 @@ export function summaryOf(producers: Iterable<Producer>, http: number): Producer
     else oldestMs[kind] = Math.min(oldestMs[kind] ?? Number.POSITIVE_INFINITY, producer.batches.seenMs);
   }
   const { unmarked, named } = counts;
-  return { temporarySeenMs: oldestMs.temporary, kafkaSeenMs: oldestMs.kafka, unmarked, named, http };
+  return { temporarySeenMs: oldestMs.temporary, kafkaSeenMs: oldestMs.kafka, sequencesMs, unmarked, named, http };
 }

@@ -7,11 +7,13 @@ export interface LastSequence {
   readonly nextSequence: number;
 }
 
-/** The id as an f64, the epoch as a u16 and the sequence as a u32, all little-endian. */
-const itemBytes = 14;
+/** The id (f64), epoch (u16), sequence (u32) and time (u48), all little-endian. */
+const itemBytes = 20;
 const epochAt = 8;
 const sequenceAt = 10;
-const itemsMax = 10_000;
+const timeAt = 14;
+const timeBytes = 6;
+const itemsMax = 100_000;
 
 /**
  * What remains of the Kafka producers that have expired last. Such a producer is never opened, so
@@ -37,6 +39,12 @@ export class LastSequences {
     return this.#packed.length;
   }
 
+  /** The time of the oldest item, in ms since 1970. */
+  get oldestMs(): number | undefined {
+    if (this.#packed === '') return undefined;
+    return Buffer.from(this.#packed.slice(0, itemBytes), 'latin1').readUIntLE(timeAt, timeBytes);
+  }
+
   encode(): Buffer {
     return Buffer.from(this.#packed, 'latin1');
   }
@@ -48,9 +56,19 @@ export class LastSequences {
     return { id, epoch: item.readUInt16LE(epochAt), nextSequence: item.readUInt32LE(sequenceAt) };
   }
 
-  with(added: readonly LastSequence[]): LastSequences {
-    const all = Buffer.concat([this.encode(), ...added.map(encodeItem)]);
+  /** @param timeMs these producers were idle since then or longer, in ms since 1970 */
+  with(added: readonly LastSequence[], timeMs: number): LastSequences {
+    const all = Buffer.concat([this.encode(), ...added.map((each) => encodeItem(each, timeMs))]);
     return LastSequences.decode(all.subarray(-itemsMax * itemBytes));
+  }
+
+  /** Drops the oldest items, up to the first of this time or a later one. */
+  since(timeMs: number): LastSequences {
+    if ((this.oldestMs ?? timeMs) >= timeMs) return this;
+    const all = this.encode();
+    let at = 0;
+    while (at < all.length && all.readUIntLE(at + timeAt, timeBytes) < timeMs) at += itemBytes;
+    return LastSequences.decode(all.subarray(at));
   }
 
   without(id: number): LastSequences {
@@ -60,17 +78,18 @@ export class LastSequences {
 
   #positionOf(id: number): number {
     if (this.#packed === '') return -1;
-    const wanted = encodeItem({ id, epoch: 0, nextSequence: 0 }).toString('latin1', 0, epochAt);
+    const wanted = encodeItem({ id, epoch: 0, nextSequence: 0 }, 0).toString('latin1', 0, epochAt);
     let at = this.#packed.indexOf(wanted);
     while (at > 0 && at % itemBytes !== 0) at = this.#packed.indexOf(wanted, at + 1);
     return at;
   }
 }
 
-function encodeItem({ id, epoch, nextSequence }: LastSequence): Buffer {
+function encodeItem({ id, epoch, nextSequence }: LastSequence, timeMs: number): Buffer {
   const item = Buffer.allocUnsafe(itemBytes);
   item.writeDoubleLE(id);
   item.writeUInt16LE(epoch, epochAt);
   item.writeUInt32LE(nextSequence, sequenceAt);
+  item.writeUIntLE(Math.ceil(timeMs), timeAt, timeBytes);
   return item;
 }

@@ -11,14 +11,14 @@ import { ProducerWindow } from './producer-window.js';
  * (`ProducerWindow`), and then the `LastSequences`.
  */
 
-/** `groupEpoch` is only for producers of consumer groups, which are never temporary. */
+/** `groupEpoch` is only for producers of consumer groups, and `isTemporary` only for others. */
 type Described = readonly [
   id: number,
   epoch: number,
   subject: string,
   name: string,
   groupEpoch?: number | null,
-  isTemporary?: true,
+  isTemporary?: boolean,
 ];
 
 export function encodeProducers(table: ProducerTable): Buffer {
@@ -38,7 +38,7 @@ export function encodeProducers(table: ProducerTable): Buffer {
 }
 
 function describe({ id, epoch, subject, name, groupEpoch, isTemporary }: Producer): Described {
-  if (isTemporary === true) return [id, epoch, subject, name, null, true];
+  if (isTemporary !== undefined) return [id, epoch, subject, name, null, isTemporary];
   return groupEpoch === undefined ? [id, epoch, subject, name] : [id, epoch, subject, name, groupEpoch];
 }
 

@@ -102,9 +102,7 @@ export class ProducerTable {
     this.lastSequences = this.lastSequences.without(id);
     // If the name now belongs to another id, this fences the previous producer.
     if (holder !== undefined) this.#drop(holder.id);
-    // Earlier releases note no time for a registration, and all members need the same table.
-    const isDated = registration.isTemporary !== undefined;
-    this.#add(producerOf({ ...registration, id }, isDated ? batches.openedAt(appendTime) : batches));
+    this.#add(producerOf({ ...registration, id }, registration.isDated ? batches.openedAt(appendTime) : batches));
   }
 
   /** Applies a data batch. It changes nothing for a producer that is no longer in this table. */
@@ -125,7 +123,8 @@ export class ProducerTable {
       this.#drop(id);
       if (kindOf(producer) === 'kafka') stopped.push({ id, epoch, nextSequence: batches.nextSequence });
     }
-    if (stopped.length > 0) this.lastSequences = this.lastSequences.with(stopped);
+    if (stopped.length > 0) this.lastSequences = this.lastSequences.with(stopped, expiry.seenBeforeMs.kafka!);
+    this.lastSequences = this.lastSequences.since(expiry.sequencesBeforeMs ?? 0);
     if (this.size <= unindexedMax) this.#names = undefined;
     if (this.size === 0) this.#producers = undefined;
   }

@@ -12,7 +12,7 @@ export interface ProducerOwner {
   readonly name: string;
   /** The epoch of the consumer group that owns it: it cannot be opened with a lower one. */
   readonly groupEpoch?: number | undefined;
-  /** Whether the log forgets it when it is idle. Absent until all members know this field. */
+  /** Whether the log forgets it when it is idle. Absent if its client does not say. */
   readonly isTemporary?: boolean | undefined;
 }
 
@@ -20,6 +20,8 @@ export interface ProducerOwner {
 export interface Registration extends ProducerOwner {
   readonly id: number;
   readonly epoch: number;
+  /** Whether it counts as a use of the producer. Absent while a member would not note its time. */
+  readonly isDated?: true | undefined;
 }
 
 export interface Producer extends Registration {
@@ -93,7 +95,11 @@ export function verdictOf(
   return { kind: ahead < sequences / 2 ? 'gap' : 'stale', expected };
 }
 
-/** Whether several programs may open a producer. If a program names none, the SDK draws a name. */
-export function isShared({ name, groupEpoch }: ProducerOwner): boolean {
-  return groupEpoch !== undefined || (name !== '' && !/^[0-9a-f]{32}$/.test(name));
+/**
+ * Whether several programs may open a producer. If a program names none, the SDK draws a name.
+ * Earlier SDKs do not say so, which leaves only the form of that name.
+ */
+export function isShared({ name, groupEpoch, isTemporary }: ProducerOwner): boolean {
+  const isDrawn = isTemporary !== false && /^[0-9a-f]{32}$/.test(name);
+  return groupEpoch !== undefined || (name !== '' && !isDrawn);
 }

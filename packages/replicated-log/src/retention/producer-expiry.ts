@@ -32,6 +32,10 @@ const hourMs = 3_600_000;
 const searchesPerLifetime = 4;
 /** Producers that do not expire may take this share of `carriedMax`. The rest frees itself. */
 const lastingShare = 3 / 4;
+/** Named producers may exceed `carriedMax` by this share, so that others cannot lock them out. */
+const namedReserve = 1 / 10;
+/** The last sequence of a Kafka producer is kept for this long after `kafkaMs`. */
+const lastSequenceMs = 6 * 24 * hourMs;
 
 /**
  * Forgets idle producers. The leader decides, by its settings and its clock, and tells the others
@@ -57,9 +61,10 @@ export class ProducerExpiry {
   }
 
   /** Whether the carried logs have reached their limit of producers, and time will make room. */
-  get isCrowded(): boolean {
+  isCrowded(isNamed: boolean): boolean {
     const { carried, state, clock, isEnabled } = this.#with;
-    if (carried.count < this.#settings.carriedMax || !isEnabled()) return false;
+    const countMax = this.#settings.carriedMax * (isNamed ? 1 + namedReserve : 1);
+    if (carried.count < countMax || !isEnabled()) return false;
     // Append times never decrease. If a wrong clock has set them ahead, no producer becomes idle.
     return state.applied.appendTime <= clock.wallMs() + this.#settings.temporaryMs;
   }
@@ -72,6 +77,7 @@ export class ProducerExpiry {
     if (nowMs === undefined) return;
     this.#isRunning = true;
     this.#expire(nowMs)
+      .then(() => this.#shed(nowMs))
       // The leader has changed, or is busy. The next check tries again.
       .catch(() => {})
       .finally(() => {
@@ -95,13 +101,29 @@ export class ProducerExpiry {
   async #expire(nowMs: number): Promise<void> {
     const { state, carried, commit } = this.#with;
     const { temporaryMs, kafkaMs, carriedMax } = this.#settings;
-    if (Math.abs(nowMs - this.#searchedMs) >= temporaryMs / searchesPerLifetime) {
-      const expiry = { seenBeforeMs: { temporary: nowMs - temporaryMs, kafka: nowMs - kafkaMs } };
-      if (hasExpired(state.producerSummary, expiry)) await commit(expiry);
-      for (const each of carried.expiries(expiry)) await commit(each);
-      this.#searchedMs = nowMs;
+    const isDue = Math.abs(nowMs - this.#searchedMs) >= temporaryMs / searchesPerLifetime;
+    if (!isDue && carried.count < carriedMax) return;
+    // Kafka's producers can make room early, because their last sequences still refuse a retry.
+    const isShortOfRoom = carried.count > carriedMax * lastingShare;
+    const kafkaIdleMs = isShortOfRoom ? Math.min(temporaryMs, kafkaMs) : kafkaMs;
+    const expiry: Expiry = {
+      seenBeforeMs: { temporary: nowMs - temporaryMs, kafka: nowMs - kafkaIdleMs },
+      sequencesBeforeMs: nowMs - kafkaMs - lastSequenceMs,
+    };
+    if (hasExpired(state.producerSummary, expiry)) await commit(expiry);
+    for (const each of carried.expiries(expiry)) await commit(each);
+    this.#searchedMs = nowMs;
+  }
+
+  /** Makes room among the producers that do not expire, for as long as their number falls. */
+  async #shed(nowMs: number): Promise<void> {
+    const { carried, commit } = this.#with;
+    const { temporaryMs, carriedMax } = this.#settings;
+    let countBefore = Number.POSITIVE_INFINITY;
+    while (carried.count < countBefore) {
+      countBefore = carried.count;
+      const shedding = carried.shedding(carriedMax * lastingShare, nowMs - temporaryMs);
+      if (shedding !== undefined) await commit(shedding);
     }
-    const shedding = carried.shedding(carriedMax * lastingShare, nowMs - temporaryMs);
-    if (shedding !== undefined) await commit(shedding);
   }
 }

@@ -79,7 +79,8 @@ export interface OpenProducerOptions {
   readonly groupEpoch?: number | undefined;
   /**
    * The log may forget the producer when it is idle: see `ProducerExpirySettings`. Its batches then
-   * fail with `unknown-producer`. Ignored with `groupEpoch`. Default: false.
+   * fail with `unknown-producer`. Ignored with `groupEpoch`. Default: false. An explicit `false`
+   * also says that a program has chosen the name, even if it looks like one that the SDK draws.
    */
   readonly isTemporary?: boolean | undefined;
   readonly signal?: AbortSignal;
@@ -373,7 +374,7 @@ export class ServedLog {
     const { subject = '', name = '', groupEpoch, signal } = options;
     if (groupEpoch !== undefined) requireInteger('groupEpoch', groupEpoch);
     for (const [field, value] of Object.entries({ subject, name })) requireShort(field, value);
-    const isTemporary = options.isTemporary === true && groupEpoch === undefined;
+    const isTemporary = groupEpoch === undefined ? options.isTemporary : undefined;
     const owner: ProducerOwner = { subject, name, groupEpoch, isTemporary };
     const { registration, lastOffset } = await this.#with.appender.open(owner, signal);
     const { id: producerId, epoch: producerEpoch } = registration;

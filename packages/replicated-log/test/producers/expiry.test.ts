@@ -1,5 +1,8 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { encodeRequest, type OpenedProducer, type ReplicatedLog, type ServedLog } from '../../src/index.js';
+import { kindOf } from '../../src/producers/expiry.js';
+import { decodeProducers, encodeProducers } from '../../src/producers/producer-codec.js';
+import { ProducerTable } from '../../src/producers/producer-table.js';
 import { batchOf, Logs, valuesIn } from '../logs.js';
 
 const hourMs = 3_600_000;
@@ -7,8 +10,8 @@ const graceMs = 100;
 const kafka = { producerId: 2 ** 51 + 7, producerEpoch: 0 };
 const asKafka = { registersProducer: true, beginsAnywhere: true };
 
-async function started(carriedMax = 1000) {
-  const settings = { carriesLogs: true, retention: { checkMs: 50 }, producerExpiry: { graceMs, carriedMax } };
+async function started(carriedMax = 1000, checkMs = 50) {
+  const settings = { carriesLogs: true, retention: { checkMs }, producerExpiry: { graceMs, carriedMax } };
   const logs = await new Logs('expiry', settings).startAll();
   onTestFinished(() => logs.stop());
   logs.canExpireProducers = true;
@@ -76,6 +79,17 @@ describe.each([
     expect(await logs.settled(valuesIn(servedBy(group)))).toEqual(['0 k0', '1 k1', '2 k2']);
   });
 
+  test('keeps the last sequence of a Kafka producer for a week', async () => {
+    const { logs, group, jump } = await started();
+    const send = () => logs.settled(servedBy(group).append(batchOf(['a'], kafka), asKafka));
+    await send();
+    await jump(25);
+    await jump(6 * 24 - 2);
+    await expect(send()).rejects.toMatchObject({ code: 'sequence-stale' });
+    await jump(3);
+    expect(await send()).toMatchObject({ baseOffset: 1 });
+  });
+
   test('stores no batch behind the entry that forgets its producer', async () => {
     const { logs, group, jump } = await started();
     const log = servedBy(group);
@@ -129,6 +143,16 @@ test('continues from a saved state after a restart of all members', async () => 
   await expect(logs.settled(retry)).rejects.toMatchObject({ code: 'sequence-stale' });
 });
 
+test.each([
+  [true, 'temporary'],
+  [false, 'named'],
+  [undefined, 'unmarked'],
+])('saves a producer with a hex name and isTemporary %s as %s', (isTemporary, kind) => {
+  const table = new ProducerTable();
+  table.opened(table.opening({ subject: '', name: 'a'.repeat(32), isTemporary }), 1);
+  expect(Array.from(decodeProducers(encodeProducers(table)), kindOf)).toEqual([kind]);
+});
+
 describe('a group at its limit of producers', () => {
   test('refuses only new producers of crowded logs, until others have expired', async () => {
     const { logs, group, jump } = await started(20);
@@ -143,6 +167,43 @@ describe('a group at its limit of producers', () => {
     expect(await open('new')).toMatchObject({ producerEpoch: 0 });
   });
 
+  test('has a reserve for named producers, and lets Kafka producers expire early', async () => {
+    const { logs, group, jump } = await started(20);
+    const log = group.carried('tea');
+    const send = (at: number) =>
+      logs.settled(log.append(batchOf(['a'], { ...kafka, producerId: kafka.producerId + at }), asKafka));
+    for (let at = 0; at < 20; at += 1) await send(at);
+    await logs.settled(log.openProducer({ name: 'till' }));
+    await logs.settled(log.openProducer({ name: 'out', groupEpoch: 1 }));
+    await expect(logs.settled(log.openProducer({ name: 'third' }))).rejects.toThrow('too many producers');
+    await jump(0.95);
+    expect(await send(0)).toMatchObject({ isDuplicate: true });
+    await jump(0.1);
+    await logs.settled(log.openProducer({ isTemporary: true }));
+    await expect(send(0)).rejects.toMatchObject({ code: 'sequence-stale' });
+  });
+
+  test('makes all the room in one check after an upgrade', async () => {
+    const checkMs = 2000;
+    const { logs, group, jump } = await started(20, checkMs);
+    logs.canExpireProducers = false;
+    for (let at = 0; at < 50; at += 1) await logs.settled(request(group.carried('tea'), `${at}`));
+    logs.canExpireProducers = true;
+    // The first check only reads the clock.
+    await jump(2, 2.5 * checkMs);
+    expect(group.producerCount).toBeLessThanOrEqual(15);
+  });
+
+  test('forgets the HTTP producers of an idle log before those of a busy one', async () => {
+    const { logs, group, jump } = await started(56);
+    for (let at = 0; at < 20; at += 1) await logs.settled(request(group.carried('idle'), `${at}`));
+    await jump(2);
+    for (let at = 0; at < 24; at += 1) await logs.settled(request(group.carried('busy'), `${at}`));
+    await jump(0);
+    expect(await logs.settled(request(group.carried('busy'), '0'))).toMatchObject({ outcome: 'duplicate' });
+    expect(group.producerCount).toBe(15 + 24);
+  });
+
   test.each([
     ['unmarked', (log: ServedLog) => log.openProducer(), 1],
     ['HTTP', request, 1],
@@ -150,11 +211,13 @@ describe('a group at its limit of producers', () => {
   ])('makes room among %s producers, and forgets named ones last', async (_kind, add, producerEpoch) => {
     const { logs, group, jump, counts } = await started(20);
     const log = group.carried('tea');
-    await logs.settled(log.openProducer({ name: 'oldest' }));
+    // The name looks like one that the SDK draws.
+    const oldest = { name: 'a'.repeat(32), isTemporary: false };
+    await logs.settled(log.openProducer(oldest));
     for (let at = 1; at < 20; at += 1) await logs.settled<unknown>(add(log, `${at}`));
     await jump(2);
     expect(new Set(counts()).size).toBe(1);
     expect(group.producerCount).toSatisfy((count: number) => count > 10 && count <= 15);
-    expect(await logs.settled(log.openProducer({ name: 'oldest' }))).toMatchObject({ producerEpoch });
+    expect(await logs.settled(log.openProducer(oldest))).toMatchObject({ producerEpoch });
   });
 });
