@@ -1,6 +1,6 @@
 import { searchNames } from '@commitlog/catalog/internal';
 import { AgentError, DataDirectory, type HostNames } from '@commitlog/cluster';
-import { addressText, joinIfNew, KeyringFile, Quarantine } from '@commitlog/cluster/internal';
+import { addressText, collectInTurns, joinIfNew, KeyringFile, Quarantine } from '@commitlog/cluster/internal';
 import { cursorsIn } from '@commitlog/groups/internal';
 import type { Address, Clock, Datagrams, Files, Logger, Random } from '@commitlog/runtime';
 import { ClusterNode } from './assembly/cluster-node.js';
@@ -275,7 +275,7 @@ export class Agent {
         alarms: () => this.#node?.alarms,
         underReplicatedLogs: () => this.#node?.logs.underReplicated,
         traceViewers: () => this.#trace.viewers,
-        logs: () => activity.observe(this.#node?.logSamples() ?? []),
+        logs: async () => activity.observe(await collectInTurns(this.#node?.logSamples() ?? [], clock)),
         lastRuns: () => this.#node?.lastRuns() ?? [],
         background: () => this.#node?.logs.replicas,
         pendingLetters: async () => (await this.#node?.pendingLetters()) ?? [],

@@ -2,15 +2,17 @@ import { defaultLog, type Handlers, type Principal, type Security } from '@commi
 import type { coordinatorV1 } from '@commitlog/api/peer';
 import type { Broker } from '@commitlog/broker';
 import type { NodeLogs } from '@commitlog/catalog';
-import { partitionedNameOf } from '@commitlog/catalog/internal';
-import type { NodeParts } from '@commitlog/cluster/internal';
+import { ownCopy, partitionedNameOf } from '@commitlog/catalog/internal';
+import { collectInTurns, type NodeParts } from '@commitlog/cluster/internal';
 import type { Clock, Logger, Random } from '@commitlog/runtime';
 import { type GroupLag, type GroupLagComponents, groupLags } from './administration/group-lag.js';
+import type { LocalLog } from './administration/waiting-logs.js';
 import { GroupCoordinator } from './coordinator.js';
 import { DeadLetters, type PendingLetters } from './dead-letters/dead-letters.js';
 import { coordinatorService } from './kafka/coordinator-service.js';
 import { GroupAccess } from './logs/group-access.js';
 import { RoutedPositions } from './logs/log-positions.js';
+import { groupKeys } from './state/group-records.js';
 
 export interface NodeGroupsInit {
   /** This node. */
@@ -56,22 +58,36 @@ export class NodeGroups {
   }
 
   async lags(): Promise<readonly GroupLag[]> {
-    const { logs, system, security, clock } = this.#with;
+    const { system, security, clock } = this.#with;
     if (system.opened === undefined) return [];
-    const stored = Array.from(logs.replicas.open(), ([described]) => {
-      const { id, name, createdMs, deadLettersOf } = described;
-      const partitioned = partitionedNameOf(described);
-      return { id, name, partitioned, createdMs, deadLettersOf, isForDeadLetters: deadLettersOf !== undefined };
-    });
+    const { entries } = await system.store.range({ prefix: groupKeys.prefix, limit: 1, ...ownCopy });
+    if (entries.length === 0) return [];
+    const led = await collectInTurns(this.#ledLogs(), clock);
     return await groupLags({
       ...{ store: system.store, clock, access: new GroupAccess(security) },
-      logs: [{ id: defaultLog, name: defaultLog, createdMs: 0, isForDeadLetters: false }, ...stored],
+      logs: led,
       ledLog: (id) => this.#ledLog(id),
     });
   }
 
   async pendingLetters(): Promise<readonly PendingLetters[]> {
-    return this.#with.system.opened === undefined ? [] : await this.deadLetters.pending((id) => this.#ledLog(id));
+    const { logs, system } = this.#with;
+    if (system.opened === undefined) return [];
+    return await this.deadLetters.pending((id) => {
+      const [led, described] = [this.#ledLog(id), logs.replicas.describedOf(id)];
+      return led && { name: led.name, isUnlinked: described !== undefined && described.deadLetterLogs === undefined };
+    });
+  }
+
+  *#ledLogs(): Generator<LocalLog, void, undefined> {
+    const { log, logs } = this.#with;
+    if (log.member.isLeader) yield { id: defaultLog, name: defaultLog, createdMs: 0, isForDeadLetters: false };
+    for (const [described] of logs.replicas.open()) {
+      const { id, name, createdMs, deadLettersOf } = described;
+      if (this.#ledLog(id) === undefined) continue;
+      const partitioned = partitionedNameOf(described);
+      yield { id, name, partitioned, createdMs, deadLettersOf, isForDeadLetters: deadLettersOf !== undefined };
+    }
   }
 
   #ledLog(id: string): ReturnType<GroupLagComponents['ledLog']> {

@@ -292,7 +292,11 @@ export class ReplicatedLog extends ServedLog {
 
   /** The number of logs that share this log's Raft group, and the size of their entries. */
   get carriedContent(): { readonly logs: number; readonly bytes: number } {
-    return { logs: this.carriedLogs().length, bytes: this.#storage.carried.neededBytes };
+    const { carried } = this.#storage;
+    // A busy leader asks every second, so this makes no list.
+    let logs = 0;
+    for (const [, { isNew, stage }] of carried) if (!isNew || stage !== 'open') logs += 1;
+    return { logs, bytes: carried.neededBytes };
   }
 
   /** The ids of the frozen logs in this log's Raft group, also of those that are released. */
@@ -303,6 +307,11 @@ export class ReplicatedLog extends ServedLog {
   /** What the logs that share this log's Raft group cost this member. */
   get carrierUsage(): CarrierUsage {
     return this.#cleaner.usage;
+  }
+
+  /** No log in this Raft group has a later append time, in ms since 1970. */
+  get lastEntryTimeMs(): number {
+    return this.#storage.state.applied.appendTime;
   }
 
   /** The index of the last entry that has removed records of a log in this log's Raft group. */

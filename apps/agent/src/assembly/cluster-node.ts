@@ -229,11 +229,13 @@ export class ClusterNode implements ClientServices {
   *logSamples(): Generator<LogSample, void, undefined> {
     const { log: main, logs } = this;
     const ofMain = { id: defaultLog, name: defaultLog, createdMs: 0 };
-    for (const [{ id, name, createdMs }, log] of [[ofMain, main] as const, ...logs.replicas.open()]) {
-      const { isLeader, appliedIndex } = log.member;
-      // After a start, the node learns from the leader what is committed. Until then, the end is 0.
-      if (appliedIndex === 0) continue;
-      yield { id, name, createdMs, isLeader, endOffset: log.endOffset, bytes: log.describe().bytes };
+    for (const replicas of [[[ofMain, main] as const], logs.replicas.open()]) {
+      for (const [{ id, name, createdMs }, log] of replicas) {
+        const { isLeader, appliedIndex } = log.member;
+        // After a start, the end is 0 until the node learns from the leader what is committed.
+        if (appliedIndex === 0) continue;
+        yield { id, name, createdMs, isLeader, endOffset: log.endOffset, bytes: log.describe().bytes };
+      }
     }
   }
 

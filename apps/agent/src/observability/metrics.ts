@@ -46,7 +46,7 @@ export interface MetricsComponents {
   readonly underReplicatedLogs: () => number | undefined;
   readonly traceViewers: () => number;
   /** The busiest logs of this node, and the others together. */
-  readonly logs: () => readonly LogValues[];
+  readonly logs: () => readonly LogValues[] | Promise<readonly LogValues[]>;
   /** The last runs of compaction on the logs that this node leads. */
   readonly lastRuns: () => Iterable<LogRun>;
   readonly background?: () => BackgroundWork | undefined;
@@ -193,7 +193,7 @@ export class Metrics {
   }
 
   #ofLogs(read: MetricsComponents['logs']): void {
-    const logs = sharedInScrape(async () => read());
+    const logs = sharedInScrape(async () => await read());
     this.#counters(
       'commitlog_log_appended_records_total',
       'Records that this node has appended since its start, as the leader of their logs.',

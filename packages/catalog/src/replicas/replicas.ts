@@ -162,19 +162,28 @@ export class Replicas {
     return led?.name === name ? led.log : undefined;
   }
 
+  /** A log with a replica on this node, or a small log, as this node has last seen it. */
+  describedOf(id: string): CatalogLog | undefined {
+    return this.#serving(id)?.described ?? this.#carried.get(id);
+  }
+
   /** The log with this id if this node leads it, unless it was deleted. */
   ledLog(id: string): { readonly name: string; readonly log: ServedLog } | undefined {
-    const described = this.#serving(id)?.described ?? this.#carried.get(id);
+    const described = this.describedOf(id);
     if (described?.state !== 'active' || isForksOnly(described)) return undefined;
     const log = this.openReplicaOf(described);
     return log?.member.isLeader === true ? { name: described.name, log } : undefined;
   }
 
-  /** The replicas that are open on this node, except those of deleted logs. */
-  *open(): Generator<readonly [CatalogLog, ServedLog], void, undefined> {
+  /**
+   * The replicas that are open on this node, except those of deleted logs.
+   *
+   * @param sinceMs leaves out the carriers whose last entry is before this time. Default: none
+   */
+  *open(sinceMs = 0): Generator<readonly [CatalogLog, ServedLog], void, undefined> {
     for (const [described, log] of this.groups()) {
       if (!described.isCarrier) yield [described, log];
-      else {
+      else if (log.lastEntryTimeMs >= sinceMs) {
         const active = this.#carried.activeOf(described.id);
         for (const each of active) if (this.#serving(each.id) === undefined) yield [each, log.carried(each.id)];
       }

@@ -312,3 +312,14 @@ it('keeps a log in its carrier until that has three voters to found a group', as
   expect(moved.log.carrier).toBeUndefined();
   await nodes.stop();
 });
+
+it('does not list the logs of a carrier that has no entry since a time', async () => {
+  nodes = await LogNodes.open('since', 'abc', smallBytesMax);
+  const log = await createSmall('tea');
+  await nodes.append(log, 'green');
+  await nodes.system.pass(500);
+  const { replicas } = nodes.running.get('a')!;
+  const timeMs = replicas.openReplicaOf(log)!.describe().lastAppendTimeMs!;
+  const namesSince = (sinceMs: number) => Array.from(replicas.open(sinceMs), ([{ name }]) => name);
+  expect([namesSince(timeMs), namesSince(timeMs + 1)]).toEqual([['tea'], []]);
+});

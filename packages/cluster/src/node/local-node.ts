@@ -11,6 +11,7 @@ import { ProtocolUpgrade } from '../members/protocol-upgrade.js';
 import { Reconciler } from '../members/reconciler.js';
 import { Removals } from '../members/removals.js';
 import { isMissing } from '../members/roster.js';
+import { clockToleranceMs } from '../members/voter-clocks.js';
 import { ClusterView } from './cluster-view.js';
 import { Departure, type DepartureComponents } from './departure.js';
 import { membershipService } from './membership-service.js';
@@ -20,7 +21,7 @@ import { processorAlarms } from './processor-alarms.js';
 /** What the members of a cluster need to know of the logs besides `default`. */
 type NamedLogs = DepartureComponents['logs'] & {
   readonly nodeRecords: { readonly zones: ReadonlyMap<string, string> };
-  readonly replicas: { open(): Iterable<NamedLog> };
+  readonly replicas: { open(sinceMs?: number): Iterable<NamedLog> };
   hasReplicas(node: string): Promise<boolean>;
   start(): void;
   close(): Promise<void>;
@@ -95,7 +96,10 @@ export class LocalNode<Logs extends NamedLogs> {
       remove: (node, signal) => this.#remove(node, signal),
       logger,
     });
-    this.alarms.watch(() => clockAlarms(parts.clocks, [[{ name: defaultLog }, log], ...logs.replicas.open()]));
+    this.alarms.watch(() => {
+      const maybeAhead = logs.replicas.open(parts.clocks.corrected.wallMs() + clockToleranceMs);
+      return clockAlarms(parts.clocks, [[{ name: defaultLog }, log], ...maybeAhead]);
+    });
     this.alarms.watch(() => [...quarantine.alarms(), ...parts.check.alarms(), ...processorAlarms(parts.host.lateness)]);
   }
 

@@ -15,7 +15,7 @@ export interface GroupLag {
 }
 
 export interface GroupLagComponents extends WaitingLogsComponents {
-  /** The logs that this node stores. */
+  /** The logs that this node leads. */
   readonly logs: readonly LocalLog[];
   /** The log with this id if this node leads it, unless it was deleted. */
   readonly ledLog: (id: string) => { readonly name: string; readonly log: ServedLog } | undefined;
@@ -39,7 +39,7 @@ export async function groupLags(components: GroupLagComponents): Promise<readonl
     found.push({ group, log: led.name, lag, skipped });
   };
   // Before the scan, which passes over the cursors in other logs.
-  const led = new Map(logs.filter(({ id }) => isLed(id)).map((log) => [log.id, log]));
+  const led = new Map(logs.map((log) => [log.id, log]));
   const groups = new Map<string, ScannedGroup>();
   const scan = new CursorScan();
   for await (const { entries } of pagesOf({ prefix: groupKeys.prefix, ...ownCopy }, components)) {

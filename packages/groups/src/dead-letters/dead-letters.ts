@@ -3,7 +3,7 @@ import { ApiError, type groupsV1, type Principal, requireOffset } from '@commitl
 import type { Broker, Caller, Session } from '@commitlog/broker';
 import { toApiError, withCatalog } from '@commitlog/broker/internal';
 import type { Catalog } from '@commitlog/catalog';
-import { ownCopy } from '@commitlog/catalog/internal';
+import { keys, ownCopy } from '@commitlog/catalog/internal';
 import type { SystemStore } from '@commitlog/cluster';
 import { pagesOf } from '@commitlog/cluster/internal';
 import {
@@ -197,9 +197,12 @@ export class DeadLetters {
   /**
    * The counts for the metrics of a node, the largest first. It need not be the coordinator.
    *
-   * @param ledLog the log with this id, if this node leads it
+   * @param ledLog the log with this id, if this node leads it. `isUnlinked`: its record in the
+   * catalog names no dead-letter log
    */
-  async pending(ledLog: (id: string) => { readonly name: string } | undefined): Promise<readonly PendingLetters[]> {
+  async pending(
+    ledLog: (id: string) => { readonly name: string; readonly isUnlinked?: boolean } | undefined,
+  ): Promise<readonly PendingLetters[]> {
     const { store, catalog } = this.#with;
     const wanted: (Counted & { readonly log: string })[] = [];
     const bySource = new Map<string, readonly CountedLog[]>();
@@ -207,6 +210,8 @@ export class DeadLetters {
       for (const key of entries.map((entry) => parseGroupKey(entry.key))) {
         const source = key.kind === 'cursor' ? ledLog(key.log) : undefined;
         if (key.kind !== 'cursor' || source === undefined) continue;
+        // This saves decoding most logs. Earlier releases have linked dead letters only by name.
+        if (source.isUnlinked && (await store.get(keys.name(`${source.name}.dead`), ownCopy)) === undefined) continue;
         const logs = bySource.get(key.log) ?? (await catalog.findDeadLetters(key.log));
         bySource.set(key.log, logs);
         if (logs.length === 0) continue;
