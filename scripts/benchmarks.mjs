@@ -24,6 +24,11 @@ export const benchmarks = {
     main: 'harness/bench/logs/main.ts',
     builds: ['prepare'],
   },
+  'idle-logs': {
+    measures: 'the most logs of a cluster: memory, restart, a group, backup and restore',
+    main: 'harness/bench/logs/idle.ts',
+    builds: ['prepare'],
+  },
   'slow-follower': {
     measures: 'memory under full load, while one disk is ten times as slow',
     minutes: 60,

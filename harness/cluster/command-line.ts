@@ -4,6 +4,8 @@ import type { ProcessCluster } from './process-cluster.js';
 import { installedProgram } from './process-cluster.js';
 
 const execute = promisify(execFile);
+/** A backup prints a line for each log. */
+const outputBytesMax = 64 * 2 ** 20;
 
 /**
  * Runs the command line as `writer` against a cluster, in the cluster's directory.
@@ -22,7 +24,7 @@ export async function runCommand(
     ...{ COMMITLOG_TLS_CA: ca, COMMITLOG_TLS_CERT: cert, COMMITLOG_TLS_KEY: key, COMMITLOG_DEADLINE: '2min' },
     COMMITLOG_SERVERS: cluster.nodes.map((node) => cluster.addressOf(node)).join(','),
   };
-  const running = execute(process.execPath, [main, ...args], { cwd: cluster.dir, env });
+  const running = execute(process.execPath, [main, ...args], { cwd: cluster.dir, env, maxBuffer: outputBytesMax });
   running.child.stdin!.end(input);
   return (await running).stdout;
 }

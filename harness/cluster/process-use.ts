@@ -10,7 +10,7 @@ type Process = Pick<NodeProcess, 'name' | 'process'>;
 const tickMs = 10;
 
 /** Processor time of these nodes together, since their start. */
-async function cpuMsOf(nodes: readonly Process[]): Promise<number> {
+export async function cpuMsOf(nodes: readonly Process[]): Promise<number> {
   const stats = await Promise.all(nodes.map((node) => readFile(pathOf(node, 'stat'), 'utf8')));
   // The fields after the name in parentheses: proc_pid_stat(5) counts them from 3.
   const rows = stats.map((stat) => stat.slice(stat.lastIndexOf(')') + 2).split(' '));

@@ -88,6 +88,8 @@ export const protocolNumbers = {
   producerExpiry: 16,
   /** The founders of a moving log report when they have copied it. */
   moveReports: 16,
+  /** More than 20,000 logs. Earlier releases need several times the memory for each. */
+  moreLogs: 16,
 } as const;
 
 /** The protocol numbers that this release knows, both included. */

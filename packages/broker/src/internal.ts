@@ -8,7 +8,6 @@ export {
   contentTypeOf,
   defaultSettings,
   isForksOnly,
-  logsMax,
   partitionedNameOf,
   startOf,
 } from '@commitlog/catalog/internal';

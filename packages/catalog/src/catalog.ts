@@ -7,7 +7,7 @@ import { Activation, type ActivationComponents } from './logs/activation.js';
 import { Creation } from './logs/creation.js';
 import { DeadLetterLogs } from './logs/dead-letter-logs.js';
 import { deletion, isLive } from './logs/deletion.js';
-import { LogCount } from './logs/log-count.js';
+import { LogCount, type LogCountComponents } from './logs/log-count.js';
 import { LogNames, type LogNamesComponents } from './logs/log-names.js';
 import {
   becomesCompacted,
@@ -63,6 +63,7 @@ import { type Plan, transact, transactionOf } from './records/transact.js';
 
 export interface SystemCatalogComponents
   extends ActivationComponents,
+    LogCountComponents,
     LogNamesComponents,
     LookupComponents,
     SettingsComponents {

@@ -1,7 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { ApiError } from '@commitlog/api';
 import type { ServerTls } from '@commitlog/auth/server';
-import { logsMax } from '@commitlog/broker/internal';
 import { AgentError } from '@commitlog/cluster';
 import { addressText } from '@commitlog/cluster/internal';
 import { type Handlers, type KafkaConnection, KafkaError, MemoryBudget, serveStream } from '@commitlog/kafka';
@@ -38,8 +37,8 @@ export interface KafkaListenerComponents extends AuthenticationComponents {
 const requestMemoryBytes = 64 * 2 ** 20;
 /** For reads and their records. It is separate, so that consumers never delay producers. */
 const readMemoryBytes = 128 * 2 ** 20;
-/** Enough for a topic and a partition of each log. Decoding more would take too long for Raft. */
-const limits = { elementsMax: 2 * logsMax };
+/** Enough for 20,000 topics with a partition each. Decoding more would take too long for Raft. */
+const limits = { elementsMax: 40_000 };
 /** A client that takes this long to authenticate, send a request or read an answer is closed. */
 const stallMs = 15_000;
 /** How long a client waits for a node that knows too little about the cluster. */

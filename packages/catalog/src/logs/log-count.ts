@@ -7,7 +7,9 @@ import { ownCopy, prefixes, textOf } from '../records/catalog-records.js';
 import type { CatalogLog } from '../records/catalog-types.js';
 
 /** Maximum number of logs. Deleted logs count only beyond their own budget. */
-export const logsMax = 20_000;
+export const logsMax = 50_000;
+/** The limit while a node runs an earlier release. */
+export const earlierLogsMax = 20_000;
 
 export interface LogLimits {
   readonly logsMax: number;
@@ -19,6 +21,8 @@ export interface LogLimits {
 export interface LogCountComponents {
   readonly store: SystemStore;
   readonly clock: Clock;
+  /** Whether all nodes can keep more logs than earlier releases. Default: true. */
+  readonly hasMoreLogs?: () => boolean;
 }
 
 interface Total {
@@ -82,7 +86,7 @@ export class LogCount {
       this.#pending.delete(other);
     }
     for (const name of names) this.#pending.delete(name);
-    const { logsMax: max } = this.#limits;
+    const max = Math.min(this.#limits.logsMax, this.#with.hasMoreLogs?.() === false ? earlierLogsMax : logsMax);
     const room = max - this.#live.logs - excess - this.#pending.size;
     if (room <= 0) throw this.#refusal(`the cluster has ${max} logs`);
     if (room < names.length)

@@ -154,6 +154,7 @@ export class NodeLogs {
       isPartitioning: () => features.has('partitionedLogs'),
       hasHyphenParts: () => features.has('hyphenParts'),
       hasGrowth: () => features.has('growth'),
+      hasMoreLogs: () => features.has('moreLogs'),
       hasTopics: () => features.has('kafka'),
       hasLaterCompaction: () => features.has('laterCompaction'),
     });

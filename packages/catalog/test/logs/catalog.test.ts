@@ -1,6 +1,6 @@
 import { nodeOf } from '@commitlog/raft';
 import { expect, test } from 'vitest';
-import { logsMax } from '../../src/logs/log-count.js';
+import { earlierLogsMax } from '../../src/logs/log-count.js';
 import type { CatalogEntry } from '../../src/records/catalog-types.js';
 import { TestSystem } from './test-system.js';
 
@@ -214,22 +214,29 @@ test('watches all logs and their changes, also after its history was lost', asyn
   await expect(next()).rejects.toThrow('enough');
 });
 
-test('limits the number of logs', async () => {
+test('limits the number of logs, and allows more once all nodes are upgraded', async () => {
   const system = await TestSystem.open('limit');
+  system.allowsMoreLogs = false;
   const { store } = system;
   const value = Buffer.from('{}');
-  for (let first = 0; first < logsMax; first += 1000) {
+  for (let first = 0; first < earlierLogsMax; first += 1000) {
     const logs = Array.from({ length: 1000 }, (_, at) => ({ kind: 'put', key: `logs/${first + at}`, value }) as const);
     await system.result(store.transact({ do: logs }));
   }
   await expect(system.result(system.catalog.create('one-more', {}))).rejects.toMatchObject({ code: 'too-many-logs' });
+  system.allowsMoreLogs = true;
+  await system.result(system.catalog.create('one-more', {}));
 });
 
 test('counts a log once when several calls create it at the same time', async () => {
   const system = await TestSystem.open('counted once');
+  system.allowsMoreLogs = false;
   const { store, catalog } = system;
   const value = Buffer.from('{}');
-  const others = Array.from({ length: logsMax - 3 }, (_, at) => ({ kind: 'put', key: `logs/${at}`, value }) as const);
+  const others = Array.from(
+    { length: earlierLogsMax - 3 },
+    (_, at) => ({ kind: 'put', key: `logs/${at}`, value }) as const,
+  );
   for (let at = 0; at < others.length; at += 1000) {
     await system.result(store.transact({ do: others.slice(at, at + 1000) }));
   }

@@ -1,7 +1,7 @@
 import { budgets } from '@commitlog/cluster/internal';
 import { expect, test, vi } from 'vitest';
 import { SystemCatalog } from '../../src/catalog.js';
-import { LogCount, type LogLimits, logsMax } from '../../src/logs/log-count.js';
+import { earlierLogsMax, LogCount, type LogLimits } from '../../src/logs/log-count.js';
 import { Purges } from '../../src/logs/purges.js';
 import { encodeLog, keys } from '../../src/records/catalog-records.js';
 import { defaultEntry, TestSystem } from './test-system.js';
@@ -59,7 +59,7 @@ test('does not exceed the limit by undeleting', async () => {
 test('has budgets for the largest logs and cursors, and refuses logs beyond them', async () => {
   const system = await TestSystem.open('largest');
   system.nodes = new Map('abcde'.split('').map((letter) => [letter.repeat(63), 'up']));
-  const catalog = limited(system, { liveBytesMax: (budgets.logs / logsMax) * 20 });
+  const catalog = limited(system, { liveBytesMax: (budgets.logs / earlierLogsMax) * 20 });
   let created = 0;
   const fill = async (): Promise<void> => {
     for (; created < 100; created += 1) {

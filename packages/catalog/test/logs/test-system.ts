@@ -26,6 +26,7 @@ export class TestSystem extends TestStore {
   smallBytesMax = 0;
   /** Whether all nodes know the records of partitioned logs. */
   isPartitioning = true;
+  allowsMoreLogs = true;
   hasTopics = true;
   hasHyphenParts = true;
   readonly catalog: SystemCatalog = this.catalogOn(this.store);
@@ -38,6 +39,7 @@ export class TestSystem extends TestStore {
       isSharing: () => this.smallBytesMax > 0,
       isPartitioning: () => this.isPartitioning,
       hasHyphenParts: () => this.hasHyphenParts,
+      hasMoreLogs: () => this.allowsMoreLogs,
       hasTopics: () => this.hasTopics,
     });
   }

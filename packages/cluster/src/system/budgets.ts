@@ -8,7 +8,7 @@ const mebibyte = 2 ** 20;
 
 /** In bytes, as the store counts them. */
 export const budgets: Readonly<Record<'logs' | 'deletedLogs' | 'groups' | 'reserve', number>> = {
-  /** 20,000 logs with the longest names and five replicas. */
+  /** 50,000 small logs, or 20,000 with the longest names and five replicas. */
   logs: 96 * mebibyte,
   /** 100,000 small logs with names of 100 characters. */
   deletedLogs: 96 * mebibyte,

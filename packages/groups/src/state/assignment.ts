@@ -1,3 +1,6 @@
+/** A member and its coordinator list all its logs in each message, whose size is limited. */
+export const memberLogsMax = 20_000;
+
 /** A member that can get logs. */
 export interface Candidate {
   readonly id: string;
@@ -34,7 +37,7 @@ interface Share extends Reader {
  * Shares logs among the members of a group, as evenly as their patterns allow. A log stays with its
  * owner unless another candidate has at least two fewer.
  *
- * @returns the member of each log
+ * @returns the member of each log. Logs are left out if all their readers have the maximum
  */
 export function assign({ logs, candidates, ownerOf, canMove }: AssignmentInit): Map<string, string> {
   const all = candidates.map((each): Share => ({ ...each, has: new Set(), untried: [], takers: [] }));
@@ -63,7 +66,7 @@ function lightest(shares: readonly Share[], log: string): Share | undefined {
   let found: Share | undefined;
   for (const share of shares) {
     if (found !== undefined && share.has.size >= found.has.size) continue;
-    if (share.logs.has(log)) found = share;
+    if (share.has.size < memberLogsMax && share.logs.has(log)) found = share;
   }
   return found;
 }

@@ -1,6 +1,6 @@
 import { SeededRandom } from '@commitlog/simulation';
 import { describe, expect, it } from 'vitest';
-import { assign, type Candidate } from '../../src/state/assignment.js';
+import { assign, type Candidate, memberLogsMax } from '../../src/state/assignment.js';
 
 const logs = Array.from({ length: 12 }, (_, at) => `log${at}`);
 
@@ -114,4 +114,13 @@ describe('assignment of logs to members', () => {
     const assigned = assign({ logs, candidates: members, ownerOf: () => 'm0', canMove: false });
     expect(sizes(assigned)).toEqual([12]);
   });
+});
+
+it('leaves the logs beyond the limit of a member to the next one that joins', () => {
+  const many = Array.from({ length: memberLogsMax + 2 }, (_, at) => `log${at}`);
+  const first = assign({ logs: many, candidates: candidates(1, many), ownerOf: () => undefined, canMove: true });
+  expect(sizes(first)).toEqual([memberLogsMax]);
+  const ownerOf = (log: string) => first.get(log);
+  const second = assign({ logs: many, candidates: candidates(2, many), ownerOf, canMove: false });
+  expect(sizes(second)).toEqual([2, memberLogsMax]);
 });
