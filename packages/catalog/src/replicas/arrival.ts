@@ -15,6 +15,7 @@ export interface ArrivalInit {
 export interface ArrivalComponents extends Pick<MoveCopyComponents, 'budget' | 'clock'> {
   readonly files: Files;
   readonly logger: Logger;
+  /** @internal */
   readonly rules: MoveRules;
   /** Default: other nodes may run any release. */
   readonly features?: Features | undefined;

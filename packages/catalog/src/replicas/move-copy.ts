@@ -5,6 +5,7 @@ import type { MoveLimits } from './move-rules.js';
 export interface MoveCopyComponents {
   /** The log in its carrier. */
   readonly log: CarriedLog;
+  /** @internal */
   readonly writer: MoveWriter;
   readonly budget: Pick<BackgroundBudget, 'run'>;
   readonly clock: Clock;

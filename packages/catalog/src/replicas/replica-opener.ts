@@ -57,6 +57,7 @@ export interface ReplicaOpenerComponents
   readonly shared: ReplicatedLogComponents;
   readonly register: ReplicaRegister;
   readonly carried: CarriedIndex;
+  /** @internal */
   readonly rules: MoveRules;
   /** The nodes of the cluster. */
   readonly nodes: () => Nodes;
