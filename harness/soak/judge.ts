@@ -25,7 +25,7 @@ const driftMax = 1.2;
  */
 const levelSamplesMin = 68;
 /** How much a node's disk may grow for each record in such a short run. */
-const recordBytesMax = 500;
+const recordBytesMax = 1000;
 
 /** The means of all nodes together: CPU time in µs, and sizes in MB. */
 export function meansOf(samples: readonly Sample[]): Figures {

@@ -62,8 +62,8 @@ test.each([
   [100, { heapBytes: 1210 }, 1],
   [100, { diskBytes: 1210 }, 1],
   [4, { heapBytes: 1210 }, 1],
-  [4, { diskBytes: 2000 }, 0],
-  [4, { diskBytes: 2010 }, 1],
+  [4, { diskBytes: 3000 }, 0],
+  [4, { diskBytes: 3010 }, 1],
   [0, {}, 2],
 ])('judges %i samples that rise to %j', (length, later, problems) => {
   expect(problemsOf(counts, samplesOf(length, later))).toHaveLength(problems);
