@@ -42,7 +42,7 @@ export interface KvStoreSettings extends KvStorageSettings {
   /**
    * A snapshot is written when the log has grown by this many bytes since the last one, and by as
    * many as the snapshot will have. Members wait up to 1.5 times as long, so that they do not all
-   * write at the same time. Default: 64 MiB.
+   * write at the same time. A day after the last snapshot, 1 MiB is enough. Default: 64 MiB.
    */
   readonly snapshotEveryBytes?: number;
   /** Maximum size in bytes of the writes that wait or are in flight. Default: 32 MiB. */

@@ -9,6 +9,8 @@ import { type Clock, type Random, randomBelow } from '@commitlog/runtime';
 const putOffFactor = 10;
 /** Pause in ms after a snapshot that failed, usually because its state found no space. */
 const retryMs = 10_000;
+/** After this time without a snapshot, this growth is enough for a small state. */
+const aged = { ms: 86_400_000, bytes: 1024 * 1024 };
 
 export interface SnapshotScheduleComponents {
   readonly group: RaftGroup;
@@ -21,8 +23,9 @@ export interface SnapshotScheduleComponents {
 
 /**
  * Writes a snapshot whenever the log has grown by as much as a snapshot takes, so that both cost
- * about the same. Small states wait for `everyBytes`. A full disk does not wait, because the
- * snapshot frees the space of the log.
+ * about the same. Small states wait for `everyBytes`, or for a day: otherwise each start of a quiet
+ * store would replay months of changes. A full disk does not wait, because the snapshot frees the
+ * space of the log.
  */
 export class SnapshotSchedule {
   readonly #everyBytes: number;
@@ -31,6 +34,8 @@ export class SnapshotSchedule {
   readonly #with: SnapshotScheduleComponents;
   /** Growth of the log since the last snapshot. */
   #bytes = 0;
+  /** Time of the last snapshot or the start, by the wall clock. */
+  #sinceMs: number;
   #isWriting = false;
   /** No snapshot starts before this time. */
   #pausedUntilMs = 0;
@@ -38,14 +43,18 @@ export class SnapshotSchedule {
   constructor(everyBytes: number, components: SnapshotScheduleComponents) {
     this.#everyBytes = everyBytes;
     this.#with = components;
+    this.#sinceMs = components.clock.wallMs();
     this.#patience = 1 + randomBelow(components.random, 50) / 100;
   }
 
   /** Call this after entries of this size were applied. */
   applied(bytes: number): void {
     this.#bytes += bytes;
-    const usualBytes = this.#patience * Math.max(this.#everyBytes, this.#with.snapshotBytes());
-    if (this.#bytes < usualBytes || !this.#isReady) return;
+    const { clock, snapshotBytes } = this.#with;
+    const dueBytes = (bytesMin: number): number => this.#patience * Math.max(bytesMin, snapshotBytes());
+    const usualBytes = dueBytes(this.#everyBytes);
+    const isAged = this.#bytes >= dueBytes(aged.bytes) && clock.wallMs() - this.#sinceMs >= aged.ms;
+    if ((this.#bytes < usualBytes && !isAged) || !this.#isReady) return;
     if (this.#bytes < putOffFactor * usualBytes && this.#isSending) return;
     void this.#write();
   }
@@ -62,6 +71,7 @@ export class SnapshotSchedule {
     this.#isWriting = true;
     try {
       await group.snapshot();
+      this.#sinceMs = clock.wallMs();
     } catch (error) {
       this.#bytes += bytes;
       this.#pausedUntilMs = clock.monotonicMs() + retryMs;

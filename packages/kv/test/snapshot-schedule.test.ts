@@ -3,7 +3,7 @@ import { SeededRandom, SimulatedClock } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
 import { SnapshotSchedule } from '../src/snapshot-schedule.js';
 
-function scheduled(): {
+function scheduled(everyBytes = 1000): {
   readonly clock: SimulatedClock;
   readonly status: { isStorageRefusing: boolean; readonly members: readonly never[] };
   readonly schedule: SnapshotSchedule;
@@ -21,7 +21,7 @@ function scheduled(): {
   };
   const group = { id: 'store', status, snapshot } as unknown as RaftGroup;
   const others = { snapshotBytes: () => 10, random: new SeededRandom('schedule'), onProblem: () => {} };
-  return { clock, status, disk, attempts, schedule: new SnapshotSchedule(1000, { group, clock, ...others }) };
+  return { clock, status, disk, attempts, schedule: new SnapshotSchedule(everyBytes, { group, clock, ...others }) };
 }
 
 const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
@@ -40,6 +40,18 @@ it('repeats a snapshot that failed, after a pause', async () => {
   await settled();
   schedule.applied(1);
   expect(attempts).toEqual(['failed', 'saved']);
+});
+
+it('writes a snapshot once a day if the log grows slowly', async () => {
+  const { clock, schedule, attempts } = scheduled(64_000_000);
+  for (const day of [0, 1]) {
+    schedule.applied(2_000_000);
+    expect(attempts).toHaveLength(day);
+    clock.advance(86_400_000);
+    schedule.applied(1);
+    await settled();
+    expect(attempts).toHaveLength(day + 1);
+  }
 });
 
 it('writes a snapshot while the disk refuses entries, if one can free space', async () => {

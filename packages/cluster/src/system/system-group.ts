@@ -230,6 +230,8 @@ export class SystemGroup {
     return {
       ...{ id: systemId, node: nodeId, dir: this.#with.directory.systemPath, cluster: clusterId, storageId, raft },
       stateBytesMax: storeBytesMax,
+      // A snapshot frees only whole segments, and most clusters write little.
+      segmentBytes: 2 * 1024 * 1024,
       ...prefixes,
     };
   }
