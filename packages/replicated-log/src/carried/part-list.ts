@@ -215,6 +215,7 @@ export class PartList {
   }
 
   #remove(at: number, count: number): void {
+    for (let gone = at; gone < at + count; gone += 1) this.#with.remembered.forget(this.#cell(gone, column.firstEntry));
     this.#bytes -= this.#bytesOf(at, count);
     this.#numbers.splice(at * stride, count * stride);
   }
