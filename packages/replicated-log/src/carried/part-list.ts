@@ -152,10 +152,7 @@ export class PartList {
 
   /** Removes the parts that have no batch after this one. */
   dropThrough(index: Index): void {
-    if (this.length === 0 || this.#endIndex(0) > index) return;
-    const count = this.positionOf(index + 1);
-    for (let at = 0; at < count; at += 1) this.#with.remembered.forget(this.#cell(at, column.firstEntry));
-    this.#remove(0, count);
+    if (this.length > 0 && this.#endIndex(0) <= index) this.#remove(0, this.positionOf(index + 1));
   }
 
   encode(): Buffer {
