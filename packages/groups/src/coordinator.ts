@@ -86,6 +86,8 @@ export class GroupCoordinator {
   readonly #asked: Set<string> = new Set();
   /** Members whose requests were checked, by their messages: streams repeat them. */
   #checked: WeakMap<groupsV1.GroupMember, MemberRequest> = new WeakMap();
+  /** The groups whose lack of members was logged. */
+  readonly #shortOfMembers: WeakSet<Group> = new WeakSet();
   readonly #unwatchPolicy: () => void;
 
   /** @param node the id of this node */
@@ -103,7 +105,10 @@ export class GroupCoordinator {
     this.#rounds = new Rounds(node, {
       ...{ ...components, index },
       onSettled: (groups) => {
-        for (const group of groups) for (const wanted of group.wantedStarts()) void this.#findStart(group, wanted);
+        for (const group of groups) {
+          for (const wanted of group.wantedStarts()) void this.#findStart(group, wanted);
+          this.#warnOfUnassigned(group);
+        }
         this.kafka.settled(groups);
       },
       onLeft: () => this.kafka.abandon(),
@@ -291,6 +296,15 @@ export class GroupCoordinator {
 
   #sourceOf(letters: string): IndexedLog | undefined {
     return this.#index.get(this.#index.get(letters)?.deadLettersOf ?? '');
+  }
+
+  #warnOfUnassigned(group: Group): void {
+    const waiting = group.unassignedCount;
+    if (waiting === 0) this.#shortOfMembers.delete(group);
+    if (waiting === 0 || this.#shortOfMembers.has(group)) return;
+    this.#shortOfMembers.add(group);
+    const message = 'a consumer group has more logs than its members can take: start another member';
+    this.#with.logger.warn({ group: group.name, waiting }, message);
   }
 
   /** Finds out where the next owner of a log begins. If that fails, a later round tries again. */

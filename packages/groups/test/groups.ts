@@ -5,7 +5,7 @@ import { GroupCoordinator } from '../src/coordinator.js';
 import type { LogPositions } from '../src/logs/log-positions.js';
 import { TestMember, type TestServer } from './member.js';
 
-const logger = { debug() {}, info() {}, warn() {}, error() {} };
+export const logger = { debug() {}, info() {}, warn() {}, error() {} };
 const principal: Principal = { kind: 'client', subject: 'worker' };
 
 /** Logs and a coordinator of groups in virtual time. */

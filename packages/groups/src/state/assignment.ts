@@ -1,4 +1,4 @@
-/** A member and its coordinator list all its logs in each message, whose size is limited. */
+/** A member of the SDK lists all its logs in each message, whose size is limited. */
 export const memberLogsMax = 20_000;
 
 /** A member that can get logs. */
@@ -22,6 +22,8 @@ export interface AssignmentInit {
   readonly ownerOf: (log: string) => string | undefined;
   /** Whether logs may move from one candidate to another. Otherwise only free logs are assigned. */
   readonly canMove: boolean;
+  /** A candidate with this many logs gets no free one. Default: no limit. */
+  readonly logsMax?: number;
 }
 
 interface Share extends Reader {
@@ -39,7 +41,13 @@ interface Share extends Reader {
  *
  * @returns the member of each log. Logs are left out if all their readers have the maximum
  */
-export function assign({ logs, candidates, ownerOf, canMove }: AssignmentInit): Map<string, string> {
+export function assign({
+  logs,
+  candidates,
+  ownerOf,
+  canMove,
+  logsMax = Number.POSITIVE_INFINITY,
+}: AssignmentInit): Map<string, string> {
   const all = candidates.map((each): Share => ({ ...each, has: new Set(), untried: [], takers: [] }));
   const shares = new Map(all.map((share) => [share.id, share]));
   const free: string[] = [];
@@ -50,7 +58,7 @@ export function assign({ logs, candidates, ownerOf, canMove }: AssignmentInit): 
   }
   for (const log of free) {
     const reader = lightest(all, log);
-    if (reader !== undefined) add(reader, log);
+    if (reader !== undefined && reader.has.size < logsMax) add(reader, log);
   }
   if (canMove) balance(all);
   return new Map(all.flatMap(({ id, has }) => Array.from(has, (log) => [log, id] as const)));
@@ -66,7 +74,7 @@ function lightest(shares: readonly Share[], log: string): Share | undefined {
   let found: Share | undefined;
   for (const share of shares) {
     if (found !== undefined && share.has.size >= found.has.size) continue;
-    if (share.has.size < memberLogsMax && share.logs.has(log)) found = share;
+    if (share.logs.has(log)) found = share;
   }
   return found;
 }

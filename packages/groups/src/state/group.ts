@@ -1,5 +1,5 @@
 import type { groupsV1 } from '@commitlog/api';
-import { assign, type Candidate } from './assignment.js';
+import { assign, type Candidate, memberLogsMax } from './assignment.js';
 import { orphaned, type RecoveryReport, recovering, released } from './crashes.js';
 import { Cursors, type GroupChanges, type StoredCursors } from './cursors.js';
 import {
@@ -493,6 +493,11 @@ export class Group {
     this.#isPlanStale = true;
   }
 
+  /** @internal Number of logs that wait because all their readers have the maximum. */
+  get unassignedCount(): number {
+    return this.#wanted.size - this.#deferred.length - this.#plan.size;
+  }
+
   #makePlan(nowMs: number): void {
     const owners = new Map<string, Member>();
     const candidates: Candidate[] = [];
@@ -522,6 +527,7 @@ export class Group {
       },
       // Without all members, logs would move now and back later.
       canMove: isComplete,
+      logsMax: memberLogsMax,
     });
     this.#free = new Map([...this.#plan].filter(([log]) => !owners.has(log)));
     this.#isPlanStale = false;

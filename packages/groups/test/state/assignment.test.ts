@@ -1,6 +1,7 @@
 import { SeededRandom } from '@commitlog/simulation';
 import { describe, expect, it } from 'vitest';
 import { assign, type Candidate, memberLogsMax } from '../../src/state/assignment.js';
+import { planOf } from '../../src/state/kafka-plan.js';
 
 const logs = Array.from({ length: 12 }, (_, at) => `log${at}`);
 
@@ -118,9 +119,27 @@ describe('assignment of logs to members', () => {
 
 it('leaves the logs beyond the limit of a member to the next one that joins', () => {
   const many = Array.from({ length: memberLogsMax + 2 }, (_, at) => `log${at}`);
-  const first = assign({ logs: many, candidates: candidates(1, many), ownerOf: () => undefined, canMove: true });
+  const first = assign({
+    logs: many,
+    candidates: candidates(1, many),
+    ownerOf: () => undefined,
+    canMove: true,
+    logsMax: memberLogsMax,
+  });
   expect(sizes(first)).toEqual([memberLogsMax]);
   const ownerOf = (log: string) => first.get(log);
-  const second = assign({ logs: many, candidates: candidates(2, many), ownerOf, canMove: false });
+  const second = assign({
+    logs: many,
+    candidates: candidates(2, many),
+    ownerOf,
+    canMove: false,
+    logsMax: memberLogsMax,
+  });
   expect(sizes(second)).toEqual([2, memberLogsMax]);
+});
+
+it('gives a Kafka client all its partitions, also beyond that limit', () => {
+  const member = { id: 'm', profile: { topics: ['t'] } as never };
+  const topics = new Map([['t', { id: 'id', partitions: memberLogsMax + 1 }]]);
+  expect(planOf([member], topics, () => undefined).targets.get(member)).toHaveLength(memberLogsMax + 1);
 });
