@@ -67,7 +67,8 @@ export class OldestSegment {
     const { log, state, carried } = this.#with;
     const { held } = this;
     // Parts reach up to a range into the next segment, so each copy leaves that much unused.
-    const bytes = sizeOf(held) - unavoidableBytes * held.length - carried.totals.rangeBytes - carried.neededBytes;
+    const remainsBytes = Math.min(carried.totals.rangeBytes, carried.neededBytes);
+    const bytes = sizeOf(held) - unavoidableBytes * held.length - remainsBytes - carried.neededBytes;
     const [applied, durable] = [state.applied.index, log.durable.index];
     return bytes > 0 && applied < durable ? bytes - (await log.sizeOf(applied, durable)) : bytes;
   }
