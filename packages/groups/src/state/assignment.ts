@@ -50,18 +50,31 @@ export function assign({
 }: AssignmentInit): Map<string, string> {
   const all = candidates.map((each): Share => ({ ...each, has: new Set(), untried: [], takers: [] }));
   const shares = new Map(all.map((share) => [share.id, share]));
-  const free: string[] = [];
+  let free: string[] = [];
   for (const log of logs) {
     const owner = shares.get(ownerOf(log) ?? '');
     if (owner?.logs.has(log) === true) add(owner, log);
     else free.push(log);
   }
-  for (const log of free) {
+  // Balancing can make room for logs that were left out.
+  for (let before = -1; free.length !== before; ) {
+    before = free.length;
+    free = addFree(free, all, logsMax);
+    if (canMove) balance(all);
+    if (free.length === 0) break;
+  }
+  return new Map(all.flatMap(({ id, has }) => Array.from(has, (log) => [log, id] as const)));
+}
+
+/** @returns the logs whose readers all have `logsMax` */
+function addFree(logs: readonly string[], all: readonly Share[], logsMax: number): string[] {
+  const left: string[] = [];
+  for (const log of logs) {
     const reader = lightest(all, log);
     if (reader !== undefined && reader.has.size < logsMax) add(reader, log);
+    else left.push(log);
   }
-  if (canMove) balance(all);
-  return new Map(all.flatMap(({ id, has }) => Array.from(has, (log) => [log, id] as const)));
+  return left;
 }
 
 function add({ has, untried }: Share, log: string): void {

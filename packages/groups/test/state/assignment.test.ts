@@ -143,3 +143,13 @@ it('gives a Kafka client all its partitions, also beyond that limit', () => {
   const topics = new Map([['t', { id: 'id', partitions: memberLogsMax + 1 }]]);
   expect(planOf([member], topics, () => undefined).targets.get(member)).toHaveLength(memberLogsMax + 1);
 });
+
+it('assigns the logs for which balancing has made room', () => {
+  const shared = ['b1', 'b2', 'b3', 'b4'];
+  const all = [...shared, 'a1', 'a2', 'a3'];
+  const members = [
+    { id: 'both', logs: new Set(all) },
+    { id: 'one', logs: new Set(shared) },
+  ];
+  expect(assign({ logs: all, candidates: members, ownerOf: () => undefined, canMove: true, logsMax: 4 }).size).toBe(7);
+});
