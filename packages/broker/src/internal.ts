@@ -8,6 +8,7 @@ export {
   contentTypeOf,
   defaultSettings,
   isForksOnly,
+  logsMax,
   partitionedNameOf,
   startOf,
 } from '@commitlog/catalog/internal';

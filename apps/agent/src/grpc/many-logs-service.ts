@@ -10,6 +10,7 @@ import {
   toStatus,
 } from '@commitlog/api';
 import type { Broker } from '@commitlog/broker';
+import { logsMax } from '@commitlog/broker/internal';
 import { type Clock, untilAborted } from '@commitlog/runtime';
 import type { AppendObserver } from '../observability/request-metrics.js';
 import { Answers, handleBundle } from './bundles.js';
@@ -30,7 +31,7 @@ const readsMax = 10_000;
 /** Maximum size of the unanswered requests on one stream, in bytes. Further ones are refused. */
 const unansweredBytesMax = 128 * 1024 * 1024;
 /** Maximum number of logs for which a stream remembers such a refusal: those of a cluster. */
-const refusedMax = 20_000;
+const refusedMax = logsMax;
 /** What a request needs besides its batch, in bytes. */
 const requestBytes = 1024;
 /** Maximum size of the responses that all reads of a stream prepare at the same time, in bytes. */
