@@ -30,6 +30,11 @@ export class CarriedProducers {
     return this.#count;
   }
 
+  /** Number of the last sequences of expired producers. Visits the logs that may have some. */
+  countSequences(): number {
+    return sumOf(Array.from(this.#summariesOf(this.#watched), ({ summary }) => summary.sequences));
+  }
+
   /** Call this when a log has changed, or was removed. */
   onChanged(id: string): void {
     const state = this.#carried.has(id) ? this.#carried.of(id).state : undefined;

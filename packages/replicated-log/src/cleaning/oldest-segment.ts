@@ -3,6 +3,7 @@ import type { RaftGroup } from '@commitlog/raft';
 import { type Clock, sleep } from '@commitlog/runtime';
 import { overheadBytesOf } from '../entries/carried-batch.js';
 import type { LogState } from '../state/log-state.js';
+import { copyingMax } from '../storage/carrier-files.js';
 import { copyParts, type LogParts, type PartCopierComponents, paddingBytesFor } from './part-copier.js';
 
 export interface OldestSegmentComponents extends PartCopierComponents {
@@ -48,10 +49,11 @@ export class OldestSegment {
     return sizeOf(this.#with.log.segments) - sizeOf(this.held);
   }
 
-  /** What `copy` would write. */
+  /** The space that `copy` needs. */
   get copyBytes(): number {
     const selection = this.#selection();
-    let sum = paddingBytesFor(selection, this.#with.carried);
+    // Small carriers have no reserve for padding, so other leaders may count on the same space.
+    let sum = copyingMax * paddingBytesFor(selection, this.#with.carried);
     for (const { log, parts } of selection) {
       const overheadBytes = overheadBytesOf(log.id);
       for (const { base, end, bytes } of parts) {

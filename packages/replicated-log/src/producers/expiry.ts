@@ -1,3 +1,4 @@
+import type { LastSequences } from './last-sequences.js';
 import { isShared, type Producer } from './producer.js';
 import { isSelfChosen } from './self-registration.js';
 
@@ -34,6 +35,8 @@ export interface ProducerSummary {
   readonly kafkaSeenMs: number | undefined;
   /** The time of the oldest of the `LastSequences`. */
   readonly sequencesMs: number | undefined;
+  /** Their number. */
+  readonly sequences: number;
   /** The numbers of the producers that do not expire. */
   readonly unmarked: number;
   readonly named: number;
@@ -67,7 +70,7 @@ export function hasExpired(summary: ProducerSummary, { seenBeforeMs, sequencesBe
 export function summaryOf(
   producers: Iterable<Producer>,
   http: number,
-  sequencesMs: number | undefined,
+  { oldestMs: sequencesMs, size: sequences }: LastSequences,
 ): ProducerSummary {
   const oldestMs: Partial<Record<ProducerKind, number>> = {};
   const counts = { unmarked: 0, named: 0 };
@@ -77,5 +80,13 @@ export function summaryOf(
     else oldestMs[kind] = Math.min(oldestMs[kind] ?? Number.POSITIVE_INFINITY, producer.batches.seenMs);
   }
   const { unmarked, named } = counts;
-  return { temporarySeenMs: oldestMs.temporary, kafkaSeenMs: oldestMs.kafka, sequencesMs, unmarked, named, http };
+  return {
+    temporarySeenMs: oldestMs.temporary,
+    kafkaSeenMs: oldestMs.kafka,
+    sequencesMs,
+    sequences,
+    unmarked,
+    named,
+    http,
+  };
 }

@@ -35,6 +35,10 @@ export class LastSequences {
     return bytes.length === 0 ? LastSequences.none : new LastSequences(bytes.toString('latin1'));
   }
 
+  get size(): number {
+    return this.#packed.length / itemBytes;
+  }
+
   get byteLength(): number {
     return this.#packed.length;
   }

@@ -34,7 +34,7 @@ const searchesPerLifetime = 4;
 const lastingShare = 3 / 4;
 /** Named producers may exceed `carriedMax` by this share, so that others cannot lock them out. */
 const namedReserve = 1 / 10;
-/** The last sequence of a Kafka producer is kept for this long after `kafkaMs`. */
+/** The last sequence of a Kafka producer stays this long after `kafkaMs`, if there is room. */
 const lastSequenceMs = 6 * 24 * hourMs;
 
 /**
@@ -108,7 +108,7 @@ export class ProducerExpiry {
     const kafkaIdleMs = isShortOfRoom ? Math.min(temporaryMs, kafkaMs) : kafkaMs;
     const expiry: Expiry = {
       seenBeforeMs: { temporary: nowMs - temporaryMs, kafka: nowMs - kafkaIdleMs },
-      sequencesBeforeMs: nowMs - kafkaMs - lastSequenceMs,
+      sequencesBeforeMs: nowMs - kafkaMs - (carried.countSequences() > carriedMax ? 0 : lastSequenceMs),
     };
     if (hasExpired(state.producerSummary, expiry)) await commit(expiry);
     for (const each of carried.expiries(expiry)) await commit(each);

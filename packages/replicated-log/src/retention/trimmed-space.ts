@@ -49,10 +49,11 @@ export class TrimmedSpace {
       return;
     }
     this.#isDropping = true;
-    this.#savedProducersMax = producerCount();
+    const producers = producerCount();
     group
       .snapshot()
       .then(() => {
+        this.#savedProducersMax = producers;
         this.#droppedMs = clock.monotonicMs();
         if (this.#first.isErasing) this.#first.check();
       })

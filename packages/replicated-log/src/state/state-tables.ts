@@ -50,7 +50,7 @@ export class LiveTables implements StateTables {
   }
 
   get producerSummary(): ProducerSummary {
-    return summaryOf(this.producers, this.requests.size, this.producers.lastSequences.oldestMs);
+    return summaryOf(this.producers, this.requests.size, this.producers.lastSequences);
   }
 
   get encodedBytesMax(): number {

@@ -12,7 +12,7 @@ const mebibyte = 1024 * 1024;
 /** A disk holds at least this many segments, so that the reserve is a small part of it. */
 const segmentsPerDisk = 128;
 /** The leaders of this many carriers may copy onto one disk at the same time. */
-const copyingMax = 3;
+export const copyingMax = 3;
 /** The entries between two checkpoints have at least this many times the size of one. */
 const checkpointFactor = 16;
 

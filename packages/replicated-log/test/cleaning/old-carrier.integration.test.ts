@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { expect, test } from 'vitest';
 import type { ReplicatedLogError, ReplicatedLogSettings } from '../../src/index.js';
 import { batchOf, Logs, valuesIn } from '../logs.js';
@@ -54,10 +55,10 @@ class Carriers extends Logs {
     const { member } = await this.leading();
     const { lastIndex } = member.status;
     await this.pass(3000);
-    expect(member.status.lastIndex).toBe(lastIndex);
+    assert.equal(member.status.lastIndex, lastIndex);
     await this.restart();
     for (const log of this.logs) {
-      for (const [id, values] of this.expected) expect(await valuesIn(log!.carried(id))).toEqual(values);
+      for (const [id, values] of this.expected) assert.deepEqual(await valuesIn(log!.carried(id)), values);
     }
     await this.stop();
   }

@@ -221,3 +221,21 @@ describe('a group at its limit of producers', () => {
     expect(await logs.settled(log.openProducer(oldest))).toMatchObject({ producerEpoch });
   });
 });
+
+test.each([
+  [3, 'refused'],
+  [6, 'stored'],
+])('with the last sequences of %d logs and room for 4, a retry after two days is %s', async (count, expected) => {
+  const { logs, group, jump } = await started(4);
+  const send = (at: number) => logs.settled(group.carried(`log-${at}`).append(batchOf(['a'], kafka), asKafka));
+  const retry = () =>
+    send(0).then(
+      ({ isDuplicate }) => (isDuplicate ? 'refused' : 'stored'),
+      () => 'refused',
+    );
+  for (let at = 0; at < count; at += 1) await send(at);
+  for (const hours of [2, 20]) await jump(hours);
+  expect(await retry()).toBe('refused');
+  for (const hours of [4, 22]) await jump(hours);
+  expect(await retry()).toBe(expected);
+});

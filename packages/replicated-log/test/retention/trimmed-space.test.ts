@@ -14,7 +14,7 @@ async function opened(encodedBytesMax: number) {
   const state = { start: log.start, encodedBytesMax };
   const disk = { freeBytes: 2 ** 30 };
   const producers = { count: 0 };
-  const snapshot = vi.fn(() => log.trimBefore(state.start.index + 1));
+  const snapshot = vi.fn<() => Promise<void>>(() => log.trimBefore(state.start.index + 1));
   const space = new TrimmedSpace({ dir: '/log' }, {
     ...{ log, state, clock, pace: new ScrubPace() },
     files: { freeBytes: async () => disk.freeBytes },
