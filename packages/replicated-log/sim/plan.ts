@@ -12,7 +12,7 @@ export interface Plan extends ClusterPlan {
   readonly producersMax: number;
   /** Number of bytes that retention keeps; 0 keeps everything. */
   readonly retainedBytes: number;
-  /** Whether a user trims the log inside batches. Only with retention. */
+  /** Whether a user trims the log inside batches. Only with retention or compaction. */
   readonly hasExactTrims: boolean;
   readonly valueBytesMax: number;
   readonly producers: number;
@@ -57,10 +57,12 @@ export function drawPlan(seed: string): Plan {
   const random = randomOf(seed).fork('compaction');
   const isCompacted = !plan.isCarried && random.chance(1 / 3);
   if (!isCompacted) return plan;
+  // A user trims such a log also without retention.
+  const hasExactTrims = randomOf(seed).fork('trims').chance(0.5);
   // The model forgets no producer. The checks at the end take as long as the omitted rounds.
   return {
     ...plan,
-    isCarried: false,
+    hasExactTrims,
     hasExpiry: false,
     producersMax: 1000,
     rounds: 130,
