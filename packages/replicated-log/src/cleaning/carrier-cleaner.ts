@@ -152,8 +152,10 @@ export class CarrierCleaner {
     if (!group.isLeader && !group.status.isStorageRefusing) return;
     const situation = await this.#situation();
     const task = this.#taskFor(situation);
-    if (task?.holdsAppends !== true || this.#failure !== undefined) this.#holdsUntilMs = undefined;
-    else this.#holdsUntilMs ??= clock.monotonicMs() + holdMsMax;
+    // Appends keep waiting while the next step does not fit: the last one will free its space.
+    const mustHold = nextTask(situation, this.#previous)?.holdsAppends === true && this.#failure === undefined;
+    if (!mustHold) this.#holdsUntilMs = undefined;
+    else if (task !== undefined) this.#holdsUntilMs ??= clock.monotonicMs() + holdMsMax;
     if (this.#step !== undefined) {
       if (task !== undefined && task.urgency > this.#step.task.urgency) this.#step.waiting.abort();
     } else if (task !== undefined) {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { expect, test } from 'vitest';
-import type { ReplicatedLogError, ReplicatedLogSettings } from '../../src/index.js';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { LogStorage, type ReplicatedLogError, type ReplicatedLogSettings } from '../../src/index.js';
 import { batchOf, Logs, valuesIn } from '../logs.js';
 
 const segmentBytes = 32_768;
@@ -187,4 +187,26 @@ test('erases in one step although a log was trimmed inside its newest copies', a
   await purge('second');
   expect(group.member.status.lastIndex).toBeLessThan(60);
   await logs.finish();
+});
+
+test('keeps appends waiting while the space for the next step is not free yet', async () => {
+  const logs = await fullCarriers('between steps');
+  const room = { freeBytes: 2 * segmentBytes, reserveBytes: 0 };
+  const measure = vi.spyOn(LogStorage.prototype, 'measure').mockImplementation(async () => room);
+  onTestFinished(() => measure.mockRestore());
+  await logs.restart();
+  const group = await logs.leading();
+  const { firstIndex } = group.describe();
+  await logs.empty(['visits']);
+  await logs.until('the first step is done', () => group.describe().firstIndex > firstIndex);
+  room.freeBytes = 1;
+  await logs.pass(500);
+  await expect(logs.settled(group.carried('visits').append(batchOf(['a'])))).rejects.toMatchObject({
+    code: 'overloaded',
+  });
+  // If the space never comes, the disk decides again.
+  await logs.pass(10_000);
+  await logs.write(['visits'], 1);
+  expect(logs.held).toBe(0);
+  await logs.stop();
 });
