@@ -30,15 +30,17 @@ export async function carrierSegmentBytes(bytesMax: number, dir: string, files: 
   return Math.min(bytesMax, Math.max(mebibyte, powerOfTwoBelow((space.usedBytes + space.freeBytes) / segmentsPerDisk)));
 }
 
-/** The space that the cleaner's copies may need on a full disk. It grows in few steps. */
+/** The space that the cleaner's copies may need on a full disk. */
 export function cleaningReserveBytes(
   { neededBytes, totals }: CarriedLogs,
   segmentBytes: number,
   segments: readonly { readonly bytes: number }[],
 ): number {
+  // Appends wait while the reserve grows, so it stays ahead of the logs, in steps of a 16th.
+  const unitBytes = powerOfTwoBelow(Math.max(1, neededBytes / 16));
+  const allBytes = (Math.ceil(neededBytes / unitBytes) + 1) * unitBytes;
   // Parts reach beyond their segment, and may need padding.
-  const stepBytes = (bytes: number): number =>
-    Math.min(2 * powerOfTwoBelow(neededBytes), bytes + 2 * totals.rangeBytes);
+  const stepBytes = (bytes: number): number => Math.min(allBytes, bytes + 2 * totals.rangeBytes);
   // A large batch or an earlier release may have made a larger segment.
   const largestBytes = segments.reduce((largest, { bytes }) => Math.max(largest, bytes), 0);
   return Math.max(copyingMax * stepBytes(segmentBytes), stepBytes(largestBytes));

@@ -9,7 +9,7 @@ const carrying = (neededBytes: number) => ({ neededBytes, totals: { rangeBytes: 
 test.each([0.3, 3.9, 4, 15, 5000])('reserves a step for each of three carriers with %d MiB', (size) => {
   const reserved = cleaningReserveBytes(carrying(size * mebibyte), 16 * mebibyte, []) / mebibyte;
   expect(reserved).toBeGreaterThanOrEqual(3 * Math.min(size, 17));
-  expect(reserved).toBeLessThanOrEqual(54);
+  expect(reserved).toBeLessThanOrEqual(Math.min(54, 3.4 * size));
 });
 
 test('reserves a step for the larger segments of an earlier release', () => {
