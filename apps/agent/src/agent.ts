@@ -1,8 +1,16 @@
 import { searchNames } from '@commitlog/catalog/internal';
 import { AgentError, DataDirectory, type HostNames } from '@commitlog/cluster';
-import { addressText, collectInTurns, joinIfNew, KeyringFile, Quarantine } from '@commitlog/cluster/internal';
+import { addressText, joinIfNew, KeyringFile, Quarantine } from '@commitlog/cluster/internal';
 import { cursorsIn } from '@commitlog/groups/internal';
-import type { Address, Clock, Datagrams, Files, Logger, Random } from '@commitlog/runtime';
+import {
+  type Address,
+  type Clock,
+  collectInTurns,
+  type Datagrams,
+  type Files,
+  type Logger,
+  type Random,
+} from '@commitlog/runtime';
 import { ClusterNode } from './assembly/cluster-node.js';
 import { GrpcServers } from './assembly/grpc-servers.js';
 import { Closing } from './closing.js';

@@ -30,4 +30,3 @@ export { inUseMs } from './system/last-uses.js';
 export { pagesOf } from './system/pages.js';
 export { revisionOf } from './system/revision.js';
 export { systemId } from './system/system-group.js';
-export { collectInTurns } from './turns.js';

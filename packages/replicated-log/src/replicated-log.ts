@@ -287,7 +287,7 @@ export class ReplicatedLog extends ServedLog {
 
   /** The ids of the logs that have entries in this log's Raft group. */
   carriedLogs(): readonly string[] {
-    return [...this.#storage.carried].filter(([, { isNew, stage }]) => !isNew || stage !== 'open').map(([id]) => id);
+    return [...this.#storage.carried].filter(([, { hasEntries }]) => hasEntries).map(([id]) => id);
   }
 
   /** The number of logs that share this log's Raft group, and the size of their entries. */
@@ -295,7 +295,7 @@ export class ReplicatedLog extends ServedLog {
     const { carried } = this.#storage;
     // A busy leader asks every second, so this makes no list.
     let logs = 0;
-    for (const [, { isNew, stage }] of carried) if (!isNew || stage !== 'open') logs += 1;
+    for (const [, { hasEntries }] of carried) if (hasEntries) logs += 1;
     return { logs, bytes: carried.neededBytes };
   }
 

@@ -33,5 +33,6 @@ export { type Random, randomBelow } from './random.js';
 export { exposureOf } from './secret-file.js';
 export { TaskLimit } from './task-limit.js';
 export { decodeText } from './text-file.js';
+export { collectInTurns, visitInTurns } from './turns.js';
 export { untilAborted } from './until-aborted.js';
 export { Wakeup } from './wakeup.js';

@@ -59,6 +59,11 @@ export class CarriedLogState {
     return this.state.applied.index === 0;
   }
 
+  /** @internal Whether the group has an entry for this log. A read alone creates none. */
+  get hasEntries(): boolean {
+    return !this.isNew || this.stage !== 'open';
+  }
+
   /** The part that contains a batch; `undefined` if it was trimmed, or does not exist yet. */
   partOf(index: Index): CarriedPart | undefined {
     return index > this.state.start.index ? this.partList.at(this.partList.positionOf(index)) : undefined;

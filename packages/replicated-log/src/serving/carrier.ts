@@ -1,5 +1,5 @@
 import type { RetentionPolicy } from '@commitlog/log';
-import { type Clock, sleep } from '@commitlog/runtime';
+import { type Clock, visitInTurns } from '@commitlog/runtime';
 import type { CarriedLogState, CarriedLogs } from '../carried/carried-logs.js';
 import { requireCarriedId } from '../entries/carried-batch.js';
 import { closed, type ReplicatedLogError } from '../errors.js';
@@ -32,8 +32,6 @@ export interface CarriedSize {
 
 /** Trims at the same time share a sync, so that a check of thousands of logs takes seconds. */
 const parallelMax = 64;
-/** Number of logs that a regular check visits without a pause. */
-const logsPerTurn = 1000;
 
 /** Serves the logs that share the Raft group of a member. */
 export class Carrier {
@@ -141,12 +139,7 @@ export class Carrier {
     for (const log of this.#logs.values()) log.end(error);
   }
 
-  async #visit(visit: (log: CarriedLogState) => void): Promise<void> {
-    let visited = 0;
-    for (const [, log] of this.#with.carried) {
-      visit(log);
-      visited += 1;
-      if (visited % logsPerTurn === 0) await sleep(0, this.#with.clock);
-    }
+  #visit(visit: (log: CarriedLogState) => void): Promise<void> {
+    return visitInTurns(this.#with.carried, this.#with.clock, ([, log]) => visit(log));
   }
 }
