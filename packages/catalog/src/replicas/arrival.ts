@@ -1,19 +1,16 @@
 import type { Features } from '@commitlog/api/peer';
 import { type LogStorage, MoveWriter, type ReplicatedLog } from '@commitlog/replicated-log';
-import { type Files, type Logger, type NewFiles, sleep } from '@commitlog/runtime';
+import { type Logger, type NewFiles, sleep } from '@commitlog/runtime';
 import type { NodeState, Nodes } from '../placement/placement.js';
 import type { CatalogEntry, CatalogLog, CatalogReplica } from '../records/catalog-types.js';
 import type { ReplicaRegister } from '../records/replica-register.js';
+import type { ArrivalSpace } from './arrival-space.js';
 import { checkEveryMs, MoveCopy, type MoveCopyComponents } from './move-copy.js';
 import type { MoveRules } from './move-rules.js';
 
-export interface ArrivalInit {
-  /** The directory that contains one directory for each replica. */
-  readonly dir: string;
-}
-
 export interface ArrivalComponents extends Pick<MoveCopyComponents, 'budget' | 'clock'> {
-  readonly files: Files;
+  /** @internal */
+  readonly arrivalSpace: ArrivalSpace;
   readonly logger: Logger;
   /** @internal */
   readonly rules: MoveRules;
@@ -44,21 +41,15 @@ const patiencesMax = 12;
 const shortReportMs = 1000;
 const retryMs = 1000;
 const runningStates: readonly NodeState[] = ['up', 'busy', 'full', 'draining'];
-/** Space that a new replica needs besides its records. */
-const roomBytes = 2 * 1024 * 1024;
-/** A copy leaves as much space for appends as it takes, up to this size. */
-const spareBytesMax = 64 * 1024 * 1024;
 
 /** Brings one log from its carrier to a replica of its own on this node. */
 export class Arrival {
-  readonly #init: ArrivalInit;
   readonly #with: ArrivalComponents;
   /** Ends the attempt that has begun with `logOf`. */
   #copying: AbortController | undefined;
   #isStopped = false;
 
-  constructor(init: ArrivalInit, components: ArrivalComponents) {
-    this.#init = init;
+  constructor(components: ArrivalComponents) {
     this.#with = components;
   }
 
@@ -89,7 +80,7 @@ export class Arrival {
     replica: CatalogReplica,
     target: { readonly storage: LogStorage; readonly files: NewFiles },
   ): Promise<void> {
-    const { carrierOf, entry, register, rules, budget, clock } = this.#with;
+    const { carrierOf, entry, register, rules, arrivalSpace, budget, clock } = this.#with;
     const carrier = carrierOf(described.carrier!);
     if (carrier === undefined) throw new Error('the shared group of the log is not open on this node');
     if (this.#isStopped) throw new Error('this node stops');
@@ -100,10 +91,8 @@ export class Arrival {
     const log = carrier.carried(described.id);
     const writer = new MoveWriter(described.founders!, target.storage);
     const copy = new MoveCopy(rules.limits, { log, writer, budget, clock, signal });
-    const logBytes = carrier.carriedSize(described.id)?.bytes ?? 0;
-    rules.arrivingBytes += logBytes;
-    try {
-      await this.#requireSpace(log.isFrozen ? logBytes : rules.arrivingBytes + Math.min(logBytes, spareBytesMax));
+    const bytes = carrier.carriedSize(described.id)?.bytes ?? 0;
+    const run = async (): Promise<void> => {
       // In memory, this saves dozens of disk operations.
       await copy.begin();
       await target.files.settle();
@@ -113,12 +102,13 @@ export class Arrival {
       await copy.catchUp();
       await this.#followUntilFrozen(copy, replica, patienceMsMin + clock.monotonicMs() - beganMs);
       await copy.finish();
+    };
+    try {
+      await arrivalSpace.use({ bytes, isFrozen: log.isFrozen }, run);
     } catch (error) {
       // If this fails, the next attempt withdraws the report.
       if (!signal.aborted) register.setCaughtUp(replica, false).catch(() => {});
       throw error;
-    } finally {
-      rules.arrivingBytes -= logBytes;
     }
   }
 
@@ -147,13 +137,6 @@ export class Arrival {
   stop(): void {
     this.#isStopped = true;
     this.#copying?.abort(new Error('this node stops'));
-  }
-
-  /** A log that cannot move should not be frozen. */
-  async #requireSpace(bytes: number): Promise<void> {
-    const neededBytes = bytes + roomBytes;
-    const freeBytes = (await this.#with.files.freeBytes?.(this.#init.dir)) ?? Number.POSITIVE_INFINITY;
-    if (freeBytes < neededBytes) throw new Error(`the log needs ${neededBytes} free bytes to move`);
   }
 
   /** The founder on the carrier's leader freezes the log, once the others have caught up too. */

@@ -64,8 +64,6 @@ export interface MoveRulesComponents {
  */
 export class MoveRules {
   readonly limits: MoveRulesInit;
-  /** Size of the logs that this node is copying. They count on the same free space. */
-  arrivingBytes = 0;
   readonly #with: MoveRulesComponents;
   #counted: { readonly groups: number; readonly atMs: number } | undefined;
 

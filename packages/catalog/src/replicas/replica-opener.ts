@@ -13,6 +13,7 @@ import { memberOf } from '../records/catalog-records.js';
 import type { CatalogEntry, CatalogLog, CatalogReplica } from '../records/catalog-types.js';
 import type { ReplicaRegister } from '../records/replica-register.js';
 import { Arrival, type ArrivalComponents } from './arrival.js';
+import type { ArrivalSpace } from './arrival-space.js';
 import type { CarriedIndex } from './carried-index.js';
 import { CarrierGauge } from './carrier-gauge.js';
 import { type ContinuationComponents, continuedLog } from './continuation.js';
@@ -59,6 +60,8 @@ export interface ReplicaOpenerComponents
   readonly carried: CarriedIndex;
   /** @internal */
   readonly rules: MoveRules;
+  /** @internal */
+  readonly arrivalSpace: ArrivalSpace;
   /** The nodes of the cluster. */
   readonly nodes: () => Nodes;
   readonly metrics: { problem(kind: string): void };
@@ -99,8 +102,7 @@ export class ReplicaOpener {
     this.#init = init;
     this.#owner = owner;
     this.#with = components;
-    const { files, clock } = components.shared;
-    this.arrival = new Arrival(init, { ...components, files, clock, entry: owner.entry });
+    this.arrival = new Arrival({ ...components, clock: components.shared.clock, entry: owner.entry });
   }
 
   directoryOf({ id }: CatalogReplica): string {

@@ -23,6 +23,7 @@ import {
 } from '../records/catalog-records.js';
 import type { Catalog, CatalogEntry, CatalogLog } from '../records/catalog-types.js';
 import { ReplicaRegister } from '../records/replica-register.js';
+import { ArrivalSpace } from './arrival-space.js';
 import { CarriedIndex } from './carried-index.js';
 import { HostedLog, type HostedLogComponents, type ReplicaQuarantine } from './hosted-log.js';
 import type { LogChanges } from './log-changes.js';
@@ -32,7 +33,7 @@ import { type HostedLogInit, ReplicaOpener, type ReplicaOpenerComponents } from 
 export interface ReplicasComponents
   extends Omit<
       ReplicaOpenerComponents,
-      'shared' | 'register' | 'carried' | 'rules' | 'budget' | 'carrierOf' | 'currentEntry'
+      'shared' | 'register' | 'carried' | 'rules' | 'arrivalSpace' | 'budget' | 'carrierOf' | 'currentEntry'
     >,
     Pick<
       ReplicatedLogComponents,
@@ -118,6 +119,7 @@ export class Replicas {
         { ...moveLimits, ...init.moveLimits, smallBytesMax: init.smallBytesMax ?? 0 },
         { groups: () => this.groups(), clock },
       ),
+      arrivalSpace: new ArrivalSpace(init.dir, files),
       carrierOf: (id) => this.groupOf(id),
       currentEntry: (id) => this.#read(id, true),
     };
