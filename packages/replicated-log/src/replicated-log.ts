@@ -50,6 +50,7 @@ export class ReplicatedLog extends ServedLog {
   readonly #committed: Watermark;
   readonly #carrier: Carrier;
   readonly #carriedProducers: CarriedProducers;
+  readonly #expiry: ProducerExpiry;
   #compactor: Compactor | undefined;
   #isEnded = false;
   #closing: Promise<void> | undefined;
@@ -131,6 +132,7 @@ export class ReplicatedLog extends ServedLog {
     this.#committed = committed;
     this.#own = own;
     this.#carriedProducers = carriedProducers;
+    this.#expiry = expiry;
     this.#appender = ofAll;
     this.#reader = reader;
     this.#carrier = new Carrier({
@@ -342,6 +344,11 @@ export class ReplicatedLog extends ServedLog {
   /** Number of remembered producers in all logs of this Raft group, including those of HTTP. */
   get producerCount(): number {
     return this.#storage.state.producerCount + this.#carriedProducers.count;
+  }
+
+  /** Whether this member has had to forget producers of carried logs early, in the last day. */
+  get hasShedProducers(): boolean {
+    return this.#expiry.hasShed;
   }
 
   /** Progress of the search for damage since this member was opened. */

@@ -2,7 +2,7 @@ import type { Alarm } from '@commitlog/cluster/internal';
 import type { BackgroundBudget, BackgroundCost, CarrierUsage, ReplicatedLog } from '@commitlog/replicated-log';
 import { Counter, Gauge, type Registry } from 'prom-client';
 
-type Group = Pick<ReplicatedLog, 'carrierUsage'>;
+type Group = Pick<ReplicatedLog, 'carrierUsage' | 'hasShedProducers'>;
 
 /** The replicas of a node, and the budget of their background work. */
 export interface BackgroundWork {
@@ -47,7 +47,7 @@ export function registerBackgroundMetrics(registry: Registry, work: () => Backgr
   gauge('commitlog_small_log_unused_bytes', 'Bytes in the files of small logs that no log needs.', 'unusedBytes');
 }
 
-/** Reports the cleaning of small logs if it cannot go on by itself. */
+/** Reports the cleaning of small logs if it cannot go on, or has to forget producers early. */
 export function* cleaningAlarms(work: BackgroundWork): Generator<Alarm, void, undefined> {
   const usages = usagesOf(work);
   const blocked = usages.filter(({ missingBytes }) => missingBytes > 0);
@@ -60,6 +60,11 @@ export function* cleaningAlarms(work: BackgroundWork): Generator<Alarm, void, un
   if (failure instanceof Error) {
     const message = `It cannot free or erase the removed records of small logs: ${failure.message}. Check its disk.`;
     yield { kind: 'cleaning-failed', message, isWarning: true };
+  }
+  if ([...work.groups()].some(([, { hasShedProducers }]) => hasShedProducers)) {
+    const message =
+      'Its small logs have too many producers that never expire, so it has forgotten the oldest in the last 24 hours. Upgrade clients with an SDK up to 0.2.0, and reuse the names and ids of producers.';
+    yield { kind: 'producers-forgotten', message, isWarning: true };
   }
 }
 

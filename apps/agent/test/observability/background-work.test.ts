@@ -12,7 +12,8 @@ function workOf(...usages: Partial<CarrierUsage>[]): BackgroundWork {
   const usual = { parts: 5, unusedBytes: 30e6, missingBytes: 0, failure: undefined };
   return {
     budget: { costs: { moving: none, gathering: { ms: 1500, bytes: 70 }, cleaning: none, erasing: none } },
-    groups: () => usages.map((usage) => [undefined, { carrierUsage: { ...usual, ...usage } }] as const),
+    groups: () =>
+      usages.map((usage) => [undefined, { carrierUsage: { ...usual, ...usage }, hasShedProducers: false }] as const),
   };
 }
 
@@ -37,4 +38,11 @@ test('asks for the space that all blocked carriers need, and reports a failure',
     expect.stringMatching(/free 60 MB .* Add 5 MB of disk space/),
     expect.stringContaining('EIO'),
   ]);
+});
+
+test('warns when a carrier has forgotten producers early', () => {
+  const work = workOf({});
+  const groups = () =>
+    Array.from(work.groups(), ([log, group]) => [log, { ...group, hasShedProducers: true }] as const);
+  expect([...cleaningAlarms({ ...work, groups })]).toMatchObject([{ kind: 'producers-forgotten', isWarning: true }]);
 });

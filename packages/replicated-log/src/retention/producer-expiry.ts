@@ -47,6 +47,7 @@ export class ProducerExpiry {
   /** The clocks at an earlier check. */
   #reading: { readonly term: Term; readonly wallMs: number; readonly monotonicMs: number } | undefined;
   #searchedMs = Number.NEGATIVE_INFINITY;
+  #shedMs = Number.NEGATIVE_INFINITY;
   #isRunning = false;
 
   /** @throws TypeError for an invalid setting */
@@ -58,6 +59,11 @@ export class ProducerExpiry {
       throw new TypeError(`producerExpiry.${name} must be a positive integer, got ${value}`);
     }
     this.#with = components;
+  }
+
+  /** Whether this member has recently made logs forget producers that do not expire. */
+  get hasShed(): boolean {
+    return this.#with.clock.wallMs() - this.#shedMs < 24 * hourMs;
   }
 
   /** Whether the carried logs have reached their limit of producers, and time will make room. */
@@ -123,7 +129,9 @@ export class ProducerExpiry {
     while (carried.count < countBefore) {
       countBefore = carried.count;
       const shedding = carried.shedding(carriedMax * lastingShare, nowMs - temporaryMs);
-      if (shedding !== undefined) await commit(shedding);
+      if (shedding === undefined) return;
+      await commit(shedding);
+      this.#shedMs = nowMs;
     }
   }
 }

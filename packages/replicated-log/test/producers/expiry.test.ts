@@ -165,6 +165,7 @@ describe('a group at its limit of producers', () => {
     await logs.settled(group.carried('milk').openProducer());
     await jump(2);
     expect(await open('new')).toMatchObject({ producerEpoch: 0 });
+    expect(group.hasShedProducers).toBe(false);
   });
 
   test('has a reserve for named producers, and lets Kafka producers expire early', async () => {
@@ -219,6 +220,7 @@ describe('a group at its limit of producers', () => {
     expect(new Set(counts()).size).toBe(1);
     expect(group.producerCount).toSatisfy((count: number) => count > 10 && count <= 15);
     expect(await logs.settled(log.openProducer(oldest))).toMatchObject({ producerEpoch });
+    expect(group.hasShedProducers).toBe(true);
   });
 });
 
