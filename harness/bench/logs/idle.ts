@@ -69,8 +69,6 @@ await step('idle', () => sleep(idleMs));
 await step('restart', restart);
 await step('group', () => forEachTenant(consume));
 await step('metrics', async () => await (await ask(first, '/metrics')).text());
-// On a busy machine, a consumer may close before its last cursors are saved.
-const savedCursors = await readCursors();
 await step('backup', () => runCommand(cluster, ['backup', 'backup']));
 await step('restore', restore);
 await step('verify', verify);
@@ -124,10 +122,15 @@ function create(client: Commitlog, prefix: string, count: number): Promise<void>
 }
 
 async function consume(client: Commitlog, prefix: string, count: number): Promise<void> {
-  const consumer = client.consumer({ group: 'billing', logs: [`${prefix}*`] });
   const seen = new Set<string>();
+  // The first answer after the last record may belong to an earlier request.
+  let answers = 0;
+  const progress = (): void => {
+    if (seen.size === count) answers += 1;
+  };
+  const consumer = client.consumer({ group: 'billing', logs: [`${prefix}*`], on: { progress } });
   const running = consumer.run(({ value }) => void seen.add(Buffer.from(value).toString()));
-  await until(`the group has read ${prefix}*`, () => seen.size === count, { timeoutMs: patienceMs });
+  await until(`the group has saved its cursors in ${prefix}*`, () => answers >= 2, { timeoutMs: patienceMs });
   await consumer.close();
   await running;
 }
@@ -147,15 +150,10 @@ async function restore(): Promise<void> {
   await startUntilReady(cluster.nodes);
 }
 
-async function readCursors(): Promise<ReadonlyMap<string, number>> {
-  const { logs } = await withClient((client) => client.groups.describe('billing', { lag: false }));
-  return new Map(logs.map(({ log, cursor }) => [log, cursor]));
-}
-
 /** Checks all cursors, and the record of every tenth log. */
 async function verify(): Promise<void> {
-  assert.equal(savedCursors.size, flags.logs);
-  assert.deepEqual(await readCursors(), savedCursors);
+  const { logs } = await withClient((client) => client.groups.describe('billing', { lag: false }));
+  assert.equal(logs.filter(({ cursor }) => cursor === 1).length, flags.logs);
   await forEachTenant((client, prefix, count) =>
     forEachNumber({ count: Math.ceil(count / 10), inFlight }, async (at) => {
       const name = prefix + 10 * at;
