@@ -153,7 +153,7 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'state/group.ts',
-        find: '{ ...resetCursor(stored, cursor), metadata }',
+        find: '{ ...repeatingCursor(stored, cursor), metadata }',
         replace: '{ ...stored, cursor, metadata }',
       },
     ],

@@ -13,6 +13,7 @@ import { describeThrown, isFinal, unencodable } from '../failures.js';
 import type { FailedRecord } from '../public/consumer.js';
 import type { HandlerContext } from '../public/handler.js';
 import { Backoff } from '../waiting/backoff.js';
+import { searchLetters } from './letter-search.js';
 import type { LogWorker } from './log-worker.js';
 import type { GroupWorld } from './world.js';
 
@@ -116,8 +117,14 @@ export class Attempts {
       const from = letters.repeatedFrom;
       const request = { group, memberId, logId, epoch, ...(from !== undefined && { repeatedFrom: BigInt(from) }) };
       try {
-        const found = (await world.findDeadLetters?.(request)) ?? { records: [] };
-        if (found.repeated?.isPartial) warn(staysPending(log, 'OVERLOADED', 'there are too many'));
+        const found = await searchLetters(
+          async (firstLetterOffset) =>
+            (await world.findDeadLetters?.({ ...request, firstLetterOffset })) ?? { records: [] },
+          () => worker.isEnding,
+        );
+        if (worker.isEnding) return;
+        if (found.repeated?.isPartial)
+          warn(staysPending(log, 'OVERLOADED', 'there are too many for a server of an earlier release'));
         letters.found(found, from);
       } catch (cause) {
         if (worker.isEnding) return;

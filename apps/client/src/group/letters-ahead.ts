@@ -1,5 +1,6 @@
 import type { groupsV1 } from '@commitlog/api/client';
 import { letterChecksumOf, type RecordView } from '@commitlog/record';
+import type { FoundLetters } from './letter-search.js';
 
 /**
  * The dead letters of records after the cursor. If a former owner has left one there, the record is
@@ -8,7 +9,7 @@ import { letterChecksumOf, type RecordView } from '@commitlog/record';
 export class LettersAhead {
   /** The first record whose pending letters are wanted, until the cluster has named them. */
   repeatedFrom: number | undefined;
-  /** Called when a seek has made {@link isKnown} false. */
+  /** Called when {@link isKnown} has become false. */
   onUnknown: (() => void) | undefined;
   readonly #isReplay: boolean;
   /** By the offsets of their records, as the next two. `undefined` until they are named. */
@@ -21,6 +22,10 @@ export class LettersAhead {
   #reportedRanges = 0;
   /** The highest cursor from which the program has sought another offset. */
   #passedOffset = 0;
+  /** The letters of repeated records from this offset on need another search. */
+  #searchedUntil = Number.POSITIVE_INFINITY;
+  /** Records before this offset may have got letters since they were searched for. */
+  #writtenUntil = 0;
 
   constructor({ hasLettersAhead, isRepeating, cursor, replay }: groupsV1.AssignedLog) {
     if (!hasLettersAhead) this.#skipped = new Map();
@@ -28,7 +33,7 @@ export class LettersAhead {
     if (isRepeating && !this.#isReplay) this.repeatedFrom = Number(cursor);
   }
 
-  /** No handler may start before. */
+  /** No further batch may start before. */
   get isKnown(): boolean {
     return this.knowsSkipped && this.repeatedFrom === undefined;
   }
@@ -38,20 +43,32 @@ export class LettersAhead {
   }
 
   /** @param repeatedFrom as in the request */
-  found({ records, repeated }: groupsV1.FindDeadLettersResponse, repeatedFrom: number | undefined): void {
+  found({ records, repeated, untilOffset }: FoundLetters, repeatedFrom: number | undefined): void {
     this.#skipped ??= new Map(records.map((letter) => [Number(letter.offset), letter]));
-    if (repeatedFrom === this.repeatedFrom) this.repeatedFrom = undefined;
-    this.#repeated.clear();
+    if (repeatedFrom !== this.repeatedFrom) return;
+    this.repeatedFrom = undefined;
+    this.#searchedUntil = untilOffset ?? Number.POSITIVE_INFINITY;
     if (repeated === undefined) return;
     const { lettersId, recovery } = repeated;
     if (lettersId !== this.#superseded.lettersId || recovery !== this.#superseded.recovery) {
       this.#superseded = { lettersId, recovery, ranges: [] };
       this.#reportedRanges = 0;
+      this.#repeated.clear();
+      this.#begun.clear();
     }
     for (const letter of repeated.records) {
       const offset = Number(letter.offset);
       this.#repeated.set(offset, [...(this.#repeated.get(offset) ?? []), letter]);
     }
+  }
+
+  /** Whether the letters of the records before `nextOffset` are known. If not, asks for them. */
+  prepare(cursor: number, nextOffset: number): boolean {
+    if (this.isKnown && nextOffset > this.#searchedUntil) {
+      for (const offset of this.#repeated.keys()) if (offset < cursor) this.#repeated.delete(offset);
+      this.#searchFrom(Math.max(cursor, this.#searchedUntil));
+    }
+    return this.isKnown;
   }
 
   /** Whether a record must be skipped. Call this before each record is handled. */
@@ -70,6 +87,7 @@ export class LettersAhead {
 
   /** A record has this letter now, which supersedes only older ones. */
   written(offset: number, letterOffset: bigint): void {
+    this.#writtenUntil = Math.max(this.#writtenUntil, offset + 1);
     const older = this.#begun.get(offset)?.filter((letter) => letter.letterOffset < letterOffset);
     if (older !== undefined) this.#begun.set(offset, older);
   }
@@ -79,7 +97,14 @@ export class LettersAhead {
     this.#passedOffset = Math.max(this.#passedOffset, cursor);
     this.#passed(cursor);
     this.#begun.clear();
-    if (offset >= cursor || this.#isReplay) return;
+    // Concurrent handlers write letters ahead of the cursor.
+    if (offset >= Math.max(cursor, this.#writtenUntil) || this.#isReplay) return;
+    this.#writtenUntil = 0;
+    this.#repeated.clear();
+    this.#searchFrom(offset);
+  }
+
+  #searchFrom(offset: number): void {
     const { isKnown } = this;
     this.repeatedFrom = offset;
     if (isKnown) this.onUnknown?.();

@@ -451,7 +451,7 @@ export class LogWorker implements LogWork {
       if (this.#hasBatch) this.#touchPartners();
       this.#hasBatch = batch !== undefined;
       this.#with.replay?.processed(this.#cursor);
-      if (batch !== undefined) await (this.#recovery?.process(batch, processor) ?? processor.process(batch));
+      if (batch !== undefined) await this.#process(batch, processor);
       else if (this.#hasPassedGap) {
         this.#hasPassedGap = false;
         await processor.passedGap?.();
@@ -460,6 +460,14 @@ export class LogWorker implements LogWork {
         this.#sliceEndMs = this.#with.world.clock.monotonicMs() + sliceMs;
       }
     }
+  }
+
+  async #process(batch: StoredBatch, processor: Processor): Promise<void> {
+    while (!this.letters.prepare(this.#cursor, batch.nextOffset)) {
+      if (this.isStopping) return;
+      await this.#changes.next();
+    }
+    await (this.#recovery?.process(batch, processor) ?? processor.process(batch));
   }
 
   #applySeek(): void {

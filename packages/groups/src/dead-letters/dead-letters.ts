@@ -236,9 +236,10 @@ export class DeadLetters {
     const untilMs = (clock.wallMs() + caller.deadlineMs) / 2;
     const isLate = (): boolean => clock.wallMs() > untilMs;
     const { cursor, superseded, ...log } = (await countedOf(request, letters, store)).logs[0]!;
+    const first = Math.max(cursor, requireOffset(request.firstLetterOffset ?? 0n));
     return await this.#inSession(caller, async (session) => {
       const { endOffset: end } = await session.bounds({ log: log.name, logId: log.id });
-      const search = { group: request.group, log, first: cursor, end, superseded, repeatedFrom, isLate };
+      const search = { group: request.group, log, first, end, superseded, repeatedFrom, isLate };
       return await findRepeated(search, session);
     });
   }

@@ -2,7 +2,7 @@ import type { Session } from '@commitlog/broker';
 import { isDeadLetterOf } from '@commitlog/record';
 import type { IndexedLog } from '../logs/log-index.js';
 import { type LetterRange, remainingOf } from '../state/superseded-letters.js';
-import { readLetters } from './letter-pages.js';
+import { rangeReader } from './letter-pages.js';
 
 /** A part of a dead-letter log, and the number of a group's letters in it. */
 interface Span {
@@ -50,14 +50,14 @@ export class LetterCounts {
     const isInPart = (span: Span): boolean => parts.some(([start, next]) => span.first >= start && span.next <= next);
     const rest = (this.#known.get(key) ?? []).filter(isInPart);
     const spans: Span[] = [];
+    const read = rangeReader(session, log, end);
     const countPart = async ([start, partEnd]: LetterRange): Promise<void> => {
       for (let offset = start; offset < partEnd; offset = spans.at(-1)!.next) {
         if (rest[0]?.first === offset) {
           spans.push(rest.shift()!);
           continue;
         }
-        const unknown = { first: offset, end: Math.min(rest[0]?.first ?? end, partEnd) };
-        const { records, next } = await readLetters(session, log, unknown);
+        const { records, next } = await read([offset, Math.min(rest[0]?.first ?? end, partEnd)]);
         if (next === offset) break;
         const count = records.filter(({ headers }) => isDeadLetterOf(group, headers)).length;
         const last = spans.at(-1);

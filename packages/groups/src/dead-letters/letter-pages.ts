@@ -2,6 +2,7 @@ import { ApiError } from '@commitlog/api';
 import type { Session } from '@commitlog/broker';
 import { deadLetterHeaders, type RecordView, recordsFrom } from '@commitlog/record';
 import type { IndexedLog } from '../logs/log-index.js';
+import type { LetterRange } from '../state/superseded-letters.js';
 
 export interface LetterPage {
   /** Whole batches. They may have further records before and after `records`. */
@@ -44,6 +45,24 @@ export async function readLetters(
     if (start > first) return { ...empty, next: Math.min(start, end) };
     throw error;
   }
+}
+
+/** Reads ranges before `end` as {@link readLetters} does. Those within one page share a read. */
+export function rangeReader(
+  session: Pick<Session, 'read'>,
+  log: Pick<IndexedLog, 'id' | 'name'>,
+  end: number,
+): (range: LetterRange) => Promise<Omit<LetterPage, 'bytes'>> {
+  let pageFirst = 0;
+  let page: LetterPage | undefined;
+  return async ([first, next]) => {
+    if (page === undefined || first < pageFirst || first >= page.next) {
+      page = await readLetters(session, log, { first, end });
+      pageFirst = first;
+    }
+    const records = page.records.filter(({ offset }) => first <= offset && offset < next);
+    return { records, next: Math.min(page.next, next) };
+  };
 }
 
 /**

@@ -3,7 +3,7 @@ import type { Session } from '@commitlog/broker';
 import { deadLetterHeaders, isDeadLetterOf, letterChecksumOf } from '@commitlog/record';
 import { remainingOf } from '../state/superseded-letters.js';
 import type { CountedLog, PendingRange } from './letter-counts.js';
-import { offsetIn, readLetters } from './letter-pages.js';
+import { offsetIn, rangeReader } from './letter-pages.js';
 import { lettersMax } from './letter-writer.js';
 
 interface RepeatedSearch extends PendingRange {
@@ -15,7 +15,8 @@ interface RepeatedSearch extends PendingRange {
 }
 
 /**
- * Finds the pending letters that a member will supersede. The others stay pending.
+ * Finds the pending letters that a member will supersede. If they are many, or time runs out, the
+ * result says where the next call continues.
  *
  * @throws ApiError
  */
@@ -25,19 +26,25 @@ export async function findRepeated(
 ): Promise<groupsV1.RepeatedLetters> {
   const records: groupsV1.GivenUpRecord[] = [];
   const found = { lettersId: log.id, recovery: log.recovery ?? '', records };
+  const partial = (next: number): groupsV1.RepeatedLetters => ({
+    ...found,
+    isPartial: true,
+    nextLetterOffset: BigInt(next),
+  });
+  const read = rangeReader(session, log, end);
   for (const [start, partEnd] of remainingOf([first, end], superseded)) {
     let afterOwn = start;
     for (let next = start; next < partEnd; ) {
-      if (isLate()) return { ...found, isPartial: true };
-      const page = await readLetters(session, log, { first: next, end: partEnd });
+      if (next > first && isLate()) return partial(next);
+      const page = await read([next, partEnd]);
       if (page.next === next) break;
       ({ next } = page);
       for (const letter of page.records.filter(({ headers }) => isDeadLetterOf(group, headers))) {
+        if (records.length >= lettersMax) return partial(afterOwn);
         const [letterOffset, othersBefore] = [BigInt(letter.offset), BigInt(letter.offset - afterOwn)];
         afterOwn = letter.offset + 1;
         const offset = offsetIn(letter, group, deadLetterHeaders.offset);
         if (offset === undefined || offset < repeatedFrom) continue;
-        if (records.length >= lettersMax) return { ...found, isPartial: true };
         records.push({ offset: BigInt(offset), checksum: letterChecksumOf(letter), letterOffset, othersBefore });
       }
     }

@@ -7,7 +7,7 @@ import { cursorsIn } from '../administration/group-cursors.js';
 import type { GroupAccess } from '../logs/group-access.js';
 import type { LogIndex } from '../logs/log-index.js';
 import { invalid, requireGroupName } from '../requests.js';
-import { type LetterRange, supersededIn } from '../state/superseded-letters.js';
+import { droppedUntilIn, type LetterRange, supersededIn } from '../state/superseded-letters.js';
 import type { EarlierCoordinator } from './earlier-coordinator.js';
 import type { LetterCounts } from './letter-counts.js';
 import { type GroupLetters, SourceReplay, type SourceReplayComponents } from './source-replay.js';
@@ -33,6 +33,8 @@ interface Progress {
   readonly takesReplays: boolean;
   readonly wasToSource: boolean;
   readonly superseded: readonly LetterRange[];
+  /** As in `SupersededLetters`. */
+  readonly droppedUntil: number;
 }
 
 /** How long a call appends. Then the caller continues with another one. */
@@ -112,6 +114,11 @@ export class Replay {
       : await this.#toGroup(of, progress, startOffset, end);
     const warnings = isToSource && result.replayed > 0n ? await this.#warningsOf(of, wantsSource) : [];
     if (isOverwriting && result.replayed > 0n) warnings.push(effect);
+    if (progress.droppedUntil > Math.max(progress.cursor, startOffset)) {
+      warnings.push(
+        `the replay may repeat letters before offset ${progress.droppedUntil} of "${letters.name}" that the group has handled after a reset or seek: handled and pending letters alternate too often to remember them all`,
+      );
+    }
     return { ...result, isToSource, skipped, warnings };
   }
 
@@ -162,6 +169,7 @@ export class Replay {
           takesReplays: (readers.length > 0 ? readers : [stored]).every(({ takesReplays }) => takesReplays),
           wasToSource: outputLog === source.name,
           superseded: supersededIn(letters, stored.superseded),
+          droppedUntil: droppedUntilIn(letters, stored.superseded),
         };
       },
     });
@@ -205,7 +213,7 @@ async function progressAt(
     throw error;
   });
   const cursor = stored ?? 0;
-  return { cursor, givenEnd: cursor, takesReplays: false, wasToSource: true, superseded: [] };
+  return { cursor, givenEnd: cursor, takesReplays: false, wasToSource: true, superseded: [], droppedUntil: 0 };
 }
 
 /** Parses the id of a dead-letter log, and where its replay ends if that has begun. */

@@ -163,6 +163,12 @@ export function resetCursor(stored: StoredCursor, cursor: number, letters?: Lett
   };
 }
 
+/** As {@link resetCursor}, if the group also repeats the records that have dead letters. */
+export function repeatingCursor(stored: StoredCursor, cursor: number): StoredCursor {
+  const reached = Math.max(stored.cursor, stored.letters?.untilOffset ?? 0, stored.repeatsUntil ?? 0);
+  return { ...resetCursor(stored, cursor), repeatsUntil: cursor < reached ? reached : undefined };
+}
+
 /** The restored results of a cursor, until it has passed them all. */
 export function resultsAhead({ restoredResults, cursor }: StoredCursor): StoredCursor['restoredResults'] {
   return restoredResults && Object.values(restoredResults).some((offset) => offset > cursor)
@@ -214,7 +220,12 @@ const cursorRecord = z.looseObject({
   letters: z.object({ log: z.string(), firstOffset: z.number(), untilOffset: z.number() }).optional(),
   repeatsUntil: z.number().optional(),
   superseded: z
-    .object({ id: z.string(), recovery: z.string().optional(), ranges: z.array(z.tuple([z.number(), z.number()])) })
+    .object({
+      id: z.string(),
+      recovery: z.string().optional(),
+      ranges: z.array(z.tuple([z.number(), z.number()])),
+      droppedUntil: z.number().optional(),
+    })
     .optional(),
   crashes: crashesRecord.optional(),
   metadata: z.string().optional(),

@@ -6,7 +6,7 @@ import {
   firstCursor,
   type LetterMark,
   lettersAhead,
-  resetCursor,
+  repeatingCursor,
   resultsAhead,
   type StoredCursor,
   type StoredGroup,
@@ -321,9 +321,7 @@ export class Group {
    */
   reset(log: string, cursor: number, revision: number): void {
     const stored = this.cursors.get(log) ?? firstCursor(this.record);
-    const reached = Math.max(stored.cursor, stored.letters?.untilOffset ?? 0, stored.repeatsUntil ?? 0);
-    const repeatsUntil = cursor < reached ? reached : undefined;
-    this.#cursors.reset(log, { ...resetCursor(stored, cursor), repeatsUntil }, revision);
+    this.#cursors.reset(log, repeatingCursor(stored, cursor), revision);
     this.#checked.add(log);
     this.#keep();
   }
@@ -350,7 +348,7 @@ export class Group {
       this.forget(log);
     } else if (cursor < stored.cursor) {
       // Within an epoch, the highest cursor counts.
-      this.#cursors.change(log, { ...resetCursor(stored, cursor), metadata });
+      this.#cursors.change(log, { ...repeatingCursor(stored, cursor), metadata });
     } else if (metadata !== stored.metadata) {
       this.#cursors.change(log, { ...stored, cursor, metadata });
     } else if (cursor > stored.cursor) {
@@ -455,7 +453,9 @@ export class Group {
       this.#cursors.change(log, { ...stored, cursor, skipped });
       this.#checked.add(log);
     }
-    if (isOrphan) this.#supersede(log, superseded);
+    // A reset discards the owner's cursor, but the records that it has handled remain handled.
+    const wasReset = stored?.owner === member.id && epoch < stored.epoch;
+    if (isOrphan || wasReset) this.#supersede(log, superseded);
     // After its lease has ended, a member keeps a log until another one gets it.
     if (stored?.owner !== member.id || stored.epoch !== epoch) return;
     if (!member.logs.has(log)) {

@@ -15,14 +15,28 @@ interface LetterLog {
 
 export interface SupersededLetters extends LetterLog {
   readonly ranges: readonly LetterRange[];
+  /** Superseded letters before this offset were dropped from `ranges`, and are pending again. */
+  readonly droppedUntil?: number | undefined;
 }
 
-/** Beyond this number, the oldest ranges are dropped, so their letters may be pending again. */
-const rangesMax = 100;
+/**
+ * Beyond this number, the oldest ranges are dropped. Up to 1,000 concurrent handlers write their
+ * letters in any order, so a group that repeats their records needs as many ranges for a while.
+ */
+const rangesMax = 2000;
+
+function storedFor(log: LetterLog, superseded: SupersededLetters | undefined): SupersededLetters | undefined {
+  return superseded?.id === log.id && superseded.recovery === log.recovery ? superseded : undefined;
+}
 
 /** The ranges that apply to a log. Stored ones are in order, and do not touch. */
 export function supersededIn(log: LetterLog, superseded: SupersededLetters | undefined): readonly LetterRange[] {
-  return superseded?.id === log.id && superseded.recovery === log.recovery ? superseded.ranges : [];
+  return storedFor(log, superseded)?.ranges ?? [];
+}
+
+/** The offset of a log before which superseded letters may be pending again; usually 0. */
+export function droppedUntilIn(log: LetterLog, superseded: SupersededLetters | undefined): number {
+  return storedFor(log, superseded)?.droppedUntil ?? 0;
 }
 
 export function isWithin(ranges: readonly LetterRange[], offset: number): boolean {
@@ -36,7 +50,8 @@ export function withSuperseded(stored: SupersededLetters | undefined, added: Sup
     if (last !== undefined && first <= last[1]) last[1] = Math.max(last[1], next);
     else if (first < next) ranges.push([first, next]);
   }
-  return { ...added, ranges: ranges.slice(-rangesMax) };
+  const droppedUntil = Math.max(droppedUntilIn(added, stored), ranges.at(-rangesMax - 1)?.[1] ?? 0);
+  return { ...added, ranges: ranges.slice(-rangesMax), droppedUntil: droppedUntil || undefined };
 }
 
 /** Makes the letters from an offset on pending again. */

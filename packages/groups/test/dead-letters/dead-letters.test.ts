@@ -1,3 +1,4 @@
+import type { groupsV1 } from '@commitlog/api';
 import type { Session } from '@commitlog/broker';
 import { deadLetterHeaders, encodeBatch, stampBatch } from '@commitlog/record';
 import { expect, it, vi } from 'vitest';
@@ -41,11 +42,19 @@ async function open() {
   const { signal } = new AbortController();
   const caller = { principal, signal, deadlineMs: Number.POSITIVE_INFINITY, timesForwarded: 0, mayUse: () => true };
   const join = async (group: string, log = 'orders') => {
-    const member = groups.member({ group, logs: [log] });
+    const member = groups.member({ group, logs: [log], takesReplays: true });
     await member.sync();
     const { id: logId, epoch } = member.held.get(log)!;
     const owner = { group, memberId: member.id, logId, epoch };
     return {
+      supersede: (superseded: groupsV1.SupersededLetters) =>
+        groups.ask({ ...member.request, held: [{ logId, epoch, isReleased: false, skipped: 0n, superseded }] }),
+      findRepeated: async (firstLetterOffset?: bigint, deadlineMs = caller.deadlineMs) =>
+        (
+          await system.result(
+            letters.find({ ...owner, repeatedFrom: 0n, firstLetterOffset }, { ...caller, deadlineMs }),
+          )
+        ).repeated!,
       leave: () => member.leave(),
       append: (batch: Buffer, offset?: bigint) => system.result(letters.append({ ...owner, batch, offset }, caller)),
       find: async () => (await system.result(letters.find(owner, caller))).records.map(({ offset }) => offset),
@@ -59,7 +68,9 @@ async function open() {
     const found = await system.result(catalog.find('orders'));
     await system.result(rewindCursors(new Map([[found!.log.id, endOffset]]), system));
   };
-  return { join, reset, recover, session, access: coordinator.parts.access };
+  const replay = (group: string) =>
+    system.result(letters.replay({ group, log: 'orders', isToSource: false, after: '' }, caller));
+  return { join, reset, replay, recover, session, access: coordinator.parts.access };
 }
 
 it.each([1n, undefined])('no group can make another one skip a record (offset: %s)', async (offset) => {
@@ -117,4 +128,35 @@ it('a recovery does not repeat a record whose letter is ahead of the cursor', as
   // The coordinator notices the recovery at its next write.
   await expect(join('billing')).rejects.toThrow('try again');
   expect(await (await join('billing')).find()).toEqual([2n]);
+});
+
+/** The owner of `orders`, which has written letters for the records 0 and 1. */
+async function withLetters() {
+  const opened = await open();
+  const billing = await opened.join('billing');
+  for (const offset of [0, 1]) await billing.append(letterOf(offset, 'billing'), BigInt(offset));
+  return { ...opened, billing, found: await billing.findRepeated() };
+}
+
+it('a search for letters that runs out of time continues in the next call', async () => {
+  const { billing } = await withLetters();
+  expect(await billing.findRepeated(undefined, 0)).toMatchObject({ records: [{ offset: 0n }], nextLetterOffset: 1n });
+  expect(await billing.findRepeated(1n, 0)).toMatchObject({ records: [{ offset: 1n }], isPartial: false });
+});
+
+it('a replay leaves out a letter that was handled just before a reset', async () => {
+  const { billing, found, reset, replay } = await withLetters();
+  await reset('billing');
+  await billing.supersede({ ...found, ranges: [{ firstOffset: 0n, nextOffset: 1n }] });
+  expect(await replay('billing')).toMatchObject({ replayed: 1n, warnings: [] });
+});
+
+it('a replay warns if the cursor could not keep all superseded letters', async () => {
+  const { billing, found, replay } = await withLetters();
+  const ranges = Array.from({ length: 2001 }, (_, at) => ({
+    firstOffset: BigInt(2 * at),
+    nextOffset: BigInt(2 * at + 1),
+  }));
+  await billing.supersede({ ...found, ranges });
+  expect((await replay('billing')).warnings).toEqual([expect.stringContaining('may repeat letters before offset 1 ')]);
 });

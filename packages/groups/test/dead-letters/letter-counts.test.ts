@@ -39,4 +39,6 @@ it('counts the letters of one group in any range, and reads only what it has not
   expect(await counted(0, 3000, 'recovered', [[300, 600]])).toEqual([900, 2]);
   expect(await counted(0, 3000, 'recovered', [[300, 600]])).toEqual([900, 0]);
   expect(await counted(0, 3000, 'recovered')).toEqual([1000, 1]);
+  const everyOther = Array.from({ length: 1500 }, (_, at): LetterRange => [2 * at, 2 * at + 1]);
+  expect(await counted(0, 3000, 'recovered', everyOther)).toEqual([500, 10]);
 });

@@ -59,6 +59,13 @@ it('gives a member of the SDK a committed offset beyond the end as the end', asy
   await expect(groups.system.result(join)).rejects.toMatchObject({ code: 'INCONSISTENT_GROUP_PROTOCOL' });
 });
 
+it('lets a member of the SDK supersede dead letters after a rewind', async () => {
+  const { groups, commit } = await opened();
+  groups.logs.get('orders/0')!.end = 7;
+  for (const offset of [7, 2]) await commit(offset);
+  expect((await groups.member().sync()).logs).toMatchObject([{ cursor: 2n, isRepeating: true }]);
+});
+
 it('ends a waiting join when another node leads', async () => {
   const { system, coordinatorWith } = await opened();
   let isLeading = true;

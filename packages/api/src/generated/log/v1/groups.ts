@@ -323,7 +323,11 @@ export interface FindDeadLettersRequest {
   logId: string;
   epoch: number;
   /** Also find the pending letters of the records from this offset on, which the member repeats. */
-  repeatedFrom?: bigint | undefined;
+  repeatedFrom?:
+    | bigint
+    | undefined;
+  /** Continues that search: `RepeatedLetters.next_letter_offset` of the previous response. */
+  firstLetterOffset?: bigint | undefined;
 }
 
 export interface FindDeadLettersResponse {
@@ -338,8 +342,13 @@ export interface RepeatedLetters {
   lettersId: string;
   recovery: string;
   records: GivenUpRecord[];
-  /** There are too many letters to name them all. */
+  /** There are too many letters for one response. */
   isPartial: boolean;
+  /**
+   * With `is_partial`: the offset in the dead-letter log at which the next call continues. Absent
+   * from servers of earlier releases.
+   */
+  nextLetterOffset?: bigint | undefined;
 }
 
 /** A record that has a dead letter. */
@@ -2615,7 +2624,7 @@ export const AppendDeadLettersResponse: MessageFns<AppendDeadLettersResponse> = 
 };
 
 function createBaseFindDeadLettersRequest(): FindDeadLettersRequest {
-  return { group: "", memberId: "", logId: "", epoch: 0, repeatedFrom: undefined };
+  return { group: "", memberId: "", logId: "", epoch: 0, repeatedFrom: undefined, firstLetterOffset: undefined };
 }
 
 export const FindDeadLettersRequest: MessageFns<FindDeadLettersRequest> = {
@@ -2637,6 +2646,12 @@ export const FindDeadLettersRequest: MessageFns<FindDeadLettersRequest> = {
         throw new globalThis.Error("value provided for field message.repeatedFrom of type uint64 too large");
       }
       writer.uint32(112).uint64(message.repeatedFrom);
+    }
+    if (message.firstLetterOffset !== undefined) {
+      if (BigInt.asUintN(64, message.firstLetterOffset) !== message.firstLetterOffset) {
+        throw new globalThis.Error("value provided for field message.firstLetterOffset of type uint64 too large");
+      }
+      writer.uint32(120).uint64(message.firstLetterOffset);
     }
     return writer;
   },
@@ -2694,6 +2709,14 @@ export const FindDeadLettersRequest: MessageFns<FindDeadLettersRequest> = {
             message.repeatedFrom = reader.uint64() as bigint;
             continue;
           }
+          case 15: {
+            if (tag !== 120) {
+              break;
+            }
+
+            message.firstLetterOffset = reader.uint64() as bigint;
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2717,6 +2740,9 @@ export const FindDeadLettersRequest: MessageFns<FindDeadLettersRequest> = {
     message.epoch = object.epoch ?? 0;
     message.repeatedFrom = (object.repeatedFrom !== undefined && object.repeatedFrom !== null)
       ? BigInt(object.repeatedFrom)
+      : undefined;
+    message.firstLetterOffset = (object.firstLetterOffset !== undefined && object.firstLetterOffset !== null)
+      ? BigInt(object.firstLetterOffset)
       : undefined;
     return message;
   },
@@ -2792,7 +2818,7 @@ export const FindDeadLettersResponse: MessageFns<FindDeadLettersResponse> = {
 };
 
 function createBaseRepeatedLetters(): RepeatedLetters {
-  return { lettersId: "", recovery: "", records: [], isPartial: false };
+  return { lettersId: "", recovery: "", records: [], isPartial: false, nextLetterOffset: undefined };
 }
 
 export const RepeatedLetters: MessageFns<RepeatedLetters> = {
@@ -2808,6 +2834,12 @@ export const RepeatedLetters: MessageFns<RepeatedLetters> = {
     }
     if (message.isPartial !== false) {
       writer.uint32(104).bool(message.isPartial);
+    }
+    if (message.nextLetterOffset !== undefined) {
+      if (BigInt.asUintN(64, message.nextLetterOffset) !== message.nextLetterOffset) {
+        throw new globalThis.Error("value provided for field message.nextLetterOffset of type uint64 too large");
+      }
+      writer.uint32(112).uint64(message.nextLetterOffset);
     }
     return writer;
   },
@@ -2857,6 +2889,14 @@ export const RepeatedLetters: MessageFns<RepeatedLetters> = {
             message.isPartial = reader.bool();
             continue;
           }
+          case 14: {
+            if (tag !== 112) {
+              break;
+            }
+
+            message.nextLetterOffset = reader.uint64() as bigint;
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2878,6 +2918,9 @@ export const RepeatedLetters: MessageFns<RepeatedLetters> = {
     message.recovery = object.recovery ?? "";
     message.records = object.records?.map((e) => GivenUpRecord.fromPartial(e)) || [];
     message.isPartial = object.isPartial ?? false;
+    message.nextLetterOffset = (object.nextLetterOffset !== undefined && object.nextLetterOffset !== null)
+      ? BigInt(object.nextLetterOffset)
+      : undefined;
     return message;
   },
 };
