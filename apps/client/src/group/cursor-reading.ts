@@ -2,8 +2,8 @@ import { Buffer } from 'node:buffer';
 import type { groupsV1 } from '@commitlog/api/client';
 import type { CompactionView } from '@commitlog/record';
 import { CommitlogError } from '../errors.js';
-import { aborted, closed, invalid } from '../failures.js';
-import type { Reading } from '../public/reading.js';
+import { aborted, closed, describeThrown, invalid, skippedRecords } from '../failures.js';
+import type { Reading, ReadOptions } from '../public/reading.js';
 import type { LogRecord, RecordBatch } from '../public/record.js';
 import { Changes } from '../waiting/changes.js';
 import type { GroupComponents } from './group-consumer.js';
@@ -21,11 +21,12 @@ export interface CursorReadingInit<T> {
   readonly signal: AbortSignal | undefined;
   /** Maximum number of records. Default: no limit. */
   readonly limit?: number | undefined;
+  readonly onSkipped?: ReadOptions['onSkipped'];
   /** Reads up to `limit` records of the log from an offset. `onPassed` gets the end of a gap. */
   readonly read: (offset: number, logId: string, limit: number, onPassed: (offset: number) => void) => Reading<T>;
 }
 
-export interface CursorReadingComponents extends Pick<GroupComponents, 'world' | 'syncs'> {
+export interface CursorReadingComponents extends Pick<GroupComponents, 'world' | 'syncs' | 'observerOf'> {
   /** Called when the read is over. */
   readonly onOver: () => void;
 }
@@ -162,9 +163,11 @@ export class CursorReading<T> implements Reading<T> {
   ): AsyncGenerator<I, undefined, undefined> {
     try {
       await this.#join();
+      // The cluster has moved a cursor that was before the start of the log.
+      if (this.#place?.skipped) await this.#tellSkipped(this.#place.skipped);
       let remaining = this.#init.limit ?? Number.POSITIVE_INFINITY;
-      let isSkipping = this.#end === undefined;
-      while (isSkipping) {
+      let isSkipping = true;
+      while (isSkipping && this.#end === undefined) {
         isSkipping = false;
         this.#reading = this.#init.read(this.#place!.cursor, this.#place!.logId, remaining, (offset) => {
           this.#place!.cursor = offset;
@@ -181,7 +184,7 @@ export class CursorReading<T> implements Reading<T> {
             this.#place!.cursor = nextOffset;
           }
         } catch (error) {
-          isSkipping = this.#skips(error as CommitlogError);
+          isSkipping = await this.#skips(error as CommitlogError);
           if (!isSkipping) throw error;
         }
       }
@@ -270,12 +273,29 @@ export class CursorReading<T> implements Reading<T> {
   }
 
   /** Continues at the first record left, if retention has removed the next one. */
-  #skips({ code, start = 0 }: CommitlogError): boolean {
+  async #skips({ code, start = 0 }: CommitlogError): Promise<boolean> {
     const place = this.#place!;
     if (code !== 'OFFSET_OUT_OF_RANGE' || start <= place.cursor) return false;
-    place.skipped += start - place.cursor;
+    const count = start - place.cursor;
+    place.skipped += count;
     place.cursor = start;
+    await this.#tellSkipped(count);
     return true;
+  }
+
+  /** @throws CommitlogError `HANDLER_FAILED` */
+  async #tellSkipped(count: number): Promise<void> {
+    const { cursor, log, onSkipped } = this.#init;
+    if (onSkipped === undefined) {
+      this.#with.observerOf?.(cursor).warn(skippedRecords(log, count, 'onSkipped'));
+      return;
+    }
+    try {
+      await onSkipped(log, count);
+    } catch (cause) {
+      const message = `the callback \`onSkipped\` has thrown: ${describeThrown(cause)}`;
+      throw new CommitlogError('HANDLER_FAILED', message, { offset: this.#place!.cursor, cause });
+    }
   }
 }
 

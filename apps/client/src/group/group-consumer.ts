@@ -5,7 +5,7 @@ import type { RecordView } from '@commitlog/record';
 import { TaskLimit } from '@commitlog/runtime';
 import { type ConsumerObserver, unobserved } from '../connection/consumer-observer.js';
 import { CommitlogError } from '../errors.js';
-import { closed, describeThrown, invalid } from '../failures.js';
+import { closed, describeThrown, invalid, skippedRecords } from '../failures.js';
 import type { ConsumedLog, ConsumedRecord, Consumer, ConsumerCallbacks, TransformTarget } from '../public/consumer.js';
 import type { HandlerContext, TransformOutput } from '../public/handler.js';
 import type { LogRecord, RecordBatch } from '../public/record.js';
@@ -304,7 +304,7 @@ export class GroupConsumer<T> implements Consumer<T> {
       onError: (error) => this.#tell('error', error),
       replay,
       onSkipped: (count) => {
-        if (replay === undefined) this.#tell('skipped', log, count);
+        if (replay === undefined) this.#tellSkipped(log, count);
       },
       onEnded: () => {
         this.#workers.delete(worker);
@@ -326,7 +326,7 @@ export class GroupConsumer<T> implements Consumer<T> {
       return worker;
     }
     this.#tell('assigned', log, assigned.logId);
-    if (assigned.skipped > 0n) this.#tell('skipped', log, Number(assigned.skipped));
+    if (assigned.skipped > 0n) this.#tellSkipped(log, Number(assigned.skipped));
     return worker;
   }
 
@@ -357,6 +357,12 @@ export class GroupConsumer<T> implements Consumer<T> {
   #warn(error: CommitlogError): void {
     if (this.#settings.on.error === undefined) this.#observer.warn(error);
     else this.#tell('error', error);
+  }
+
+  /** Not through `on.error`, because programs may stop at an error that is not retryable. */
+  #tellSkipped(log: string, count: number): void {
+    if (this.#settings.on.skipped === undefined) this.#observer.warn(skippedRecords(log, count, 'on.skipped'));
+    else this.#tell('skipped', log, count);
   }
 
   #tell<K extends keyof ConsumerCallbacks>(name: K, ...values: Parameters<NonNullable<ConsumerCallbacks[K]>>): void {

@@ -145,16 +145,20 @@ export class LogHandle<T> implements Commitlog<T> {
     return consumersOf(this.#scope).open(settings, this.#codec as unknown as Codec<U>);
   }
 
-  #readWithCursor(cursor: string, { from = 'start', ...options }: ReadOptions): Reading<T> {
+  #readWithCursor(cursor: string, { from = 'start', onSkipped, ...options }: ReadOptions): Reading<T> {
     requireGroupName('cursor', cursor);
     requireFrom(from);
     if (typeof from === 'object' && 'last' in from) throw invalidCall('from: { last } cannot be used with a cursor');
+    if (onSkipped !== undefined && typeof onSkipped !== 'function') {
+      throw invalidCall(`onSkipped: expected a function, got ${typeof onSkipped}`);
+    }
     // Check the options now, as a read without a cursor does.
     void this.#read({ ...options, from }).close();
     const { init } = this.#scope;
     return consumersOf(this.#scope).read({
       ...{ cursor, log: init.log, from: wireFrom(from), deadlineMs: init.deadlineMs, signal: options.signal },
       limit: options.limit,
+      onSkipped,
       read: (offset, logId, limit, onPassed) => this.#read({ ...options, from: { offset }, logId, limit }, onPassed),
     });
   }

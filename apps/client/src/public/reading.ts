@@ -30,6 +30,12 @@ export interface ReadOptions {
    */
   readonly cursor?: string;
   /**
+   * With `cursor`: called when the read skips `count` records of a log or partition, because
+   * retention or a trim has removed them. The read awaits the result, and fails with
+   * `HANDLER_FAILED` if the callback does. Default: a process warning.
+   */
+  readonly onSkipped?: ((log: string, count: number) => unknown) | undefined;
+  /**
    * Wait for new records at the end of the log. Default false: the read ends there. The read also
    * stays open if the log is closed: see {@link Reading.logClosed}.
    */
@@ -75,8 +81,8 @@ export interface ReadOptions {
  * The iteration throws a {@link CommitlogError} with the `offset` at which to continue:
  * `OFFSET_OUT_OF_RANGE` if retention has removed the next record, `UNAVAILABLE` after `deadlineMs`
  * without a server. It recovers from other failures by itself. A read with a cursor skips removed
- * records instead of failing. If a recovery has removed records that the read has passed, it throws
- * `OFFSET_OUT_OF_RANGE` with `logWentBack`.
+ * records instead of failing: see {@link ReadOptions.onSkipped}. If a recovery has removed records
+ * that the read has passed, it throws `OFFSET_OUT_OF_RANGE` with `logWentBack`.
  */
 export interface Reading<T> extends AsyncIterable<LogRecord<T>> {
   /** Iterates over batches, which is faster. */
@@ -135,7 +141,7 @@ export interface InPartition {
 
 /** As {@link ReadOptions}. `limit` counts the records of all partitions together. */
 export interface PartitionedReadOptions
-  extends Pick<ReadOptions, 'cursor' | 'follow' | 'limit' | 'consistency' | 'signal'> {
+  extends Pick<ReadOptions, 'cursor' | 'onSkipped' | 'follow' | 'limit' | 'consistency' | 'signal'> {
   /** Where to begin in each partition. Default `'start'`. */
   readonly from?: Exclude<ReadFrom, { readonly offset: number }>;
   /**

@@ -61,6 +61,7 @@ const known: { readonly [Call in keyof OptionsOf]: Record<keyof NonNullable<Opti
     offsets: true,
     lineages: true,
     cursor: true,
+    onSkipped: true,
     follow: true,
     limit: true,
     consistency: true,

@@ -443,6 +443,20 @@ function endlessRead(first: number): Reading<string> {
   return reading as unknown as Reading<string>;
 }
 
+test('a read with a cursor reports the records that the cluster has skipped for it', async () => {
+  const world = new ModelWorld();
+  world.assign('orders', { cursor: 5 });
+  world.assigned[0]!.skipped = 3n;
+  const counts: number[] = [];
+  const init = { cursor: 'export', log: 'orders', from: undefined, deadlineMs: 1000, signal: undefined };
+  const reading = new CursorReading(
+    { ...init, read: endlessRead, onSkipped: (_, count) => counts.push(count) },
+    { world, syncs: new GroupSyncs(world), onOver: () => {} },
+  );
+  await Promise.all([reading[Symbol.asyncIterator]().next(), world.pass(0)]);
+  expect(counts).toEqual([3]);
+});
+
 test('a read with a cursor does not undo a reset', async () => {
   const world = new ModelWorld();
   world.assign('orders', { cursor: 5 });
@@ -481,7 +495,7 @@ test.each([
   expect([saved, world.cursors.get('orders')]).toEqual([undefined, cursor]);
 });
 
-test('a read with a cursor keeps its limit when it skips trimmed records', async () => {
+test('a read with a cursor reports trimmed records, and keeps its limit', async () => {
   const world = new ModelWorld();
   world.assign('orders');
   // The log is trimmed up to offset 10 while its first two records are read.
@@ -497,11 +511,15 @@ test('a read with a cursor keeps its limit when it skips trimmed records', async
   const init = { cursor: 'export', log: 'orders', from: undefined, deadlineMs: 1000, signal: undefined };
   const components = { world, syncs: new GroupSyncs(world), onOver: () => {} };
   const offsets: number[] = [];
+  const skipped: unknown[] = [];
+  const onSkipped = (log: string, count: number) => skipped.push([log, count]);
   const loop = async (): Promise<void> => {
-    for await (const { offset } of new CursorReading({ ...init, limit: 5, read }, components)) offsets.push(offset);
+    for await (const { offset } of new CursorReading({ ...init, limit: 5, read, onSkipped }, components))
+      offsets.push(offset);
   };
   await Promise.all([loop(), world.pass(1000)]);
   expect(offsets).toEqual([0, 1, 10, 11, 12]);
+  expect(skipped).toEqual([['orders', 8]]);
 });
 
 test.each([

@@ -66,3 +66,17 @@ test.each([
   await world.pass(10_000);
   expect(warnings).toEqual(expected);
 });
+
+test.each([
+  ['warns', {}, ['2 records', '1 record']],
+  ['with on.skipped does not warn', { skipped() {} }, []],
+])('a consumer %s of records that retention has removed', async (_, on, counts) => {
+  const { world, consumer, warnings } = open(on);
+  world.put('jobs/0', 'a', 'b', 'c', 'd');
+  world.assign('jobs/0', { cursor: 2 });
+  world.assigned[0]!.skipped = 2n;
+  world.starts.set('jobs/0', 3);
+  void consumer.run(() => {});
+  await world.pass(3000);
+  expect(warnings).toEqual(counts.map((count) => expect.stringContaining(`skipped ${count} of log "jobs/0"`)));
+});

@@ -62,6 +62,24 @@ test('a read continues at offsets, and at a cursor', async () => {
   expect((await all(sales.read().batches())).flatMap(({ records }) => records)).toHaveLength(5);
 });
 
+test('a read with a cursor reports trimmed records once, by callback or warning', async () => {
+  using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  const log = await client.partitioned('trimmed', 2);
+  await Promise.all(['told', 'warned', 'failing'].map((cursor) => all(log.read({ cursor }))));
+  for (const value of ['a', 'b', 'c']) await log.partitions[1]!.append(value);
+  await client.logs.trim('trimmed/1', { before: 2 });
+  const onSkipped = vi.fn<() => void>();
+  expect(await valuesOf(log.read({ cursor: 'told', onSkipped }))).toEqual(['c']);
+  expect(await valuesOf(log.read({ cursor: 'told', onSkipped }))).toEqual([]);
+  expect(onSkipped.mock.calls).toEqual([['trimmed/1', 2]]);
+  await all(log.read({ cursor: 'warned' }));
+  expect(warn.mock.calls).toMatchObject([
+    [expect.stringMatching(/"warned".*skipped 2 records/), { code: 'OFFSET_OUT_OF_RANGE' }],
+  ]);
+  const failing = log.read({ cursor: 'failing', onSkipped: () => Promise.reject(new Error('incomplete')) });
+  await expect(all(failing)).rejects.toMatchObject({ code: 'HANDLER_FAILED', partition: 1, offset: 2 });
+});
+
 test('a read ends by close, by its signal, and with the error of a partition', async () => {
   const abort = new AbortController();
   const follow = () => sales.read({ from: 'end', follow: true, signal: abort.signal });
