@@ -190,6 +190,7 @@ export class LogHandle<T> implements Commitlog<T> {
         deadlineMs,
         from,
         follow,
+        endsIfClosed: options.untilClosed === true,
         limit,
         isLinearizable,
         confirmsEnd,

@@ -37,9 +37,11 @@ export interface ReadOptions {
   readonly onSkipped?: ((log: string, count: number) => unknown) | undefined;
   /**
    * Wait for new records at the end of the log. Default false: the read ends there. The read also
-   * stays open if the log is closed: see {@link Reading.logClosed}.
+   * stays open if the log is closed, unless it has {@link untilClosed}.
    */
   readonly follow?: boolean;
+  /** With `follow`: end once the log is closed and its last record was read. Default false. */
+  readonly untilClosed?: boolean;
   /** Maximum number of records: an integer from 0 up. */
   readonly limit?: number;
   /**
@@ -141,7 +143,7 @@ export interface InPartition {
 
 /** As {@link ReadOptions}. `limit` counts the records of all partitions together. */
 export interface PartitionedReadOptions
-  extends Pick<ReadOptions, 'cursor' | 'onSkipped' | 'follow' | 'limit' | 'consistency' | 'signal'> {
+  extends Pick<ReadOptions, 'cursor' | 'onSkipped' | 'follow' | 'untilClosed' | 'limit' | 'consistency' | 'signal'> {
   /** Where to begin in each partition. Default `'start'`. */
   readonly from?: Exclude<ReadFrom, { readonly offset: number }>;
   /**

@@ -63,6 +63,7 @@ const known: { readonly [Call in keyof OptionsOf]: Record<keyof NonNullable<Opti
     cursor: true,
     onSkipped: true,
     follow: true,
+    untilClosed: true,
     limit: true,
     consistency: true,
     atLeast: true,

@@ -30,6 +30,8 @@ export interface BatchStreamInit {
   readonly withStubs?: boolean;
   readonly from: ReadFrom;
   readonly follow: boolean;
+  /** Whether the read ends at the end of a closed log, also with `follow`. Default: false. */
+  readonly endsIfClosed?: boolean;
   readonly limit: number;
   readonly isLinearizable: boolean;
   /** Without `follow`, the read ends only after the leader has confirmed the end of the log. */
@@ -157,6 +159,7 @@ export class BatchStream {
             yield batch;
             if (this.#left === 0) return;
           }
+          if (response.isClosed && this.#init.endsIfClosed) return;
           if (this.#isOwing(response)) timer = this.#with.clock.after(this.#patienceMs(), abort);
           else if (term !== undefined) this.#movingTo = this.#preference?.caughtUp(term);
           if (this.#movingTo !== undefined) break;

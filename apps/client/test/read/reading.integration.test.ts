@@ -34,6 +34,24 @@ const idle: Read = async (_request, signal, responses) => {
 };
 
 describe('a read that waits at the end', () => {
+  test('ends when the log is closed, but only with untilClosed', async () => {
+    const closing = new AbortController();
+    const { server, log } = await given(async (_request, signal, responses) => {
+      await responses.write(response(Buffer.alloc(0), 7));
+      await gone(closing.signal);
+      await responses.write({ ...response(Buffer.alloc(0), 7), isClosed: true });
+      await gone(signal);
+    });
+    const readings = [{ untilClosed: true }, {}].map((options) => log.read({ from: 'end', follow: true, ...options }));
+    const [ending, staying] = readings.map((reading) => reading[Symbol.asyncIterator]().next());
+    await until('both wait', () => readings.every(({ caughtUp }) => caughtUp));
+    closing.abort();
+    expect(await ending).toMatchObject({ done: true });
+    await until('one stream is left', () => server.openReads === 1 && readings.every(({ logClosed }) => logClosed));
+    await log.close();
+    await expect(staying).rejects.toMatchObject({ code: 'CLOSED' });
+  });
+
   test.each(['abort', 'close', 'dispose'])(
     'resolves the pending next() and releases the server when it is ended by %s',
     async (how) => {
