@@ -97,7 +97,7 @@ class ClusterBalancer implements LoadBalancer {
     note: string,
   ): boolean {
     if (!(balancing instanceof Balancing) || !endpoints.ok) return false;
-    balancing.onAttached((address) => this.#subchannels.get(address)?.getRealSubchannel().resetBackoff());
+    balancing.onAttached((address) => skipBackoff(this.#subchannels.get(address)));
     this.#balancing = balancing;
     this.#isUpdating = true;
     const children = new Map<string, experimental.LeafLoadBalancer>();
@@ -161,6 +161,26 @@ class ClusterBalancer implements LoadBalancer {
       if (child.getConnectivityState() === connectivityState.IDLE) child.exitIdle();
     }
   }
+}
+
+/** The connections whose backoff ends in the next tick. Channels can share a connection. */
+const skipping: WeakSet<experimental.SubchannelInterface> = new WeakSet();
+
+/**
+ * Connects at once if the last attempt has failed. In grpc-js, each `resetBackoff` during an
+ * attempt doubles the delay before the next one. It takes effect in the next tick, so a second
+ * call in this tick would meet the attempt that the first one starts.
+ */
+function skipBackoff(wrapped: experimental.SubchannelInterface | undefined): void {
+  const subchannel = wrapped?.getRealSubchannel();
+  if (subchannel?.getConnectivityState() !== connectivityState.TRANSIENT_FAILURE || skipping.has(subchannel)) return;
+  skipping.add(subchannel);
+  const onBegun = (): void => {
+    skipping.delete(subchannel);
+    subchannel.removeConnectivityStateListener(onBegun);
+  };
+  subchannel.addConnectivityStateListener(onBegun);
+  subchannel.resetBackoff();
 }
 
 type PickedFrom = Pick<Balancing, 'coordinator'>;

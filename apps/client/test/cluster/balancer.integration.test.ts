@@ -63,7 +63,8 @@ test('waits for a connection that is being made, and fails if none is possible',
   expect(picked({ a: TRANSIENT_FAILURE, b: TRANSIENT_FAILURE }, 'any')).toEqual([FAILED]);
 });
 
-test.each(['first', 'other', 'default'])('connects to a new leader of the %s log without a backoff', async (log) => {
+/** A client whose attempt to connect to its only server has failed. */
+async function inBackoff() {
   const [port] = await freePorts(1);
   const address = `127.0.0.1:${port}`;
   // The backoff never ends, because its timer does not run.
@@ -76,7 +77,12 @@ test.each(['first', 'other', 'default'])('connects to a new leader of the %s log
       ...{ random: nodeRandom, host: 'test', defer: queueMicrotask },
     },
   );
-  await expect(first.logs.describeLog({ log })).rejects.toThrow('cannot reach any server');
+  await expect(first.logs.describeLog({ log: 'first' })).rejects.toThrow('cannot reach any server');
+  return { first, port, address };
+}
+
+test.each(['first', 'other', 'default'])('connects to a new leader of the %s log without a backoff', async (log) => {
+  const { first, port, address } = await inBackoff();
   const server = await FakeServer.start(async () => {}, port);
   onTestFinished(async () => {
     vi.useRealTimers();
@@ -86,4 +92,22 @@ test.each(['first', 'other', 'default'])('connects to a new leader of the %s log
   const connected = new Promise((resolve) => first.connections.cluster.onConnected(resolve));
   (log === 'first' ? first : first.of(log)).directory.hinted({ id: 'n1', address });
   expect(await connected).toEqual(new Set([address]));
+});
+
+test.each(['one tick', 'many ticks'])('new leaders of many logs in %s do not lengthen the backoff', async (when) => {
+  const { first, address } = await inBackoff();
+  onTestFinished(async () => {
+    vi.useRealTimers();
+    await first.close();
+  });
+  const directories = Array.from({ length: 40 }, (_, at) => first.of(`log-${at}`).directory);
+  const tick = () => new Promise((resolve) => process.nextTick(resolve));
+  using timers = vi.spyOn(globalThis, 'setTimeout');
+  for (const directory of directories) {
+    directory.hinted({ id: 'n1', address });
+    if (when === 'many ticks') await tick();
+  }
+  await tick();
+  expect(timers).toHaveBeenCalled();
+  expect(Math.max(...timers.mock.calls.map(([, delayMs = 0]) => delayMs))).toBeLessThan(60_000);
 });
