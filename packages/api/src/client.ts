@@ -14,7 +14,19 @@ export * as logV1 from './generated/log/v1/log.js';
 export * as logsV1 from './generated/log/v1/logs.js';
 export * as manyLogsV1 from './generated/log/v1/many_logs.js';
 export { anyGroupNameProblem, isAnyGroupName, isNativeGroupName } from './group-name.js';
-export { type Ancestor, ancestorsOf, countsOf, growthIn, hasMoved, homesOf, partitioningOf } from './growth.js';
+export {
+  type Ancestor,
+  type AwaitedAncestor,
+  ancestorsOf,
+  awaitedAncestors,
+  countsOf,
+  growthIn,
+  hasFinished,
+  hasMoved,
+  homesOf,
+  type PartitionProgress,
+  partitioningOf,
+} from './growth.js';
 export { ApiChannel } from './grpc/channel.js';
 export type { ServiceClient } from './grpc/client.js';
 export { ClientTls } from './grpc/client-tls.js';

@@ -12,6 +12,20 @@ export interface Ancestor {
   readonly generation: number;
 }
 
+/** How far a reader is in one partition. */
+export interface PartitionProgress {
+  /** The reader has processed the records before this offset, or does not want them. */
+  readonly offset: number;
+  /** Where each earlier generation ends in the partition, as far as a quorum has confirmed it. */
+  readonly generationEnds: readonly number[] | undefined;
+}
+
+/** An ancestor that a reader must process up to `endOffset`, which may not be confirmed yet. */
+export interface AwaitedAncestor {
+  readonly index: number;
+  readonly endOffset: number | undefined;
+}
+
 /** The number of partitions in each generation. */
 export function countsOf({ earlierCounts = [], count }: Omit<Partitioning, 'hash'>): readonly number[] {
   return [...earlierCounts, count];
@@ -33,8 +47,7 @@ export function hasMoved(key: Uint8Array | string, index: number, partitioning: 
 }
 
 /**
- * The partitions with the earlier records of a partition's keys. To get each key in order, begin
- * the partition after the end of that generation in each of them. A count that is no multiple of
+ * The partitions with the earlier records of a partition's keys. A count that is no multiple of
  * the one before has taken keys from all partitions, and gives no order.
  */
 export function ancestorsOf(partition: number, partitioning: Omit<Partitioning, 'hash'>): readonly Ancestor[] {
@@ -48,6 +61,29 @@ export function ancestorsOf(partition: number, partitioning: Omit<Partitioning, 
     ancestors.push({ index, generation });
   }
   return ancestors;
+}
+
+/** Until the end of a generation is confirmed, the partition may get more of its records. */
+export function hasFinished(generation: number, { offset, generationEnds }: PartitionProgress): boolean {
+  const endOffset = generationEnds?.[generation];
+  return endOffset !== undefined && offset >= endOffset;
+}
+
+/**
+ * The rule that keeps each key in order: a reader may begin a partition when this list is empty.
+ *
+ * @param progressIn returns `undefined` for a partition that the reader does not read
+ */
+export function awaitedAncestors(
+  partition: number,
+  partitioning: Omit<Partitioning, 'hash'>,
+  progressIn: (index: number) => PartitionProgress | undefined,
+): readonly AwaitedAncestor[] {
+  return ancestorsOf(partition, partitioning).flatMap(({ index, generation }) => {
+    const progress = progressIn(index);
+    if (progress === undefined || hasFinished(generation, progress)) return [];
+    return [{ index, endOffset: progress.generationEnds?.[generation] }];
+  });
 }
 
 /** Refuses a batch with a key that has moved. Released SDKs fail at once after this code. */

@@ -36,12 +36,16 @@ export * as manyLogsV1 from './generated/log/v1/many_logs.js';
 export { anyGroupNameProblem, isAnyGroupName, isNativeGroupName } from './group-name.js';
 export {
   type Ancestor,
+  type AwaitedAncestor,
   ancestorsOf,
+  awaitedAncestors,
   countsOf,
   growthIn,
+  hasFinished,
   hasMoved,
   homesOf,
   keyMoved,
+  type PartitionProgress,
   partitioningOf,
 } from './growth.js';
 export type { CallContext } from './grpc/call-context.js';

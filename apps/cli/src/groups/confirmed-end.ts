@@ -3,7 +3,7 @@ import type { Commitlog, CommitlogError, Consumer } from '@commitlog/client';
 import type { Clock } from '@commitlog/runtime';
 import { pause } from '../pause.js';
 import { age, some } from '../presentation/quantity.js';
-import { deniedLogs, matchingLogs, successionsOf } from './matching-logs.js';
+import { deniedLogs, matchingLogs, waitingPartitions } from './matching-logs.js';
 
 export interface ConfirmedEndSettings {
   readonly group: string;
@@ -146,12 +146,12 @@ export class ConfirmedEnd {
       if (memberId !== undefined && memberId !== consumer.memberId && left.delete(log))
         cursorsOfOthers.set(log, cursor);
     }
-    for (const { log, ancestor, end } of await successionsOf(client, left)) {
-      // A new partition that waits for another member, or for later records, is not left to do.
-      const ownEnd = this.#ends.get(ancestor);
-      const reached = ownEnd?.isConfirmed ? ownEnd.offset : cursorsOfOthers.get(ancestor);
-      if (reached !== undefined && reached < end) left.delete(log);
-    }
+    const offsetIn = (log: string): number | undefined => {
+      const ownEnd = this.#ends.get(log);
+      return ownEnd?.isConfirmed ? ownEnd.offset : cursorsOfOthers.get(log);
+    };
+    // A new partition that waits for another member, or for later records, is not left to do.
+    for (const log of await waitingPartitions(client, left, offsetIn)) left.delete(log);
     this.#unowned = [...left];
     return cursorsOfOthers.size > 0;
   }

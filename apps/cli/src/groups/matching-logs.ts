@@ -1,4 +1,4 @@
-import { ancestorsOf, defaultLog, partitionName } from '@commitlog/api';
+import { awaitedAncestors, defaultLog, type PartitionProgress, partitionName } from '@commitlog/api';
 import type { Commitlog, CommitlogError } from '@commitlog/client';
 import { findPartitioned, listLogs, partitionNames } from '../log-lists.js';
 
@@ -25,28 +25,32 @@ export async function matchingLogs(client: Commitlog, patterns: readonly string[
   return [...found];
 }
 
-/** A group gets `log` only after it has processed `ancestor` up to the offset `end`. */
-export interface Succession {
-  readonly log: string;
-  readonly ancestor: string;
-  readonly end: number;
-}
-
-/** What those of these logs wait for that a growth has added. Unconfirmed ends are left out. */
-export async function successionsOf(client: Commitlog, logs: ReadonlySet<string>): Promise<Succession[]> {
-  const found: Succession[] = [];
+/**
+ * Those of these logs that a group cannot begin, because it is before the end of an ancestor. An
+ * unconfirmed end does not count: it may turn out to be reached.
+ *
+ * @param offsetIn how far the group gets in a log; `undefined` to ignore the log
+ */
+export async function waitingPartitions(
+  client: Commitlog,
+  logs: ReadonlySet<string>,
+  offsetIn: (log: string) => number | undefined,
+): Promise<string[]> {
+  const found: string[] = [];
   if (logs.size === 0) return found;
   for (const whole of await listLogs(client.logs, { partitioned: true })) {
     const { name, partitions: count = 0, earlierPartitions: earlierCounts } = whole;
     if (earlierCounts === undefined || !partitionNames(whole).some((log) => logs.has(log))) continue;
     const listed = await listLogs(client.logs, { prefix: `${name}/` });
     const ends = new Map(listed.map((log) => [log.name, log.partition?.generationEnds]));
+    const progressIn = (index: number): PartitionProgress | undefined => {
+      const log = partitionName(name, index);
+      const offset = offsetIn(log);
+      return offset === undefined ? undefined : { offset, generationEnds: ends.get(log) };
+    };
     for (const [at, log] of partitionNames(whole).entries()) {
-      for (const { index, generation } of logs.has(log) ? ancestorsOf(at, { count, earlierCounts }) : []) {
-        const ancestor = partitionName(name, index);
-        const end = ends.get(ancestor)?.[generation];
-        if (end !== undefined) found.push({ log, ancestor, end });
-      }
+      const awaited = awaitedAncestors(at, { count, earlierCounts }, progressIn);
+      if (logs.has(log) && awaited.some(({ endOffset }) => endOffset !== undefined)) found.push(log);
     }
   }
   return found;

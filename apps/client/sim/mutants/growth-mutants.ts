@@ -6,7 +6,11 @@ export const growthMutants: readonly Mutant[] = [
     name: 'new-partition-does-not-wait',
     trap: 'a group begins a new partition before it has finished the ancestor',
     patches: [
-      { file: 'packages/groups/src/state/group.ts', find: 'return cursor < endOffset;', replace: 'return false;' },
+      {
+        file: 'packages/groups/src/state/group.ts',
+        find: 'return this.#awaitedBy(partition).length > 0;',
+        replace: 'return false;',
+      },
     ],
   },
   {
@@ -14,9 +18,9 @@ export const growthMutants: readonly Mutant[] = [
     trap: 'after a second growth, an empty parent ends the wait',
     patches: [
       {
-        file: 'packages/groups/src/logs/log-index.ts',
-        find: '{ ...place, count })',
-        replace: '{ ...place, count }).slice(0, 1)',
+        file: 'packages/api/src/growth.ts',
+        find: 'ancestorsOf(partition, partitioning)',
+        replace: 'ancestorsOf(partition, partitioning).slice(0, 1)',
       },
     ],
   },
@@ -26,8 +30,8 @@ export const growthMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'packages/groups/src/state/group.ts',
-        find: 'this.#wanted.has(log) ? 0 : endOffset',
-        replace: 'endOffset',
+        find: 'this.#wanted.has(log) ? 0 : undefined',
+        replace: 'undefined',
       },
     ],
   },

@@ -1,4 +1,4 @@
-import { ancestorsOf } from '@commitlog/api/client';
+import { awaitedAncestors, type PartitionProgress } from '@commitlog/api/client';
 import type { OpenPartitions } from '../logs/partitions-client.js';
 
 /** Decides when a read begins each partition, so that it returns the records of a key in order. */
@@ -15,11 +15,11 @@ export class PartitionOrder {
   /** @param passedOffsets by partition: the records before it are returned, or not wanted */
   update({ partitioning, generationEnds }: OpenPartitions, passedOffsets: readonly number[]): void {
     for (; this.#count < partitioning.count; this.#count += 1) this.#waiting.push(this.#count);
-    const mayBegin = (partition: number): boolean =>
-      ancestorsOf(partition, partitioning).every(
-        ({ index, generation }) =>
-          (passedOffsets[index] ?? 0) >= (generationEnds[index]![generation] ?? Number.POSITIVE_INFINITY),
-      );
+    const progressIn = (index: number): PartitionProgress => ({
+      offset: passedOffsets[index] ?? 0,
+      generationEnds: generationEnds[index],
+    });
+    const mayBegin = (partition: number): boolean => awaitedAncestors(partition, partitioning, progressIn).length === 0;
     for (const partition of this.#waiting.splice(0)) (mayBegin(partition) ? this.ready : this.#waiting).push(partition);
   }
 }

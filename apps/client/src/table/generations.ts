@@ -1,11 +1,12 @@
-import { homesOf } from '@commitlog/api/client';
+import { hasFinished, homesOf } from '@commitlog/api/client';
 import { Changes } from '../waiting/changes.js';
 import type { Row } from './rows.js';
 import type { TableLayout } from './table-logs.js';
 
 /**
  * In a log that has grown, a record replaces the row of its key in a former partition. So all
- * partitions finish a generation before any of them applies a record of the next one.
+ * partitions finish a generation before any of them applies a record of the next one. Waiting only
+ * for ancestors is not enough, because an unordered growth has none.
  */
 export class Generations {
   #layout: TableLayout | undefined;
@@ -67,8 +68,8 @@ export class Generations {
   }
 
   #advance(): void {
-    const isFinished = (ends: readonly number[], partition: number): boolean =>
-      (this.#offsets[partition] ?? 0) >= (ends[this.#finished] ?? Number.POSITIVE_INFINITY);
+    const isFinished = (generationEnds: readonly number[], partition: number): boolean =>
+      hasFinished(this.#finished, { offset: this.#offsets[partition] ?? 0, generationEnds });
     while (this.isWaiting && this.#layout!.generationEnds.every(isFinished)) {
       this.#finished += 1;
       this.wake();

@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events';
-import { ApiError, ancestorsOf } from '@commitlog/api';
+import { ApiError, awaitedAncestors, type PartitionProgress } from '@commitlog/api';
 import type { CatalogLog } from '@commitlog/catalog';
 import { type Clock, hasErrorCode, TaskLimit } from '@commitlog/runtime';
 import type { Caller } from '../calls/call.js';
@@ -167,11 +167,13 @@ class Feed {
 
   /** After a growth, the earlier records of a partition's keys are in its ancestors. */
   #mayBegin({ partition }: CatalogLog): boolean {
-    return (partition ? ancestorsOf(partition.index, partition) : []).every(({ index, generation }) => {
-      const end = this.#logs[index]?.partition?.generationEnds?.[generation];
-      // A partition that is followed by its own name has nothing to wait for.
-      return this.#logs.length === 1 || (end !== undefined && (this.#places[index]!.offset ?? 0) >= end);
+    // A partition that is followed by its own name has nothing to wait for.
+    if (partition === undefined || this.#logs.length === 1) return true;
+    const progressIn = (index: number): PartitionProgress => ({
+      offset: this.#places[index]!.offset ?? 0,
+      generationEnds: this.#logs[index]!.partition?.generationEnds,
     });
+    return awaitedAncestors(partition.index, partition, progressIn).length === 0;
   }
 
   #startPartitions(): void {

@@ -1,4 +1,4 @@
-import { ancestorsOf, defaultLog, partitionName } from '@commitlog/api';
+import { awaitedAncestors, defaultLog, type PartitionProgress, partitionName } from '@commitlog/api';
 import type { LogPartition } from '@commitlog/catalog';
 import {
   decodeLog,
@@ -12,7 +12,7 @@ import {
 import type { SystemStore } from '@commitlog/cluster';
 import { type KeyValue, KvError } from '@commitlog/kv';
 import { type Clock, type Logger, sleep, Wakeup } from '@commitlog/runtime';
-import type { Predecessor } from '../state/group.js';
+import type { AwaitedLog } from '../state/group.js';
 import { partitionKey, type Topic } from '../state/kafka-holdings.js';
 
 /** A log that exists, as groups need to know it. */
@@ -99,15 +99,17 @@ export class LogIndex {
     return log && partitionKey(log.place?.of ?? id, log.place?.index ?? 0);
   }
 
-  predecessorsOf(id: string): readonly Predecessor[] {
+  awaitedBy(id: string, cursorIn: (log: string) => number | undefined): readonly AwaitedLog[] {
     const { place, partitioned = '', partitions: count = 0 } = this.#logs.get(id) ?? {};
     if (place?.earlierCounts === undefined) return [];
-    return ancestorsOf(place.index, { ...place, count }).flatMap(({ index, generation }) =>
-      this.named(partitionName(partitioned, index)).map((ancestor) => ({
-        log: ancestor.id,
-        endOffset: ancestor.place?.generationEnds?.[generation] ?? Number.POSITIVE_INFINITY,
-      })),
-    );
+    const logAt = (index: number): IndexedLog | undefined => this.named(partitionName(partitioned, index))[0];
+    const progressIn = (index: number): PartitionProgress | undefined => {
+      const log = logAt(index);
+      const offset = log && cursorIn(log.id);
+      return offset === undefined ? undefined : { offset, generationEnds: log!.place?.generationEnds };
+    };
+    const awaited = awaitedAncestors(place.index, { ...place, count }, progressIn);
+    return awaited.map(({ index, endOffset }) => ({ log: logAt(index)!.id, endOffset }));
   }
 
   /** The first partition that a partitioned log lacks. Takes constant time if there is none. */

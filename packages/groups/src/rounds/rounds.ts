@@ -43,7 +43,7 @@ export interface RoundsComponents {
   readonly store: SystemStore;
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly index: Pick<LogIndex, 'get' | 'topicOf' | 'predecessorsOf' | 'partitionKeyOf'>;
+  readonly index: Pick<LogIndex, 'get' | 'topicOf' | 'awaitedBy' | 'partitionKeyOf'>;
   /** Whether all nodes can read cursors that are stored together. Default: true. */
   readonly isUpgraded?: () => boolean;
   /** Whether all nodes can read the names of Kafka's groups. Default: true. */

@@ -81,15 +81,20 @@ export interface WantedStart {
 }
 
 /** A partition with earlier records of another one's keys. They are before `endOffset`. */
-export interface Predecessor {
+export interface AwaitedLog {
   readonly log: string;
-  readonly endOffset: number;
+  /** `undefined` until a quorum of the partition has confirmed it. */
+  readonly endOffset: number | undefined;
 }
 
 /** What a group asks about logs. */
 export interface GroupLogs extends Topics {
-  /** Only a partition that a growth has added has any. Deleted ones are left out. */
-  predecessorsOf(log: string): readonly Predecessor[];
+  /**
+   * The ancestors that a partition still waits for. Deleted ones are left out.
+   *
+   * @param cursorIn returns `undefined` for a log that the group does not read
+   */
+  awaitedBy(log: string, cursorIn: (log: string) => number | undefined): readonly AwaitedLog[];
 }
 
 interface Member {
@@ -133,7 +138,7 @@ export class Group {
   #plan: ReadonlyMap<string, string> = new Map();
   /** The logs that members read. */
   #wanted: ReadonlySet<string> = new Set();
-  /** Those that wait for predecessors. They are no work yet, so the plan leaves them out. */
+  /** Those that wait for ancestors. They are no work yet, so the plan leaves them out. */
   #deferred: readonly string[] = [];
   #isPlanStale = true;
   #plannedMs = 0;
@@ -259,7 +264,7 @@ export class Group {
     const isHeld = (log: string): boolean =>
       report?.held.some((held) => held.log === log && this.owns(id, log, held.epoch)) === true;
     for (const log of logs) {
-      // After a reset of a predecessor.
+      // After a reset of an ancestor.
       if (this.#mustWait(log)) continue;
       // A member must learn that it has a log before it can release it for the next owner. It must
       // also learn of a reset, to stop waiting for a handler that hangs.
@@ -410,11 +415,14 @@ export class Group {
 
   /** Whether the group still has to process earlier records of a partition's keys. */
   #mustWait(partition: string): boolean {
-    return this.#logs.predecessorsOf(partition).some(({ log, endOffset }) => {
-      // A cursor counts also while no member reads its log: that member may only restart.
-      const cursor = this.cursors.get(log)?.cursor ?? (this.#wanted.has(log) ? 0 : endOffset);
-      return cursor < endOffset;
-    });
+    return this.#awaitedBy(partition).length > 0;
+  }
+
+  #awaitedBy(partition: string): readonly AwaitedLog[] {
+    // A cursor counts also while no member reads its log: that member may only restart.
+    const cursorIn = (log: string): number | undefined =>
+      this.cursors.get(log)?.cursor ?? (this.#wanted.has(log) ? 0 : undefined);
+    return this.#logs.awaitedBy(partition, cursorIn);
   }
 
   /** Stores where a waiting partition begins. A later coordinator would find a later end. */
