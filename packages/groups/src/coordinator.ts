@@ -265,6 +265,7 @@ export class GroupCoordinator {
     }
     const { group, replay, id, matchesNoLog, patterns } = heard;
     const missingPartition = patterns.map((name) => this.#index.missingPartitionOf(name)).find(Boolean);
+    const unreadAncestor = group && this.#unreadAncestorOf(group, id);
     const logs: groupsV1.AssignedLog[] = [];
     let isWaiting = group?.isWaiting(id, nowMs) === true || replay?.isWaiting(id, nowMs) === true;
     for (const [logId, stored] of group?.logsOf(id) ?? []) {
@@ -291,7 +292,15 @@ export class GroupCoordinator {
       ownsHeld: group?.ownsHeld(id) && replay?.ownsHeld(id) !== false,
       ...(matchesNoLog && { matchesNoLog }),
       ...(missingPartition !== undefined && { missingPartition }),
+      ...(unreadAncestor !== undefined && { unreadAncestor }),
     };
+  }
+
+  #unreadAncestorOf(group: Group, member: string): string | undefined {
+    for (const [partition, ancestor] of group.unreadAncestors) {
+      if (group.reportOf(member)?.selection.logs.has(partition)) return this.#index.get(ancestor)?.name;
+    }
+    return undefined;
   }
 
   #sourceOf(letters: string): IndexedLog | undefined {

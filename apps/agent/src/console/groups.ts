@@ -102,7 +102,11 @@ function obstaclesOf(
     if (silentMs !== undefined)
       found.push(`${host} has been silent for ${seconds(silentMs)}: it is blocked or cut off.`);
   }
-  for (const { log, slowHandler: slow, deaths } of logs) {
+  for (const { log, slowHandler: slow, deaths, unreadAncestor } of logs) {
+    if (unreadAncestor)
+      found.push(
+        `${log} waits for ${unreadAncestor}, which no member reads. Read it too, or reset the group to its end.`,
+      );
     if (slow)
       found.push(`The handler for offset ${slow.offset} of ${log} has been running for ${seconds(slow.runningMs)}.`);
     if (deaths) found.push(`Processes that have died at offset ${deaths.offset} of ${log}: ${deaths.count}.`);

@@ -118,13 +118,17 @@ function printList(found: readonly GroupSummary[], { print }: Invocation): void 
 }
 
 /** Why a group does not advance. */
-function obstaclesOf({ members, logs }: Pick<GroupDetails, 'members' | 'logs'>): string[] {
+function obstaclesOf({ name, members, logs }: Pick<GroupDetails, 'name' | 'members' | 'logs'>): string[] {
   const lines: string[] = [];
   for (const { id, silentMs } of members) {
     if (silentMs === undefined) continue;
     lines.push(`member ${id.slice(0, shownIdLength)} has been silent for ${delay(silentMs)}: it is blocked or cut off`);
   }
-  for (const { log, slowHandler: slow, deaths } of logs) {
+  for (const { log, slowHandler: slow, deaths, unreadAncestor } of logs) {
+    if (unreadAncestor)
+      lines.push(
+        `"${log}" waits for "${unreadAncestor}", which no member reads. Read it too, or skip its records: commitlog group reset ${name} --log ${unreadAncestor} --to end`,
+      );
     if (slow)
       lines.push(`the handler for offset ${slow.offset} of "${log}" has been running for ${delay(slow.runningMs)}`);
     if (deaths) lines.push(`a process has died ${some(deaths.count, 'time')} at offset ${deaths.offset} of "${log}"`);
@@ -194,7 +198,7 @@ function printDetails(
       ...(members.length === 0 && expires
         ? ['only Kafka clients have used it, so it is deleted after 7 days without use\n']
         : []),
-      ...obstaclesOf({ members, logs }).map((line) => `warning: ${line}\n`),
+      ...obstaclesOf({ name, members, logs }).map((line) => `warning: ${line}\n`),
       ...(members.length > 0 ? ['\n', membersTable] : []),
       ...(logs.length > 0 ? ['\n', logsTable] : []),
     ].join(''),

@@ -55,6 +55,12 @@ export async function consumeGroup(
           if (follow) world.err.write(`commitlog: warning: ${error.message}\n`);
           return;
         }
+        // A partition waits for one that no member reads.
+        if (error.code === 'INVALID_ARGUMENT' && error.retryable) {
+          waiting.end();
+          world.err.write(`commitlog: warning: ${error.message}\n`);
+          return;
+        }
         // The handler waits for the reader of the output, such as a pager.
         if (error.code === 'DEADLINE_EXCEEDED' && error.offset !== undefined && printing.size > 0) return;
         // This is how `consumer.close()` reports unsaved cursors.

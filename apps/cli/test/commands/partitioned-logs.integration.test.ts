@@ -99,6 +99,24 @@ it('adds partitions after a question, while produce and consume run', async () =
   expect(await jsonOf('bench both --log wide --records 5 --warm-up 1 --verify')).toMatchObject({ verified: true });
 });
 
+/** A log that has grown from 1 to 2 partitions. Both have values of the key `a`. */
+async function withMovedKey(name: string): Promise<void> {
+  await outOf(`log create ${name} --partitions 1`);
+  await outOf(`produce --log ${name} --key a`, 'oldest\nold\n');
+  await outOf(`log change ${name} --partitions 2 --yes`);
+  await outOf(`produce --log ${name} --key a`, 'new');
+}
+
+it('names the command that ends the wait for a partition which a group has left', async () => {
+  await withMovedKey('left');
+  await outOf('consume --log left/0 --group left --limit 1');
+  const waiting = outOf('consume --log left/1 --group left --limit 1');
+  const remedy = 'group reset left --log left/0 --to end';
+  await expect.poll(() => outOf('group describe left'), { timeout: 60_000 }).toContain(remedy);
+  await outOf(remedy);
+  expect(await waiting).toBe('new\n');
+});
+
 it('continues the producer of a POST in the next partitions of its key', async () => {
   await outOf('log create clicks --partitions 1 --content-type application/json');
   const post = async (sequence: number, epoch = 1, body: RequestInit['body'] = `${sequence}`) => {

@@ -49,8 +49,8 @@ export interface GroupComponents {
   readonly outputCodecOf?: <U>(target: TransformTarget<U>) => TransformTarget<U>['codec'];
 }
 
-/** Number of answers without a matching log before the warning. The log may be on its way. */
-const unmatchedSyncsMax = 2;
+/** Number of answers with an obstacle before the warning. A log or member may be on its way. */
+const obstacleSyncsMax = 2;
 /** Number of calls of `transform` at the same time. More would delay the renewal of the lease. */
 const outputCallsMax = { open: 32, append: 256 };
 
@@ -68,8 +68,8 @@ export class GroupConsumer<T> implements Consumer<T> {
   readonly #pauses = new Pauses((log) => partitionedOf(log, this.#settings));
   readonly #changes = new Changes();
   /** What the last answers have lacked, and their number. */
-  #absence: string | undefined;
-  #unmatchedSyncs = 0;
+  #obstacle: string | undefined;
+  #obstacleSyncs = 0;
   #member: Member | undefined;
   #iteration: RecordIteration<T> | undefined;
   /** Why the consumer had to stop. */
@@ -269,11 +269,11 @@ export class GroupConsumer<T> implements Consumer<T> {
     this.#observer.synced();
     this.#iteration?.touch();
     this.#tell('progress', this.logs);
-    const message = absenceIn(state, this.#settings.logs);
-    this.#unmatchedSyncs = message === this.#absence ? this.#unmatchedSyncs + 1 : 1;
-    this.#absence = message;
-    if (message === undefined || this.#unmatchedSyncs !== unmatchedSyncsMax || this.#closing !== undefined) return;
-    this.#warn(new CommitlogError('LOG_NOT_FOUND', message, { retryable: true }));
+    const obstacle = obstacleIn(state, this.#settings);
+    this.#obstacleSyncs = obstacle?.message === this.#obstacle ? this.#obstacleSyncs + 1 : 1;
+    this.#obstacle = obstacle?.message;
+    if (obstacle === undefined || this.#obstacleSyncs !== obstacleSyncsMax || this.#closing !== undefined) return;
+    this.#warn(obstacle);
   }
 
   #attempts(): Attempts {
@@ -383,6 +383,20 @@ export class GroupConsumer<T> implements Consumer<T> {
 }
 
 type ProcessorOf = (worker: LogWorker, attempts: Attempts) => Processor;
+
+/** Why a member does not get all logs that it asks for. */
+function obstacleIn(
+  state: groupsV1.MemberState,
+  { group, logs }: { readonly group: string; readonly logs: readonly string[] },
+): CommitlogError | undefined {
+  const { unreadAncestor } = state;
+  if (unreadAncestor !== undefined) {
+    const message = `a new partition waits for earlier records of its keys in "${unreadAncestor}", which no member of the group reads. Read that partition too, or skip its records: commitlog group reset ${group} --log ${unreadAncestor} --to end`;
+    return new CommitlogError('INVALID_ARGUMENT', message, { retryable: true });
+  }
+  const absence = absenceIn(state, logs);
+  return absence === undefined ? undefined : new CommitlogError('LOG_NOT_FOUND', absence, { retryable: true });
+}
 
 /** The warning for logs that a member asks for, and that do not exist. */
 function absenceIn(

@@ -62,6 +62,8 @@ export interface GroupLogDescription {
     readonly count?: number | undefined;
     readonly nextOffset: number;
   }[];
+  /** This partition waits for earlier records of its keys in that one, which no member reads. */
+  readonly unreadAncestor?: string;
   /** The oldest running handler, if it has run for longer than its consumer's `slowHandlerMs`. */
   readonly slowHandler?: { readonly offset: number; readonly runningMs: number };
   /** A record that is still to be processed, and how many processes died while it ran alone. */

@@ -119,7 +119,7 @@ export class GroupAdministration {
     // An administrator of the group also sees these names in the answer to a reset.
     const mayKnow = (log: IndexedLog): boolean =>
       access.has(principal, anyAction, log.name) || access.has(principal, ['admin'], group, 'group');
-    const { record, members, owners, slowHandlers, cursors } = await rounds.run({
+    const { record, members, owners, slowHandlers, unreadAncestors, cursors } = await rounds.run({
       ...{ groups: [group], isCreating: false },
       change: (find, nowMs) => {
         const found = requireGroup(find, group);
@@ -131,6 +131,7 @@ export class GroupAdministration {
             record: found.record,
             members: [...alive.map((member) => describedMember(member, nowMs)), ...describedKafkaMembers(roster)],
             slowHandlers: slowHandlersOf(found, nowMs),
+            unreadAncestors: found.unreadAncestors,
             owners: new Map([
               ...alive.flatMap(({ id, logs }) => [...logs].map((log) => [log, id] as const)),
               ...kafkaOwnersOf(roster, index),
@@ -167,6 +168,7 @@ export class GroupAdministration {
         })),
         ...reportedRepeats(stored!, this.#with.index),
         slowHandler: slowHandlers.get(log.id),
+        unreadAncestor: index.get(unreadAncestors.get(log.id) ?? '')?.name,
         deaths: stored && reportedDeaths(stored),
         metadata: stored!.metadata,
         ...lags.get(log.id),

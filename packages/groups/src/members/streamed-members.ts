@@ -67,7 +67,7 @@ export class StreamedMembers {
 /** Whether the answer to a member is the same, apart from cursors. */
 function isSame(state: groupsV1.MemberState, before: groupsV1.MemberState): boolean {
   if (state.error !== undefined || before.error !== undefined || state.logs.length !== before.logs.length) return false;
-  if (state.ownsHeld !== before.ownsHeld) return false;
+  if (state.ownsHeld !== before.ownsHeld || state.unreadAncestor !== before.unreadAncestor) return false;
   if (state.matchesNoLog !== before.matchesNoLog || state.missingPartition !== before.missingPartition) return false;
   return state.logs.every(({ logId, epoch, log }, at) => {
     const other = before.logs[at]!;

@@ -140,6 +140,7 @@ export class Group {
   #wanted: ReadonlySet<string> = new Set();
   /** Those that wait for ancestors. They are no work yet, so the plan leaves them out. */
   #deferred: readonly string[] = [];
+  #unreadAncestors: ReadonlyMap<string, string> = new Map();
   #isPlanStale = true;
   #plannedMs = 0;
   /** Logs without an owner, with the member that gets them. */
@@ -188,6 +189,11 @@ export class Group {
     return this.#endingMs;
   }
 
+  /** By waiting partition: an ancestor that no member reads, so that the wait does not end. */
+  get unreadAncestors(): ReadonlyMap<string, string> {
+    return this.#unreadAncestors;
+  }
+
   /** Number of members of either kind that have not expired. */
   memberCount(nowMs: number): number {
     return this.kafka.size + this.members(nowMs).length;
@@ -227,6 +233,7 @@ export class Group {
     this.#endingMs = Number.POSITIVE_INFINITY;
     for (const member of this.#members.values()) this.#checkLease(member, nowMs);
     if (this.#isPlanStale || this.#deferred.some((log) => !this.#mustWait(log))) this.#makePlan(nowMs);
+    this.#unreadAncestors = this.#findUnreadAncestors();
     for (const [log, to] of this.#free) {
       const stored = this.cursors.get(log) ?? firstCursor(this.record);
       const start = this.#checked.has(log) ? stored.cursor : this.#starts.get(log);
@@ -423,6 +430,18 @@ export class Group {
     const cursorIn = (log: string): number | undefined =>
       this.cursors.get(log)?.cursor ?? (this.#wanted.has(log) ? 0 : undefined);
     return this.#logs.awaitedBy(partition, cursorIn);
+  }
+
+  #findUnreadAncestors(): ReadonlyMap<string, string> {
+    // The plan leaves out the logs of silent members.
+    const isRead = (log: string): boolean => this.#wanted.has(log) || this.#members.has(this.cursors.get(log)!.owner);
+    const found = new Map<string, string>();
+    for (const partition of this.#deferred) {
+      // Before its end is confirmed, the group may have finished an ancestor already.
+      const unread = this.#awaitedBy(partition).find(({ log, endOffset }) => endOffset !== undefined && !isRead(log));
+      if (unread !== undefined) found.set(partition, unread.log);
+    }
+    return found;
   }
 
   /** Stores where a waiting partition begins. A later coordinator would find a later end. */

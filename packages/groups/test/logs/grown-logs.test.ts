@@ -47,6 +47,21 @@ it('waits for an ancestor whose only reader is down, but not for one that was ne
   expect(other.logs).toEqual(['orders/3']);
 });
 
+it('names an awaited ancestor once no member reads it, until it is reset', async () => {
+  const groups = await open();
+  const [former, waiting, other] = [0, 2, 3].map((index) => groups.member({ logs: [`orders/${index}`] }));
+  await former!.sync();
+  expect((await waiting!.sync()).unreadAncestor).toBeUndefined();
+  await former!.leave();
+  expect((await waiting!.sync()).unreadAncestor).toBe('orders/0');
+  expect((await other!.sync()).unreadAncestor).toBeUndefined();
+  const to = { $case: 'end', value: true } as const;
+  const request = groupsV1.ResetGroupRequest.fromPartial({ group: 'billing', logs: ['orders/0'], to });
+  await groups.result((of, who) => of.reset(request, who));
+  expect((await waiting!.sync()).unreadAncestor).toBeUndefined();
+  expect(waiting!.logs).toEqual(['orders/2']);
+});
+
 it('keeps where a waiting partition begins when the coordinator changes', async () => {
   const groups = await open({ ...grown, generationEnds: [] });
   const member = groups.member({ from: { $case: 'end', value: true } });

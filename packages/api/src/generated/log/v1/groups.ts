@@ -185,6 +185,10 @@ export interface MemberState {
   missingPartition?:
     | string
     | undefined;
+  /** As in GroupLog, for the first such partition that this member reads. */
+  unreadAncestor?:
+    | string
+    | undefined;
   /**
    * True if the member still owns each log in `held` that it has not released, in that epoch. So a
    * log that is missing in `logs` has had no other owner, even if the lease had ended.
@@ -534,6 +538,13 @@ export interface GroupLog {
   slowHandler?: SlowHandler | undefined;
   deaths?:
     | Deaths
+    | undefined;
+  /**
+   * This partition waits for earlier records of its keys in that one, which no member reads. Start
+   * a member for that one, or reset the group to its end.
+   */
+  unreadAncestor?:
+    | string
     | undefined;
   /** As in GroupMember, of the last member that got the log. Absent from earlier releases. */
   takesReplays?:
@@ -1583,6 +1594,7 @@ function createBaseMemberState(): MemberState {
     syncEveryMs: 0,
     matchesNoLog: undefined,
     missingPartition: undefined,
+    unreadAncestor: undefined,
     ownsHeld: undefined,
   };
 }
@@ -1606,6 +1618,9 @@ export const MemberState: MessageFns<MemberState> = {
     }
     if (message.missingPartition !== undefined) {
       writer.uint32(410).string(message.missingPartition);
+    }
+    if (message.unreadAncestor !== undefined) {
+      writer.uint32(418).string(message.unreadAncestor);
     }
     if (message.ownsHeld !== undefined) {
       writer.uint32(240).bool(message.ownsHeld);
@@ -1674,6 +1689,14 @@ export const MemberState: MessageFns<MemberState> = {
             message.missingPartition = reader.string();
             continue;
           }
+          case 52: {
+            if (tag !== 418) {
+              break;
+            }
+
+            message.unreadAncestor = reader.string();
+            continue;
+          }
           case 30: {
             if (tag !== 240) {
               break;
@@ -1707,6 +1730,7 @@ export const MemberState: MessageFns<MemberState> = {
     message.syncEveryMs = object.syncEveryMs ?? 0;
     message.matchesNoLog = object.matchesNoLog ?? undefined;
     message.missingPartition = object.missingPartition ?? undefined;
+    message.unreadAncestor = object.unreadAncestor ?? undefined;
     message.ownsHeld = object.ownsHeld ?? undefined;
     return message;
   },
@@ -4124,6 +4148,7 @@ function createBaseGroupLog(): DecodedGroupLog {
     outputLog: undefined,
     slowHandler: undefined,
     deaths: undefined,
+    unreadAncestor: undefined,
     takesReplays: undefined,
     deadLetterLog: undefined,
     deadLetters: undefined,
@@ -4187,6 +4212,9 @@ export const GroupLog: MessageFns<GroupLog, DecodedGroupLog> = {
     }
     if (message.deaths !== undefined) {
       Deaths.encode(message.deaths, writer.uint32(250).fork()).join();
+    }
+    if (message.unreadAncestor !== undefined) {
+      writer.uint32(258).string(message.unreadAncestor);
     }
     if (message.takesReplays !== undefined) {
       writer.uint32(320).bool(message.takesReplays);
@@ -4327,6 +4355,14 @@ export const GroupLog: MessageFns<GroupLog, DecodedGroupLog> = {
             message.deaths = Deaths.decode(reader, reader.uint32());
             continue;
           }
+          case 32: {
+            if (tag !== 258) {
+              break;
+            }
+
+            message.unreadAncestor = reader.string();
+            continue;
+          }
           case 40: {
             if (tag !== 320) {
               break;
@@ -4426,6 +4462,7 @@ export const GroupLog: MessageFns<GroupLog, DecodedGroupLog> = {
     message.deaths = (object.deaths !== undefined && object.deaths !== null)
       ? Deaths.fromPartial(object.deaths)
       : undefined;
+    message.unreadAncestor = object.unreadAncestor ?? undefined;
     message.takesReplays = object.takesReplays ?? undefined;
     message.deadLetterLog = object.deadLetterLog ?? undefined;
     message.deadLetters = (object.deadLetters !== undefined && object.deadLetters !== null)
