@@ -2,7 +2,7 @@ import type { RecordInput } from '@commitlog/record';
 import type { CommitlogError } from '../errors.js';
 import { closed, rejected } from '../failures.js';
 import { entriesMax, producerFailed } from './admission.js';
-import { requireKey, requireKeys, sizeOf } from './batch-records.js';
+import { isDeletion, requireKey, requireKeys, sizeOf } from './batch-records.js';
 import type { KeyRouter, Placed } from './key-router.js';
 import type { ProducerSender } from './log-producer.js';
 
@@ -107,7 +107,10 @@ export class PartitionSenders implements ProducerSender<Placed, readonly Placed[
     const { router, deleteStrays } = this.#with;
     this.#claimName();
     const stored = append(router);
-    const appended = deleteStrays === undefined ? stored : stored.then(() => deleteStrays(records)).then(() => stored);
+    const appended =
+      deleteStrays === undefined || !records.some(isDeletion)
+        ? stored
+        : stored.then(() => deleteStrays(records)).then(() => stored);
     const bytes = records.reduce((sum, record) => sum + sizeOf(record), 0);
     const over = (): void => {
       this.pendingBytes -= bytes;

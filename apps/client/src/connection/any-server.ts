@@ -24,6 +24,8 @@ export interface AnyServerOptions<C = Condition> {
    * leaves time for another server. A node with a full disk may never answer. Default: false.
    */
   readonly isShortRead?: boolean;
+  /** Shortens the client's deadline for this call. */
+  readonly deadlineMs?: number;
   /** What servers of an earlier release cannot do, such as `manage logs`. */
   readonly feature: string;
   /** No further attempt begins once it is aborted. */
@@ -44,12 +46,14 @@ export interface AnyServerOptions<C = Condition> {
 export async function askAnyServer<T, C extends object = Condition>(
   scope: LogScope,
   call: (how: CallTimeout, condition: C) => Promise<T>,
-  { isRepeatable = true, isShortRead = false, feature, signal, readCondition }: AnyServerOptions<C>,
+  options: AnyServerOptions<C>,
 ): Promise<T> {
+  const { isRepeatable = true, isShortRead = false, feature, signal, readCondition } = options;
   const { clock, random } = scope.components;
-  const endMs = clock.monotonicMs() + scope.init.deadlineMs;
+  const deadlineMs = Math.min(options.deadlineMs ?? Number.POSITIVE_INFINITY, scope.init.deadlineMs);
+  const endMs = clock.monotonicMs() + deadlineMs;
   const backoff = new Backoff(random);
-  let attemptEndMs = isShortRead ? clock.monotonicMs() + scope.init.deadlineMs / 3 : endMs;
+  let attemptEndMs = isShortRead ? clock.monotonicMs() + deadlineMs / 3 : endMs;
   const timeLeft = (): CallTimeout => ({ timeoutMs: Math.max(attemptEndMs - clock.monotonicMs(), 1) });
   let condition = readCondition === undefined ? ({} as C) : undefined;
   const attempt = async (): Promise<T> => {

@@ -111,8 +111,9 @@ export class ConnectedWorld implements GroupWorld {
     // By id, because a new log with this name may divide keys in another way.
     const logs = found.logs.map((each) => ({ log: each.log, logId: each.id }));
     const { hash, earlierCounts } = found.partitioning;
-    if (found.partitioned?.compaction === undefined) return { hash, earlierCounts, logs };
-    const strays = new StrayDeletions({ name, logs: logs.map(({ log }) => log) }, this.#scope);
+    // A log that has grown cannot become compacted.
+    if (earlierCounts !== undefined) return { hash, earlierCounts, logs };
+    const strays = new StrayDeletions(name, found, this.#scope);
     const findStray = async (key: Uint8Array, home: number): Promise<readonly number[]> => {
       const { found: partitions, warning } = await strays.find(key, home);
       if (warning !== undefined) this.#scope.components.warn?.(warning);

@@ -58,7 +58,7 @@ export interface OutputLogs {
   readonly hash?: PartitionHash;
   /** Only if it has grown. */
   readonly earlierCounts?: readonly number[] | undefined;
-  /** Only if it is compacted: finds the other partitions than its own that have a key. */
+  /** Once the log is compacted, this finds the other partitions than its own that have a key. */
   readonly findStray?: ((key: Uint8Array, home: number) => Promise<readonly number[]>) | undefined;
 }
 

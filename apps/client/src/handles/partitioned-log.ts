@@ -49,14 +49,14 @@ export class Partitions<T> implements PartitionedLog<T> {
   readonly #handleOf: PartitionsComponents<T>['handleOf'];
   readonly #encoder: Codec<T>;
   readonly #router: KeyRouter;
-  /** Only for a compacted log. */
+  /** Absent if the log had grown, because it then cannot become compacted. */
   readonly #strays: StrayDeletions | undefined;
   /** The newest description that a read has found. */
   #opened: OpenPartitions;
   #partitions: readonly Commitlog<T>[] = [];
 
   constructor({ name, opened, codec }: PartitionsInit<T>, { client, handleOf }: PartitionsComponents<T>) {
-    const { partitioned, partitioning, logs } = opened;
+    const { partitioned, partitioning } = opened;
     this.name = name;
     this.hash = partitioning.hash;
     this.#client = client;
@@ -64,7 +64,7 @@ export class Partitions<T> implements PartitionedLog<T> {
     this.#opened = opened;
     this.#encoder = withNullWarning(codec, name, client);
     this.#router = client.routers.sharedBy(name, partitioned?.id, partitioning);
-    this.#strays = partitioned?.compaction && new StrayDeletions({ name, logs: logs.map(({ log }) => log) }, client);
+    this.#strays = partitioning.earlierCounts === undefined ? new StrayDeletions(name, opened, client) : undefined;
     this.#addHandles();
   }
 
@@ -97,8 +97,8 @@ export class Partitions<T> implements PartitionedLog<T> {
       requireKeys(records);
       const isAlone = (record: RecordInput): boolean =>
         isDeletion(record) || this.#client.keyOrder.mustWait(this.name, record.key!);
-      if (this.#strays === undefined || !records.some(isAlone))
-        return this.#router.appendBatch(records, options.signal);
+      if (!this.#strays?.isCompacted || !records.some(isAlone))
+        return this.#thenDeleteStrays(this.#router.appendBatch(records, options.signal), records, options.signal);
       const writes = records.map((record) =>
         isDeletion(record) ? this.#delete(record, options) : this.#append(record.key!, record, options),
       );
@@ -202,7 +202,20 @@ export class Partitions<T> implements PartitionedLog<T> {
   }
 
   #delete(tombstone: RecordInput, options: AppendBatchOptions): Promise<Placed> {
-    return this.#strays ? this.#inOrder(tombstone, options, true) : this.#append(tombstone.key!, tombstone, options);
+    if (this.#strays?.isCompacted) return this.#inOrder(tombstone, options, true);
+    return this.#thenDeleteStrays(this.#append(tombstone.key!, tombstone, options), [tombstone], options.signal);
+  }
+
+  /**
+   * Completes the deletions among stored records, in case the log has become compacted. Until that
+   * is known, later writes do not wait, so a log without compaction keeps the order of the calls.
+   */
+  #thenDeleteStrays<R>(stored: Promise<R>, records: readonly RecordInput[], signal?: AbortSignal): Promise<R> {
+    // The program may change the bytes meanwhile.
+    const tombstones = records.filter(isDeletion).map(copyOfRecord);
+    if (this.#strays === undefined || tombstones.length === 0) return stored;
+    const deleted = stored.then(() => Promise.all(tombstones.map((each) => this.#deleteStrays(each, signal))));
+    return this.#finishBeforeClose(deleted.then(() => stored));
   }
 
   /** Writes after the earlier deletions of the key have reached all partitions. */
@@ -215,10 +228,13 @@ export class Partitions<T> implements PartitionedLog<T> {
       if (deletes) await this.#deleteStrays(record, signal);
       return placed;
     };
-    const client = this.#client;
-    const written = client.finishBeforeClose(
-      client.keyOrder.run({ log: this.name, key, signal, isDeletion: deletes }, write),
+    return this.#finishBeforeClose(
+      this.#client.keyOrder.run({ log: this.name, key, signal, isDeletion: deletes }, write),
     );
+  }
+
+  #finishBeforeClose<R>(work: Promise<R>): Promise<R> {
+    const written = this.#client.finishBeforeClose(work);
     // Avoid an unhandled rejection when no caller awaits this promise.
     written.catch(() => {});
     return written;

@@ -6,6 +6,8 @@ import { CommitlogError } from '../errors.js';
 import { aborted } from '../failures.js';
 import type { AppendStray, DeletedStrays } from '../public/commitlog.js';
 import { type AppendOptions, tombstoneOf } from '../public/record.js';
+import { CompactionCheck } from './compaction-check.js';
+import type { OpenPartitions } from './partitions-client.js';
 
 /*
  * A producer with another partitioner may have written a key to any partition. Its value there must
@@ -13,12 +15,6 @@ import { type AppendOptions, tombstoneOf } from '../public/record.js';
  * reader could get one after the key's next value, and drop a live key. So the leaders search their
  * partitions, and only those with the key get a tombstone.
  */
-
-export interface StrayDeletionsInit {
-  readonly name: string;
-  /** The names of the partitions. */
-  readonly logs: readonly string[];
-}
 
 interface Call {
   /** Appends the tombstone to a partition. */
@@ -51,18 +47,31 @@ const roundMax = { keys: 10_000, keyBytes: 512 * 1024 };
 /** Number of partitions that are searched at a time. */
 const searchesMax = 32;
 
-/** Deletes keys from the partitions of a compacted log that their hashes do not select. */
+/**
+ * Deletes keys from the partitions of a compacted log that their hashes do not select. In another
+ * log, each round only asks whether it has become compacted.
+ */
 export class StrayDeletions {
-  readonly #init: StrayDeletionsInit;
+  readonly #name: string;
+  /** The names of the partitions. */
+  readonly #logs: readonly string[];
+  readonly #compaction: CompactionCheck;
   readonly #client: LogScope;
   readonly #searches = new TaskLimit(searchesMax);
   /** The last round, until it begins. A search must see all records from before its deletions. */
   #waiting: Round | undefined;
   #idle: Promise<unknown> = Promise.resolve();
 
-  constructor(init: StrayDeletionsInit, client: LogScope) {
-    this.#init = init;
+  constructor(name: string, opened: OpenPartitions, client: LogScope) {
+    this.#name = name;
+    this.#logs = opened.logs.map(({ log }) => log);
+    this.#compaction = new CompactionCheck(name, opened, client);
     this.#client = client;
+  }
+
+  /** Whether the log is known to be compacted. */
+  get isCompacted(): boolean {
+    return this.#compaction.isCompacted;
   }
 
   /**
@@ -88,7 +97,7 @@ export class StrayDeletions {
     const deletion: Deletion = round.deletions.get(key) ?? { key: tombstone.key!, home, calls: [], found: [] };
     const options = { key: tombstone.key, headers: tombstone.headers, producerTimeMs: tombstone.time };
     const append = (at: number) =>
-      through?.(at, options) ?? this.#client.of(this.#init.logs[at]!).appends.append(tombstone, undefined, signal);
+      through?.(at, options) ?? this.#client.of(this.#logs[at]!).appends.append(tombstone, undefined, signal);
     const call = { append, signal, appended: 0 };
     deletion.calls.push(call);
     round.deletions.set(key, deletion);
@@ -110,9 +119,18 @@ export class StrayDeletions {
 
   async #run(round: Round): Promise<void> {
     if (this.#waiting === round) this.#waiting = undefined;
+    const all = [...round.deletions.values()];
+    if (!(await this.#compaction.tryRefresh(all[0]!.home))) {
+      this.#warn(
+        all,
+        'UNAVAILABLE',
+        'the cluster has not answered whether the log has become compacted. If it has, delete the key again',
+      );
+    }
+    if (!this.isCompacted) return;
     let failure: CommitlogError | undefined;
     const deleteIn = async (log: string, partition: number): Promise<void> => {
-      const deletions = [...round.deletions.values()].filter(
+      const deletions = all.filter(
         ({ home, calls }) => home !== partition && calls.some(({ signal }) => !signal?.aborted),
       );
       // During an outage, each further partition would take a whole deadline.
@@ -122,25 +140,29 @@ export class StrayDeletions {
         failure ??= new CommitlogError(cause.code, message, { outcome: 'unknown', partition, cause });
       });
     };
-    await Promise.all(this.#init.logs.map((log, partition) => this.#searches.run(() => deleteIn(log, partition))));
+    await Promise.all(this.#logs.map((log, partition) => this.#searches.run(() => deleteIn(log, partition))));
     if (failure !== undefined) throw failure;
   }
 
   async #deleteIn(partition: number, deletions: readonly Deletion[]): Promise<void> {
-    const strays = await this.#search(this.#init.logs[partition]!, deletions).catch((error: CommitlogError) => {
+    const strays = await this.#search(this.#logs[partition]!, deletions).catch((error: CommitlogError) => {
       // Deletions keep working during an upgrade, and for a client without these permissions.
       if (!hasErrorCode(error, 'UNSUPPORTED', 'PERMISSION_DENIED')) throw error;
       const remedy =
         error.code === 'UNSUPPORTED'
           ? 'upgrade all nodes'
           : 'give this client the permissions produce and consume for all partitions';
-      const message = `a key that is deleted from "${this.#init.name}" may stay where another partitioner has written it: ${remedy}, and delete the key again`;
-      const warning = new CommitlogError(error.code, message);
-      for (const deletion of deletions) deletion.warning = warning;
+      this.#warn(deletions, error.code, `${remedy}, and delete the key again`);
       return [];
     });
     for (const { found } of strays) found.push(partition);
     await Promise.all(strays.map((stray) => this.#append(partition, stray)));
+  }
+
+  #warn(deletions: readonly Deletion[], code: CommitlogError['code'], advice: string): void {
+    const message = `a key that is deleted from "${this.#name}" may stay where another partitioner has written it: ${advice}`;
+    const warning = new CommitlogError(code, message);
+    for (const deletion of deletions) deletion.warning = warning;
   }
 
   /** Appends the tombstone of the first call that is not aborted. */

@@ -16,8 +16,8 @@ afterAll(async () => {
 });
 
 /** A log in whose partition `other` another partitioner has written the key `ada`. */
-async function withStrayKey(name: string) {
-  const log = await client.partitioned(name, 3, { compact: true, replicas: 1 });
+async function withStrayKey(name: string, compact = true) {
+  const log = await client.partitioned(name, 3, { compact, replicas: 1 });
   const home = log.partitionOf('ada');
   const [other, third] = log.partitions.filter((each) => each !== home);
   await other!.append('old', { key: 'ada' });
@@ -84,6 +84,17 @@ test.each([
   expect(await values()).toEqual(['new', left, '']);
 });
 
+test.each(['delete', 'appendBatch', 'producer'])('%s learns that its log has become compacted', async (way) => {
+  const { log, values } = await withStrayKey(`later-${way}`, false);
+  const writer = way === 'producer' ? log.producer() : log;
+  const remove = () => (way === 'delete' ? log.delete('ada') : writer.appendBatch([{ key: 'ada', tombstone: true }]));
+  await remove();
+  expect(await values()).toEqual(['new deleted', 'old', '']);
+  await client.logs.change(log.name, { compact: true });
+  await remove();
+  expect(await values()).toEqual(['new deleted deleted', 'old deleted', '']);
+});
+
 test('a deletion fails, and names the partition that it cannot search', async () => {
   const { log, other } = await withStrayKey('incomplete');
   await client.logs.delete(other.name);
@@ -115,13 +126,16 @@ test('null stays a value, with one warning for each compacted log', async () => 
   await writer.close();
 });
 
-test('a tombstone from transform reaches each partition that has its key', async () => {
-  const { values } = await withStrayKey('copied');
+test('a tombstone from transform reaches each partition with its key, once the log is compacted', async () => {
+  const { values } = await withStrayKey('copied', false);
   await client.logs.create('original', { compact: true, replicas: 1 });
   await client.log('original').delete('ada');
   const consumer = client.consumer({ group: 'copier', logs: 'original' });
   onTestFinished(() => consumer.close());
   void consumer.transform({ to: 'copied', codec: json() }, ({ key, value }) => ({ key: key!, value }));
   await expect.poll(() => consumer.logs[0]?.cursor, { timeout: 120_000 }).toBe(1);
-  expect(await values()).toEqual(['new deleted', 'old deleted', '']);
+  await client.logs.change('copied', { compact: true });
+  await client.log('original').delete('ada');
+  await expect.poll(() => consumer.logs[0]?.cursor, { timeout: 120_000 }).toBe(2);
+  expect(await values()).toEqual(['new deleted deleted', 'old deleted', '']);
 });
