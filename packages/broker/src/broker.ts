@@ -1,5 +1,5 @@
 import type { Features } from '@commitlog/api/peer';
-import type { Random } from '@commitlog/runtime';
+import type { Logger, Random } from '@commitlog/runtime';
 import type { Caller } from './calls/call.js';
 import type { SessionOptions } from './calls/permissions.js';
 import { KeyLookups } from './reads/key-lookups.js';
@@ -25,6 +25,8 @@ export interface BrokerComponents
   /** Tells the leader of the catalog that clients have used these logs. */
   readonly reportUse: StreamUsesComponents['report'];
   readonly random: Random;
+  /** Gets the warnings about producers with another partitioner. Default: none. */
+  readonly logger?: Pick<Logger, 'warn'>;
 }
 
 /** The way to the logs of the cluster. A node has one, which all its listeners share. */

@@ -101,6 +101,7 @@ export class ClusterNode implements ClientServices {
       isStopping: () => this.#local.departure.hasBegun,
       reportUse: (ids) => system.reportUse(ids),
       createsLogs: configuration['auto-create'],
+      logger,
     });
     this.broker = broker;
     const principal = { kind: 'node', cluster: clusterName, nodeId } as const;

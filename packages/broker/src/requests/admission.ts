@@ -9,9 +9,10 @@ import { type HoldComponents, isSettled, settled } from '../routing/hold.js';
 import type { LogRouter } from '../routing/log-router.js';
 import type { Appender, LocalAppender, Logs, WantedLog } from '../routing/routes.js';
 import { MovedKeys } from './moved-keys.js';
+import { PartitionerCheck, type PartitionerCheckComponents } from './partitioner-check.js';
 import type { StreamUses } from './stream-uses.js';
 
-export interface AdmissionComponents extends HoldComponents {
+export interface AdmissionComponents extends HoldComponents, PartitionerCheckComponents {
   readonly logs: () => Logs | undefined;
   readonly router: LogRouter;
   readonly features: Features;
@@ -31,10 +32,12 @@ interface BatchKind {
 export class Admission {
   readonly #with: AdmissionComponents;
   readonly #movedKeys: MovedKeys;
+  readonly #partitioners: PartitionerCheck;
 
   constructor(components: AdmissionComponents) {
     this.#with = components;
     this.#movedKeys = new MovedKeys(components);
+    this.#partitioners = new PartitionerCheck(components);
   }
 
   /**
@@ -89,6 +92,7 @@ export class Admission {
     // A request has named its type, and its body was parsed to cut it into records.
     if (!isRequest) requireContentType(log, batch, features);
     uses.use(log);
+    this.#partitioners.sample(log, batch);
     const moved = allowsMovedKeys ? undefined : this.#movedKeys.refusalOf(appender, () => recordsOf(batch));
     return moved ?? missingKey(log, batch);
   }
