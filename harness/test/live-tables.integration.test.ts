@@ -84,6 +84,24 @@ describe('events', () => {
     expect(pairsOf((await (await open('growing/1'))('ready')).records)).toEqual(['a=3']);
   });
 
+  it('and values name the records that a trim of a new partition may have outdated', async () => {
+    const log = await client.partitioned('trimmed', 1);
+    const readyOf = async (name: string) => JSON.parse((await (await open(name))('ready')).data!);
+    await log.append(bytes('old'), { key: 'a' });
+    await client.logs.change('trimmed', { partitions: 2 });
+    await (await client.partitioned('trimmed')).append(bytes('new'), { key: 'a' });
+    expect(await readyOf('trimmed')).toEqual({});
+    await client.logs.trim('trimmed/1', { before: 1 });
+    for (const node of cluster.agents.keys()) {
+      const response = await get('/values/trimmed?key=a', node);
+      expect([await text(response), response.headers['record-may-be-outdated']]).toEqual(['old', 'true']);
+    }
+    expect(await readyOf('trimmed')).toEqual({ mayBeOutdated: [{ partition: 0, beforeOffset: 1 }] });
+    expect(await readyOf('trimmed/1')).toEqual({});
+    await client.logs.trim('trimmed/0', { before: 1 });
+    expect(await readyOf('trimmed')).toEqual({});
+  });
+
   it('keep bytes, line breaks and deletions while their log becomes compacted', async () => {
     await client.logs.create('state');
     const log = client.log('state');
@@ -132,6 +150,7 @@ describe('events', () => {
     await until('expired');
     const urls = ['/events/private', '/values/private?key=d', '/values/private?key=a'];
     expect(await Promise.all(urls.map(statusOf))).toEqual([401, 401, 200]);
+    expect(await statusOf('/values/private?key=a&partitions=all')).toBe(401);
     expect((await (await open(`private?access_token=${token}`))('ready')).records).toHaveLength(1);
   });
 });
@@ -164,6 +183,12 @@ describe('a lookup', () => {
       await client.logs.change('uneven', { partitions: count + 1, unordered: true });
     }
     expect(await client.lookup('uneven', key)).toMatchObject({ log: 'uneven/1' });
+  });
+
+  it('searches all partitions on request', async () => {
+    await (await client.partitioned('mixed', 2)).partitionOf('d').append(bytes('1'), { key: 'a' });
+    const urls = ['', '&partitions=all', '&partitions=2'].map((more) => `/values/mixed?key=a${more}`);
+    expect(await Promise.all(urls.map(statusOf))).toEqual([404, 200, 400]);
   });
 
   it('tells a missing key from a missing log or permission', async () => {

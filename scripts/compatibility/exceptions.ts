@@ -12,6 +12,7 @@ export const onlyWeImplement: readonly string[] = [
   'PartitionedLog',
   'Producer',
   'Reading',
+  'Table',
   'TestCluster',
   // Results.
   'ActionResults',

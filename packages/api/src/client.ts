@@ -20,12 +20,15 @@ export {
   ancestorsOf,
   awaitedAncestors,
   countsOf,
+  generationOf,
   growthIn,
   hasFinished,
   hasMoved,
   homesOf,
+  type PartitionLayout,
   type PartitionProgress,
   partitioningOf,
+  type RecordPlace,
 } from './growth.js';
 export { ApiChannel } from './grpc/channel.js';
 export type { ServiceClient } from './grpc/client.js';
@@ -36,6 +39,7 @@ export { pemFiles, type TlsMaterial } from './grpc/tls-material.js';
 export { tracing } from './grpc/tracing.js';
 export { requireOffset } from './integers.js';
 export { isLogName, logNameProblem } from './log-name.js';
+export { laterPlacesOf } from './outdated-records.js';
 export {
   isPartitionHash,
   type PartitionHash,

@@ -12,6 +12,18 @@ export interface Ancestor {
   readonly generation: number;
 }
 
+/** Where the generations of a partitioned log are. */
+export interface PartitionLayout {
+  readonly partitioning: Partitioning;
+  /** By partition: where each earlier generation ends in it, as far as that is confirmed. */
+  readonly generationEnds: readonly (readonly number[])[];
+}
+
+export interface RecordPlace {
+  readonly partition: number;
+  readonly offset: number;
+}
+
 /** How far a reader is in one partition. */
 export interface PartitionProgress {
   /** The reader has processed the records before this offset, or does not want them. */
@@ -39,6 +51,11 @@ export function partitioningOf(counts: readonly number[], hash: Partitioning['ha
 /** The partition of a key in each generation. */
 export function homesOf(key: Uint8Array | string, partitioning: Partitioning): readonly number[] {
   return countsOf(partitioning).map((count) => partitionOf(key, { count, hash: partitioning.hash }));
+}
+
+/** The generation in which a record was appended. */
+export function generationOf({ partition, offset }: RecordPlace, { generationEnds }: PartitionLayout): number {
+  return generationEnds[partition]!.findLastIndex((end) => end <= offset) + 1;
 }
 
 /** Whether a key has belonged to a partition, and now belongs to another one. */

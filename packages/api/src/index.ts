@@ -40,13 +40,16 @@ export {
   ancestorsOf,
   awaitedAncestors,
   countsOf,
+  generationOf,
   growthIn,
   hasFinished,
   hasMoved,
   homesOf,
   keyMoved,
+  type PartitionLayout,
   type PartitionProgress,
   partitioningOf,
+  type RecordPlace,
 } from './growth.js';
 export type { CallContext } from './grpc/call-context.js';
 export { ApiChannel, type ChannelComponents, type ChannelInit } from './grpc/channel.js';
@@ -72,6 +75,7 @@ export { tracing } from './grpc/tracing.js';
 export { type GrpcCodeName, grpcCodeName, grpcCodes } from './grpc-code.js';
 export { requireInteger, requireOffset } from './integers.js';
 export { defaultLog, hasHyphenPart, isClassicLogName, isLogName, logNameProblem, requireLogName } from './log-name.js';
+export { laterPlacesOf, type OutdatedRange, outdatedByTrim } from './outdated-records.js';
 export {
   isPartitionHash,
   type PartitionHash,

@@ -18,7 +18,7 @@ import type {
 } from './calls/read-types.js';
 import { follow } from './feeds/feed.js';
 import { LogAdministration } from './log-administration.js';
-import { logsOfKey } from './reads/key-lookups.js';
+import { PartitionedLookup } from './reads/partitioned-lookup.js';
 import { Appends, type AppendsComponents } from './requests/appends.js';
 import { Streams, type StreamsComponents } from './requests/streams.js';
 import type { LogLeaders } from './routing/log-leaders.js';
@@ -187,15 +187,19 @@ export class Session {
 
   /**
    * Finds the newest record of a key in a log or a partitioned log, among all acknowledged ones.
-   * Needs `consume` only for the key's partition.
+   * Needs `consume` only for the partitions that it searches.
    *
    * @throws ApiError `RESOURCE_EXHAUSTED` if `bytesMax` is not enough for an answer
    */
   async findKey(name: string, key: Uint8Array, options?: Omit<KeyLookup, 'key'>): Promise<FoundKey | undefined> {
     // The first node has selected the partition.
     const named = this.#caller.timesForwarded > 0 ? undefined : await this.names.find(requireLogName(name), 'current');
-    const logs = (named ? logsOfKey(named, key) : [name]).map((log) => this.permissions.require('consume', log));
-    return await this.#with.keys.find(logs, { ...options, key }, this.#caller);
+    const { permissions, names } = this;
+    const { keys, reader } = this.#with;
+    const [lookup, caller] = [{ ...options, key }, this.#caller];
+    if (named?.partitioned === undefined)
+      return await keys.find([permissions.require('consume', name)], lookup, caller);
+    return await new PartitionedLookup(named, lookup, { caller, permissions, names, keys, reader }).run();
   }
 
   /** Searches a partition for keys whose hash selects another one, so that they can be deleted. */

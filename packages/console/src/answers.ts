@@ -19,6 +19,8 @@ export interface ShownLog {
   readonly end?: number;
   /** Whether compaction removes records between these offsets. Default: false. */
   readonly isCompacted?: boolean;
+  /** Whether it is a partition of a log that has grown. Default: false. */
+  readonly hasGrown?: boolean;
   /** Size on one node. */
   readonly bytes?: number;
   /** In ms since 1970. Absent for an empty log. */

@@ -150,6 +150,7 @@ const exposedHeaders = [
   'record-partition',
   'record-offset',
   'record-missing',
+  'record-may-be-outdated',
   'producer-epoch',
   'producer-seq',
   'producer-expected-seq',

@@ -9,10 +9,16 @@ export interface RecordStore {
   /** The first page comes at once, and has no records. The caller's signal ends the iteration. */
   follow(name: string, start: RecordsStart, caller: Caller): AsyncIterable<RecordPage>;
   /**
+   * @param options `allPartitions` also searches those that the key's hash does not select
    * @returns `undefined` if the key has no record, or was deleted
    * @throws StreamError `too-large` if the search has ended without an answer
    */
-  findValue(name: string, key: Uint8Array, caller: Caller): Promise<FoundValue | undefined>;
+  findValue(
+    name: string,
+    key: Uint8Array,
+    caller: Caller,
+    options?: { readonly allPartitions: boolean },
+  ): Promise<FoundValue | undefined>;
 }
 
 export interface RecordsStart {
@@ -30,6 +36,8 @@ export interface RecordPage {
   readonly position: string;
   /** Whether the reader has caught up with this page. */
   readonly isReady: boolean;
+  /** Only with `isReady`: the records whose keys may have lost a newer record to a trim. */
+  readonly mayBeOutdated?: readonly { readonly partition: number; readonly beforeOffset: number }[] | undefined;
 }
 
 export interface KeyedRecord {
@@ -48,4 +56,6 @@ export interface FoundValue {
   readonly offset: number;
   readonly contentType: string;
   readonly value: Buffer;
+  /** Whether a trim may have removed a newer record of the key. Default: false. */
+  readonly mayBeOutdated?: boolean | undefined;
 }

@@ -48,6 +48,7 @@ async function ofLog(entry: CatalogEntry, cursors: readonly GroupCursor[], reque
     name,
     ...state,
     ...(isCompacted && { isCompacted }),
+    ...(entry.log.partition?.earlierCounts && { hasGrown: true }),
     ...(risk && { risk }),
     ...(deadLetters.length > 0 && { deadLetters }),
   };

@@ -98,9 +98,10 @@ export function logsService(components: LogsServiceComponents): CompleteHandlers
       return { ...keys, ...(nextOffset !== undefined && { nextOffset: BigInt(nextOffset) }) };
     },
 
-    async findKey({ name, key, maxBytes }, context) {
+    async findKey({ name, key, maxBytes, allPartitions }, context) {
       const bytesMax = maxBytes === undefined ? undefined : Number(maxBytes);
-      return { found: await broker.session(context).findKey(name, key, { bytesMax }).catch(withLeader) };
+      const found = await broker.session(context).findKey(name, key, { bytesMax, allPartitions }).catch(withLeader);
+      return { found, allPartitions };
     },
 
     async openPartitions(request, context) {

@@ -19,15 +19,16 @@ export function clusterRecords(broker: Pick<Broker, 'session'>, clock: Clock): R
       }
     },
 
-    async findValue(name, key, caller) {
+    async findValue(name, key, caller, options) {
       const session = broker.session(httpCaller(caller, clock.wallMs() + requestMsMax));
       try {
-        const found = await session.findKey(name, key);
+        const found = await session.findKey(name, key, options);
         const [record] = found ? records(found.batch) : [];
         if (found === undefined || record === undefined || isTombstone(record)) return undefined;
         const entry = await session.names.entryOf(found.log);
         const contentType = entry ? contentTypeOf(entry.log) : defaultContentType;
-        return { log: found.log, offset: record.offset, contentType, value: record.value };
+        const { log, mayBeOutdated } = found;
+        return { log, offset: record.offset, contentType, value: record.value, mayBeOutdated };
       } catch (error) {
         const isExhausted = error instanceof ApiError && error.metadata.problem === 'budget';
         throw isExhausted ? new StreamError('too-large', error.message) : streamErrorOf(error);

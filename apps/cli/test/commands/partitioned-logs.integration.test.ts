@@ -117,6 +117,25 @@ it('names the command that ends the wait for a partition which a group has left'
   expect(await waiting).toBe('new\n');
 });
 
+it('warns of the older values that a trim brings back, while they exist', async () => {
+  await withMovedKey('cut');
+  const remedy = 'log trim cut/0 --before 2';
+  expect((await run('log trim cut/1 --before 1 --dry-run')).err).toContain(remedy);
+  expect(await jsonOf('log trim cut/1 --before 1')).toMatchObject({ mayBeOutdated: [{ log: 'cut/0', before: 2 }] });
+  expect(await run('get --log cut a')).toMatchObject({ out: 'old\n', err: expect.stringContaining('may be outdated') });
+  expect(await jsonOf('get --log cut a')).toMatchObject({ mayBeOutdated: true });
+  await outOf('produce --log cut --key a', 'newest');
+  for (const command of [remedy, 'log trim cut/1 --before 2'])
+    expect(await run(command)).toMatchObject({ status: 0, err: '' });
+});
+
+it('finds a key from another partitioner with --all-partitions', async () => {
+  await outOf('log create mixed --partitions 2');
+  await outOf('produce --log mixed/0 --key a', 'stray');
+  expect(await run('get --log mixed a')).toMatchObject({ status: 1 });
+  expect(await outOf('get --log mixed a --all-partitions')).toBe('stray\n');
+});
+
 it('continues the producer of a POST in the next partitions of its key', async () => {
   await outOf('log create clicks --partitions 1 --content-type application/json');
   const post = async (sequence: number, epoch = 1, body: RequestInit['body'] = `${sequence}`) => {

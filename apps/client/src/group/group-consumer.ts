@@ -67,7 +67,7 @@ export class GroupConsumer<T> implements Consumer<T> {
   readonly #observer: ConsumerObserver;
   readonly #pauses = new Pauses((log) => partitionedOf(log, this.#settings));
   readonly #changes = new Changes();
-  /** What the last answers have lacked, and their number. */
+  /** The obstacle in the last answers, and their number. */
   #obstacle: string | undefined;
   #obstacleSyncs = 0;
   #member: Member | undefined;

@@ -56,7 +56,7 @@ import { Partitions } from './partitioned-log.js';
 
 const requireReadOptions = optionsCheck<ReadOptions>('from', 'cursor', 'consistency', 'atLeast', 'logId');
 const requireGetOptions = optionsCheck<GetOptions>('logId');
-const requireLookupOptions = optionsCheck<LookupOptions<unknown>>('maxBytes');
+const requireLookupOptions = optionsCheck<LookupOptions<unknown>>('maxBytes', 'allPartitions');
 const requireTableOptions = optionsCheck<TableOptions<unknown>>('maxBytes');
 
 const tableBytesMaxDefault = 256 * 1024 * 1024;
@@ -271,10 +271,10 @@ export class LogHandle<T> implements Commitlog<T> {
     requireOffset('maxBytes', maxBytes);
     requireSignal(signal);
     const logs = new ConnectedLogs(named(name), first);
-    const { clock, random } = components;
+    const { clock, random, warn } = components;
     const table = new LogTable(
       { name, codec: withNullWarning(codec, name, first), maxBytes, deadlineMs: init.deadlineMs },
-      { logs, clock, random },
+      { logs, clock, random, warn },
     );
     await table.load(signal);
     return table;
@@ -291,7 +291,7 @@ export class LogHandle<T> implements Commitlog<T> {
     requireCodec(codec, 'decode');
     if (maxBytes !== undefined) requireOffset('maxBytes', maxBytes);
     requireSignal(signal);
-    return await lookUpKey(this.#scope, named(name), key, { codec, maxBytes, signal });
+    return await lookUpKey(this.#scope, named(name), key, { ...options, codec });
   }
 
   get logs(): Logs {

@@ -4,7 +4,7 @@ import {
   ApiError,
   isPartitionHash,
   type logsV1,
-  type Partitioning,
+  type PartitionLayout,
   partitioningOf,
   partitionName,
   partitionsMax,
@@ -20,12 +20,9 @@ import { requireSettings } from '../public/settings.js';
 import { forceOf, named, requireCompaction, wireSettings } from './log-messages.js';
 
 /** A partitioned log that has all of its partitions. */
-export interface OpenPartitions {
+export interface OpenPartitions extends PartitionLayout {
   /** Absent if the partitions are ordinary logs. */
   readonly partitioned?: logsV1.PartitionedLogDescription | undefined;
-  readonly partitioning: Partitioning;
-  /** By partition: where each earlier generation ends in it, as far as that is decided. */
-  readonly generationEnds: readonly (readonly number[])[];
   readonly logs: readonly logsV1.LogDescription[];
 }
 

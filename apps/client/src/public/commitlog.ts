@@ -34,11 +34,22 @@ export interface LookupOptions<T> {
   readonly codec?: Codec<T> | undefined;
   /** How much of a partition the server may read. At most 4 GiB. Default: 256 MiB. */
   readonly maxBytes?: number | undefined;
+  /**
+   * Also searches the partitions to which another partitioner may have written the key, and returns
+   * the value that was appended last. Needs `consume` for all partitions. Default: false.
+   */
+  readonly allPartitions?: boolean | undefined;
+  /** Whether a record with `mayBeOutdated` also causes a process warning. Default: true. */
+  readonly warn?: boolean | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
 /** A record, and the name of its log or partition. */
-export type FoundRecord<T> = LogRecord<T> & { readonly log: string };
+export type FoundRecord<T> = LogRecord<T> & {
+  readonly log: string;
+  /** The log has grown, and a trim or retention may have removed a newer record of the key. */
+  readonly mayBeOutdated?: true;
+};
 
 /** Options of {@link Commitlog.delete}. */
 export type DeleteOptions = Omit<AppendOptions, 'key'>;

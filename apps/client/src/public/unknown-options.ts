@@ -71,7 +71,7 @@ const known: { readonly [Call in keyof OptionsOf]: Record<keyof NonNullable<Opti
     logId: true,
     signal: true,
   },
-  lookup: { codec: true, maxBytes: true, signal: true },
+  lookup: { codec: true, maxBytes: true, allPartitions: true, warn: true, signal: true },
   get: { signal: true, forkSource: true, logId: true },
   consumer: {
     group: true,

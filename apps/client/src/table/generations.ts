@@ -1,7 +1,13 @@
-import { hasFinished, homesOf } from '@commitlog/api/client';
+import {
+  generationOf,
+  hasFinished,
+  homesOf,
+  laterPlacesOf,
+  type PartitionLayout,
+  type RecordPlace,
+} from '@commitlog/api/client';
 import { Changes } from '../waiting/changes.js';
 import type { Row } from './rows.js';
-import type { TableLayout } from './table-logs.js';
 
 /**
  * In a log that has grown, a record replaces the row of its key in a former partition. So all
@@ -9,7 +15,7 @@ import type { TableLayout } from './table-logs.js';
  * for ancestors is not enough, because an unordered growth has none.
  */
 export class Generations {
-  #layout: TableLayout | undefined;
+  #layout: PartitionLayout | undefined;
   /** By partition: the records before this offset are applied. */
   readonly #offsets: number[] = [];
   readonly #changes = new Changes();
@@ -17,7 +23,7 @@ export class Generations {
   #finished = 0;
 
   /** @param layout absent for a log without partitions */
-  constructor(layout: TableLayout | undefined) {
+  constructor(layout: PartitionLayout | undefined) {
     this.#layout = layout;
   }
 
@@ -29,7 +35,7 @@ export class Generations {
     return this.#finished < (this.#layout?.partitioning.earlierCounts?.length ?? 0);
   }
 
-  update(layout: TableLayout | undefined): void {
+  update(layout: PartitionLayout | undefined): void {
     this.#layout = layout;
     this.#advance();
   }
@@ -55,7 +61,7 @@ export class Generations {
   }
 
   /** The rows in other partitions that a record replaces. */
-  replacedBy(key: Uint8Array, record: Place, rowIn: (partition: number) => Row | undefined): readonly Row[] {
+  replacedBy(key: Uint8Array, record: RecordPlace, rowIn: (partition: number) => Row | undefined): readonly Row[] {
     const generation = this.#generationOf(record);
     const homes = generation === 0 ? [] : this.homesOf(key);
     if (homes[generation] !== record.partition) return [];
@@ -63,8 +69,13 @@ export class Generations {
     return rows.filter((row) => this.#generationOf(row) < generation);
   }
 
-  #generationOf({ partition, offset }: Place): number {
-    return this.#layout!.generationEnds[partition]!.findLastIndex((end) => end <= offset) + 1;
+  /** Where the newer records of a row's key begin in other partitions. */
+  laterPlacesOf(key: Uint8Array, row: Row): readonly RecordPlace[] {
+    return this.hasGrown ? laterPlacesOf(key, row, this.#layout!) : [];
+  }
+
+  #generationOf(place: RecordPlace): number {
+    return generationOf(place, this.#layout!);
   }
 
   #advance(): void {
@@ -76,5 +87,3 @@ export class Generations {
     }
   }
 }
-
-type Place = Pick<Row, 'partition' | 'offset'>;

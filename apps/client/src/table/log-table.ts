@@ -3,7 +3,7 @@ import { inspect } from 'node:util';
 import type { RecordInput } from '@commitlog/record';
 import { type Clock, type Random, sleep } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
-import { aborted, closed, invalidCall, thrownMessage } from '../failures.js';
+import { aborted, closed, invalidCall, outdatedValues, thrownMessage } from '../failures.js';
 import type { Codec } from '../public/codec.js';
 import { requireOptions, requireSignal } from '../public/options.js';
 import { recordOf, tombstoneOf } from '../public/record.js';
@@ -28,6 +28,7 @@ export interface LogTableComponents {
   readonly logs: TableLogs;
   readonly clock: Clock;
   readonly random: Random;
+  readonly warn?: ((problem: CommitlogError) => void) | undefined;
 }
 
 /** Room for waiting changes besides those of loading again, which can replace every row. */
@@ -86,6 +87,10 @@ export class LogTable<T> implements Table<T> {
 
   has(key: string): boolean {
     return this.#rows.has(requireKey(key));
+  }
+
+  mayBeOutdated(key: string): boolean {
+    return this.has(key) && this.#shown!.mayBeOutdated(key);
   }
 
   keys(): IterableIterator<string> {
@@ -169,6 +174,7 @@ export class LogTable<T> implements Table<T> {
         ...{ clock, random },
         onChange: (change) => this.#report(change),
         onProgress: () => this.#progressed(source),
+        onDoubt: () => this.#with.warn?.(outdatedValues(this.name, '`mayBeOutdated(key)` of the table')),
         onOutdated: () => void this.#loadAgain(),
         onError: (error) => {
           // After other errors, a partition that is shown tries again by itself.

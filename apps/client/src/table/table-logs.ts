@@ -1,6 +1,6 @@
+import type { PartitionLayout } from '@commitlog/api/client';
 import type { CompactionView, RecordInput } from '@commitlog/record';
 import type { Following } from '../logs/partition-watch.js';
-import type { OpenPartitions } from '../logs/partitions-client.js';
 import type { StoredBatch } from '../read/stream.js';
 
 /** What a table needs from the cluster. All methods fail with a `CommitlogError`. */
@@ -17,14 +17,12 @@ export interface OpenLogs {
   /** One log, or the partitions of a partitioned log in order. */
   readonly logs: readonly TableLog[];
   /** Only for a partitioned log. */
-  readonly layout?: TableLayout;
+  readonly layout?: PartitionLayout;
   /** Appends to the partition of the record's key. That may be a new one, after those in `logs`. */
   append(record: RecordInput): Promise<Written & { readonly partition: number }>;
   /** Reports the logs again when their layout may have changed, until the signal is aborted. */
   follow?(how: Omit<Following, 'onChange'> & { readonly onChange: (logs: OpenLogs) => void }): Promise<void>;
 }
-
-export type TableLayout = Pick<OpenPartitions, 'partitioning' | 'generationEnds'>;
 
 export interface Written {
   readonly offset: number;

@@ -19,6 +19,8 @@ export interface TablePartitionComponents {
   readonly onRecord: (key: Buffer, offset: number) => void;
   /** Only in such a log: all partitions must load again, because they replace each other's rows. */
   readonly onOutdated: () => void;
+  /** Only in such a log: a trim has removed unread records, all of them before this offset. */
+  readonly onMissed: (offset: number) => void;
   /** The row of a key in `rows` has changed. */
   readonly onChange: (key: string) => void;
   /** A batch was read, or the partition has caught up. @param addedBytes may be negative */
@@ -206,6 +208,7 @@ export class TablePartition {
     const fold = this.#fold;
     if (trimmedOffset <= fold.trimmedOffset) return;
     fold.trimmedOffset = trimmedOffset;
+    if (this.#with.generations.hasGrown && trimmedOffset > (fold.next.offset ?? 0)) this.#with.onMissed(trimmedOffset);
     for (const [key, { offset }] of fold.rows) if (offset < trimmedOffset) this.#put(key, undefined);
   }
 

@@ -2,7 +2,7 @@ import { countsOf } from '@commitlog/api/client';
 import type { CommitlogError } from '../errors.js';
 import type { RowChange } from './change-feed.js';
 import { Generations } from './generations.js';
-import { keyOf, ShownRows } from './rows.js';
+import { bytesOfKey, keyOf, ShownRows } from './rows.js';
 import type { OpenLogs } from './table-logs.js';
 import { TablePartition, type TablePartitionComponents } from './table-partition.js';
 
@@ -19,6 +19,8 @@ export interface TableSourceComponents
   readonly onChange: (change: RowChange) => void;
   /** A batch was read, or a partition has caught up. */
   readonly onProgress: () => void;
+  /** A row is shown for which `mayBeOutdated` is true. */
+  readonly onDoubt: () => void;
 }
 
 /** The content of a table from one log or partitioned log. A new log with its name gets another. */
@@ -33,6 +35,10 @@ export class TableSource {
   readonly #limits: TableLimits;
   readonly #stop = new AbortController();
   readonly #with: TableSourceComponents;
+  /** By partition: a trim has removed records before this offset that the table has not read. */
+  readonly #missedOffsets: number[] = [];
+  /** Whether the shown rows were not yet compared with these offsets. */
+  #mustCheckRows = false;
 
   constructor(limits: TableLimits, logs: OpenLogs, components: TableSourceComponents) {
     this.#limits = limits;
@@ -48,6 +54,13 @@ export class TableSource {
 
   get problem(): CommitlogError | undefined {
     return this.partitions.find(({ problem }) => problem !== undefined)?.problem;
+  }
+
+  /** See `Table.mayBeOutdated`. */
+  mayBeOutdated(key: string): boolean {
+    const row = this.shown?.byKey.get(key);
+    const later = row === undefined ? [] : this.generations.laterPlacesOf(bytesOfKey(key)!, row);
+    return later.some(({ partition, offset }) => (this.#missedOffsets[partition] ?? 0) > offset);
   }
 
   start(): void {
@@ -89,6 +102,10 @@ export class TableSource {
         // Each partition keeps a share, so that it advances while others fill the room.
         hasRoomFor: (bytes) => this.bytes <= maxBytes + spareBytes || bytes <= spareBytes / partitions.length,
         onRecord: (key, offset) => this.#replace(key, index, offset),
+        onMissed: (offset) => {
+          this.#missedOffsets[index] = offset;
+          this.#mustCheckRows = true;
+        },
         onChange: (key) => this.#changed(key, index),
         onProgress: (addedBytes) => this.#progressed(addedBytes),
       });
@@ -113,6 +130,10 @@ export class TableSource {
     this.bytes += addedBytes;
     if (this.shown === undefined && this.partitions.every(({ isLoaded }) => isLoaded)) {
       this.shown = new ShownRows(this.partitions);
+    }
+    if (this.shown !== undefined && this.#mustCheckRows) {
+      this.#mustCheckRows = false;
+      if ([...this.shown.byKey.keys()].some((key) => this.mayBeOutdated(key))) this.#with.onDoubt();
     }
     this.#with.onProgress();
   }

@@ -161,6 +161,45 @@ test.each([4, 3])('a table follows a growth from 2 to %i partitions, also with d
   expect(new Map(await (await newClient()).table(name))).toEqual(expected);
 });
 
+test('lookups and tables say so if a trim may have removed the newer record of a key', async () => {
+  const warnings = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warnings.mockRestore());
+  const client = await newClient();
+  const log = await client.partitioned('trimmed', 1);
+  await log.appendBatch([staying, moving].map((key) => ({ key, value: 'old' })));
+  await grow('trimmed', 2);
+  const running = await client.table('trimmed');
+  const doubtsOf = async (key: string, table = running) => [
+    (await client.lookup('trimmed', key))!.mayBeOutdated,
+    table.mayBeOutdated(key),
+  ];
+  expect(await doubtsOf(moving)).toEqual([undefined, false]);
+  await running.set(moving, 'new');
+  await admin.logs.trim('trimmed/1', { before: 1 });
+  await expect.poll(() => running.has(moving), patience).toBe(false);
+  expect(warnings).not.toHaveBeenCalled();
+
+  const loaded = await client.table('trimmed');
+  expect(await doubtsOf(moving, loaded)).toEqual([true, true]);
+  expect(await doubtsOf(staying, loaded)).toEqual([undefined, false]);
+  expect(JSON.stringify(warnings.mock.calls)).toMatch(/outdated.*of the table.*outdated.*of the record/);
+  await loaded.set(moving, 'newest');
+  expect(await doubtsOf(moving, loaded)).toEqual([undefined, false]);
+});
+
+test('a lookup in all partitions finds the last value from any partitioner, and no deleted one', async () => {
+  const log = await admin.partitioned('mixed', 1);
+  const find = async (key: string) => (await admin.lookup('mixed', key, { allPartitions: true }))?.value;
+  await log.appendBatch([staying, moving].map((key) => ({ key, value: 'home' })));
+  await grow('mixed', 2);
+  await log.delete(moving);
+  expect(await find(moving)).toBeUndefined();
+  await admin.log('mixed/1').append('stray', { key: staying });
+  expect([(await admin.lookup('mixed', staying))!.value, await find(staying)]).toEqual(['home', 'stray']);
+  await admin.log('mixed/1').delete(staying);
+  expect(await find(staying)).toBe('home');
+});
+
 test('a producer limits the memory of all partitions together, and stops at its first failure', async () => {
   const producer = (await (await newClient({ pendingBytesMax: 2 ** 21 })).partitioned('limited', 4)).producer();
   const value = 'x'.repeat(100_000);

@@ -4,7 +4,7 @@ import { expect, test, vi } from 'vitest';
 import { StrayDeletions } from '../../src/logs/stray-deletions.js';
 
 test('deletions warn if the catalog does not answer, and do not each wait for it', async () => {
-  const listLogs = vi.fn(() => Promise.reject(new ApiError('UNAVAILABLE', 'no leader')));
+  const listLogs = vi.fn<() => Promise<never>>(() => Promise.reject(new ApiError('UNAVAILABLE', 'no leader')));
   const components = { clock: new SimulatedClock(), random: new SeededRandom('1') };
   const client = { logs: { listLogs }, init: { deadlineMs: 0 }, components };
   const opened = { logs: [], partitioning: { count: 2, hash: 'crc32' }, generationEnds: [] } as const;

@@ -101,6 +101,8 @@ export interface KeyLookup {
   readonly key: Uint8Array;
   /** How much of a partition it may read, after decompression. At most 4 GiB. Default: 256 MiB. */
   readonly bytesMax?: number | undefined;
+  /** Whether it also searches where other partitioners may have put the key. Default: false. */
+  readonly allPartitions?: boolean | undefined;
 }
 
 export interface FoundKey {
@@ -108,6 +110,8 @@ export interface FoundKey {
   readonly log: string;
   /** An uncompressed batch with only this record, which may be a tombstone. */
   readonly batch: Buffer;
+  /** Whether a trim may have removed a newer record from another partition. Default: false. */
+  readonly mayBeOutdated?: boolean;
 }
 
 /** A search of one partition for keys whose hash selects another partition. */

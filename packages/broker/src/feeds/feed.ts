@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events';
-import { ApiError, awaitedAncestors, type PartitionProgress } from '@commitlog/api';
+import { ApiError, awaitedAncestors, type OutdatedRange, outdatedByTrim, type PartitionProgress } from '@commitlog/api';
 import type { CatalogLog } from '@commitlog/catalog';
 import { type Clock, hasErrorCode, TaskLimit } from '@commitlog/runtime';
 import type { Caller } from '../calls/call.js';
@@ -114,7 +114,27 @@ class Feed {
 
   /** The places match only while the buffer is empty. */
   #pageOf(records: FeedPage['records'], isReady: boolean): FeedPage {
-    return { records, position: formatPosition(this.#places, idsOf(this.#logs)), isReady };
+    const page = { records, position: formatPosition(this.#places, idsOf(this.#logs)), isReady };
+    const mayBeOutdated = isReady ? this.#outdatedRanges() : [];
+    return mayBeOutdated.length === 0 ? page : { ...page, mayBeOutdated };
+  }
+
+  /** A position does not tell what the reader has missed, so this counts all trims. */
+  #outdatedRanges(): readonly OutdatedRange[] {
+    // A growth writes its count to the new partitions first.
+    const partitioning = this.#logs.at(-1)!.partition;
+    // A partition that is followed by its own name has no records of the others.
+    if (partitioning?.count !== this.#logs.length) return [];
+    const layout = { partitioning, generationEnds: this.#logs.map(({ partition }) => partition?.generationEnds ?? []) };
+    const starts = this.#logs.map((_, at) => this.#started.get(at)!.startOffset!);
+    const ends = [...starts];
+    for (const [at, offset] of starts.entries()) {
+      for (const { partition, beforeOffset } of outdatedByTrim({ partition: at, offset }, layout))
+        ends[partition] = Math.max(ends[partition]!, beforeOffset);
+    }
+    return ends.flatMap((beforeOffset, partition) =>
+      beforeOffset > starts[partition]! ? { partition, beforeOffset } : [],
+    );
   }
 
   /** Also checks the permissions. */

@@ -51,6 +51,8 @@ const readOptions = {
 export class PartitionFeed {
   /** Whether it has reached the end that the log had at the first read. */
   hasCaughtUp = false;
+  /** The first offset that the log had at the first read. */
+  startOffset: number | undefined;
   readonly #settings: PartitionFeedSettings;
   readonly #with: PartitionFeedComponents;
   #firstEnd: number | undefined;
@@ -88,6 +90,7 @@ export class PartitionFeed {
     let [hasTurn, readBytes] = [true, 0];
     for await (const slice of reader.read({ log: log.name, logId: log.id }, { ...readOptions, ...start }, caller)) {
       this.#noteRemovals(slice);
+      this.startOffset ??= slice.trimmedOffset ?? 0;
       if (!(await this.#add(slice, hasTurn))) return;
       this.#firstEnd ??= slice.endOffset;
       this.hasCaughtUp ||= slice.nextOffset >= Math.max(this.#firstEnd, slice.compaction?.historyEnd ?? 0);

@@ -11,7 +11,7 @@ const recordFor = (home: number) => ({ key: keys.find((key) => partitionOf(key, 
 /** The leader of `orders/0`, which gets batches from Kafka's clients. */
 function leader() {
   const clock = { nowMs: 0, monotonicMs: () => clock.nowMs };
-  const warn = vi.fn();
+  const warn = vi.fn<() => void>();
   const admission = new Admission({ clock, logger: { warn }, uses: { use() {} } } as never);
   const log = { id: 'p0', name: 'orders/0', settings: {}, partition };
   const admit = (batch: Buffer) => admission.admit({ log } as never, batch, { allowsMovedKeys: true });

@@ -163,10 +163,13 @@ export function trimLog(log: string, settings: ShownSettings): Action {
     fields: [requiredField('before', 'First offset to keep', { inputmode: 'numeric', pattern: '[0-9]+' })],
     label: 'Delete',
     warning: async ({ parameters, server, signal }) => {
-      const { start = 0, end, isCompacted } = await server.get('log', { log }, signal);
-      const keys = isCompacted
-        ? ' That deletes each key whose newest record is among them. To keep all keys, use commitlog log compact.'
-        : '';
+      const { start = 0, end, isCompacted, hasGrown } = await server.get('log', { log }, signal);
+      let keys = '';
+      if (isCompacted)
+        keys = ' That deletes each key whose newest record is among them. To keep all keys, use commitlog log compact.';
+      if (hasGrown)
+        keys =
+          ' The log has grown, so older values of their keys may stay in other partitions. commitlog log trim --dry-run names those.';
       if (end === undefined) return `All records before offset ${parameters.before} will be deleted for good.${keys}`;
       const count = Math.max(Math.min(Number(parameters.before), end) - start, 0);
       if (count === 0) return `The log starts at offset ${countText(start)}, so nothing will be deleted.`;

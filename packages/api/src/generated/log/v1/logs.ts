@@ -423,12 +423,23 @@ export interface FindKeyRequest {
   name: string;
   key: Uint8Array;
   /** How much of a partition may be read, after decompression. At most 4 GiB. Default: 256 MiB. */
-  maxBytes?: bigint | undefined;
+  maxBytes?:
+    | bigint
+    | undefined;
+  /**
+   * Also searches the partitions that the key's hash does not select, and needs `consume` for all.
+   * The value that was appended last counts. A tombstone does not delete a value in one of those.
+   */
+  allPartitions?: boolean | undefined;
 }
 
 export interface FindKeyResponse {
   /** Absent if the key has no record. */
-  found?: FoundKey | undefined;
+  found?:
+    | FoundKey
+    | undefined;
+  /** As in the request. Servers of earlier releases ignore it there, and leave this out. */
+  allPartitions?: boolean | undefined;
 }
 
 export interface FoundKey {
@@ -436,6 +447,11 @@ export interface FoundKey {
   log: string;
   /** An uncompressed batch with only this record, which may be a tombstone. */
   batch: Uint8Array;
+  /**
+   * The log has grown, and a trim or retention may have removed a newer record of the key from
+   * another partition.
+   */
+  mayBeOutdated?: boolean | undefined;
 }
 
 export interface CompactLogRequest {
@@ -3652,7 +3668,7 @@ export const FindStrayKeysResponse: MessageFns<FindStrayKeysResponse> = {
 };
 
 function createBaseFindKeyRequest(): FindKeyRequest {
-  return { name: "", key: new Uint8Array(0), maxBytes: undefined };
+  return { name: "", key: new Uint8Array(0), maxBytes: undefined, allPartitions: undefined };
 }
 
 export const FindKeyRequest: MessageFns<FindKeyRequest> = {
@@ -3668,6 +3684,9 @@ export const FindKeyRequest: MessageFns<FindKeyRequest> = {
         throw new globalThis.Error("value provided for field message.maxBytes of type uint64 too large");
       }
       writer.uint32(96).uint64(message.maxBytes);
+    }
+    if (message.allPartitions !== undefined) {
+      writer.uint32(104).bool(message.allPartitions);
     }
     return writer;
   },
@@ -3709,6 +3728,14 @@ export const FindKeyRequest: MessageFns<FindKeyRequest> = {
             message.maxBytes = reader.uint64() as bigint;
             continue;
           }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.allPartitions = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3731,18 +3758,22 @@ export const FindKeyRequest: MessageFns<FindKeyRequest> = {
     message.maxBytes = (object.maxBytes !== undefined && object.maxBytes !== null)
       ? BigInt(object.maxBytes)
       : undefined;
+    message.allPartitions = object.allPartitions ?? undefined;
     return message;
   },
 };
 
 function createBaseFindKeyResponse(): FindKeyResponse {
-  return { found: undefined };
+  return { found: undefined, allPartitions: undefined };
 }
 
 export const FindKeyResponse: MessageFns<FindKeyResponse> = {
   encode(message: FindKeyResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.found !== undefined) {
       FoundKey.encode(message.found, writer.uint32(82).fork()).join();
+    }
+    if (message.allPartitions !== undefined) {
+      writer.uint32(88).bool(message.allPartitions);
     }
     return writer;
   },
@@ -3768,6 +3799,14 @@ export const FindKeyResponse: MessageFns<FindKeyResponse> = {
             message.found = FoundKey.decode(reader, reader.uint32());
             continue;
           }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.allPartitions = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3788,12 +3827,13 @@ export const FindKeyResponse: MessageFns<FindKeyResponse> = {
     message.found = (object.found !== undefined && object.found !== null)
       ? FoundKey.fromPartial(object.found)
       : undefined;
+    message.allPartitions = object.allPartitions ?? undefined;
     return message;
   },
 };
 
 function createBaseFoundKey(): FoundKey {
-  return { log: "", batch: new Uint8Array(0) };
+  return { log: "", batch: new Uint8Array(0), mayBeOutdated: undefined };
 }
 
 export const FoundKey: MessageFns<FoundKey> = {
@@ -3803,6 +3843,9 @@ export const FoundKey: MessageFns<FoundKey> = {
     }
     if (message.batch.length !== 0) {
       writer.uint32(90).bytes(message.batch);
+    }
+    if (message.mayBeOutdated !== undefined) {
+      writer.uint32(96).bool(message.mayBeOutdated);
     }
     return writer;
   },
@@ -3836,6 +3879,14 @@ export const FoundKey: MessageFns<FoundKey> = {
             message.batch = reader.bytes();
             continue;
           }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.mayBeOutdated = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3855,6 +3906,7 @@ export const FoundKey: MessageFns<FoundKey> = {
     const message = createBaseFoundKey();
     message.log = object.log ?? "";
     message.batch = object.batch ?? new Uint8Array(0);
+    message.mayBeOutdated = object.mayBeOutdated ?? undefined;
     return message;
   },
 };
