@@ -28,6 +28,8 @@ export interface AnyServerOptions<C = Condition> {
   readonly deadlineMs?: number;
   /** What servers of an earlier release cannot do, such as `manage logs`. */
   readonly feature: string;
+  /** Ends the message of a missed deadline. Default: the advice to check the majority. */
+  readonly deadlineAdvice?: string;
   /** No further attempt begins once it is aborted. */
   readonly signal?: AbortSignal | undefined;
   /**
@@ -37,6 +39,8 @@ export interface AnyServerOptions<C = Condition> {
    */
   readonly readCondition?: (how: CallTimeout) => Promise<C>;
 }
+
+const majorityAdvice = 'check that a majority of the nodes is running';
 
 /**
  * Makes a call that every server of the cluster answers. Repeats it until one does.
@@ -48,7 +52,7 @@ export async function askAnyServer<T, C extends object = Condition>(
   call: (how: CallTimeout, condition: C) => Promise<T>,
   options: AnyServerOptions<C>,
 ): Promise<T> {
-  const { isRepeatable = true, isShortRead = false, feature, signal, readCondition } = options;
+  const { isRepeatable = true, isShortRead = false, feature, deadlineAdvice, signal, readCondition } = options;
   const { clock, random } = scope.components;
   const deadlineMs = Math.min(options.deadlineMs ?? Number.POSITIVE_INFINITY, scope.init.deadlineMs);
   const endMs = clock.monotonicMs() + deadlineMs;
@@ -70,7 +74,8 @@ export async function askAnyServer<T, C extends object = Condition>(
       if (scope.isClosed && error.code === 'CANCELLED') throw closed('the client');
       const delayMs = backoff.nextMs();
       const isOver = clock.monotonicMs() + delayMs >= endMs;
-      if (isOver || !mayRepeat(error, isRepeatable || condition === undefined)) throw explained(error, feature);
+      if (isOver || !mayRepeat(error, isRepeatable || condition === undefined))
+        throw explained(error, feature, deadlineAdvice);
       if (error.code === 'ABORTED' && readCondition !== undefined) condition = undefined;
       scope.connections.requireFittingTls();
       attemptEndMs = endMs;
@@ -83,9 +88,9 @@ function mayRepeat(error: ApiError, isRepeatable: boolean): boolean {
   return error.code === 'ABORTED' || (isRepeatable ? isPassing(error) : error.retry === 'yes');
 }
 
-function explained(error: ApiError, feature: string): CommitlogError {
+function explained(error: ApiError, feature: string, deadlineAdvice = majorityAdvice): CommitlogError {
   if (error.code === 'DEADLINE_EXCEEDED') {
-    const message = `${error.message}: check that a majority of the nodes is running`;
+    const message = `${error.message}: ${deadlineAdvice}`;
     return new CommitlogError('DEADLINE_EXCEEDED', message, { retryable: isPassing(error), cause: error });
   }
   if (error.code === 'ABORTED') {

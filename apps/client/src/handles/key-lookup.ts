@@ -10,6 +10,9 @@ import type { Codec } from '../public/codec.js';
 import type { FoundRecord, LookupOptions } from '../public/commitlog.js';
 import { decode } from '../read/log-reading.js';
 
+const deadlineAdvice =
+  'a lookup scans its log, and takes turns with other lookups. If `commitlog cluster status` shows no problem, raise the deadline, make fewer lookups at a time, or use a table';
+
 /** See `Commitlog.lookup`. The server selects the partition. */
 export async function lookUpKey<T>(
   scope: LogScope,
@@ -28,7 +31,12 @@ export async function lookUpKey<T>(
     allPartitions,
     maxBytes: maxBytes === undefined ? undefined : BigInt(maxBytes),
   };
-  const options = { feature: 'look up keys', isShortRead: maxBytes === undefined && !allPartitions, signal };
+  const options = {
+    feature: 'look up keys',
+    deadlineAdvice,
+    isShortRead: maxBytes === undefined && !allPartitions,
+    signal,
+  };
   const asked = askAnyServer(
     scope,
     (how) => scope.logs.findKey(request, { ...how, ...(signal && { signal }) }),

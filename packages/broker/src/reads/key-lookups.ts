@@ -2,13 +2,14 @@ import { ApiError, homesOf } from '@commitlog/api';
 import type { Features } from '@commitlog/api/peer';
 import { appendTimeOf, baseOffsetOf, batchBytesMaxLargest, batches } from '@commitlog/record';
 import { batchWithin, RecordWalk } from '@commitlog/record/format';
-import { hasErrorCode, sleep, TaskLimit } from '@commitlog/runtime';
+import { hasErrorCode, sleep } from '@commitlog/runtime';
 import type { Call, Caller } from '../calls/call.js';
 import type { FoundKey, KeyLookup, ReadOptions } from '../calls/read-types.js';
 import { type HoldComponents, repeatUntilDeadline } from '../routing/hold.js';
 import type { LogRouter } from '../routing/log-router.js';
 import type { NamedLogs } from '../routing/name-resolver.js';
 import type { LogReader } from './log-reader.js';
+import { ScanTurns } from './scan-turns.js';
 
 export interface KeyLookupsComponents extends HoldComponents {
   readonly router: Pick<LogRouter, 'read' | 'expectsLeader'>;
@@ -53,7 +54,7 @@ export function logsOfKey({ logs, partitioned }: NamedLogs, key: Uint8Array): re
 /** Finds the newest record of a key. Logs have no index of keys, so it reads from their ends. */
 export class KeyLookups {
   readonly #with: KeyLookupsComponents;
-  readonly #scans = new TaskLimit(scansMax);
+  readonly #scans = new ScanTurns(scansMax);
 
   constructor(components: KeyLookupsComponents) {
     this.#with = components;
@@ -107,7 +108,7 @@ export class KeyLookups {
   async #backwards(search: Search, start: number, end: number): Promise<Buffer | undefined> {
     for (let [next, offsets] = [end, firstRangeOffsets]; next > start; ) {
       const bytesBefore = search.readBytes;
-      const { batch, firstOffset } = await this.#scans.run(() =>
+      const { batch, firstOffset } = await this.#scans.run(search.call.log, () =>
         this.#scan(search, Math.max(start, next - offsets), next),
       );
       if (batch !== undefined) return batch;

@@ -8,6 +8,7 @@ import type { Slice, TimedOffset, WantedTime } from '../calls/read-types.js';
 import { withApiErrors } from '../routing/errors.js';
 import type { LogRouter } from '../routing/log-router.js';
 import type { LogReader } from './log-reader.js';
+import { ScanTurns } from './scan-turns.js';
 
 export interface TimeSearchesComponents {
   readonly router: Pick<LogRouter, 'read'>;
@@ -48,7 +49,7 @@ export class TimeSearches {
   /** The replicas of which one search continues without its caller. */
   readonly #continued = new Set<ServedLog>();
   /** All searches of the node take turns. That limits their load, and protects the ranges. */
-  #lastStep: Promise<unknown> = Promise.resolve();
+  readonly #turns = new ScanTurns(1);
 
   constructor(components: TimeSearchesComponents) {
     this.#with = components;
@@ -65,7 +66,8 @@ export class TimeSearches {
     const found = { log: call.log, logId };
     return await router.read<TimedOffset | undefined>(call.log, caller, {
       logId,
-      here: (replica) => untilAborted(withApiErrors(this.#search(replica, time, caller.signal)), caller.signal),
+      here: (replica) =>
+        untilAborted(withApiErrors(this.#search(call.log, replica, time, caller.signal)), caller.signal),
       there: (peer) =>
         features.has('timeSearches')
           ? peer.findTime(found, time)
@@ -82,16 +84,18 @@ export class TimeSearches {
     return highestTime >= wanted ? highest : undefined;
   }
 
-  async #search(replica: ServedLog, time: WantedTime, signal: AbortSignal): Promise<TimedOffset | undefined> {
+  async #search(
+    log: string,
+    replica: ServedLog,
+    time: WantedTime,
+    signal: AbortSignal,
+  ): Promise<TimedOffset | undefined> {
     await replica.confirm();
     const { endOffset } = replica;
     let isContinued = false;
     try {
       for (;;) {
-        const step = this.#lastStep.then(() => this.#step(replica, time, endOffset));
-        // Its own search gets the error.
-        this.#lastStep = step.catch(() => {});
-        const result = await step;
+        const result = await this.#turns.run(log, () => this.#step(replica, time, endOffset));
         if (result !== 'again') return result;
         if (isContinued || !signal.aborted) continue;
         if (this.#continued.has(replica)) return undefined;

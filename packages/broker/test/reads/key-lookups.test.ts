@@ -25,8 +25,8 @@ function logOf(keys: (string | undefined)[]) {
   }
   const components = { reader: { read }, features: { has: () => false }, clock: new SimulatedClock() };
   const lookups = new KeyLookups(components as unknown as KeyLookupsComponents);
-  const offsetOf = async (key: string, bytesMax?: number) => {
-    const found = await lookups.find(['state'], { key: Buffer.from(key), bytesMax }, caller);
+  const offsetOf = async (key: string, bytesMax?: number, name = 'state') => {
+    const found = await lookups.find([name], { key: Buffer.from(key), bytesMax }, caller);
     return found && [...records(found.batch)][0]!.offset;
   };
   return { log, offsetOf };
@@ -61,4 +61,12 @@ it('finds a key that is replaced and compacted during the search', async () => {
     if (log.readRecords > 0) [keys[3], keys[100], log.historyEnd] = [undefined, 'k3', 101];
   };
   expect(await offsetOf('k3')).toBe(100);
+});
+
+it('answers in another log before the queued lookups of a partitioned log', async () => {
+  const { offsetOf } = logOf(numbered(10));
+  const names = [...Array.from({ length: 100 }, (_, at) => `busy/${at}`), 'quiet'];
+  const answered: string[] = [];
+  await Promise.all(names.map((name) => offsetOf('k1', undefined, name).then(() => answered.push(name))));
+  expect(answered.indexOf('quiet')).toBeLessThan(8);
 });

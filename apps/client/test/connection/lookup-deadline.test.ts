@@ -1,0 +1,16 @@
+import { ApiError } from '@commitlog/api';
+import { SeededRandom, SimulatedClock } from '@commitlog/simulation';
+import { expect, it } from 'vitest';
+import type { LogScope } from '../../src/connection/log-scope.js';
+import { lookUpKey } from '../../src/handles/key-lookup.js';
+import { text } from '../../src/public/codec.js';
+
+it('explains a late lookup by its scan, and not by a missing majority', async () => {
+  const scope = {
+    init: { deadlineMs: 0 },
+    components: { clock: new SimulatedClock(), random: new SeededRandom('lookup') },
+    logs: { findKey: () => Promise.reject(new ApiError('DEADLINE_EXCEEDED', 'no answer')) },
+  };
+  const lookup = lookUpKey(scope as unknown as LogScope, 'customers', 'ada', { codec: text() });
+  await expect(lookup).rejects.toThrow('no answer: a lookup scans its log');
+});
