@@ -152,6 +152,11 @@ export class Session {
     return await this.#with.reader.bounds(this.permissions.require('consume', call.log), this.#caller, call);
   }
 
+  /** The first offset of a log, without waiting; `undefined` if only a read can tell it. */
+  localStartOf(call: Call): number | undefined {
+    return this.permissions.may('consume', call.log) ? this.#with.reader.localStartOf(call) : undefined;
+  }
+
   /**
    * Reads committed batches. There is at least one slice, and the first tells where the read
    * begins. Leave the loop to end the read.

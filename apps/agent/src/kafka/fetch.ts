@@ -16,6 +16,7 @@ import { ReadAhead } from './read-ahead.js';
 import type { ReadMemory } from './read-memory.js';
 import { recordRulesOf } from './topic-settings.js';
 import { logOf, type Topic } from './topics.js';
+import { TrimCheck } from './trim-check.js';
 
 export interface FetchComponents {
   readonly broker: Pick<Broker, 'session'>;
@@ -78,6 +79,7 @@ class Fetcher {
   readonly #client: KafkaClient;
   readonly #with: FetchComponents;
   readonly #readAhead: ReadAhead;
+  readonly #trims: TrimCheck;
   /** By the name of the log. */
   readonly #readers = new Map<string, Known>();
   #requests = 0;
@@ -86,10 +88,11 @@ class Fetcher {
   #sweep: Timer;
 
   constructor(client: KafkaClient, components: FetchComponents) {
-    const { memory, clock, onDefect } = components;
+    const { broker, memory, clock, onDefect } = components;
     this.#client = client;
     this.#with = components;
     this.#readAhead = new ReadAhead({ memory, clock, onDefect, wake: () => this.#wake?.() });
+    this.#trims = new TrimCheck({ broker, caller: client.caller, clock });
     this.#sweep = this.#sweepLater();
     client.caller.signal.addEventListener('abort', () => {
       this.#sweep.cancel();
@@ -109,8 +112,14 @@ class Fetcher {
       partitions.map((each) => this.#wanted(found.get(names[at]!)!, each)),
     );
     const all = byTopic.length === 1 ? byTopic[0]! : byTopic.flat();
+    const readers: PartitionReader[] = [];
+    for (const { source } of all) if (!(source instanceof KafkaError)) readers.push(source.reader);
+    const remote = this.#trims.checkLocal(readers);
+    if (remote.length > 0) await this.#trims.checkRemote(remote);
     this.#readAhead.isAwaited = true;
-    await this.#untilReady(all, request);
+    await this.#untilReady(readers, readers.length < all.length, request);
+    // A log may have been trimmed during the wait.
+    this.#trims.checkLocal(readers);
     this.#fill(all, Math.min(request.maxBytes, Math.max(context.answerBytesMax(), answerBytesMin)));
     this.#readAhead.isAwaited = false;
     this.#readAhead.refill();
@@ -153,11 +162,13 @@ class Fetcher {
   }
 
   /** Waits for enough records, an error, or the end of the request's time. */
-  async #untilReady(wanted: readonly Wanted[], { minBytes, maxWaitMs }: RequestOf<'Fetch'>): Promise<void> {
+  async #untilReady(
+    readers: readonly PartitionReader[],
+    hasError: boolean,
+    { minBytes, maxWaitMs }: RequestOf<'Fetch'>,
+  ): Promise<void> {
     const { clock } = this.#with;
-    const readers: PartitionReader[] = [];
-    for (const { source } of wanted) if (!(source instanceof KafkaError)) readers.push(source.reader);
-    const waitMs = readers.length < wanted.length || minBytes <= 0 ? 0 : Math.min(maxWaitMs, waitMsMax);
+    const waitMs = hasError || minBytes <= 0 ? 0 : Math.min(maxWaitMs, waitMsMax);
     const beganMs = clock.monotonicMs();
     this.#readAhead.want(readers);
     while (!this.#client.caller.signal.aborted) {

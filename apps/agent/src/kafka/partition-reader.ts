@@ -1,5 +1,5 @@
 import { ApiError } from '@commitlog/api';
-import type { Broker, Caller, Slice } from '@commitlog/broker';
+import type { Broker, Call, Caller, Slice } from '@commitlog/broker';
 import { gapMarkerAt, type KafkaError, toKafkaBatches } from '@commitlog/kafka';
 import { type EndWatches, openReadBytes, readClosed, readOptions } from './end-watches.js';
 import { readErrorOf } from './errors.js';
@@ -73,6 +73,8 @@ export class PartitionReader {
   #isAtEnd = false;
   /** Whether the log has had records for this reader since `closeReadIfQuiet`. */
   #isBusy = false;
+  /** Whether the open read has had records. More of them may wait in its buffers. */
+  #isStreaming = false;
   #sliceBytes = 0;
   /** A batch may be larger than a slice should be. */
   #lastSliceBytes = 0;
@@ -105,6 +107,15 @@ export class PartitionReader {
 
   get hasRead(): boolean {
     return this.state !== 'stopped' && this.state !== 'watching';
+  }
+
+  /** Whether its next records may have been read from the log some time ago. */
+  get hasReadAhead(): boolean {
+    return this.heldBytes > 0 || (this.#isStreaming && this.state !== 'following');
+  }
+
+  get call(): Call {
+    return { log: this.#settings.log, logId: this.#logId };
   }
 
   /** How much the next slice will probably have. */
@@ -193,8 +204,7 @@ export class PartitionReader {
   async #follow(signal: AbortSignal, linearizable: boolean): Promise<void> {
     const { broker, caller, owner } = this.#with;
     const options = { ...readOptions, from: { offset: this.#nextOffset }, maxBytes: this.#sliceBytes, linearizable };
-    const call = { log: this.#settings.log, logId: this.#logId };
-    for await (const slice of broker.session({ ...caller, signal }).read(call, options)) {
+    for await (const slice of broker.session({ ...caller, signal }).read(this.call, options)) {
       if (signal.aborted) return;
       this.#accept(slice);
       owner.onNews(this);
@@ -216,6 +226,7 @@ export class PartitionReader {
     this.#isAtEnd = nextOffset >= endOffset;
     if (bytes.length > 0) {
       this.#isBusy = true;
+      this.#isStreaming = true;
       this.#lastSliceBytes = bytes.length;
       if (owner.isOverfull) {
         this.#stop();
@@ -258,6 +269,7 @@ export class PartitionReader {
     this.#resume?.();
     this.#cancel = undefined;
     this.#resume = undefined;
+    this.#isStreaming = false;
     this.#enter('stopped');
   }
 

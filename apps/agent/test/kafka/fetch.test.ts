@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { setImmediate as settle } from 'node:timers/promises';
-import { ApiError } from '@commitlog/api';
+import { ApiError, offsetOutOfRange } from '@commitlog/api';
 import type { Broker, Caller, ReadOptions, Slice } from '@commitlog/broker';
 import { caller as anyCaller, brokerWith } from '@commitlog/broker/test/test-broker.js';
 import { errorCodes, type RequestContext, type RequestOf } from '@commitlog/kafka';
@@ -21,6 +21,9 @@ class Log {
   failure: ApiError | undefined;
   deadLetterSource: string | undefined;
   openReads = 0;
+  start = 0;
+  /** Whether only other nodes store it. */
+  isRemote = false;
   /** Whether reads never answer. */
   hangs = false;
   /** Whether the next slice takes another turn of the event loop. */
@@ -42,13 +45,15 @@ class Log {
   }
 
   async *read({ from, maxBytes = 0 }: ReadOptions, signal: AbortSignal): AsyncGenerator<Slice> {
-    let { offset } = from as { offset: number };
+    let offset = from === 'end' ? this.batches.length : (from as { offset: number }).offset;
+    if (offset < this.start) throw offsetOutOfRange(offset, { start: this.start, end: this.batches.length });
     const sliceOf = (parts: Buffer[]): Slice => {
       offset += parts.length;
       return {
         bytes: Buffer.concat(parts),
         nextOffset: offset,
         endOffset: this.batches.length,
+        trimmedOffset: this.start,
         deadLetterSource: this.deadLetterSource,
       };
     };
@@ -56,6 +61,7 @@ class Log {
     try {
       if (this.hangs) await untilAborted(new Promise<void>(() => {}), signal);
       yield sliceOf([]);
+      if (from === 'end') return;
       for (;;) {
         while (this.isSlow()) await settle();
         if (this.failure !== undefined) throw this.failure;
@@ -76,6 +82,7 @@ function nodeWith(partitions: number, memoryBytes = 2 ** 27) {
   const memory = new ReadMemory(memoryBytes);
   const session = ({ signal }: Caller) => ({
     read: ({ log }: { log: string }, options: ReadOptions) => logs[Number(log)]!.read(options, signal),
+    localStartOf: ({ log }: { log: string }) => (logs[Number(log)]!.isRemote ? undefined : logs[Number(log)]!.start),
   });
   const broker = { session } as unknown as Broker;
   const watches = new EndWatches({ broker, memory });
@@ -291,5 +298,44 @@ describe('idle consumers', () => {
     logs[1]!.failure = new ApiError(code, 'planted');
     logs[1]!.wake();
     expect(await answered).toEqual(range(2).map(() => [0, errorCode]));
+  });
+});
+
+describe('records that were read ahead', () => {
+  it.each([false, true])('are not sent after a trim (on another node: %s)', async (isRemote) => {
+    const { logs, consumer } = nodeWith(1);
+    const log = Object.assign(logs[0]!, { isRemote });
+    log.append(5, 10);
+    const { offsets, fetch } = consumer();
+    await fetch({ maxBytes: 1 });
+    log.start = 1;
+    expect([await fetch({ maxBytes: 1 }), offsets]).toEqual([[0], [2]]);
+    log.start = 3;
+    expect([await fetch(), offsets]).toEqual([[errorCodes.OFFSET_OUT_OF_RANGE], [2]]);
+  });
+
+  it('are not sent after a trim during the wait of a Fetch', async () => {
+    const { logs, clock, consumer } = nodeWith(1);
+    logs[0]!.append(5, 10);
+    const { offsets, fetch } = consumer();
+    const answer = fetch({ minBytes: 2 ** 20 });
+    await settle();
+    logs[0]!.start = 3;
+    await clock.advance(1000);
+    await answer;
+    expect(offsets).toEqual([0]);
+  });
+
+  it('are dropped if their node hangs, and the other partitions continue', async () => {
+    const { logs, clock, consumer } = nodeWith(2);
+    for (const log of logs) log.append(5, 10);
+    const { offsets, fetch } = consumer();
+    await fetch({ maxBytes: 1 });
+    Object.assign(logs[0]!, { isRemote: true, hangs: true });
+    const answer = fetch();
+    await settle();
+    await clock.advance(3000);
+    await answer;
+    expect(offsets).toEqual([1, 5]);
   });
 });

@@ -180,3 +180,14 @@ it('closes a connection that announces a huge request, and serves the others', a
   await once(socket.resume(), 'close');
   expect((await wire.metadata([])).brokers).toHaveLength(3);
 });
+
+it.each(['leader', 'other'] as const)('sends no trimmed records that the %s node has read ahead', async (node) => {
+  const log = `ahead-${node}`;
+  const { session, ...addresses } = await singleLog(log);
+  const wire = await wireTo(addresses[node]);
+  for (const value of 'abc') await wire.produce(log, 0, [value]);
+  await wire.fetch(log, [0], { maxBytes: 1 });
+  expect(await wire.fetch(log, [1], { maxBytes: 1 })).toMatchObject([{ values: ['a'] }]);
+  await session.logs.trim({ log }, 3, { isExact: true });
+  expect(await wire.fetch(log, [2])).toMatchObject([{ errorCode: errorCodes.OFFSET_OUT_OF_RANGE, values: [] }]);
+});

@@ -23,7 +23,7 @@ export interface LogReaderComponents extends HoldComponents {
   readonly self: string;
   readonly router: LogRouter;
   readonly features: Features;
-  readonly logs: () => Pick<Logs, 'catalog' | 'changes'> | undefined;
+  readonly logs: () => Pick<Logs, 'catalog' | 'changes' | 'isFullFollower'> | undefined;
   /** This node's replica of the catalog. Called only after a log was found there. */
   readonly catalogReplica: () => Replica;
   /** For the denials that dead letters have from their source. Default: `insecure`. */
@@ -45,6 +45,13 @@ export class LogReader {
     return known === undefined
       ? this.#read(call, { ...options, acceptsGaps: options.acceptsGaps ?? options.scope === 'stored' }, caller)
       : this.#here(known.replica, known.log, options, caller);
+  }
+
+  /** The first offset of a log, if an open replica on this node serves its reads. */
+  localStartOf({ log, logId }: Call): number | undefined {
+    const { router, logs } = this.#with;
+    if (logs()?.isFullFollower) return undefined;
+    return (router.known(log) ?? router.locateAtOnce(log, { logId }))?.replica?.firstOffset;
   }
 
   /** The bounds of a log, as its leader confirms them after the call. */
