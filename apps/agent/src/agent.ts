@@ -16,7 +16,7 @@ import { GrpcServers } from './assembly/grpc-servers.js';
 import { Closing } from './closing.js';
 import { kafkaSides } from './configuration/kafka-sides.js';
 import type { Configuration } from './configuration/settings.js';
-import { type DescriptorShares, descriptorSharesOf } from './connection-limits.js';
+import { connectionLimitWarning, type DescriptorShares, descriptorSharesOf } from './connection-limits.js';
 import { consoleRoutes } from './console/routes.js';
 import { clusterRecords } from './http/cluster-records.js';
 import { HttpGateway } from './http/http-gateway.js';
@@ -47,6 +47,7 @@ export interface AgentComponents {
   readonly serveHttp: (
     at: Address,
     answer: (request: EndpointRequest) => Promise<EndpointAnswer>,
+    onConnectionLimit?: (limit: number) => void,
   ) => Promise<HttpListener>;
   /** Loads the sockets for Kafka's clients. Needed only with the setting `kafka.listen`. */
   readonly loadKafkaSockets?: () => Promise<KafkaSockets>;
@@ -91,7 +92,7 @@ export class Agent {
     this.#with = components;
     this.#closing = new Closing(components);
     this.#trace = new TraceStreams(components);
-    const listeners = { hasHttp: configuration['http.addr'] !== undefined, hasKafka: this.#servesKafka };
+    const listeners = { hasHttp: configuration['http.addr'] !== undefined, kafkaListeners: this.#kafkaListeners };
     this.#shares = descriptorSharesOf(components.descriptorsMax ?? Number.POSITIVE_INFINITY, listeners);
   }
 
@@ -184,8 +185,8 @@ export class Agent {
     return this.#node?.hasCaughtUp ? undefined : 'catching up';
   }
 
-  get #servesKafka(): boolean {
-    return Object.values(kafkaSides).some(({ listen }) => this.#configuration[listen] !== undefined);
+  get #kafkaListeners(): number {
+    return Object.values(kafkaSides).filter(({ listen }) => this.#configuration[listen] !== undefined).length;
   }
 
   get #port(): number {
@@ -194,12 +195,12 @@ export class Agent {
   }
 
   async #start(): Promise<void> {
-    const { files, logger, version } = this.#with;
+    const { files, clock, logger, version } = this.#with;
     const configuration = this.#configuration;
     this.#security = await openSecurity(configuration, this.#with);
     const { nodeId, peers, tokens, security } = this.#security;
     this.#closing.add('security', () => this.#security!.stop());
-    const newKafkaListener = this.#servesKafka ? await this.#loadKafka() : undefined;
+    const newKafkaListener = this.#kafkaListeners > 0 ? await this.#loadKafka() : undefined;
     const metrics = this.#newMetrics(this.#security);
     await this.#serveAdmin(metrics, nodeId);
     await this.#openKeyring();
@@ -208,7 +209,7 @@ export class Agent {
     const descriptorsMax = this.#shares.grpcDescriptorsMax;
     const servers = new GrpcServers(
       { ...configuration, descriptorsMax },
-      { ...this.#security, metrics, logger, node: () => this.#node },
+      { ...this.#security, metrics, clock, logger, node: () => this.#node },
     );
     this.#servers = servers;
     this.#closing.add('the server', () => servers.inside?.stop());
@@ -312,7 +313,7 @@ export class Agent {
       gatewayUrl: () => this.httpUrl,
     });
     const answer = endpoints.answer.bind(endpoints);
-    this.#admin = await serveHttp(at, answer);
+    this.#admin = await serveHttp(at, answer, connectionLimitWarning('admin-addr', this.#with));
     this.#closing.add('the admin address', () => this.#admin!.close());
   }
 
@@ -329,6 +330,7 @@ export class Agent {
       authorize: (visit) => access.authorize(visit),
       isPublic: (log) => access.isPublic(log),
       isTrustedOrigin: (origin) => access.isTrustedOrigin(origin),
+      onConnectionLimit: connectionLimitWarning('http.addr', this.#with),
       onEnded: metrics.observeHttp,
       onFailure: (error) => {
         metrics.problem('defect');

@@ -1,4 +1,6 @@
 import { type Limits, limitsDefault } from '@commitlog/api';
+import type { Clock, Logger } from '@commitlog/runtime';
+import type { SettingPath } from './configuration/settings.js';
 
 /**
  * Reserved file descriptors: 64 for files of the log, 64 for the admin address, and 64 for the data
@@ -8,6 +10,7 @@ const reserved = 192;
 const clientsMax = 4096;
 const nodesMax = 1024;
 const httpClientsMax = 10_000;
+const warnEveryMs = 60_000;
 
 export type ConnectionLimits = Pick<Limits, 'connectionsMax' | 'nodeConnectionsMax'>;
 
@@ -17,11 +20,15 @@ export type ConnectionLimits = Pick<Limits, 'connectionsMax' | 'nodeConnectionsM
  * closed at once.
  *
  * @param descriptorsMax `ulimit -n`
+ * @param servers number of gRPC servers. The limit for clients applies to each
  */
-export function connectionLimitsOf(descriptorsMax: number): ConnectionLimits {
+export function connectionLimitsOf(descriptorsMax: number, servers = 1): ConnectionLimits {
   const left = Math.max(descriptorsMax - reserved, 16);
   const nodeConnectionsMax = Math.min(nodesMax, Math.floor(left / 4));
-  return { connectionsMax: Math.min(clientsMax, left - nodeConnectionsMax), nodeConnectionsMax };
+  return {
+    connectionsMax: Math.min(clientsMax, Math.floor((left - nodeConnectionsMax) / servers)),
+    nodeConnectionsMax,
+  };
 }
 
 export type DescriptorShares = Readonly<
@@ -30,17 +37,18 @@ export type DescriptorShares = Readonly<
 
 /**
  * After the reserve, HTTP gets half of the descriptors, Kafka half of the rest, and gRPC the
- * others.
+ * others. `kafkaConnectionsMax` applies to each of Kafka's listeners.
  */
 export function descriptorSharesOf(
   descriptorsMax: number,
-  { hasHttp, hasKafka }: { readonly hasHttp: boolean; readonly hasKafka: boolean },
+  { hasHttp, kafkaListeners }: { readonly hasHttp: boolean; readonly kafkaListeners: number },
 ): DescriptorShares {
   // The gateway accepts a tenth more connections, to refuse them with a response.
   const httpConnectionsMax = Math.min(httpClientsMax, Math.max(Math.floor((descriptorsMax - reserved) / 2.2), 8));
   const left = hasHttp ? descriptorsMax - Math.ceil(httpConnectionsMax * 1.1) : descriptorsMax;
-  const kafkaConnectionsMax = Math.min(clientsMax, Math.max(Math.floor((left - reserved) / 2), 8));
-  return { httpConnectionsMax, kafkaConnectionsMax, grpcDescriptorsMax: hasKafka ? left - kafkaConnectionsMax : left };
+  const kafkaShare = Math.max((left - reserved) / 2, 8);
+  const kafkaConnectionsMax = Math.min(clientsMax, Math.floor(kafkaShare / Math.max(kafkaListeners, 1)));
+  return { httpConnectionsMax, kafkaConnectionsMax, grpcDescriptorsMax: left - kafkaListeners * kafkaConnectionsMax };
 }
 
 /**
@@ -51,11 +59,34 @@ export function sharedLimitsOf(descriptorsMax: number): {
   readonly inside: Partial<Limits>;
   readonly outside: Partial<Limits>;
 } {
-  const { connectionsMax, nodeConnectionsMax } = connectionLimitsOf(descriptorsMax);
-  const half = {
-    connectionsMax: Math.floor(connectionsMax / 2),
+  const { connectionsMax, nodeConnectionsMax } = connectionLimitsOf(descriptorsMax, 2);
+  const each = {
+    connectionsMax,
     callsMax: limitsDefault.callsMax / 2,
     largeMessagesBytesMax: limitsDefault.largeMessagesBytesMax / 2,
   };
-  return { inside: { ...half, nodeConnectionsMax }, outside: { ...half, nodeConnectionsMax: 1 } };
+  return { inside: { ...each, nodeConnectionsMax }, outside: { ...each, nodeConnectionsMax: 1 } };
+}
+
+/**
+ * Returns the function that a listener calls when it refuses a connection at its limit. The client
+ * may see only a closed socket, so the log must name the cause. It does so once a minute at most.
+ *
+ * @param listener the setting with the listener's address
+ */
+export function connectionLimitWarning(
+  listener: SettingPath,
+  { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
+): (limit: number) => void {
+  let warnedMs = Number.NEGATIVE_INFINITY;
+  let refusedTotal = 0;
+  return (limit) => {
+    refusedTotal += 1;
+    if (clock.monotonicMs() - warnedMs < warnEveryMs) return;
+    warnedMs = clock.monotonicMs();
+    logger.warn(
+      { listener, limit, refusedTotal },
+      `refused a connection to the address in ${listener}, which has reached its limit of ${limit} connections: close unused clients, or see "Connections" in docs/limits.md`,
+    );
+  };
 }

@@ -29,7 +29,14 @@ const refusedShare = 0.1;
 
 /** Creates the server of a gateway, which does not listen yet. */
 export function createFastifyGateway(settings: GatewaySettings, components: GatewayComponents): Gateway {
-  const { clock, records, isTrustedOrigin = () => false, onFailure = () => {}, onEnded } = components;
+  const {
+    clock,
+    records,
+    isTrustedOrigin = () => false,
+    onFailure = () => {},
+    onEnded,
+    onConnectionLimit,
+  } = components;
   const { connectionsMax = 10_000 } = settings;
   const server = createServer(settings);
   const connections = new Set<Socket>();
@@ -39,8 +46,10 @@ export function createFastifyGateway(settings: GatewaySettings, components: Gate
   const requestMsMax = Math.min(transferMsMax + routes.liveMsMax, delayMsMax);
 
   server.server.maxConnections = connectionsMax + Math.min(Math.ceil(connectionsMax * refusedShare), 100);
+  server.server.on('drop', () => onConnectionLimit?.(connectionsMax));
   server.server.on('connection', (socket: Socket) => {
     connections.add(socket);
+    if (connections.size > connectionsMax) onConnectionLimit?.(connectionsMax);
     socket.once('close', () => connections.delete(socket));
   });
   server.server.on('session', (session: ServerHttp2Session) => {

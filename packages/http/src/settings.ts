@@ -63,6 +63,8 @@ export interface GatewayComponents {
    * `content-security-policy`, which forbids scripts.
    */
   readonly routes?: (server: FastifyInstance) => void;
+  /** Called for each connection beyond `connectionsMax`. Must not throw. */
+  readonly onConnectionLimit?: (limit: number) => void;
   /** Called for each request that fails for an unexpected reason. */
   readonly onFailure?: (error: unknown) => void;
   /**

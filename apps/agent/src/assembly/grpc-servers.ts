@@ -13,9 +13,9 @@ import {
 } from '@commitlog/api';
 import { coordinatorV1, inspectionV1, membershipV1, raftV1, requestsV1, systemV1 } from '@commitlog/api/peer';
 import { addressText } from '@commitlog/cluster/internal';
-import type { Logger } from '@commitlog/runtime';
+import type { Clock, Logger } from '@commitlog/runtime';
 import type { Configuration } from '../configuration/settings.js';
-import { connectionLimitsOf, sharedLimitsOf } from '../connection-limits.js';
+import { connectionLimitsOf, connectionLimitWarning, sharedLimitsOf } from '../connection-limits.js';
 import { notOpen, openedLater } from '../grpc/opened-later.js';
 import type { Metrics } from '../observability/metrics.js';
 import type { NodeSecurity } from '../security/node-security.js';
@@ -28,6 +28,7 @@ export interface GrpcServersComponents extends Pick<NodeSecurity, 'serverCredent
   /** `undefined` until the node is open. */
   readonly node: () => ClusterNode | undefined;
   readonly metrics: Pick<Metrics, 'observer' | 'problem'>;
+  readonly clock: Clock;
   readonly logger: Logger;
 }
 
@@ -48,7 +49,7 @@ export class GrpcServers {
     const { listen, 'external.listen': outside, descriptorsMax } = this.#settings;
     const { node: opened } = this.#with;
     const limits = outside === undefined ? connectionLimitsOf(descriptorsMax) : sharedLimitsOf(descriptorsMax).inside;
-    const server = this.#newServer({ address: addressText(listen), limits });
+    const server = this.#newServer('listen', { address: addressText(listen), limits });
     const serve = <S extends ServiceDefinition>(service: S, of: (node: ClusterNode) => Handlers<S>): void => {
       server.serve(
         service,
@@ -82,7 +83,7 @@ export class GrpcServers {
     const { 'external.listen': listen } = this.#settings;
     if (listen === undefined) return;
     const limits = sharedLimitsOf(this.#settings.descriptorsMax).outside;
-    const server = this.#newServer({ address: addressText(listen), limits });
+    const server = this.#newServer('external.listen', { address: addressText(listen), limits });
     server.serve(logV1.LogDefinition, external.logService);
     server.serve(manyLogsV1.ManyLogsDefinition, external.manyLogsService);
     server.serve(logsV1.LogsDefinition, external.logsService);
@@ -98,7 +99,7 @@ export class GrpcServers {
     this.outside?.setServing(isServing);
   }
 
-  #newServer(init: ServerInit): ApiServer {
+  #newServer(listener: 'listen' | 'external.listen', init: ServerInit): ApiServer {
     const { serverCredentials: credentials, security, metrics, logger } = this.#with;
     const isRemoteAllowed = this.#settings['insecure-remote'];
     // A blocked member of a consumer group answers no ping, and must keep its connection.
@@ -109,6 +110,7 @@ export class GrpcServers {
         credentials,
         security,
         observers: [metrics.observer, tracing()],
+        onConnectionLimit: connectionLimitWarning(listener, this.#with),
         onDefect: ({ id, method, error }) => {
           metrics.problem('defect');
           logger.error({ id, method, error }, 'internal error: clients receive its id');

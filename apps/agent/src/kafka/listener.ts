@@ -9,6 +9,7 @@ import type { ClusterNode } from '../assembly/cluster-node.js';
 import { brokerIdOf } from '../assembly/kafka-id.js';
 import { kafkaAddressOf, kafkaSides, type Side } from '../configuration/kafka-sides.js';
 import type { Configuration } from '../configuration/settings.js';
+import { connectionLimitWarning } from '../connection-limits.js';
 import type { Metrics } from '../observability/metrics.js';
 import { connectedCaller, type Identity } from '../security/grants.js';
 import { type AuthenticationComponents, auditedMethod, authenticationOf } from './authentication.js';
@@ -26,7 +27,7 @@ export interface KafkaListenerComponents extends AuthenticationComponents {
   readonly sockets: KafkaSockets;
   /** Absent for a node without TLS. */
   readonly tls: ServerTls | undefined;
-  /** Maximum number of connections, on both sides together. */
+  /** Maximum number of connections on each side. */
   readonly connectionsMax: number;
   readonly metrics: Pick<Metrics, 'registry' | 'problem'>;
   readonly random: Random;
@@ -94,7 +95,8 @@ export class KafkaListener {
       const brokers = new Brokers(side, node);
       const server = await sockets.listen({
         ...{ tls, at: this.#configuration[kafkaSides[side].listen]! },
-        connectionsMax: Math.floor(connectionsMax / sides.length),
+        connectionsMax,
+        onConnectionLimit: connectionLimitWarning(kafkaSides[side].listen, this.#with),
         onSocket: (socket) => this.#serve(socket, brokers),
         onRefused: (from, why) => {
           if (security !== 'insecure') security.onRefused?.({ method: auditedMethod, peer: addressText(from), why });

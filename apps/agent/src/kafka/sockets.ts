@@ -16,6 +16,8 @@ export interface KafkaServerInit {
   readonly at: Address;
   /** Further connections are closed at once. */
   readonly connectionsMax: number;
+  /** Called for each of those. */
+  readonly onConnectionLimit?: (limit: number) => void;
   /** Absent for a node without TLS. */
   readonly tls: ServerTls | undefined;
   readonly onSocket: (socket: KafkaSocket) => void;

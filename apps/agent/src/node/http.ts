@@ -19,7 +19,7 @@ const limits = { requestTimeout: requestMsMax, headersTimeout: requestMsMax, con
  * A plain HTTP/1.1 server. It reads no request bodies. Only readers of a stream can keep a
  * connection for long.
  */
-export const serveHttp: AgentComponents['serveHttp'] = async ({ host, port }, answer) => {
+export const serveHttp: AgentComponents['serveHttp'] = async ({ host, port }, answer, onConnectionLimit) => {
   const server = createServer(limits, (request, response) => {
     answer(requestOf(request)).then(
       (answered) => respond(response, answered, request.method === 'HEAD'),
@@ -30,6 +30,7 @@ export const serveHttp: AgentComponents['serveHttp'] = async ({ host, port }, an
     );
   });
   server.maxConnections = 64;
+  server.on('drop', () => onConnectionLimit?.(server.maxConnections));
   server.setTimeout(2 * requestMsMax);
   server.listen(port, host);
   await once(server, 'listening');

@@ -21,13 +21,14 @@ export function kafkaSockets(): KafkaSockets {
   }
   return {
     async listen(init) {
-      const { at, tls, onSocket, connectionsMax } = init;
+      const { at, tls, onSocket, connectionsMax, onConnectionLimit } = init;
       const handshakes = new Map<string, Socket>();
       const server =
         tls === undefined
           ? createServer(options, (stream) => onSocket({ stream, from: addressOf(stream), certificate: undefined }))
           : secureServer(tls, init, handshakes);
       server.maxConnections = connectionsMax;
+      server.on('drop', () => onConnectionLimit?.(connectionsMax));
       await once(server.listen(at.port, at.host), 'listening');
       // A connection that cannot be accepted, for lack of file descriptors, must not end the node.
       server.on('error', () => {});

@@ -15,6 +15,7 @@ export class Connections {
   readonly #sessions = new Set<ServerHttp2Session>();
   readonly #limits: Pick<Limits, 'connectionsMax' | 'nodeConnectionsMax'>;
   readonly #isNode: ((certificate: PeerCertificate) => boolean) | undefined;
+  readonly #onLimit: (limit: number) => void;
   /** Connections of nodes whose TLS handshake is complete. */
   readonly #ofNodes = new Set<Socket>();
   readonly #ofClients = new Set<Socket>();
@@ -23,19 +24,23 @@ export class Connections {
   /**
    * @param isNode whether a certificate is that of a node; without it, all connections count as
    * clients'
+   * @param onLimit called for each connection that exceeds a limit
    */
   constructor(
     limits: Pick<Limits, 'connectionsMax' | 'nodeConnectionsMax'>,
     isNode?: (certificate: PeerCertificate) => boolean,
+    onLimit: (limit: number) => void = () => {},
   ) {
     this.#limits = limits;
     this.#isNode = isNode;
+    this.#onLimit = onLimit;
   }
 
   /** Tracks the connections that the server accepts. */
   watch(server: Http2Server): void {
     const { connectionsMax, nodeConnectionsMax } = this.#limits;
     server.maxConnections = this.#isNode === undefined ? connectionsMax : connectionsMax + nodeConnectionsMax;
+    server.on('drop', () => this.#onLimit(server.maxConnections));
     // Node's own listener for secure connections runs first and creates the session.
     let made: ServerHttp2Session | undefined;
     server.on('connection', (socket: Socket) => {
@@ -63,8 +68,10 @@ export class Connections {
     const { connectionsMax, nodeConnectionsMax } = this.#limits;
     const isNode = this.#isNode(socket.getPeerCertificate());
     const [room, max] = isNode ? [this.#ofNodes, nodeConnectionsMax] : [this.#ofClients, connectionsMax];
-    if (room.size >= max) socket.destroy();
-    else keepWhileOpen(room, socket);
+    if (room.size >= max) {
+      socket.destroy();
+      this.#onLimit(max);
+    } else keepWhileOpen(room, socket);
   }
 
   /** Refuses new connections, and closes each open one when its calls have ended. */

@@ -47,6 +47,8 @@ export interface ServerComponents {
    * got, and errors of the socket.
    */
   readonly onDefect: (defect: Defect) => void;
+  /** Called for each connection that is closed because it exceeds a limit. Must not throw. */
+  readonly onConnectionLimit?: (limit: number) => void;
 }
 
 /**
@@ -104,6 +106,7 @@ export class ApiServer {
     this.#connections = new Connections(
       limits,
       security === 'insecure' ? undefined : (shown) => isNode(security, shown),
+      components.onConnectionLimit,
     );
     this.#calls = new Calls({
       security,
