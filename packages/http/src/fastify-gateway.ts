@@ -3,6 +3,7 @@ import type { AddressInfo, Socket } from 'node:net';
 import cors from '@fastify/cors';
 import { errorCodes, type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from 'fastify';
 import { bodyMsMax } from './body.js';
+import { BrowserLimit } from './browser-limit.js';
 import { StreamError } from './errors.js';
 import { eventHeaders, reconnectAfter, refusal } from './event-stream.js';
 import { HttpError, httpErrorOf, retryAfter } from './http-error.js';
@@ -77,6 +78,13 @@ export function createFastifyGateway(settings: GatewaySettings, components: Gate
     done(new HttpError(503, 'the server has too many connections: try again later', retryAfter(5000)));
   });
   runPipelinedInOrder(server);
+  if (components.onBrowserLimit !== undefined) {
+    const browsers = new BrowserLimit(components.onBrowserLimit);
+    server.addHook('onRequest', (_request, reply, done) => {
+      browsers.observe(reply);
+      done();
+    });
+  }
   server.register(cors, {
     origin: (origin, decide) => decide(null, origin !== undefined && isTrustedOrigin(origin)),
     methods: ['GET', 'HEAD', 'PUT', 'POST', 'DELETE'],

@@ -35,7 +35,7 @@ const operations: ReadonlyMap<string, EndedRequest['operation']> = new Map([
   ['DELETE', 'delete'],
 ]);
 
-function operationOf({ method, url, query }: FastifyRequest): EndedRequest['operation'] {
+export function operationOf({ method, url, query }: FastifyRequest): EndedRequest['operation'] {
   if (method === 'GET' && url.startsWith(eventsPath)) return 'follow';
   if (method === 'GET' && url.startsWith(valuesPath)) return 'read';
   if (!streamPaths.some((path) => url.startsWith(path))) return 'other';

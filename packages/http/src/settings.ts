@@ -65,6 +65,8 @@ export interface GatewayComponents {
   readonly routes?: (server: FastifyInstance) => void;
   /** Called for each connection beyond `connectionsMax`. Must not throw. */
   readonly onConnectionLimit?: (limit: number) => void;
+  /** Called when live reads take all six HTTP/1.1 connections of a browser. Must not throw. */
+  readonly onBrowserLimit?: (() => void) | undefined;
   /** Called for each request that fails for an unexpected reason. */
   readonly onFailure?: (error: unknown) => void;
   /**

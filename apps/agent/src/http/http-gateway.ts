@@ -1,6 +1,6 @@
 import type { KeyPair, ServerTls } from '@commitlog/auth/server';
 import { createGateway, type Gateway, type GatewayComponents, type TlsIdentity } from '@commitlog/http';
-import type { Address } from '@commitlog/runtime';
+import type { Address, Logger } from '@commitlog/runtime';
 import type { Configuration } from '../configuration/settings.js';
 import { HttpCertificate, type HttpCertificateComponents } from './http-certificate.js';
 
@@ -39,7 +39,8 @@ export class HttpGateway {
     const longPollMs = configuration['http.long-poll-timeout'];
     const gateway = createGateway(
       { host, port, connectionsMax, longPollMs, ...(certificate && { tls: identityOf(certificate.current) }) },
-      components,
+      // With TLS, browsers use HTTP/2.
+      certificate ? components : { ...components, onBrowserLimit: browserLimitWarning(components.logger) },
     );
     const address = await gateway.start();
     certificate?.start((renewed) => gateway.renewTls(identityOf(renewed)));
@@ -56,6 +57,19 @@ export class HttpGateway {
     await this.#certificate?.stop();
     await this.#gateway.stop();
   }
+}
+
+/** Warns only once, because live reads reconnect every minute. */
+function browserLimitWarning(logger: Logger): () => void {
+  let hasWarned = false;
+  return () => {
+    if (hasWarned) return;
+    hasWarned = true;
+    logger.warn(
+      {},
+      'a browser has six live reads open. Over HTTP/1.1 it opens only six connections for all its tabs, so its further requests to this server wait. Close a tab, or use HTTP/2: see "More than five tables" in docs/live-tables.md',
+    );
+  };
 }
 
 /** Follows the certificate of the node's server, which watches and checks the files. */
