@@ -26,6 +26,7 @@ import { type EndpointAnswer, type EndpointRequest, Endpoints } from './observab
 import { LogActivity } from './observability/log-activity.js';
 import { Metrics } from './observability/metrics.js';
 import { TraceStreams } from './observability/trace-streams.js';
+import { ExpiryWatch } from './security/expiry-watch.js';
 import { HttpAccess } from './security/http-access.js';
 import { type NodeSecurity, openSecurity } from './security/node-security.js';
 
@@ -242,6 +243,7 @@ export class Agent {
     await this.#node.start({ port: this.#port, address: this.address, externalAddress: this.externalAddress });
     this.#abort.signal.throwIfAborted();
     await this.#serveStreams(this.#node, metrics);
+    this.#watchExpiry(this.#node);
     this.#kafka = newKafkaListener?.(this.#node, metrics);
     this.#closing.add("the listener for Kafka's clients", () => this.#kafka?.stop());
     await this.#kafka?.start();
@@ -262,6 +264,15 @@ export class Agent {
       logger.error({ reason }, `cannot use the new gossip keyring, and keeps the previous keys: ${reason}`),
     );
     this.#closing.add('the gossip keyring', unwatch);
+  }
+
+  #watchExpiry(node: ClusterNode): void {
+    const { clock, logger } = this.#with;
+    const validities = () => ({ ...this.#security!.tls?.validities, http: this.#http?.validity });
+    const expiry = new ExpiryWatch({ validities, clock, logger });
+    node.watchAlarms(() => expiry.alarms());
+    expiry.start();
+    this.#closing.add('the watch of certificates', () => expiry.stop());
   }
 
   #newMetrics({ nodeId, tls, audit }: NodeSecurity): Metrics {

@@ -173,6 +173,8 @@ export interface NodesAnswer {
   readonly sentence: string;
   /** Whether no node is missing, and none has a problem. */
   readonly isWell: boolean;
+  /** Whether the sentence warns of a certificate or revocation list that expires. */
+  readonly needsRenewal?: boolean;
   readonly nodes: readonly ShownNode[];
   /** Names of some logs that lack nodes, and the number of all of them. Absent if it is unknown. */
   readonly atRisk?: { readonly logs: readonly string[]; readonly count: number };

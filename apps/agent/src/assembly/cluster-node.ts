@@ -177,6 +177,11 @@ export class ClusterNode implements ClientServices {
   }
 
   /** @internal */
+  watchAlarms(source: () => Iterable<Alarm>): void {
+    this.#local.alarms.watch(source);
+  }
+
+  /** @internal */
   get alarms(): readonly Alarm[] {
     return this.#local.alarms.current;
   }

@@ -34,7 +34,11 @@ export async function nodesOf(request: ConsoleRequest): Promise<NodesAnswer> {
   const limited = { ...context, deadlineMs: clock.wallMs() + askMs };
   const relay = (node: string): Promise<Status | undefined> => askStatus(node, limited).catch(() => undefined);
   // A visitor reaches the other nodes only through this one.
-  const { standing, answers } = await surveyCluster({ cluster: status, members, logs }, async () => undefined, relay);
+  const { standing, alarms, answers } = await surveyCluster(
+    { cluster: status, members, logs },
+    async () => undefined,
+    relay,
+  );
   const { sentence, isWell } = standing;
   const nodes = members.map(({ nodeId: id, address, role, health, isLeader, isDataLost }): ShownNode => {
     const own = isDataLost ? undefined : answers.get(id);
@@ -52,7 +56,8 @@ export async function nodesOf(request: ConsoleRequest): Promise<NodesAnswer> {
   });
   const url = timelineUrl(host, timeline);
   const atRisk = logs === undefined ? {} : { atRisk: { logs: logs.examples, count: logs.atRisk ?? 0 } };
-  return { sentence, isWell, nodes, ...atRisk, ...(url !== undefined && { timeline: url }) };
+  const needsRenewal = alarms.some(({ kind }) => kind.endsWith('-expiry'));
+  return { sentence, isWell, needsRenewal, nodes, ...atRisk, ...(url !== undefined && { timeline: url }) };
 }
 
 /** The URL at which a visitor can open the timeline; `undefined` if only this machine can. */

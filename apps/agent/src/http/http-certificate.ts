@@ -1,4 +1,5 @@
-import { type KeyPair, readKeyPair, WatchedFiles } from '@commitlog/auth/server';
+import { X509Certificate } from 'node:crypto';
+import { type KeyPair, readKeyPair, type Validity, validityOf, WatchedFiles } from '@commitlog/auth/server';
 import type { Clock, Files, Logger } from '@commitlog/runtime';
 import type { Configuration } from '../configuration/settings.js';
 
@@ -59,6 +60,10 @@ export class HttpCertificate {
 
   get current(): KeyPair {
     return this.#current!;
+  }
+
+  get validity(): Validity {
+    return validityOf(new X509Certificate(this.current.certificatePem));
   }
 
   /** Watches the files. @param onRenewed called with each new certificate */

@@ -1,4 +1,4 @@
-import type { KeyPair, ServerTls } from '@commitlog/auth/server';
+import type { KeyPair, ServerTls, Validity } from '@commitlog/auth/server';
 import { createGateway, type Gateway, type GatewayComponents, type TlsIdentity } from '@commitlog/http';
 import type { Address, Logger } from '@commitlog/runtime';
 import type { Configuration } from '../configuration/settings.js';
@@ -45,6 +45,11 @@ export class HttpGateway {
     const address = await gateway.start();
     certificate?.start((renewed) => gateway.renewTls(identityOf(renewed)));
     return new HttpGateway(gateway, { host, port: address.port }, certificate);
+  }
+
+  /** That of the certificate in `http.tls-cert`; `undefined` without this setting. */
+  get validity(): Validity | undefined {
+    return this.#certificate instanceof HttpCertificate ? this.#certificate.validity : undefined;
   }
 
   /** Reads the certificate again. */

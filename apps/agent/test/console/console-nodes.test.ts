@@ -3,10 +3,11 @@ import { expect, it } from 'vitest';
 import { nodesOf } from '../../src/console/nodes.js';
 import type { ConsoleRequest } from '../../src/console/request.js';
 
-it('a removed node that was restarted is no problem of the cluster', async () => {
+it('stays well with a restarted removed node, and asks to renew a certificate', async () => {
   const { Role, Health } = adminV1;
   const member = (nodeId: string, role: adminV1.Role) => ({ nodeId, address: '', role, health: Health.ALIVE });
-  const status = { nodeId: 'n1', leaderId: 'n1', targetVoters: 1 };
+  const alarms = [{ kind: 'certificate-expiry', message: 'It expires.', isWarning: true }];
+  const status = { nodeId: 'n1', alarms, leaderId: 'n1', targetVoters: 1 };
   const request = {
     session: { permissions: { requireClusterAdmin() {} } },
     ...{ context: {}, host: '127.0.0.1', clock: { wallMs: () => 0 } },
@@ -23,6 +24,7 @@ it('a removed node that was restarted is no problem of the cluster', async () =>
   };
   expect(await nodesOf(request as unknown as ConsoleRequest)).toMatchObject({
     isWell: true,
+    needsRenewal: true,
     nodes: [{ id: 'n1' }, { id: 'n2', role: 'removed' }],
   });
 });

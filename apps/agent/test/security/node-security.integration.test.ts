@@ -16,6 +16,7 @@ import { resolveConfiguration } from '../../src/configuration/configuration.js';
 import type { Configuration } from '../../src/configuration/settings.js';
 import { HttpCertificate } from '../../src/http/http-certificate.js';
 import { HttpGateway } from '../../src/http/http-gateway.js';
+import { agentOf } from '../../src/node/create-agent.js';
 import { type NodeSecurity, openSecurity } from '../../src/security/node-security.js';
 
 const logger = {
@@ -283,4 +284,26 @@ it.each([
     logger,
   });
   expect(logger.warn.mock.calls.map(([{ reason }]) => reason)).toEqual(reasons);
+});
+
+it('a node warns of its expiring certificates, CA and revocation list', async () => {
+  const earlier = { ...world, clock: { ...nodeClock, wallMs: () => Date.now() - 80 * 86_400_000 } };
+  await certify('n1', await createAuthority({ dir: join(dir, 'old'), name: 'old CA', days: 100 }, earlier));
+  const settings = {
+    'tls.ca': join(dir, 'old/ca.crt'),
+    'tls.crl': join(dir, 'old/ca.crl'),
+    'http.tls-cert': join(dir, 'n1.crt'),
+    'http.tls-key': join(dir, 'n1.key'),
+    'data-dir': join(dir, 'data'),
+    listen: '127.0.0.1:0',
+    'admin-addr': '127.0.0.1:0',
+    'http.addr': '127.0.0.1:0',
+    bootstrap: true,
+  };
+  const agent = agentOf(configurationOf('n1', settings), { logger });
+  closing.push(() => agent.stop());
+  await agent.start();
+  for (const kind of ['certificate-expiry', 'authority-expiry', 'revocations-expiry', 'http-expiry']) {
+    expect(logger.warn).toHaveBeenCalledWith({ kind }, agent.node.alarms.find((each) => each.kind === kind)?.message);
+  }
 });

@@ -53,13 +53,13 @@ export class Revocations {
   }
 
   /**
-   * When the first list is out of date, in ms since 1970. Lists stay in use after that.
+   * The list that is out of date first. Lists stay in use after that.
    *
    * @param accepted CAs to consider, by `keyDigest`: the lists of retired CAs are not renewed
    */
-  nextUpdateMs(accepted: { readonly has: (issuerKey: string) => boolean }): number | undefined {
-    const due = this.#lists.filter(({ issuerKey }) => accepted.has(issuerKey)).map(({ nextUpdateMs }) => nextUpdateMs);
-    return due.length === 0 ? undefined : Math.min(...due);
+  firstDue(accepted: { readonly has: (issuerKey: string) => boolean }): Revoked | undefined {
+    const lists = this.#lists.filter(({ issuerKey }) => accepted.has(issuerKey));
+    return lists.sort((one, other) => one.nextUpdateMs - other.nextUpdateMs)[0];
   }
 
   /**

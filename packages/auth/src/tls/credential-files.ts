@@ -5,7 +5,7 @@ import { AuthError, wordsOf } from '../errors.js';
 import type { GiveWay } from '../give-way.js';
 import { certificatesOf } from '../pem.js';
 import { textOf } from '../small-file.js';
-import { isInDate, type Validity, validitiesOf, validityOf } from './validity.js';
+import { firstToEnd, isInDate, type Validity, validitiesOf, validityOf } from './validity.js';
 
 /** Paths of a server's credentials, in PEM. */
 export interface CredentialPaths {
@@ -33,11 +33,11 @@ export interface Credentials {
    */
   readonly lists: Buffer | undefined;
   /**
-   * When the first certificate of the chain expires, and the first CA, in ms since 1970. For a
+   * The validity of the certificate of the chain that expires first, and of the first CA. For a
    * renewed CA its last certificate counts.
    */
-  readonly certificateExpiresMs: number;
-  readonly authorityExpiresMs: number;
+  readonly certificateValidity: Validity;
+  readonly authorityValidity: Validity;
 }
 
 /** Conditions for reading credentials. */
@@ -83,7 +83,8 @@ export async function readCredentials(
   const isListed = checkedAuthorities === inUse?.authoritiesPem && lists !== undefined && inUse.lists?.equals(lists);
   const revocations = isListed ? inUse.revocations : await revocationsOf(lists, paths, authorities, giveWay);
   const authorityValidities = validitiesOf(authorities);
-  const lastOf = (all: readonly Validity[]): number => Math.max(...all.map(({ untilMs }) => untilMs));
+  const lastOf = (all: readonly Validity[]): Validity =>
+    all.reduce((last, each) => (each.untilMs > last.untilMs ? each : last));
   return {
     certificatePem: checkedPem,
     keyPem,
@@ -92,8 +93,8 @@ export async function readCredentials(
     authorityValidities,
     revocations,
     lists,
-    certificateExpiresMs: Math.min(...chain.map((certificate) => validityOf(certificate).untilMs)),
-    authorityExpiresMs: Math.min(...[...authorityValidities.values()].map(lastOf)),
+    certificateValidity: firstToEnd(chain.map(validityOf))!,
+    authorityValidity: firstToEnd([...authorityValidities.values()].map(lastOf))!,
   };
 }
 

@@ -12,6 +12,7 @@ import { type CredentialPaths, type Credentials, readCredentials } from './crede
 import type { KeyPair } from './key-pair.js';
 import { KnownServers } from './known-servers.js';
 import { Peer, type PresentedChain } from './peer.js';
+import type { Validity } from './validity.js';
 
 /** Settings of {@link openServerTls}. */
 export interface ServerTlsSettings extends CredentialPaths {
@@ -175,15 +176,29 @@ export class ServerTls {
     return () => void this.#listeners.delete(listener);
   }
 
+  /** The periods whose remaining days {@link status} reports. */
+  get validities(): {
+    readonly certificate: Validity;
+    readonly authority: Validity;
+    readonly revocations: Validity | undefined;
+  } {
+    const { certificateValidity, authorityValidity, authorityValidities, revocations } = this.#credentials!;
+    const list = revocations.firstDue(authorityValidities);
+    return {
+      certificate: certificateValidity,
+      authority: authorityValidity,
+      revocations: list && { fromMs: list.thisUpdateMs, untilMs: list.nextUpdateMs },
+    };
+  }
+
   get status(): ServerTlsStatus {
     const nowMs = this.#clock.wallMs();
-    const { certificateExpiresMs, authorityExpiresMs, authorityValidities, revocations } = this.#credentials!;
-    const nextUpdateMs = revocations.nextUpdateMs(authorityValidities);
-    const daysUntil = (ms: number): number => (ms - nowMs) / dayMs;
+    const { certificate, authority, revocations } = this.validities;
+    const daysLeft = ({ untilMs }: Validity): number => (untilMs - nowMs) / dayMs;
     return {
-      certificateDaysLeft: daysUntil(certificateExpiresMs),
-      authorityDaysLeft: daysUntil(authorityExpiresMs),
-      revocationsDaysLeft: nextUpdateMs === undefined ? undefined : daysUntil(nextUpdateMs),
+      certificateDaysLeft: daysLeft(certificate),
+      authorityDaysLeft: daysLeft(authority),
+      revocationsDaysLeft: revocations && daysLeft(revocations),
       connections: this.#peers.size,
       connectionsEnded: this.#ended,
       changes: this.#changes,
@@ -265,7 +280,7 @@ export class ServerTls {
     }
     this.#live.swap(next);
     this.#changes += 1;
-    const expires = new Date(next.certificateExpiresMs).toISOString();
+    const expires = new Date(next.certificateValidity.untilMs).toISOString();
     this.#audit.record({
       kind: 'certificates-changed',
       what: `certificate until ${expires}, ${next.authorityValidities.size} CAs, ${next.revocations.size} revoked`,

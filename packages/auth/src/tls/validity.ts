@@ -11,6 +11,11 @@ export function validityOf({ validFrom, validTo }: X509Certificate): Validity {
   return { fromMs: Date.parse(validFrom), untilMs: Date.parse(validTo) };
 }
 
+/** The period that ends first; `undefined` for an empty list. */
+export function firstToEnd(all: readonly Validity[]): Validity | undefined {
+  return all.toSorted((one, other) => one.untilMs - other.untilMs)[0];
+}
+
 export function isInDate({ fromMs, untilMs }: Validity, nowMs: number): boolean {
   return fromMs <= nowMs && nowMs <= untilMs;
 }

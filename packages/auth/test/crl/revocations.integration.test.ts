@@ -46,8 +46,8 @@ describe('a revocation list', () => {
       expect(revocations.has({ issuerKey, serialNumber })).toBe(true);
       expect(revocations.has({ issuerKey, serialNumber: other })).toBe(false);
       expect(revocations.has({ issuerKey: 'another', serialNumber })).toBe(false);
-      expect(revocations.nextUpdateMs(new Set([issuerKey]))).toBeGreaterThan(Date.now());
-      expect(revocations.nextUpdateMs(new Set())).toBeUndefined();
+      expect(revocations.firstDue(new Set([issuerKey]))?.nextUpdateMs).toBeGreaterThan(Date.now());
+      expect(revocations.firstDue(new Set())?.nextUpdateMs).toBeUndefined();
     }
   });
 
@@ -166,7 +166,7 @@ describe('a revocation list', () => {
         outcome instanceof Revocations &&
         outcome.has(name) &&
         outcome.size === 1 &&
-        outcome.nextUpdateMs(accepted) === whole.nextUpdateMs(accepted);
+        outcome.firstDue(accepted)?.nextUpdateMs === whole.firstDue(accepted)?.nextUpdateMs;
       expect([at, isRefused || saysTheSame]).toEqual([at, true]);
       if (isRefused) refused += 1;
     }
@@ -313,8 +313,8 @@ describe('new revocation lists', () => {
     const due = await Promise.all([root, other].map((by) => read([forgeList(by, [], day(by === root ? 9 : 3))])));
     const both = (await due[0]!.after(due[1]!)).revocations;
     const keys = [root, other].map((by) => keyDigest(authorityOf(by)));
-    expect(both.nextUpdateMs(new Set([keys[0]!]))).toBe(day(9).getTime());
-    expect(both.nextUpdateMs(new Set(keys))).toBe(day(3).getTime());
+    expect(both.firstDue(new Set([keys[0]!]))?.nextUpdateMs).toBe(day(9).getTime());
+    expect(both.firstDue(new Set(keys))?.nextUpdateMs).toBe(day(3).getTime());
   });
 
   it('do not undo the revocations of an intermediate CA, whose certificate a peer may send', async () => {
