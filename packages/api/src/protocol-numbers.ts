@@ -90,6 +90,8 @@ export const protocolNumbers = {
   moveReports: 16,
   /** More than 20,000 logs. Earlier releases need several times the memory for each. */
   moreLogs: 16,
+  /** Each node reserves the space to delete large partitioned logs on a full disk. */
+  deletionReserves: 16,
 } as const;
 
 /** The protocol numbers that this release knows, both included. */

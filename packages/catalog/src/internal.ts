@@ -22,7 +22,12 @@ export {
   prefixes,
   startOf,
 } from './records/catalog-records.js';
-export { parsePartition, partitionedNameOf, partitionsText } from './records/partitioned-records.js';
+export {
+  parsePartition,
+  partitionedNameOf,
+  partitionedPrefixes,
+  partitionsText,
+} from './records/partitioned-records.js';
 export { transact } from './records/transact.js';
 export { recoveryServices } from './recovery/replicas-service.js';
 export { enforcedPartitioning } from './replicas/fence.js';

@@ -35,6 +35,7 @@ export class KvMachine implements StateMachine {
   /** The state contains everything up to here. */
   #applied: LogPosition = origin;
   #essentialBytes = 0;
+  #stateBytesBefore = 0;
 
   constructor(limits: HistoryLimits, components: KvMachineComponents) {
     this.#limits = limits;
@@ -53,10 +54,16 @@ export class KvMachine implements StateMachine {
     return this.#essentialBytes;
   }
 
+  /** The size of the state before those entries. */
+  get stateBytesBeforeEssential(): number {
+    return this.#essentialBytes === 0 ? this.#state.snapshotBytes : this.#stateBytesBefore;
+  }
+
   apply(entries: readonly Entry[]): void {
     let bytes = 0;
     for (const { data } of entries) {
       const batch = bufferOf(data);
+      this.#stateBytesBefore = this.stateBytesBeforeEssential;
       const answers = applyBatch(this.#state, batch);
       this.#applied = {
         index: indexOf(batch),

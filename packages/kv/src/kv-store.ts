@@ -74,7 +74,7 @@ export class KvStore implements Store {
     { writes, sessionTtlMs, snapshotEveryBytes }: ResolvedSettings,
     components: KvStoreComponents,
   ) {
-    const { clock, random, onProblem = () => {} } = components;
+    const { clock, random, onProblem = () => {}, hasSeriesReserves = () => true } = components;
     this.#storage = storage;
     this.#machine = machine;
     this.#group = group;
@@ -85,7 +85,11 @@ export class KvStore implements Store {
       group,
       clock,
       state: () => machine.state,
-      essentialBytes: () => machine.essentialBytes,
+      essentialUsage: () => ({
+        usedBytes: machine.essentialBytes,
+        stateBytes: machine.stateBytesBeforeEssential,
+        reservedBytes: hasSeriesReserves() ? storage.reservedBytes : 0,
+      }),
     });
     this.#leases = new LeaseKeeper({
       clock,
@@ -109,6 +113,7 @@ export class KvStore implements Store {
     const resolved = resolveSettings(settings);
     const { host, clock, random, onRole, onFailed, onProblem } = components;
     const storage = await KvStorage.open(resolved.storage, components);
+    if (resolved.writes.seriesPrefixes.length > 0) storage.reserveForSeries();
     let opened: KvStore | undefined;
     let group: RaftGroup | undefined;
     const events: KvMachineEvents = {

@@ -40,6 +40,12 @@ export interface KvStoreSettings extends KvStorageSettings {
    */
   readonly essentialPrefixes?: readonly string[];
   /**
+   * A change of a key with one of these prefixes begins a series of essential writes, of up to
+   * three times the size of the state or 6 MiB. Members reserve up to 16 MiB for them, and full
+   * disks accept the change while a whole series fits. Default: none.
+   */
+  readonly seriesPrefixes?: readonly string[];
+  /**
    * A snapshot is written when the log has grown by this many bytes since the last one, and by as
    * many as the snapshot will have. Members wait up to 1.5 times as long, so that they do not all
    * write at the same time. A day after the last snapshot, 1 MiB is enough. Default: 64 MiB.
@@ -59,6 +65,8 @@ export interface KvStoreComponents {
   readonly files: Files;
   readonly clock: Clock;
   readonly random: Random;
+  /** Whether all members reserve space for `seriesPrefixes`. Default: true. */
+  readonly hasSeriesReserves?: () => boolean;
   /** Called when the role, term or leader changed. */
   readonly onRole?: (role: Role, term: Term, leader: MemberId | null, cause: string) => void;
   /**
@@ -97,6 +105,7 @@ export function resolveSettings({
   historyBytesMax = 32 * mebibyte,
   unwatchedPrefixes = [],
   essentialPrefixes = [],
+  seriesPrefixes = [],
   snapshotEveryBytes = 64 * mebibyte,
   pendingBytesMax = 32 * mebibyte,
   writeTimeoutMs = 10_000,
@@ -107,9 +116,14 @@ export function resolveSettings({
   const writes = { stateBytesMax, batchBytesMax, pendingBytesMax, writeTimeoutMs };
   const others = { sessionTtlMs, snapshotEveryBytes };
   for (const [name, value] of Object.entries({ ...history, ...writes, ...others })) requireWhole(name, value, 1);
-  for (const [name, prefixes] of Object.entries({ unwatchedPrefixes, essentialPrefixes })) {
+  for (const [name, prefixes] of Object.entries({ unwatchedPrefixes, essentialPrefixes, seriesPrefixes })) {
     if (!Array.isArray(prefixes)) throw invalid(`${name}: expected a list of texts, got ${typeof prefixes}`);
     for (const prefix of prefixes) requireText(name, prefix);
   }
-  return { storage, history: { ...history, unwatchedPrefixes }, writes: { ...writes, essentialPrefixes }, ...others };
+  return {
+    storage,
+    history: { ...history, unwatchedPrefixes },
+    writes: { ...writes, essentialPrefixes, seriesPrefixes },
+    ...others,
+  };
 }

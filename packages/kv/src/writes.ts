@@ -5,6 +5,7 @@ import { termOf } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
 import { encodeCommand, encodeCommands } from './command-batch.js';
 import { invalid, KvError, notLeader, refusedFor } from './errors.js';
+import { type EssentialUsage, essentialBytesLeft } from './essential-budget.js';
 import type { Answer, Command } from './state/command.js';
 import type { KvState } from './state/kv-state.js';
 import { answerBytesOf } from './state/session-table.js';
@@ -20,14 +21,15 @@ export interface WriteLimits {
   readonly writeTimeoutMs: number;
   /** Prefixes of the keys that can be changed on full disks. */
   readonly essentialPrefixes: readonly string[];
+  /** Prefixes of the keys whose change begins a series of such writes. */
+  readonly seriesPrefixes: readonly string[];
 }
 
 interface WriteComponents {
   readonly group: RaftGroup;
   readonly clock: Clock;
   readonly state: () => KvState;
-  /** How much of `essentialBytesMax` the applied entries have used. */
-  readonly essentialBytes: () => number;
+  readonly essentialUsage: () => EssentialUsage;
 }
 
 /** The answer to each kind of command, if it was not refused. */
@@ -41,6 +43,7 @@ export interface Results {
 interface Call {
   readonly command: Buffer;
   readonly isEssential: boolean;
+  readonly beginsSeries: boolean;
   /** Size of the answer that a session will keep; 0 without a session. */
   readonly answerBytes: number;
   readonly startedMs: number;
@@ -66,8 +69,6 @@ const feeBytes = 128;
  * 48 MiB, so it cannot block the others.
  */
 const excessBytesMax = 64 * 2 ** 20;
-/** The share of writes in the reserve of a full disk. Elections need the rest. */
-const essentialBytesMax = 64 * 1024;
 
 /** Proposes commands on the leader, many in one entry, and returns their answers. */
 export class Writes {
@@ -98,10 +99,12 @@ export class Writes {
       const encoded = encodeCommand(command);
       this.#requireRoom(encoded.length + feeBytes);
       const answerBytes = this.#requireAnswerRoom(command);
-      const isEssential = isEssentialCommand(command, this.#limits);
+      const isEssential = isEssentialCommand(command, this.#limits.essentialPrefixes);
+      const beginsSeries = !isEssential && isEssentialCommand(command, this.#limits.seriesPrefixes);
       this.#waiting.push({
         command: encoded,
-        isEssential,
+        isEssential: isEssential || beginsSeries,
+        beginsSeries,
         answerBytes,
         startedMs: clock.monotonicMs(),
         resolve,
@@ -201,9 +204,10 @@ export class Writes {
 
   /** Refuses the waiting writes that a full disk does not accept. */
   #keepEssential(): void {
+    const usage = this.#with.essentialUsage();
     // The last ones first, so that the oldest get the space.
     for (const call of this.#waiting.splice(0).reverse()) {
-      if (call.isEssential && this.#with.essentialBytes() + this.#pendingBytes <= essentialBytesMax) {
+      if (call.isEssential && this.#pendingBytes <= essentialBytesLeft(usage, call.beginsSeries)) {
         this.#waiting.unshift(call);
         continue;
       }
@@ -297,13 +301,11 @@ function valueBytes(command: Command<Uint8Array>): number {
   return bytes;
 }
 
-function isEssentialCommand(command: Command<Uint8Array>, { essentialPrefixes }: WriteLimits): boolean {
-  if (essentialPrefixes.length === 0) return false;
+function isEssentialCommand(command: Command<Uint8Array>, prefixes: readonly string[]): boolean {
+  if (prefixes.length === 0) return false;
   if (command.kind !== 'transact') return command.kind === 'open-session';
   return (command.transaction.do ?? []).some(
-    (each) =>
-      (each.kind === 'put' || each.kind === 'delete') &&
-      essentialPrefixes.some((prefix) => each.key.startsWith(prefix)),
+    (each) => (each.kind === 'put' || each.kind === 'delete') && prefixes.some((prefix) => each.key.startsWith(prefix)),
   );
 }
 

@@ -1,6 +1,6 @@
 import { protocolNumbers } from '@commitlog/api/peer';
 import type { LogSettings } from '@commitlog/catalog';
-import { prefixes, type SharedLogSettings } from '@commitlog/catalog/internal';
+import { partitionedPrefixes, prefixes, type SharedLogSettings } from '@commitlog/catalog/internal';
 import type { Identity, ReconcilerInit, SystemGroupInit } from '@commitlog/cluster';
 import { decodeClusterState, type NodeSettings, storageIdIn } from '@commitlog/cluster/internal';
 import { groupKeys } from '@commitlog/groups/internal';
@@ -137,6 +137,8 @@ function systemSettings(configuration: Configuration, identity: Identity): Syste
       unwatchedPrefixes: [groupKeys.prefix],
       // Deleting, undeleting and purging a log change these keys.
       essentialPrefixes: [prefixes.deleted, prefixes.seals],
+      // For a log with many partitions, they begin with this key, and take several steps.
+      seriesPrefixes: [partitionedPrefixes.deleted],
     },
   };
 }

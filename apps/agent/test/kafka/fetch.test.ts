@@ -321,7 +321,7 @@ describe('records that were read ahead', () => {
     const answer = fetch({ minBytes: 2 ** 20 });
     await settle();
     logs[0]!.start = 3;
-    await clock.advance(1000);
+    clock.advance(1000);
     await answer;
     expect(offsets).toEqual([0]);
   });
@@ -334,7 +334,7 @@ describe('records that were read ahead', () => {
     Object.assign(logs[0]!, { isRemote: true, hangs: true });
     const answer = fetch();
     await settle();
-    await clock.advance(3000);
+    clock.advance(3000);
     await answer;
     expect(offsets).toEqual([1, 5]);
   });

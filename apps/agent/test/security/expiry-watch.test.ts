@@ -21,33 +21,33 @@ it.each([
   { credential: 'http', days: 90, notice: 14, command: 'cert renew', isWarning: false },
   { credential: 'authority', days: 3650, notice: 60, command: 'cert ca', isWarning: true },
   { credential: 'revocations', days: 30, notice: 5, command: 'cert revoke', isWarning: true },
-])('warns of $credential $notice days ahead', async ({ credential, days, notice, command, isWarning }) => {
+])('warns of $credential $notice days ahead', ({ credential, days, notice, command, isWarning }) => {
   const { watch, clock, renew } = watchOf(credential, days);
   for (const _ of ['first', 'renewed']) {
-    await clock.advance((days - notice) * dayMs);
+    clock.advance((days - notice) * dayMs);
     expect(watch.alarms()).toEqual([]);
-    await clock.advance(1);
+    clock.advance(1);
     expect(watch.alarms()).toMatchObject([{ message: expect.stringContaining(command), isWarning: true }]);
-    await clock.advance(notice * dayMs);
+    clock.advance(notice * dayMs);
     expect(watch.alarms()).toMatchObject([{ message: expect.stringContaining('expired on'), isWarning }]);
     renew();
   }
 });
 
-it('warns of a short-lived certificate until it is renewed, and when a renewal is late', async () => {
+it('warns of a short-lived certificate until it is renewed, and when a renewal is late', () => {
   const { watch, clock, renew } = watchOf('certificate', 1);
   expect(watch.alarms()).toHaveLength(1);
-  await clock.advance(16 * hourMs);
+  clock.advance(16 * hourMs);
   renew();
-  await clock.advance(17 * hourMs);
+  clock.advance(17 * hourMs);
   expect(watch.alarms()).toEqual([]);
-  await clock.advance(2 * hourMs);
+  clock.advance(2 * hourMs);
   expect(watch.alarms()).toHaveLength(1);
 });
 
-it('logs once a day, and at the expiry', async () => {
+it('logs once a day, and at the expiry', () => {
   const { watch, clock, levels } = watchOf('certificate', 1.1);
   watch.start();
-  await clock.advance(1.2 * dayMs);
+  clock.advance(1.2 * dayMs);
   expect(levels).toEqual(['warn', 'warn', 'error']);
 });

@@ -2,7 +2,7 @@ import type { SystemStore } from '@commitlog/cluster';
 import { KvError } from '@commitlog/kv';
 import { type Clock, sleep } from '@commitlog/runtime';
 import { CatalogError } from '../records/catalog-error.js';
-import { logsPerTurn } from '../records/catalog-records.js';
+import { logsPerTurn, prefixes } from '../records/catalog-records.js';
 import type { Cancellation, PartitionedLog } from '../records/catalog-types.js';
 import {
   type PartitionedRecord,
@@ -22,10 +22,17 @@ interface TasksComponents {
   readonly changes: PartitionChanges;
 }
 
-/** Partitions per step. The reserve of a full disk suffices to delete and purge this many. */
+/** Partitions per step. Even the smallest reserve of a full disk can delete and purge this many. */
 const stepPartitions = 16;
 /** A step ends early at this size, if its partitions have many dead-letter logs. */
 const stepOperationsMax = 256;
+/** The tasks that work on full disks. */
+const essentialKinds: readonly Task['kind'][] = ['delete', 'undelete', 'purge'];
+/**
+ * Deletes a key that never exists. Its prefix makes full disks accept a step, even one whose
+ * partitions were all purged before.
+ */
+const essentialMark: Part = { conditions: [], operations: [{ kind: 'delete', key: prefixes.deleted }] };
 
 /**
  * Takes a change of a partitioned log to its partitions, which do not fit into one transaction.
@@ -40,8 +47,8 @@ export class Tasks {
 
   /**
    * Plans the transaction that decides a task. If one step is enough, it does the whole task.
-   * Otherwise it writes only the record, which a full disk refuses: the steps would use up its
-   * reserve halfway.
+   * Otherwise it writes only the record. A full disk refuses that, unless the task is essential and
+   * the reserve suffices for all its steps.
    *
    * @throws CatalogError if the task cannot be done
    */
@@ -99,7 +106,7 @@ export class Tasks {
   ): Promise<{ readonly part: Part; readonly after: PartitionedRecord | undefined }> {
     const all = targetOf(log, task);
     const end = Math.min(task.next + stepPartitions, all.count);
-    const parts: Part[] = [];
+    const parts: Part[] = essentialKinds.includes(task.kind) ? [essentialMark] : [];
     let { next } = task;
     for (let operations = 0; next < end && operations < stepOperationsMax; next += 1) {
       const change = await this.#with.changes.plan(all, task, partitionAt(log, { ...task, next }));

@@ -1,4 +1,5 @@
 import { KvError } from '@commitlog/kv';
+import { sleep } from '@commitlog/runtime';
 import { describe, expect, test } from 'vitest';
 import { SystemCatalog } from '../../src/catalog.js';
 import { LogCount } from '../../src/logs/log-count.js';
@@ -6,6 +7,7 @@ import { partitionNames } from '../../src/logs/partitions.js';
 import { Purges } from '../../src/logs/purges.js';
 import { TaskSweeper } from '../../src/partitioned/task-sweeper.js';
 import { prefixes } from '../../src/records/catalog-records.js';
+import { partitionedPrefixes } from '../../src/records/partitioned-records.js';
 import { TestSystem } from '../logs/test-system.js';
 
 const logger = { debug() {}, info() {}, warn() {}, error() {} };
@@ -268,21 +270,51 @@ test.each([0, 1])('undeletes all or none if the time is over before transaction 
   }),
 );
 
-test('on a full disk, deletes and purges 16 partitions, and leaves a larger log whole', async () => {
-  const system = await TestSystem.open('full', { essentialPrefixes: [prefixes.deleted] });
-  const { catalog, disk } = system;
-  const large = await system.result(create(catalog, many));
-  const before = await system.result(stateOf(system));
-  const { partitioned, logs } = await system.result(catalog.partitioned.open('old', { count: 16 }));
-  await system.result(Promise.all(logs.map(({ id }) => catalog.activate(id))));
-  disk.capacityBytes = disk.usedBytes;
-  await system.until('a full disk', () => system.member.member.status.isStorageRefusing);
+describe('on a full disk', () => {
+  const settings = { essentialPrefixes: [prefixes.deleted], seriesPrefixes: [partitionedPrefixes.deleted] };
 
-  await expect(system.result(catalog.partitioned.delete(large))).rejects.toThrow('are full');
-  await system.result(catalog.partitioned.delete(partitioned!.id));
-  await system.result(catalog.partitioned.purge(partitioned!.id));
+  async function createPlaced({ catalog }: TestSystem, name: string, count: number) {
+    const { partitioned, logs } = await catalog.partitioned.open(name, { count });
+    for (const { id } of logs) await catalog.activate(id);
+    return { id: partitioned!.id, logs };
+  }
 
-  expect(await system.result(stateOf(system))).toEqual(before);
+  async function fillDisk(system: TestSystem): Promise<void> {
+    system.disk.capacityBytes = system.disk.usedBytes;
+    await system.until('a full disk', () => system.member.member.status.isStorageRefusing);
+  }
+
+  test('deletes and purges 1,024 partitions, of which the first are gone', async () => {
+    const system = await TestSystem.open('full', settings);
+    const { catalog, clock } = system;
+    const { id, logs } = await system.result(createPlaced(system, 'orders', 1024));
+    for (const log of logs.slice(0, 16)) await system.result(catalog.delete(log.name));
+    await system.result(sleep(2000, clock));
+    await fillDisk(system);
+
+    await expect(system.result(catalog.partitioned.open('new', { count: many }))).rejects.toThrow('are full');
+    await system.result(catalog.partitioned.delete(id));
+    await system.result(sleep(2000, clock));
+    await system.result(catalog.partitioned.purge(id));
+
+    expect((await system.result(catalog.findById(logs.at(-1)!.id)))?.log.state).toBe('purged');
+  });
+
+  test('leaves a large log whole if there was never space for the reserve', async () => {
+    const system = await TestSystem.open('tight', settings);
+    const { catalog, disk } = system;
+    disk.capacityBytes = disk.usedBytes + 2.75 * 2 ** 20;
+    const large = await system.result(createPlaced(system, 'orders', 128));
+    const before = await system.result(stateOf(system));
+    const small = await system.result(createPlaced(system, 'old', 16));
+    await fillDisk(system);
+
+    await expect(system.result(catalog.partitioned.delete(large.id))).rejects.toThrow('are full');
+    await system.result(catalog.partitioned.delete(small.id));
+    await system.result(catalog.partitioned.purge(small.id));
+
+    expect(await system.result(stateOf(system))).toEqual(before);
+  });
 });
 
 test('creates nothing during an upgrade for a caller that refuses ordinary logs', () =>

@@ -209,6 +209,7 @@ export async function openParts(
     ...components,
     ...{ host, log, wakeup, self, onProblem },
     roster: new Roster({ self: member, group: 'system' }, ofRoster),
+    hasSeriesReserves: () => features.has('deletionReserves'),
     onFailed: (error) => check.failed('system', error),
     peers: new GrpcSystemPeers({ self, addressOf, ...dialer }),
   })

@@ -26,7 +26,7 @@ export interface SystemGroupInit {
   readonly raft: NonNullable<KvStoreSettings['raft']>;
   readonly reconciler: ReconcilerInit;
   /** Keys that the store treats specially. The users of the store know them. */
-  readonly prefixes: Pick<KvStoreSettings, 'unwatchedPrefixes' | 'essentialPrefixes'>;
+  readonly prefixes: Pick<KvStoreSettings, 'unwatchedPrefixes' | 'essentialPrefixes' | 'seriesPrefixes'>;
 }
 
 export interface SystemGroupComponents

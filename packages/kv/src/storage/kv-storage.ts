@@ -23,6 +23,7 @@ import {
 } from '@commitlog/replicated-log';
 import type { Clock, OpenFile } from '@commitlog/runtime';
 import { isEssentialBatch } from '../command-batch.js';
+import { seriesReserveBytes } from '../essential-budget.js';
 import { inSlices } from '../slices.js';
 import { requireDir } from '../validation.js';
 import { AppendClock } from './append-clock.js';
@@ -50,6 +51,8 @@ export class KvStorage implements RaftStorage {
   readonly #room: Room;
   readonly #clock: Clock;
   #stateBytes = (): number => 0;
+  #reservesForSeries = false;
+  #reservedBytes = 0;
   /** The last file that `writeState` created, until a snapshot that is as new is saved. */
   #written: string | undefined;
   /** The state in this file contains the entries up to here. */
@@ -156,7 +159,23 @@ export class KvStorage implements RaftStorage {
 
   async hasSpace(): Promise<boolean> {
     const hasRoom = await this.#room.check(this.#stateBytes(), this.#writtenBytes);
+    if (this.#reservesForSeries) {
+      const wantedBytes = seriesReserveBytes(this.#stateBytes());
+      // The reserve must not be what fills the disk.
+      const mayGrow = this.#room.canSpare(wantedBytes - this.#reservedBytes);
+      this.#reservedBytes = await this.#log.reserveSurplus(mayGrow ? wantedBytes : 0);
+    }
     return (await this.#log.hasSpace()) && hasRoom;
+  }
+
+  /** From now on, the reserve grows with the state. */
+  reserveForSeries(): void {
+    this.#reservesForSeries = true;
+  }
+
+  /** What was left of the reserve for series at the last check of the space. */
+  get reservedBytes(): number {
+    return this.#reservedBytes;
   }
 
   /** From now on, data leaves space for a state of this size. */

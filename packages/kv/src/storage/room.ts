@@ -39,6 +39,11 @@ export class Room {
     return this.#bytes >= this.#bytesMin;
   }
 
+  /** Whether there would still be room for data with this much less space. */
+  canSpare(bytes: number): boolean {
+    return this.#bytes - bytes >= this.#bytesMin;
+  }
+
   /** @throws LogError `no-space` if the operation has more data than there is room for */
   take(operation: StorageOperation): void {
     if (operation.kind !== 'persist') return;

@@ -402,6 +402,17 @@ export class LogStorage implements RaftStorage {
   }
 
   /**
+   * Reserves at least this much further space for essential entries.
+   *
+   * @returns how much of that space is allocated and not spent
+   */
+  async reserveSurplus(bytes: number): Promise<number> {
+    await this.#reserve.growFor(0, 0, bytes);
+    if (!this.#isFull) await this.#reserve.fill();
+    return await this.#reserve.surplusBytes();
+  }
+
+  /**
    * What can be written before the disk counts as full, and what copies may take after that.
    *
    * @internal
