@@ -26,7 +26,11 @@ function logOf(keys: (string | undefined)[]) {
   const components = { reader: { read }, features: { has: () => false }, clock: new SimulatedClock() };
   const lookups = new KeyLookups(components as unknown as KeyLookupsComponents);
   const offsetOf = async (key: string, bytesMax?: number, name = 'state') => {
-    const found = await lookups.find([name], { key: Buffer.from(key), bytesMax }, caller);
+    const found = await lookups.find(
+      [name],
+      { key: Buffer.from(key), bytesMax },
+      { ...caller, signal: new AbortController().signal },
+    );
     return found && [...records(found.batch)][0]!.offset;
   };
   return { log, offsetOf };
