@@ -132,24 +132,24 @@ tests:
               summary: Prometheus cannot read the metrics of n3
               description: The node is down, or its admin address cannot be reached.
 
-  - name: a node is seven minutes behind, another one four
+  - name: a node keeps falling behind, and another one catches up after a restart
     interval: 1m
     input_series:
-      - series: commitlog_raft_follower_delay_seconds{job="a", instance="n1", follower="n2"}
-        values: 0+60x4 0+60x4 0+60x4 0+60x4 0+60x4
-      - series: commitlog_raft_follower_delay_seconds{job="a", instance="n1", follower="n3"}
-        values: 0+60x7 0+60x7 0+60x7
+      - series: commitlog_out_of_sync_replicas{job="a", instance="n1", follower="n2"}
+        values: 9 7 4 1 0x20
+      - series: commitlog_out_of_sync_replicas{job="a", instance="n1", follower="n3"}
+        values: 2x6 0 2x6 0 2x6
     alert_rule_test:
       - alertname: CommitlogNodeBehind
-        eval_time: 10m
+        eval_time: 9m
         exp_alerts: []
       - alertname: CommitlogNodeBehind
         eval_time: 20m
         exp_alerts:
           - exp_labels: { severity: warning, job: a, follower: n3 }
             exp_annotations:
-              summary: n3 is more than 5 minutes behind the other nodes
-              description: Its disk, its processor or its network is too slow. A new node needs time to copy the logs.
+              summary: Replicas on n3 are not in sync
+              description: Stop no other node. Check its disk, its processor and its network. See "Logs at risk".
 
   - name: a node is short of processor time, another one only briefly
     interval: 1m

@@ -45,12 +45,16 @@ export abstract class HealthyRun {
   protected async form(writers: readonly Writer[]): Promise<void> {
     this.fleet.gossip.start();
     while (this.fleet.nodes.length < this.world.plan.nodes) await this.fleet.add();
-    await this.#untilHealthy();
+    await this.untilHealthy();
     await this.untilAnswered(Promise.all(writers.map((writer) => writer.append())));
-    await this.#untilHealthy();
+    await this.untilHealthy();
   }
 
   protected async untilAnswered(calls: Promise<unknown>): Promise<void> {
+    if (!(await this.isAnswered(calls))) throw new Violation('every call is answered', this.fleet.describe());
+  }
+
+  protected async isAnswered(calls: Promise<unknown>): Promise<boolean> {
     let isAnswered = false;
     calls.then(
       () => {
@@ -58,11 +62,10 @@ export abstract class HealthyRun {
       },
       (error: unknown) => this.world.violated('no exception', describe(error)),
     );
-    if (await this.world.until(() => isAnswered, withinMs)) return;
-    throw new Violation('every call is answered', this.fleet.describe());
+    return await this.world.until(() => isAnswered, withinMs);
   }
 
-  async #untilHealthy(): Promise<void> {
+  protected async untilHealthy(): Promise<void> {
     const endMs = this.world.nowMs + withinMs;
     while (!(await bearsFailure(this.fleet, this.world))) {
       if (this.world.nowMs >= endMs) throw new Violation('the cluster becomes healthy', this.fleet.describe());

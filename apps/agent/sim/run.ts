@@ -10,6 +10,7 @@ import { dayMs, KnownLog } from './known-log.js';
 import { LogUser } from './log-user.js';
 import type { SimulatedNode } from './node.js';
 import { drawOperationsPlan, OperationsRun } from './operations/operations-run.js';
+import { drawStatusPlan, StatusRun, statusStates } from './operations/status-run.js';
 import { drawOrderPlan, OrderRun } from './overload/order-run.js';
 import { drawOverloadPlan, OverloadRun } from './overload/overload-run.js';
 import { drawPlan, type Plan, randomOf } from './plan.js';
@@ -37,9 +38,10 @@ const absentMs = 5000;
 
 /** One run of a cluster. `seed` determines everything that happens in it. */
 export async function runSeed(seed: string, components: RunComponents): Promise<RunResult> {
-  const sometimes = new Sometimes([...states, ...growthStates, ...ageingStates]);
+  const sometimes = new Sometimes([...states, ...statusStates, ...growthStates, ...ageingStates]);
   // These have small clusters of their own.
   const sideRuns = [
+    { name: 'status', plan: drawStatusPlan(seed), Run: StatusRun },
     { name: 'growth', plan: drawGrowthPlan(seed), Run: GrowthRun },
     { name: 'space', plan: drawSpacePlan(seed), Run: SpaceRun },
     { name: 'ageing', plan: drawAgeingPlan(seed), Run: AgeingRun },

@@ -1,13 +1,18 @@
 import { ApiError, surveyCluster } from '@commitlog/api';
 import type { World } from '@commitlog/simulation/cluster';
 import type { Fleet } from './fleet.js';
+import type { SimulatedNode } from './node.js';
 import { contextOf, type NodeService } from './node-service.js';
 
-/** Longer than a node waits for the leader of the catalog. */
-const answerMsMax = 5000;
+/** Longer than a node waits for the other nodes and the leader of the catalog. */
+const answerMsMax = 8000;
 
-/** Whether `commitlog cluster status`, asked on any node, says that the cluster bears a failure. */
-export async function bearsFailure(fleet: Fleet, world: World): Promise<boolean> {
+/**
+ * Whether `commitlog cluster status` says that the cluster bears a failure.
+ *
+ * @param asked default: any node
+ */
+export async function bearsFailure(fleet: Fleet, world: World, asked?: SimulatedNode): Promise<boolean> {
   if (fleet.members.length === 0) return false;
   const survey = async (service: NodeService): Promise<boolean> => {
     const [admin, context] = [service.node.adminService, contextOf()];
@@ -22,8 +27,7 @@ export async function bearsFailure(fleet: Fleet, world: World): Promise<boolean>
     return standing.isWell && standing.mayBeLost > 0;
   };
   let bears: boolean | undefined;
-  void world.random
-    .pick(fleet.members)
+  void (asked ?? world.random.pick(fleet.members))
     .ask(survey, (error) => error instanceof ApiError)
     .then((answer) => {
       bears = answer === true;

@@ -294,6 +294,7 @@ export class Agent {
         isReady: () => this.#notReady === undefined,
         alarms: () => this.#node?.alarms,
         underReplicatedLogs: () => this.#node?.logs.underReplicated,
+        outOfSync: () => this.#node?.followers.outOfSync(),
         traceViewers: () => this.#trace.viewers,
         logs: async () => activity.observe(await collectInTurns(this.#node?.logSamples() ?? [], clock)),
         lastRuns: () => this.#node?.lastRuns() ?? [],
@@ -350,7 +351,7 @@ export class Agent {
       routes: consoleRoutes({
         ...{ access, broker: node.broker, services: node, clock },
         hasLeader: () => node.view.leader !== undefined,
-        riskOf: (log) => node.logs.riskOf(log),
+        riskOf: async (log) => node.logs.riskOf(log, await node.inSync.recent()),
         searchNames: (search) => searchNames(search, { store: node.system.store, clock }),
         cursorsIn: (logs) => cursorsIn(logs, { store: node.system.store, clock }),
         askStatus: (other, context) => node.statusOf(other, context),

@@ -113,6 +113,13 @@ export {
   requirementOf,
   type ServiceDefinition,
 } from './service.js';
-export { type NodeAlarm, type Standing, type StandingInit, standingOf, type VoterStanding } from './standing.js';
+export {
+  type NodeAlarm,
+  replicationAlarms,
+  type Standing,
+  type StandingInit,
+  standingOf,
+  type VoterStanding,
+} from './standing.js';
 export { fromStatus, toStatus } from './status.js';
 export { healthName, type StatusAnswers, type SurveyedCluster, surveyCluster } from './survey.js';

@@ -92,6 +92,8 @@ export const protocolNumbers = {
   moreLogs: 16,
   /** Each node reserves the space to delete large partitioned logs on a full disk. */
   deletionReserves: 16,
+  /** Leaders that tell other nodes which replicas are in sync. */
+  syncReports: 16,
 } as const;
 
 /** The protocol numbers that this release knows, both included. */

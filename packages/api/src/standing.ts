@@ -17,6 +17,9 @@ export interface NodeAlarm {
   readonly isWarning: boolean;
 }
 
+/** The kinds of alarms during which the failure of a single node may stop appends. */
+export const replicationAlarms = { noLink: 'no-link', outOfSync: 'out-of-sync' } as const;
+
 /** The health of a cluster, and how many failures it tolerates. */
 export interface Standing {
   readonly voters: number;
@@ -25,7 +28,8 @@ export interface Standing {
   readonly quorum: number;
   /**
    * Number of running voters that may fail, one after the other, before appends stop. Negative:
-   * appends have stopped, until this number of voters is back.
+   * appends have stopped, until this number of voters is back. At most 0 while a replica of a
+   * running node is not in sync, or a link between nodes is down.
    */
   readonly mayBeLost: number;
   /** Nodes whose disks are full. */
@@ -35,7 +39,7 @@ export interface Standing {
   /** Number of voters that the cluster lacks. */
   readonly votersMissing: number;
   /**
-   * There is a leader, no voter is missing or down, all nodes have caught up, no disk is full, no
+   * There is a leader, no voter is missing or down, all replicas are in sync, no disk is full, no
    * log is at risk, and all alarms are warnings.
    */
   readonly isWell: boolean;
@@ -64,6 +68,12 @@ export interface StandingInit {
   /** Learners that gossip sees alive, but that do not answer. They may vote for other logs. */
   readonly silent?: readonly string[];
   readonly alarms?: readonly NodeAlarm[];
+  /** Running nodes that have a voter which is not in sync with its leader. */
+  readonly outOfSync?: readonly string[];
+  /** Number of logs whose nodes are up, but whose replicas no leader has reported on. */
+  readonly unconfirmed?: number;
+  /** Running nodes whose release does not check its followers. */
+  readonly unchecked?: readonly string[];
   /** Running nodes on which some replicas fail repeatedly. */
   readonly failing?: readonly string[];
   /** Whether the leader refuses appends for lack of disk space. */
@@ -99,7 +109,9 @@ export function standingOf(init: StandingInit): Standing {
   const down = voters.filter(({ health }) => health !== 'alive');
   const [all, up] = [voters.length, voters.length - down.length];
   const quorum = Math.floor(all / 2) + 1;
-  const mayBeLost = up - quorum;
+  const impaired = aboutReplication(init);
+  const isImpaired = impaired.length > 0 || alarms.some(isAboutReplication);
+  const mayBeLost = isImpaired ? Math.min(up - quorum, 0) : up - quorum;
   const votersMissing = Math.max(votersWanted - all, 0);
   const hasLeader = leaderId !== '';
   const fullDisks = voters.filter(({ isDiskFull }) => isDiskFull === true).map(({ nodeId }) => nodeId);
@@ -113,7 +125,7 @@ export function standingOf(init: StandingInit): Standing {
       ? 'This node has not joined the cluster yet: another node may know more.'
       : isFull
         ? `${runningOf(voters, down)}. ${aboutSpace(fullDisks, isRefusingAppends)}`
-        : `${runningOf(voters, down)}: ${outlook({ hasLeader, all, up, quorum, lost, changing })}.`;
+        : `${runningOf(voters, down)}: ${outlook({ hasLeader, all, up, quorum, lost, changing, isImpaired })}.`;
   // The sentence about the nodes says enough while one of them is missing or down.
   const catalog = votersMissing > 0 || down.length > 0 ? [] : aboutCatalog(init);
   const missing = all === 0 ? [] : aboutMissing(votersMissing, votersWanted, learners);
@@ -132,6 +144,7 @@ export function standingOf(init: StandingInit): Standing {
       votersWanted > 0 &&
       votersMissing === 0 &&
       !isFull &&
+      !isImpaired &&
       catchingUp.length === 0 &&
       catalog.length === 0 &&
       atRisk.length === 0 &&
@@ -139,7 +152,16 @@ export function standingOf(init: StandingInit): Standing {
     sentence:
       removedId !== undefined && !hasLeader
         ? `${removedId} was removed from the cluster, so it does not know the current state: ask another node.`
-        : [state, ...missing, ...behind, ...catalog, ...atRisk, ...alarms.map(aboutAlarm)].join(' '),
+        : [
+            state,
+            ...missing,
+            ...behind,
+            ...catalog,
+            ...impaired,
+            ...atRisk,
+            ...alarms.map(aboutAlarm),
+            ...aboutUnchecked(init),
+          ].join(' '),
   };
 }
 
@@ -153,6 +175,23 @@ function aboutMissing(missing: number, wanted: number, learners: readonly string
   }
   const next = learners.slice(0, missing);
   return [`The cluster needs ${wanted} voters: ${next.join(' and ')} will vote after copying the log.`];
+}
+
+function isAboutReplication({ kind }: NodeAlarm): boolean {
+  return kind === replicationAlarms.noLink || kind === replicationAlarms.outOfSync;
+}
+
+function aboutReplication({ outOfSync = [], unconfirmed = 0 }: StandingInit): string[] {
+  const logs = `${unconfirmed.toLocaleString('en-US')} ${unconfirmed === 1 ? 'log' : 'logs'}`;
+  return [
+    ...(outOfSync.length > 0 ? [`Replicas on ${outOfSync.join(' and ')} are not in sync.`] : []),
+    ...(unconfirmed > 0 ? [`No leader has confirmed the replicas of ${logs}.`] : []),
+  ];
+}
+
+function aboutUnchecked({ unchecked = [], voters }: StandingInit): string[] {
+  if (unchecked.length === 0 || voters.length < 2) return [];
+  return [`Not checked: the earlier release on ${unchecked.join(', ')} does not report followers that fall behind.`];
 }
 
 function aboutFailing(nodes: readonly string[]): string[] {
@@ -182,7 +221,7 @@ function aboutLogs(
   return [
     ...(stopped > 0
       ? [
-          `${of(stopped)} cannot take appends: most of their nodes are down. If their disks are lost, use \`commitlog log recover\`.`,
+          `${of(stopped)} cannot take appends: most of their replicas are down or not in sync. If their disks are lost, use \`commitlog log recover\`.`,
         ]
       : []),
     ...(fragile > 0 ? [`${of(fragile)} ${fragile === 1 ? 'is' : 'are'} one failure away from stopping.`] : []),
@@ -234,9 +273,10 @@ interface Outlook {
   /** Number of voters that do not return. */
   readonly lost: number;
   readonly changing: readonly VoterStanding[];
+  readonly isImpaired: boolean;
 }
 
-function outlook({ hasLeader, all, up, quorum, lost, changing }: Outlook): string {
+function outlook({ hasLeader, all, up, quorum, lost, changing, isImpaired }: Outlook): string {
   const mayBeLost = up - quorum;
   if (all - lost < quorum) {
     return 'the data of a majority is lost, so acknowledged records may be missing, and the cluster cannot continue. Create a new one with `commitlog restore`';
@@ -246,6 +286,7 @@ function outlook({ hasLeader, all, up, quorum, lost, changing }: Outlook): strin
   }
   if (!hasLeader) return aboutElection(changing.filter(({ health }) => health !== 'alive'));
   if (all === 1) return 'appends stop if it fails';
+  if (isImpaired && mayBeLost > 0) return 'replication is impaired, so appends may stop if a node fails';
   const isWhole = up === all;
   if (mayBeLost > 1) return `appends go on if ${mayBeLost} ${isWhole ? 'of them' : 'more'} fail`;
   return `appends ${mayBeLost === 1 ? 'go on' : 'stop'} if one ${isWhole ? 'of them' : 'more'} fails`;

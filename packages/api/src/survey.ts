@@ -72,6 +72,11 @@ export async function surveyCluster(
   );
   // A learner votes for other logs. The catalog learns only later that their replicas are lost.
   const wiped = learners.filter(({ isDataLost }) => isDataLost).map(({ nodeId }) => nodeId);
+  const unchecked = nodesWhere(({ checksReplication }) => checksReplication !== true);
+  // An earlier release shows only in this way that it is cut off.
+  const cutOff = nodesWhere(({ leaderId }) => leaderId === '' && cluster.leaderId !== '').filter(
+    (node) => unchecked.includes(node) && isMember(node),
+  );
   const standing = standingOf({
     ...{ voters, leaderId: cluster.leaderId, votersWanted: cluster.targetVoters, store: cluster.store, logs },
     removedId: members.find(({ nodeId, role }) => nodeId === cluster.nodeId && role === Role.REMOVED)?.nodeId,
@@ -84,6 +89,9 @@ export async function surveyCluster(
     // The first release has neither a catalog nor the call.
     areLogsUnknown: logs === undefined ? cluster.store !== undefined : logs.isOutdated,
     alarms,
+    outOfSync: [...new Set([...(logs?.outOfSyncNodeIds ?? []), ...cutOff])],
+    unconfirmed: logs?.unconfirmed ?? 0,
+    unchecked,
   });
   return { standing, alarms, answers };
 }

@@ -90,7 +90,7 @@ describe('the summary of the state of a cluster', () => {
     [{ logs: 1, stopped: 0, fragile: 1 }, '1 of 1 log is one failure away from stopping.'],
     [
       { logs: 9, stopped: 3, fragile: 0 },
-      '3 of 9 logs cannot take appends: most of their nodes are down. If their disks are lost, use `commitlog log recover`.',
+      '3 of 9 logs cannot take appends: most of their replicas are down or not in sync. If their disks are lost, use `commitlog log recover`.',
     ],
   ])('is not well while a log is at risk: %j', (logs, problem) => {
     const { isWell, sentence } = standing('uuu', { logs });

@@ -13,6 +13,7 @@ const members = ['n1', 'n2', 'n3', 'n4'].map((nodeId) =>
 );
 const cluster = GetClusterStatusResponse.fromPartial({
   ...{ nodeId: 'n1', leaderId: 'n1', targetVoters: 3 },
+  checksReplication: true,
   store: { leaderId: 'n1', voters: 3, votersUp: 3 },
 });
 const alarm = { kind: 'test', message: 'Look at it.', isWarning: false };
@@ -26,6 +27,7 @@ it.each([
   { isWell: false, says: 'n4 must catch up.', logs: {}, n4: { isCatchingUp: true } },
   { isWell: false, says: 'Alarm of n4: Look at it.', logs: {}, n4: { alarms: [alarm] } },
   { isWell: true, says: 'Warning of n4: Look at it.', logs: {}, n4: { alarms: [{ ...alarm, isWarning: true }] } },
+  { isWell: true, says: 'Not checked: the earlier release on n4 ', logs: {}, n4: { checksReplication: undefined } },
 ])('says "$says"', async ({ isWell, says, logs, n4 }) => {
   const answers = { cluster, members, logs: logs && GetLogsHealthResponse.fromPartial(logs) };
   const { standing } = await surveyCluster(answers, async ({ nodeId }) =>
@@ -65,4 +67,19 @@ it('is not well while the new disk of a learner is not a member yet', async () =
   const answers = { cluster, members: members.with(3, lost), logs: GetLogsHealthResponse.fromPartial({}) };
   const { standing } = await surveyCluster(answers, async () => cluster);
   expect(standing).toMatchObject({ isWell: false, sentence: expect.stringContaining('n4 must catch up.') });
+});
+
+it.each([
+  { says: 'Replicas on n3 are not in sync.', logs: { outOfSyncNodeIds: ['n3'] }, n3: {} },
+  { says: 'No leader has confirmed the replicas of 2 logs.', logs: { unconfirmed: 2 }, n3: {} },
+  { says: 'Alarm of n3', logs: {}, n3: { alarms: [{ ...alarm, kind: 'no-link' }] } },
+  { says: 'Alarm of n3', logs: {}, n3: { alarms: [{ ...alarm, kind: 'out-of-sync' }] } },
+  { says: 'n3 are not in sync. Not checked', logs: {}, n3: { checksReplication: undefined, leaderId: '' } },
+])('lets no node fail, and says "$says"', async ({ says, logs, n3 }) => {
+  const answers = { cluster, members, logs: { ...GetLogsHealthResponse.fromPartial({}), ...logs } };
+  const { standing } = await surveyCluster(answers, async ({ nodeId }) =>
+    nodeId === 'n3' ? { ...cluster, ...n3 } : cluster,
+  );
+  expect(standing).toMatchObject({ isWell: false, mayBeLost: 0, sentence: expect.stringContaining(says) });
+  expect(standing.sentence).not.toContain('appends go on');
 });

@@ -11,6 +11,7 @@ export { searchNames } from './logs/name-search.js';
 export { partitionNames } from './logs/partitions.js';
 export { RestoredReplicas } from './offline/restored-replicas.js';
 export { logsIn } from './offline/stored-logs.js';
+export { groupOf } from './placement/logs-health.js';
 export { preferredLeader } from './placement/preferred-leader.js';
 export {
   decodeLog,

@@ -6,6 +6,8 @@
 
 export { addressText, isIp, parseAddress } from './address.js';
 export type { Alarm } from './alarms.js';
+export type { Followers } from './health/followers.js';
+export type { InSyncReplicas } from './health/in-sync-replicas.js';
 export { CompleteMark } from './identity/complete-mark.js';
 export { newId, readIdentity, storageIdIn } from './identity/data-directory.js';
 export { logOfSetAside, setAsidePath } from './identity/set-aside.js';

@@ -1,5 +1,6 @@
 /** The settings, components and results that the signatures in `index.ts` name. */
 
+export type { SyncReport } from './health/sync-survey.js';
 export type { NodeGroup } from './identity/data-directory.js';
 export type { GossipComponents, GossipSettings, NodeAddresses } from './members/gossip.js';
 export type { HostNames } from './members/gossip-address.js';

@@ -28,7 +28,7 @@ export interface ShownLog {
   /** Lag of the consumer group that is furthest behind. Absent if no group reads the log. */
   readonly lag?: number;
   /**
-   * `stopped`: it accepts no appends, because most of its nodes are down. `fragile`: it stops if
+   * `stopped`: it accepts no appends, because too few nodes are in sync. `fragile`: it stops if
    * one more node fails. Absent if it can bear a failure. `under-replicated`: it has fewer replicas
    * than it should have.
    */
@@ -190,6 +190,8 @@ export interface ShownNode {
   readonly isLeader: boolean;
   /** The node runs with another data directory. The records and votes of this one are lost. */
   readonly isDataLost: boolean;
+  /** Set if it runs, but some of its replicas are not in sync with their leaders. */
+  readonly isOutOfSync?: boolean;
   /** Number of logs besides `default` that it stores. Absent if the catalog is unknown. */
   readonly replicas?: number;
   /** Number of those that it leads. Absent if the node does not report it. */

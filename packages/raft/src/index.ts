@@ -43,6 +43,7 @@ export {
   /** @deprecated use `MemberSet` */
   type MemberSet as Membership,
   type MemberStatus,
+  type MemberSync,
   type Message,
   memberId,
   membersOf,

@@ -8,6 +8,28 @@ import { growthMutants } from './growth-mutants.js';
 export const mutants: readonly Mutant[] = [
   ...growthMutants,
   {
+    name: 'in-sync-while-it-answers',
+    trap: 'a follower answers heartbeats but stores nothing, and the status lets another node fail',
+    patches: [
+      {
+        file: 'packages/raft/src/core/in-sync.ts',
+        find: ' && isWithin(lagTimeoutsMax, completeAtMs)',
+        replace: '',
+      },
+    ],
+  },
+  {
+    name: 'links-of-followers-unchecked',
+    trap: 'two followers cannot reach each other, and the status lets their leader fail',
+    patches: [
+      {
+        file: 'packages/cluster/src/health/followers.ts',
+        find: 'if (unreachable.length > 0) {',
+        replace: 'if (unreachable.length < 0) {',
+      },
+    ],
+  },
+  {
     name: 'lost-replica-created-again',
     trap: 'a replica whose directory is missing is created again, and votes without its promises',
     patches: [

@@ -45,7 +45,10 @@ export class OverloadRun extends HealthyRun {
   async #phase(state: string, slownessOf: (node: SimulatedNode) => Slowness | undefined): Promise<void> {
     for (const node of this.fleet.nodes) node.slowDown(slownessOf(node));
     this.sometimes.reached(state);
-    await this.world.pass(phaseMs);
+    const alarms = () => this.fleet.nodes.flatMap(({ service }) => service!.node.followers.alarms());
+    if (await this.world.until(() => alarms().length > 0, phaseMs)) {
+      throw new Violation('without a fault, all replicas are in sync', `${state}: ${alarms()[0]!.message}`);
+    }
   }
 
   /** Some logs have pauses, in which they fall asleep. */

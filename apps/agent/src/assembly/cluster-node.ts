@@ -26,7 +26,14 @@ import { Broker, type NodeLogs, withAddress } from '@commitlog/broker';
 import { needsUpgrade, toApiError, withCatalog } from '@commitlog/broker/internal';
 import { recoveryServices } from '@commitlog/catalog/internal';
 import type { Forwarding, Gossip, Identity, NodeAddresses, SystemGroup } from '@commitlog/cluster';
-import { type Alarm, type ClusterView, LocalNode, type NodeParts } from '@commitlog/cluster/internal';
+import {
+  type Alarm,
+  type ClusterView,
+  type Followers,
+  type InSyncReplicas,
+  LocalNode,
+  type NodeParts,
+} from '@commitlog/cluster/internal';
 import type { GroupCoordinator } from '@commitlog/groups';
 import { cursorsAhead, type GroupLag, NodeGroups, type PendingLetters } from '@commitlog/groups/internal';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
@@ -116,6 +123,7 @@ export class ClusterNode implements ClientServices {
       ...{ broker, clusterId, features, gossip, tokens, clock },
       batchBytesMax: this.batchBytesMax,
       observeAppend: components.metrics.observeAppend,
+      followers: local.followers,
       legacyClients: configuration['legacy-clients'],
       groups: {
         ...{ self: nodeId, coordinator: this.groups, deadLetters: this.#nodeGroups.deadLetters, forwarding },
@@ -126,6 +134,8 @@ export class ClusterNode implements ClientServices {
         ...{ clusterId, log, nodeId, version, removals, wakeup, gossipKeys, upgrade },
         catchUp: logs.catchUp,
         alarms: local.alarms,
+        inSync: local.inSync,
+        clock,
         disk: this.disk,
         statusOf: (node: string, context: CallContext) => this.statusOf(node, context),
         system: () => system.opened,
@@ -157,6 +167,7 @@ export class ClusterNode implements ClientServices {
     this.replicasService = replicasService;
     this.inspectionService = {
       ...inspector,
+      listLedGroups: () => ({ groups: local.followers.report() }),
       // The field is a double, which may be NaN.
       claimSpace: async ({ node, bytes, leftOutOf }) => ({
         disk: await parts.space.answer(node, Math.max(bytes || 0, 0), leftOutOf),
@@ -184,6 +195,16 @@ export class ClusterNode implements ClientServices {
   /** @internal */
   get alarms(): readonly Alarm[] {
     return this.#local.alarms.current;
+  }
+
+  /** @internal */
+  get followers(): Followers {
+    return this.#local.followers;
+  }
+
+  /** @internal */
+  get inSync(): InSyncReplicas {
+    return this.#local.inSync;
   }
 
   get log(): ReplicatedLog {

@@ -42,7 +42,7 @@ async function ofLog(entry: CatalogEntry, cursors: readonly GroupCursor[], reque
     name: group,
     ...(end !== undefined && { lag: Math.max(end - Math.max(cursor, start), 0) }),
   }));
-  const risk = request.riskOf(entry);
+  const risk = await request.riskOf(entry);
   const isCompacted = entry.log.settings.compaction !== undefined;
   const shown = {
     name,

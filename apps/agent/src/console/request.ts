@@ -15,7 +15,7 @@ export interface ConsoleRequest {
   readonly host: string;
   readonly services: Pick<ClientServices, 'adminService' | 'groupsService'>;
   /** Whether a log lacks nodes; `undefined` if it can bear a failure. */
-  readonly riskOf: (log: CatalogEntry) => ShownLog['risk'];
+  readonly riskOf: (log: CatalogEntry) => Promise<ShownLog['risk']>;
   /** Finds logs by a part of their names, in this node's copy of the catalog. */
   readonly searchNames: (search: {
     text: string;

@@ -9,7 +9,13 @@ import {
 import { protocolNumbers } from '@commitlog/api/peer';
 import { type Broker, type NodeLogs, withAddress } from '@commitlog/broker';
 import { needsUpgrade, toApiError, withCatalog } from '@commitlog/broker/internal';
-import { decodeClusterState, MemberService, type MemberServiceComponents } from '@commitlog/cluster/internal';
+import {
+  decodeClusterState,
+  type InSyncReplicas,
+  MemberService,
+  type MemberServiceComponents,
+} from '@commitlog/cluster/internal';
+import type { Clock } from '@commitlog/runtime';
 import type { DiskGauge } from '../observability/disk-gauge.js';
 import { callOf } from './listener.js';
 
@@ -21,6 +27,8 @@ export interface AdminServiceComponents extends MemberServiceComponents {
   readonly logs: () =>
     | Pick<NodeLogs, 'nodeRecords' | 'drainProgress' | 'health' | 'onlyCopiesOn' | 'replicas'>
     | undefined;
+  readonly inSync: Pick<InSyncReplicas, 'current' | 'requireDispensable'>;
+  readonly clock: Clock;
   readonly disk: Pick<DiskGauge, 'measure'>;
   /** Asks another node, for a client whose permission this node has checked. */
   readonly statusOf: (node: string, context: CallContext) => Promise<adminV1.DecodedGetClusterStatusResponse>;
@@ -28,6 +36,8 @@ export interface AdminServiceComponents extends MemberServiceComponents {
 
 /** Number of logs that the answer to a removal names. */
 const examplesMax = 20;
+/** The longest wait for a node's report on its followers. */
+const reportMsMax = 10_000;
 
 /**
  * The admin API. Every node answers. If only the leader can do something, the others refuse, and
@@ -79,10 +89,11 @@ export class AdminService extends MemberService implements CompleteHandlers<Defi
     { nodeId, force }: adminV1.RemoveMemberRequest,
     { signal }: CallContext,
   ): Promise<adminV1.DecodedRemoveMemberResponse> {
-    const { removals } = this.#with;
-    await this.asLeader(async () =>
-      removals.remove(requireNode(nodeId), signal, force ? [] : await this.#onlyCopiesOn(nodeId)),
-    );
+    const { removals, inSync } = this.#with;
+    await this.asLeader(async () => {
+      if (!force && !removals.removed.has(nodeId)) await inSync.requireDispensable(nodeId);
+      await removals.remove(requireNode(nodeId), signal, force ? [] : await this.#onlyCopiesOn(nodeId));
+    });
     const found = await this.#onlyCopiesOn(nodeId);
     const names = found === 'unknown' ? [] : found;
     return { onlyCopies: names.length, examples: names.slice(0, examplesMax), logsLeft: await this.#logsLeft(nodeId) };
@@ -126,9 +137,22 @@ export class AdminService extends MemberService implements CompleteHandlers<Defi
     });
   }
 
-  async getLogsHealth(): Promise<adminV1.DecodedGetLogsHealthResponse> {
-    const health = await withCatalog(async () => await this.#with.logs()?.health());
-    return adminV1.GetLogsHealthResponse.fromPartial({ ...health, examples: [...(health?.examples ?? [])] });
+  async getLogsHealth(
+    _: adminV1.GetLogsHealthRequest,
+    { deadlineMs }: CallContext,
+  ): Promise<adminV1.DecodedGetLogsHealthResponse> {
+    const { inSync, logs, clock } = this.#with;
+    // Busy nodes need seconds for an answer, but a silent one must not use up the caller's time.
+    const leftMs = Math.max(deadlineMs - clock.wallMs(), 1);
+    const sync = await inSync.current(
+      Number.isFinite(leftMs) ? Math.min(Math.ceil(leftMs / 4), reportMsMax) : undefined,
+    );
+    const health = await withCatalog(async () => await logs()?.health(sync));
+    return adminV1.GetLogsHealthResponse.fromPartial({
+      ...health,
+      examples: [...(health?.examples ?? [])],
+      outOfSyncNodeIds: [...sync.outOfSync],
+    });
   }
 
   async getLogInfo(request: adminV1.GetLogInfoRequest, context: CallContext): Promise<adminV1.GetLogInfoResponse> {

@@ -2,7 +2,7 @@ import type { adminV1, CompleteHandlers, groupsV1, Handlers, logsV1, manyLogsV1 
 import type { Tokens } from '@commitlog/auth/server';
 import type { Broker } from '@commitlog/broker';
 import type { Gossip } from '@commitlog/cluster';
-import { ClusterView } from '@commitlog/cluster/internal';
+import { ClusterView, type Followers } from '@commitlog/cluster/internal';
 import type { Clock } from '@commitlog/runtime';
 import type { AppendObserver } from '../observability/request-metrics.js';
 import { AdminService, type AdminServiceComponents } from './admin-service.js';
@@ -24,6 +24,7 @@ export interface ClientServices {
 export interface ClientServicesComponents extends Omit<Listener, 'addressOf'> {
   readonly broker: Broker;
   readonly gossip: Pick<Gossip, 'members'>;
+  readonly followers: Pick<Followers, 'report'>;
   readonly tokens: Pick<Tokens, 'create'>;
   readonly observeAppend: AppendObserver;
   readonly legacyClients: boolean;

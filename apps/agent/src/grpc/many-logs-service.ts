@@ -11,6 +11,7 @@ import {
 } from '@commitlog/api';
 import type { Broker } from '@commitlog/broker';
 import { logsMax } from '@commitlog/broker/internal';
+import type { Followers } from '@commitlog/cluster/internal';
 import { type Clock, untilAborted } from '@commitlog/runtime';
 import type { AppendObserver } from '../observability/request-metrics.js';
 import { Answers, handleBundle } from './bundles.js';
@@ -20,6 +21,7 @@ import { answerAppend, answerOpenProducer, readOptionsOf, readResponseOf } from 
 
 export interface ManyLogsServiceComponents extends Listener {
   readonly broker: Pick<Broker, 'session'>;
+  readonly followers: Pick<Followers, 'report'>;
   readonly observeAppend: AppendObserver;
   readonly clock: Clock;
 }
@@ -65,6 +67,8 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
     const whole = wholeLog === undefined ? undefined : await session.names.resolve(wholeLog, 'known');
     const located = await (whole ? session.locateAll(whole, options) : session.locate(names, options));
     const { servers, batchBytesMax, acceptsLz4 } = serversOf(await session.leaderOf(), this.#with);
+    const led = whole ? this.#with.followers.report() : [];
+    const inSyncByGroup = new Map(led.map(({ group, inSync }) => [group, { ids: inSync }]));
     return {
       ...{ servers, batchBytesMax, acceptsLz4 },
       logs: located.map((location) =>
@@ -73,6 +77,7 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
           : {
               ...{ serverIds: [...location.nodes], leaderId: location.leader ?? '' },
               ...{ term: BigInt(location.term), error: undefined },
+              inSync: inSyncByGroup.get(location.group ?? ''),
             },
       ),
     };

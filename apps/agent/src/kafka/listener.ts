@@ -19,6 +19,7 @@ import { FirstUse, type TopicCreation } from './first-use.js';
 import { type HandlersComponents, handlersOf } from './handlers.js';
 import { registerKafkaMetrics } from './metrics.js';
 import { ReadMemory } from './read-memory.js';
+import { ReplicaIds } from './replica-ids.js';
 import type { KafkaServer, KafkaSocket, KafkaSockets } from './sockets.js';
 import { Topics } from './topics.js';
 
@@ -80,6 +81,7 @@ export class KafkaListener {
       ...{ node, self, clusterId, clock, random, logger, broker: node.broker, batchBytesMax: node.batchBytesMax },
       ...{ memory, watches: new EndWatches({ broker: node.broker, memory }) },
       ...{ dataDir: configuration['data-dir'], disk: node.disk },
+      replicaIds: new ReplicaIds({ store: node.system.store, clock }),
       patternTurns: new TaskLimit(1),
       ...{ creation, firstUse: new FirstUse(creation, { clock, logger }) },
       untilInformed: (signal) => this.#untilInformed(signal),

@@ -8,7 +8,8 @@ import { kafkaErrorOf } from './errors.js';
 import type { FirstUse } from './first-use.js';
 import { leaderEpochOf } from './leader-epochs.js';
 import { Pace } from './pace.js';
-import { partitionOf } from './partition-leader.js';
+import { type KnownNodes, partitionOf } from './partition-leader.js';
+import type { ReplicaIds } from './replica-ids.js';
 import type { Topic } from './topics.js';
 
 export interface MetadataComponents {
@@ -16,7 +17,8 @@ export interface MetadataComponents {
   readonly self: string;
   readonly clusterId: string;
   readonly clock: Clock;
-  readonly node: Pick<ClusterNode, 'isMissing' | 'features' | 'system'>;
+  readonly node: Pick<ClusterNode, 'isMissing' | 'features' | 'system' | 'view' | 'removed' | 'followers' | 'inSync'>;
+  readonly replicaIds: ReplicaIds;
   readonly firstUse: FirstUse;
   /** Waits briefly. @throws KafkaError if this node should not tell clients about the cluster */
   readonly untilInformed: (signal: AbortSignal) => Promise<void>;
@@ -27,6 +29,8 @@ type TopicAnswer = NonNullable<ResponseOf<'Metadata'>['topics']>[number];
 
 /** A topic, or the answer that refuses it. */
 type Found = { readonly topic: Topic } | { readonly topic?: undefined; readonly refusal: TopicAnswer };
+
+type KnownReplicas = Omit<KnownNodes, 'brokers'>;
 
 const brokerEndpoints = 1;
 
@@ -58,17 +62,18 @@ export function metadataHandlers(client: KafkaClient, components: MetadataCompon
     return found;
   };
 
-  const describe = async (topic: Topic, request: RequestOf<'Metadata'>): Promise<TopicAnswer> => {
+  const describe = async (
+    topic: Topic,
+    request: RequestOf<'Metadata'>,
+    replicas: KnownReplicas,
+  ): Promise<TopicAnswer> => {
     // An empty log that is named gets its nodes, so that producers start at its leader.
     const locations = await session.locateAll(topic, { isForAppend: request.topics !== null });
-    const nodes = {
-      brokers: client.brokers.all(),
-      idOf: (node: string) => client.brokers.idOf(node),
-      isMissing: (node: string) => components.node.isMissing(node),
-    };
+    const nodes = { ...replicas, brokers: client.brokers.all() };
+    const factor = topic.settings.replicas;
     const leaderEpoch = await leaderEpochOf(components);
     const partitions = locations.map((location, index) => ({
-      ...partitionOf(index, location instanceof ApiError ? undefined : location, nodes),
+      ...partitionOf(index, location instanceof ApiError ? { factor } : { ...location, factor }, nodes),
       leaderEpoch,
     }));
     const topicAuthorizedOperations = request.includeTopicAuthorizedOperations
@@ -93,9 +98,11 @@ export function metadataHandlers(client: KafkaClient, components: MetadataCompon
     async Metadata(request, { signal }) {
       await untilInformed(signal);
       const answers: TopicAnswer[] = [];
+      let replicas: KnownReplicas | undefined;
       for (const found of await findAll(request)) {
         await pace.next();
-        answers.push(found.topic === undefined ? found.refusal : await describe(found.topic, request));
+        replicas ??= await knownReplicas(client, components);
+        answers.push(found.topic === undefined ? found.refusal : await describe(found.topic, request, replicas));
       }
       return { ...describeCluster(request.includeClusterAuthorizedOperations), topics: answers };
     },
@@ -111,5 +118,24 @@ export function metadataHandlers(client: KafkaClient, components: MetadataCompon
         brokers: cluster.brokers.map(({ nodeId, host, port }) => ({ brokerId: nodeId, host, port })),
       };
     },
+  };
+}
+
+async function knownReplicas(
+  { brokers }: KafkaClient,
+  { node, replicaIds }: MetadataComponents,
+): Promise<KnownReplicas> {
+  const { removed } = node;
+  const nodes = node.view.nodes();
+  const [sync, ids] = await Promise.all([
+    node.inSync.recent(),
+    replicaIds.of(nodes.filter((each) => !brokers.idOf(each))),
+  ]);
+  return {
+    members: nodes.filter((each) => !removed.has(each)),
+    idOf: (each) => brokers.idOf(each) || ids.get(each),
+    isMissing: (each) => node.isMissing(each),
+    unreachable: node.followers.unreachable,
+    inSyncOf: (group) => sync.of(group)?.inSync,
   };
 }

@@ -1,4 +1,5 @@
 import type { LogLocation } from '@commitlog/broker';
+import { oddUpTo } from '@commitlog/cluster/internal';
 import { errorCodes, type ResponseOf } from '@commitlog/kafka';
 import type { KafkaBroker } from './brokers.js';
 
@@ -7,36 +8,57 @@ type PartitionAnswer = NonNullable<TopicAnswer['partitions']>[number];
 
 /** The nodes of the cluster, as one of them sees them. */
 export interface KnownNodes {
+  /** All that can store logs, up or down. */
+  readonly members: readonly string[];
   /** Those that are up and listen for the client, by their ids. */
   readonly brokers: ReadonlyMap<string, Pick<KafkaBroker, 'nodeId'>>;
-  /** The broker id of a node, also while it is down. */
+  /** The broker id of a node, also while it is down, and without a listener. */
   readonly idOf: (node: string) => number | undefined;
   /** Whether a node is down or cut off, and not merely slow. */
   readonly isMissing: (node: string) => boolean;
+  /** Those that are up, but have no working link to this one. */
+  readonly unreachable: readonly string[];
+  /** The nodes that are in sync in a Raft group; `undefined` if no leader has reported it. */
+  readonly inSyncOf: (group: string) => readonly string[] | undefined;
+}
+
+/** A partition has no nodes before it is placed, or if the catalog has not answered. */
+interface Partition extends Partial<LogLocation> {
+  /** The replication factor of its topic. */
+  readonly factor: number;
 }
 
 /**
  * Describes a partition in Metadata. Its leader is the known one, otherwise a replica, otherwise
  * any broker, which passes requests on. It has no leader if all its replicas are missing: clients
  * then hold its records back, and go on with the other partitions.
- *
- * @param location absent if the catalog has not answered
  */
-export function partitionOf(
-  partitionIndex: number,
-  location: Pick<LogLocation, 'leader' | 'nodes'> | undefined,
-  { brokers, idOf, isMissing }: KnownNodes,
-): PartitionAnswer {
-  const { leader = '', nodes = [] } = location ?? {};
+export function partitionOf(partitionIndex: number, partition: Partition, known: KnownNodes): PartitionAnswer {
+  const { leader = '', nodes = [], group, factor } = partition;
+  const { brokers, idOf, isMissing, unreachable, inSyncOf } = known;
+  const listening = nodes.filter((node) => brokers.has(node));
+  const others = listening.length > 0 ? listening : [...brokers.keys()];
+  const shownLeader = brokers.has(leader) ? leader : (others[partitionIndex % others.length] ?? '');
+  const stored = nodes.length > 0 ? nodes : placeholders(shownLeader, factor, known);
+  // Kafka cannot say "unknown", and an empty list would raise alarms with every new topic.
+  const reported = group === undefined ? undefined : inSyncOf(group);
+  const isInSync = (node: string): boolean =>
+    !isMissing(node) && (reported?.includes(node) ?? !unreachable.includes(node));
   const idsOf = (some: readonly string[]): number[] => some.flatMap((node) => idOf(node) || []);
-  const isrNodes = idsOf(nodes.filter((node) => brokers.has(node)));
-  const replicas = { replicaNodes: idsOf(nodes), isrNodes, offlineReplicas: idsOf(nodes.filter(isMissing)) };
-  const others = isrNodes.length > 0 ? isrNodes : idsOf([...brokers.keys()]);
-  const leaderId = brokers.get(leader)?.nodeId ?? others[partitionIndex % others.length];
+  const replicas = {
+    replicaNodes: idsOf(stored),
+    isrNodes: idsOf(stored.filter(isInSync)),
+    offlineReplicas: idsOf(stored.filter(isMissing)),
+  };
+  const leaderId = brokers.get(shownLeader)?.nodeId;
   if (leaderId === undefined || (nodes.length > 0 && nodes.every(isMissing))) {
     return { partitionIndex, leaderId: -1, errorCode: errorCodes.LEADER_NOT_AVAILABLE, ...replicas };
   }
-  // In Kafka the leader is a replica, so a broker that only passes requests on appears as one.
-  if (isrNodes.length === 0) return { partitionIndex, leaderId, replicaNodes: [leaderId], isrNodes: [leaderId] };
   return { partitionIndex, leaderId, ...replicas };
+}
+
+/** As many nodes as the partition will get, because tools count them to learn the factor. */
+function placeholders(leader: string, factor: number, { members, isMissing }: KnownNodes): readonly string[] {
+  const nodes = new Set([leader, ...members.filter((node) => !isMissing(node)), ...members]);
+  return [...nodes].slice(0, oddUpTo(Math.min(factor, nodes.size)));
 }

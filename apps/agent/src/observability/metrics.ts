@@ -1,4 +1,5 @@
 import type { CallObserver } from '@commitlog/api';
+import { replicationAlarms } from '@commitlog/api';
 import type { AuditTrail, ServerTls } from '@commitlog/auth/server';
 import type { Alarm } from '@commitlog/cluster/internal';
 import type { GroupLag, PendingLetters } from '@commitlog/groups/internal';
@@ -44,6 +45,8 @@ export interface MetricsComponents {
   readonly alarms: () => readonly Alarm[] | undefined;
   /** Only the leader of the catalog knows it. */
   readonly underReplicatedLogs: () => number | undefined;
+  /** For each running node, the number of groups led by this one in which it is not in sync. */
+  readonly outOfSync?: () => ReadonlyMap<string, number> | undefined;
   readonly traceViewers: () => number;
   /** The busiest logs of this node, and the others together. */
   readonly logs: () => readonly LogValues[] | Promise<readonly LogValues[]>;
@@ -104,8 +107,16 @@ export class Metrics {
     );
     this.#gauge(
       'commitlog_alarms',
-      'Number of alarms of this node that make `commitlog cluster status` fail.',
-      () => components.alarms()?.filter(({ isWarning }) => !isWarning).length,
+      'Number of alarms of this node that make `commitlog cluster status` fail, except for followers that are not in sync.',
+      // A follower that catches up after a restart needs no operator.
+      () =>
+        components.alarms()?.filter(({ kind, isWarning }) => !isWarning && kind !== replicationAlarms.outOfSync).length,
+    );
+    this.#gauges(
+      'commitlog_out_of_sync_replicas',
+      'Number of Raft groups that this node leads, and in which the voter of a running node is not in sync.',
+      ['follower'],
+      () => Array.from(components.outOfSync?.() ?? [], ([follower, value]) => ({ labels: { follower }, value })),
     );
     this.#gauge(
       'commitlog_warnings',

@@ -44,7 +44,8 @@ it.each([
   const fail = () => Promise.reject(new Error('not open'));
   const service = new AdminService({
     log: { member: { isLeader: true }, metadata },
-    removals: { remove },
+    removals: { remove, removed: new Set() },
+    inSync: { requireDispensable() {} },
     logs: () => ({ onlyCopiesOn: fail, drainProgress: fail }),
     system: () => undefined,
   } as unknown as AdminServiceComponents);

@@ -1,4 +1,5 @@
 import { errorCodes } from '@commitlog/kafka';
+import type { RaftGroup } from '@commitlog/raft';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { type Agent, createTestCluster, type TestCluster } from '../../src/index.js';
 import { Brokers } from '../../src/kafka/brokers.js';
@@ -64,6 +65,21 @@ it('runs and administers a group whose coordinator has no listener', async () =>
   await admin.deleteGroups([groupId]);
   expect((await admin.listGroups()).groups).toEqual([]);
   expect(plain.node.system.isLeader).toBe(true);
+});
+
+it('counts the replica on a node without a listener, and asks its leader who is in sync', async () => {
+  const admin = await connected(kafkajs(cluster.kafkaBrokers).admin());
+  const counts = async () => {
+    const { replicas, isr } = (await admin.fetchTopicMetadata({ topics: ['default'] })).topics[0]!.partitions[0]!;
+    return [new Set(replicas).size, isr.length];
+  };
+  await expect.poll(counts, patience).toEqual([3, 3]);
+  const leader = (await cluster.leader()).node.log.member as RaftGroup;
+  const sync = leader.sync.map((each) =>
+    each.member === leader.self ? each : { ...each, state: 'out-of-sync' as const },
+  );
+  using _ = vi.spyOn(leader, 'sync', 'get').mockReturnValue(sync);
+  await expect.poll(counts, patience).toEqual([3, 1]);
 });
 
 it('serves the partitions of a node without a listener, and names no leader while it is down', async () => {

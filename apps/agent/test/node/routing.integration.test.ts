@@ -62,7 +62,7 @@ class Front {
     });
     const services = clientServices(addressOf, {
       ...{ broker, features, clock, clusterId: 'test', legacyClients: false, gossip: { members: () => [] } },
-      ...{ tokens: {} as never, groups: {} as never, admin: { log } as never },
+      ...{ followers: { report: () => [] }, tokens: {} as never, groups: {} as never, admin: { log } as never },
       observeAppend: () => () => {},
       batchBytesMax: () => 1_048_576,
     });

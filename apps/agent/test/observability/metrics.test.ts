@@ -138,3 +138,12 @@ it('has metrics of the process, also for several agents in one process', async (
     expect(values.get('process_max_fds')).toBeGreaterThan(2);
   }
 });
+
+it('counts followers that are not in sync apart from the alarms', async () => {
+  const values = await scraped({
+    outOfSync: () => new Map([['n2', 4]]),
+    alarms: () => ['out-of-sync', 'no-link'].map((kind) => ({ kind, message: '' })),
+  });
+  expect(values.get('commitlog_out_of_sync_replicas{follower="n2"}')).toBe(4);
+  expect(values.get('commitlog_alarms')).toBe(1);
+});

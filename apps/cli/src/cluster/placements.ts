@@ -39,12 +39,14 @@ export async function placementsOf(
   };
   await Promise.race([once(confirmed.signal, 'abort'), Promise.all(admin.servers.map(ask))]);
   // In term 0, the leader is a guess.
-  return latest.map(({ serverIds, leaderId, term }) => ({
+  return latest.map(({ serverIds, leaderId, term, inSync }) => ({
     servers: serverIds.toSorted(),
     leader: term > 0n && leaderId !== '' ? leaderId : null,
+    inSync: inSync?.ids.toSorted() ?? null,
   }));
 }
 
 function isNewer(location: manyLogsV1.LogLocation, known: manyLogsV1.LogLocation | undefined): boolean {
-  return known === undefined || location.term > known.term || (location.term === known.term && known.leaderId === '');
+  if (known === undefined || location.term > known.term) return true;
+  return location.term === known.term && (known.leaderId === '' || location.inSync !== undefined);
 }

@@ -77,7 +77,7 @@ export function clusterCommands(parent: Command, invocation: Invocation): Comman
   withConnection(cluster.command('remove'))
     .description('remove a node; it stays removed until it is added again')
     .argument('<node>', 'id of the node, running or not', nonEmpty)
-    .option('--force', 'also remove a running node that has the only copy of a log, which then stops')
+    .option('--force', 'also remove a running node without which a log stops')
     .addHelpText('after', '\nExample:\n  commitlog cluster drain n3 && commitlog cluster remove n3')
     .action((nodeId: string, { force, ...options }: RemoveOptions) =>
       withAdminChange(options, invocation, async (admin) => {

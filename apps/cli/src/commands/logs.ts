@@ -165,8 +165,13 @@ Examples:
       withRequests(options, invocation, async ({ logs }) => {
         const log = await logs.describe(name);
         const { servers, missing } = log;
-        const placements = log.logs && (await withAdmin(options, invocation, (admin) => placementsOf(name, admin)));
-        const placed = ({ partition }: LogDescription) => ({ leader: null, ...placements?.[partition!.index] });
+        const placements = await withAdmin(options, invocation, (admin) => placementsOf(name, admin));
+        const ofPlain = log.logs ? {} : { inSync: placements[0]?.inSync ?? null };
+        const placed = ({ partition }: LogDescription) => ({
+          leader: null,
+          inSync: null,
+          ...placements[partition!.index],
+        });
         const parts = await compactedPartsOf(log, logs, (part) => placed(part).leader !== null);
         const shownPart = (part: LogDescription, at: number): object => ({
           ...shown(part),
@@ -176,8 +181,8 @@ Examples:
         const leaders = log.logs ? `\n${partitionTable(log.logs.map((part) => ({ ...part, ...placed(part) })))}` : '';
         const partitions = log.logs && { logs: log.logs.map(shownPart), missing };
         print({
-          json: { ...shown(log), servers, ...statusOf(log), ...partitions },
-          text: described(log, parts) + leaders,
+          json: { ...shown(log), servers, ...ofPlain, ...statusOf(log), ...partitions },
+          text: described({ ...log, ...ofPlain }, parts) + leaders,
         });
       }),
     );

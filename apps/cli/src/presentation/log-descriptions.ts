@@ -5,12 +5,14 @@ import { facts } from './facts.js';
 import { age, count, moment, size, some } from './quantity.js';
 import { numeric, table } from './table.js';
 
-/** Where a partition is. */
+/** Where a log or a partition is. */
 export interface Placement {
   /** Empty before the first append. */
   readonly servers: readonly string[];
   /** `null` unless a server that stores the partition names one. */
   readonly leader: string | null;
+  /** The servers whose replicas are in sync; `null` unless the leader has reported them. */
+  readonly inSync: readonly string[] | null;
 }
 
 type Facts = Parameters<typeof facts>[0];
@@ -36,7 +38,7 @@ export function shown({ createTimeMs, expireTimeMs, deleteTimeMs, ...log }: LogD
 }
 
 /** @param parts of a compacted log: itself, or its partitions */
-export function described(log: LogDetails, parts: readonly CompactionOfLog[]): string {
+export function described(log: LogDetails & Partial<Placement>, parts: readonly CompactionOfLog[]): string {
   const { id, partitions, createTimeMs, contentType, ttlMs, expireTimeMs } = log;
   const ttl = ttlMs === undefined ? 'none' : `${age(ttlMs)} without appends and HTTP reads`;
   return facts([
@@ -53,11 +55,11 @@ export function described(log: LogDetails, parts: readonly CompactionOfLog[]): s
 
 /** The leader and the nodes of each partition. */
 export function partitionTable(partitions: readonly (LogDescription & Partial<Placement>)[]): string {
-  const rows = partitions.map(({ name, servers, leader }) => {
-    if (servers?.length === 0) return [name, '-', 'none until the first append'];
-    return [name, leader ?? 'unknown', servers?.join(', ') ?? 'unknown'];
+  const rows = partitions.map(({ name, servers, leader, inSync }) => {
+    if (servers?.length === 0) return [name, '-', 'none until the first append', '-'];
+    return [name, leader ?? 'unknown', servers?.join(', ') ?? 'unknown', inSync?.join(', ') ?? 'unknown'];
   });
-  return table(['partition', 'leader', 'replicas'], rows);
+  return table(['partition', 'leader', 'replicas', 'in sync'], rows);
 }
 
 /** The names of the partitions that still accept the keys of an earlier count. */
@@ -76,12 +78,13 @@ export function forksText({ forks }: LogDescription): string {
   return forks === undefined ? '' : `${forks.names.join(', ')}${forks.hasMore ? ' and more' : ''}`;
 }
 
-function replicaFacts(log: LogDetails): Facts {
-  const { name, state, replicas, servers, partition } = log;
+function replicaFacts(log: LogDetails & Partial<Placement>): Facts {
+  const { name, state, replicas, servers, inSync, partition } = log;
   return [
     ['log', partition === undefined ? name : `${name}, a partition of ${partition.name}`],
     ['state', state === 'created' ? 'created; nothing was appended yet' : state],
     ['replicas', `${servers.join(', ') || 'none until the first append'}; ${replicas} wanted`],
+    ...(servers.length > 0 ? [['in sync', inSync?.join(', ') ?? 'unknown'] as const] : []),
     ['records', kept(log)],
   ];
 }

@@ -4,6 +4,11 @@ import { nodeClock, nodeFiles } from '@commitlog/runtime/node';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { type Result, typed } from '../command-line.js';
 
+interface RaftLeader {
+  readonly self: string;
+  readonly sync: readonly { readonly member: string; readonly state: string }[];
+}
+
 function status(cluster: TestCluster, ...args: string[]): Promise<Result> {
   return typed(['cluster', 'status', ...args, '--insecure', '--servers', cluster.addresses.join(',')]);
 }
@@ -41,6 +46,38 @@ it('names a node that cannot open a replica, until it can', async () => {
 
   isReadOnly = false;
   expect(await status(cluster, '--wait', '2min')).toMatchObject({ status: 0 });
+});
+
+it('names a replica that is not in sync, and keeps the nodes that its log needs', async () => {
+  await using cluster = await createTestCluster({ nodes: 3 });
+  const environment = { COMMITLOG_INSECURE: 'true', COMMITLOG_SERVERS: cluster.addresses.join(',') };
+  const run = (line: string) => typed(line.split(' '), { environment, input: [Buffer.from('tea')] });
+  for (const line of [
+    'cluster status --wait 2min',
+    'log create orders',
+    'produce --log orders',
+    'cluster status --wait 2min',
+  ]) {
+    expect(await run(line)).toMatchObject({ status: 0 });
+  }
+  const members = [...cluster.agents.values()]
+    .flatMap(({ node }) => node.replicas.slice(1))
+    .map(({ member }) => member);
+  const leader = members.find(({ isLeader }) => isLeader) as unknown as RaftLeader;
+  const behind = leader.sync.findIndex(({ member }) => member !== leader.self);
+  const sync = leader.sync.with(behind, { ...leader.sync[behind]!, state: 'out-of-sync' });
+  vi.spyOn(leader, 'sync', 'get').mockReturnValue(sync);
+  const nodes = sync.map(({ member }) => member.split('@')[0]!);
+  const inSync = nodes.toSpliced(behind, 1).sort();
+
+  expect(JSON.parse((await run('cluster status --json')).out)).toMatchObject({
+    isWell: false,
+    mayBeLost: 0,
+    logs: { fragile: 1, examples: ['orders'], outOfSyncNodeIds: [nodes[behind]] },
+    alarms: [{ kind: 'out-of-sync' }],
+  });
+  expect(JSON.parse((await run('log describe orders --json')).out)).toMatchObject({ inSync });
+  expect((await run(`cluster remove ${inSync[0]}`)).err).toMatch(/some\slogs\swould\sstop/);
 });
 
 it('--wait ends with the state of an unhealthy cluster whose servers are slow', async () => {

@@ -25,7 +25,7 @@ it('a newcomer creates a log, uses it, deletes it and brings it back', async () 
   expect((await run(['produce', '--log', 'orders'], input('tea\n'))).status).toBe(0);
   expect((await run(['consume', '--log', 'orders'])).out).toBe('tea\n');
   expect((await run(['log', 'describe', 'orders'])).out).toMatch(
-    /^ {2}replicas +n1; 1 wanted\n {2}records +kept for 30 d$/m,
+    /^ {2}replicas +n1; 1 wanted\n {2}in sync +n1\n {2}records +kept for 30 d$/m,
   );
   expect((await run(['log', 'info', 'orders'])).out).toMatch(/^ {2}records +1, offsets 0$/m);
   const { logs } = lastLine((await run(['log', 'list', '--json'])).out) as { logs: { name: string }[] };

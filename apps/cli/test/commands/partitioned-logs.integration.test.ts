@@ -46,7 +46,7 @@ it('uses a partitioned log by its name, from creation to purge', async () => {
   await outOf('log undelete orders');
   expect(await outOf('log describe orders/2')).toContain('kept for 7 d');
   await outOf('log delete orders/1 --yes');
-  expect(await outOf('log describe orders')).toMatch(/missing +orders\/1.* orders\/2 +(\S+) +\1\n$/s);
+  expect(await outOf('log describe orders')).toMatch(/missing +orders\/1.* orders\/2 +(\S+) +\1 +\1\n$/s);
   const { servers } = await jsonOf('log describe orders/2');
   expect((await jsonOf('log describe orders')).logs[1]).toMatchObject({ servers, leader: servers[0] });
   for (const command of ['consume --log orders', 'consume --log orders --group g --no-follow']) {

@@ -67,15 +67,15 @@ groups:
           summary: Prometheus cannot read the metrics of {{ $labels.instance }}
           description: The node is down, or its admin address cannot be reached.
 
-      # The delay begins again at 0 whenever the node has stored the batch that was waiting.
+      # A node at the limit is in sync now and then, and a new leader needs a moment to judge it.
       - alert: CommitlogNodeBehind
-        expr: max by (namespace, job, follower) (max_over_time(commitlog_raft_follower_delay_seconds[8m])) > 300
+        expr: max by (namespace, job, follower) (max_over_time(commitlog_out_of_sync_replicas[3m])) > 0
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.follower }} is more than 5 minutes behind the other nodes"
-          description: Its disk, its processor or its network is too slow. A new node needs time to copy the logs.
+          summary: Replicas on {{ $labels.follower }} are not in sync
+          description: Stop no other node. Check its disk, its processor and its network. See "Logs at risk".
 
       - alert: CommitlogProcessorShortage
         expr: avg_over_time(commitlog_processor_shortage_ratio[2m]) >= 0.5

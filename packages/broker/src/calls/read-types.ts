@@ -94,6 +94,8 @@ export interface LogLocation {
   readonly leader: string | undefined;
   /** Term of the leader. 0: the leader is a guess. */
   readonly term: number;
+  /** The Raft group that stores it. Only `locate` and `locateAll` name it. */
+  readonly group?: string;
 }
 
 /** A search for the newest record of a key. */

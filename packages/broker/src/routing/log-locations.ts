@@ -1,6 +1,6 @@
 import { ApiError, requireLogName } from '@commitlog/api';
 import type { CatalogEntry } from '@commitlog/catalog';
-import { logsPerTurn, preferredLeader } from '@commitlog/catalog/internal';
+import { groupOf, logsPerTurn, preferredLeader } from '@commitlog/catalog/internal';
 import { nodeOf } from '@commitlog/raft';
 import { type Clock, sleep, type Timer } from '@commitlog/runtime';
 import type { Caller } from '../calls/call.js';
@@ -110,12 +110,13 @@ class Search {
   #locationOf(entry: CatalogEntry): LogLocation {
     const stored = entry.replicas.filter(({ state }) => state === 'wanted' || state === 'leaving');
     const nodes = stored.map(({ node }) => node);
+    const group = groupOf(entry);
     const member = this.#logs.replicas.openReplicaOf(entry.log)?.member;
     // A new replica knows no leader yet. The first founder is about to lead.
     const isUnknown = member === undefined || member.appliedIndex === 0;
-    if (isUnknown) return { nodes, leader: preferredLeader(entry)?.node, term: 0 };
+    if (isUnknown) return { nodes, group, leader: preferredLeader(entry)?.node, term: 0 };
     const { leader, status } = member;
-    return { nodes, leader: leader === null ? undefined : nodeOf(leader), term: status.term };
+    return { nodes, group, leader: leader === null ? undefined : nodeOf(leader), term: status.term };
   }
 
   async #missingLog(name: string): Promise<ApiError> {

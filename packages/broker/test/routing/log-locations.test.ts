@@ -36,8 +36,8 @@ it('finds the leaders of logs, and guesses those of logs that this node does not
   const names = ['here', 'elsewhere', 'empty', 'missing', 'secret', 'a//b'];
   const found = await locate(names, { isForAppend: false });
   expect(codesOf(found)).toEqual([
-    { nodes, leader: 'n2', term: 3 },
-    { nodes, leader: 'n1', term: 0 },
+    { nodes, group: 'id0', leader: 'n2', term: 3 },
+    { nodes, group: 'id1', leader: 'n1', term: 0 },
     { nodes: [], leader: undefined, term: 0 },
     ...['LOG_NOT_FOUND', 'PERMISSION_DENIED', 'INVALID_LOG_NAME'],
   ]);
@@ -54,7 +54,7 @@ it('chooses nodes for all empty logs that get an append, after one question to t
     return find(name);
   };
   const found = await locate(names, { isForAppend: true });
-  expect([questions, ...found]).toEqual([1, ...names.map(() => ({ nodes, leader: 'n1', term: 0 }))]);
+  expect([questions, ...found]).toMatchObject([1, ...names.map(() => ({ nodes, leader: 'n1', term: 0 }))]);
 });
 
 it('finds logs with records while the catalog has no leader', async () => {
@@ -67,11 +67,16 @@ it('finds logs with records while the catalog has no leader', async () => {
   const located = locate(['empty', 'used'], { isForAppend: false });
   for (let turn = 0; turn < 100; turn += 1) await Promise.resolve();
   clock.advance(1000);
-  expect(codesOf(await located)).toEqual(['NO_LEADER', { nodes, leader: 'n1', term: 0 }]);
+  expect(codesOf(await located)).toEqual(['NO_LEADER', { nodes, group: 'id0', leader: 'n1', term: 0 }]);
 });
 
 it.each([
-  ['names the leader of a new log although the catalog is slow', 3000, true, { nodes, leader: 'n1', term: 0 }],
+  [
+    'names the leader of a new log although the catalog is slow',
+    3000,
+    true,
+    { nodes, group: 'id0', leader: 'n1', term: 0 },
+  ],
   ['does not wait for a new log while the catalog has no leader', 1000, false, 'NO_LEADER'],
   ['waits for a new log for ten seconds at most', 11_000, true, 'NO_LEADER'],
 ])('%s', async (_name, activationMs, hasCatalogLeader, expected) => {

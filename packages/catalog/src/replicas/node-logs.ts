@@ -1,11 +1,12 @@
 import type { Features } from '@commitlog/api/peer';
-import type { SystemGroup, SystemStore } from '@commitlog/cluster';
+import type { SyncReport, SystemGroup, SystemStore } from '@commitlog/cluster';
 import { abortedAfter, CompleteMark, decodeClusterState, type Group } from '@commitlog/cluster/internal';
 import { type MemberId, membersOf, nodeOf, storageOf } from '@commitlog/raft';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
 import type { Clock, Logger, Timer } from '@commitlog/runtime';
 import { SystemCatalog } from '../catalog.js';
 import { TaskSweeper } from '../partitioned/task-sweeper.js';
+import { checkedHealthOf } from '../placement/checked-health.js';
 import { type DrainProgress, drainProgress } from '../placement/drain-progress.js';
 import { healthOf, type LogRisk, type LogsHealth, onlyCopiesOn, riskOf } from '../placement/logs-health.js';
 import { NodeRecords } from '../placement/node-records.js';
@@ -237,15 +238,23 @@ export class NodeLogs {
     this.#checkRegularly();
   }
 
-  /** How many logs are at risk. `isOutdated`: no leader has confirmed this copy of the catalog. */
-  async health(): Promise<LogsHealth & { readonly isOutdated: boolean }> {
+  /**
+   * How many logs are at risk. `isOutdated`: no leader has confirmed this copy of the catalog.
+   *
+   * @param sync without it, each replica on a running node counts as in sync
+   */
+  async health(sync?: SyncReport): Promise<LogsHealth & { readonly isOutdated: boolean }> {
     const confirm = (): Promise<boolean> =>
       this.#confirmCatalog(abortedAfter(this.#clock, confirmMs)).then(
         () => true,
         () => false,
       );
     const isCurrent = this.hasCatalogLeader && !this.isFullFollower && (await confirm());
-    return { isOutdated: !isCurrent, ...(await healthOf(this.catalog.entries(), this.#nodes())) };
+    const nodes = this.#nodes();
+    // An outdated copy may name groups that no longer exist.
+    const health =
+      sync && isCurrent ? checkedHealthOf(this.catalog, nodes, sync) : healthOf(this.catalog.entries(), nodes);
+    return { isOutdated: !isCurrent, ...(await health) };
   }
 
   /** Number of logs with too few voters; `undefined` unless this node leads the catalog. */
@@ -254,10 +263,11 @@ export class NodeLogs {
   }
 
   /** The risk of one log, as this node sees it. */
-  riskOf({ log, replicas }: CatalogEntry): LogRisk | undefined {
+  riskOf(entry: CatalogEntry, sync?: SyncReport): LogRisk | undefined {
+    const { log, replicas } = entry;
     // Every node stores `default`, but only some vote.
     const voting = log.id === defaultId ? replicas.filter(({ id }) => this.#voting().includes(id)) : replicas;
-    return riskOf({ log, replicas: voting }, this.#nodes());
+    return riskOf({ ...entry, replicas: voting }, this.#nodes(), sync);
   }
 
   /** The names of the logs whose records only one node has, as this node sees it. */

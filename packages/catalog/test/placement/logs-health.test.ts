@@ -1,4 +1,6 @@
+import { inspectionV1 } from '@commitlog/api/peer';
 import { expect, it } from 'vitest';
+import { checkedHealthOf } from '../../src/placement/checked-health.js';
 import { drainProgress } from '../../src/placement/drain-progress.js';
 import { healthOf, onlyCopiesOn } from '../../src/placement/logs-health.js';
 import type { Nodes } from '../../src/placement/placement.js';
@@ -124,4 +126,20 @@ it.each([
   const entry = log(name);
   const replicas = entry.replicas.map((one) => (one.node === 'b' ? { ...one, state: 'leaving' as const } : one));
   expect(await drainProgress('b', entries({ ...entry, replicas }), nodes)).toMatchObject({ logsLeft: 1, logsStuck });
+});
+
+it.each([
+  { when: 'all are in sync', reported: [], expected: { atRisk: 0 } },
+  { when: 'one is behind', reported: ['c'], expected: { fragile: 1 } },
+  { when: 'two are behind', reported: ['b', 'c'], expected: { stopped: 1 } },
+  { when: 'no leader reports', expected: { unconfirmed: 1, examples: ['abc'] } },
+  { when: 'an earlier release may lead', unchecked: ['c'], expected: { atRisk: 0 } },
+])('judges the replicas of a log by its new leader: $when', async ({ reported, unchecked = [], expected }) => {
+  const groups = new Map(['default', 'system'].map((group) => [group, inspectionV1.LedGroup.fromPartial({})]));
+  const waitFor = async (awaited: ReadonlySet<string>): Promise<void> => {
+    if (reported && awaited.has('abc')) groups.set('abc', inspectionV1.LedGroup.fromPartial({ outOfSync: reported }));
+  };
+  const sync = { outOfSync: [], unchecked, of: (group: string) => groups.get(group), waitFor };
+  const health = await checkedHealthOf({ entries: () => entries(log('abc')) }, nodes, sync);
+  expect(health).toMatchObject({ logs: 1, unconfirmed: 0, ...expected });
 });

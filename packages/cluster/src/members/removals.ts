@@ -1,5 +1,5 @@
 import { ApiError } from '@commitlog/api';
-import { isJoint, type MemberId, membersOf, nodeOf } from '@commitlog/raft';
+import { isJoint, type MemberId, type MemberSync, membersOf, nodeOf } from '@commitlog/raft';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
 import type { Wakeup } from '@commitlog/runtime';
 import { type ClusterState, decodeClusterState, encodeClusterState, removedMax } from './cluster-state.js';
@@ -11,6 +11,8 @@ export interface RemovalsComponents {
   readonly roster: Pick<Roster, 'known'>;
   /** Whether a node sends no heartbeats. Gossip needs longer to notice a failure. */
   readonly isSilent: (node: string) => boolean;
+  /** Which members of `default` are in sync. */
+  readonly sync: () => readonly MemberSync[];
   /** Whether the catalog has replicas on a node. */
   readonly hasReplicas: (node: string) => Promise<boolean>;
   readonly wakeup: Wakeup;
@@ -103,12 +105,14 @@ export class Removals {
    * cluster stops, and cannot undo it (etcd: strict reconfiguration check).
    */
   #requireQuorumWithout(node: string, removed: ReadonlySet<string>): void {
-    const { log, roster, isSilent } = this.#with;
+    const { log, roster, isSilent, sync } = this.#with;
     const { configuration } = log.member.status.configuration;
     if (!configuration.voters.some((voter) => nodeOf(voter) === node)) return;
     const known = roster.known(membersOf(configuration));
     const stays = (member: MemberId): boolean => nodeOf(member) !== node && !removed.has(nodeOf(member));
-    const isUp = (member: MemberId): boolean => isRunning(member, known) && !isSilent(nodeOf(member));
+    const behind = sync().filter(({ state, isVoter }) => isVoter && state === 'out-of-sync');
+    const isUp = (member: MemberId): boolean =>
+      isRunning(member, known) && !isSilent(nodeOf(member)) && !behind.some((each) => each.member === member);
     const voters = configuration.voters.filter(stays);
     const down = voters.filter((voter) => !isUp(voter)).map(nodeOf);
     const successors = configuration.learners
@@ -118,7 +122,7 @@ export class Removals {
     const message =
       down.length === 0
         ? `"${node}" is the last voter that is not being removed: the cluster cannot work without it`
-        : `without "${node}", too few voters are running, and the cluster would stop: start or remove ${down.join(' and ')} first`;
+        : `without "${node}", too few voters are running and in sync, and the cluster would stop: start or remove ${down.join(' and ')} first`;
     throw new ApiError('FAILED_PRECONDITION', message, { metadata: { node } });
   }
 

@@ -1,17 +1,23 @@
-import { defaultLog, type Handlers } from '@commitlog/api';
-import type { membershipV1 } from '@commitlog/api/peer';
+import { ApiError, defaultLog, type Handlers } from '@commitlog/api';
+import { inspectionV1, type membershipV1, protocolNumbers } from '@commitlog/api/peer';
+import type { RaftGroup } from '@commitlog/raft';
 import { Alarms } from '../alarms.js';
+import { Followers } from '../health/followers.js';
+import { InSyncReplicas } from '../health/in-sync-replicas.js';
 import type { Identity } from '../identity/data-directory.js';
 import { openRepaired } from '../identity/member-repair.js';
 import { clockAlarms, type NamedLog } from '../members/clock-alarms.js';
 import type { NodeAddresses } from '../members/gossip.js';
 import { GossipKeys } from '../members/gossip-keys.js';
+import type { Group } from '../members/hand-over.js';
 import { PeerConnections } from '../members/peer-connections.js';
 import { ProtocolUpgrade } from '../members/protocol-upgrade.js';
 import { Reconciler } from '../members/reconciler.js';
 import { Removals } from '../members/removals.js';
-import { isMissing } from '../members/roster.js';
+import { isMissing, protocolHintOf } from '../members/roster.js';
 import { clockToleranceMs } from '../members/voter-clocks.js';
+import { ofThisNode } from '../peers/forwarding.js';
+import { systemId } from '../system/system-group.js';
 import { ClusterView } from './cluster-view.js';
 import { Departure, type DepartureComponents } from './departure.js';
 import { membershipService } from './membership-service.js';
@@ -21,7 +27,7 @@ import { processorAlarms } from './processor-alarms.js';
 /** What the members of a cluster need to know of the logs besides `default`. */
 type NamedLogs = DepartureComponents['logs'] & {
   readonly nodeRecords: { readonly zones: ReadonlyMap<string, string> };
-  readonly replicas: { open(sinceMs?: number): Iterable<NamedLog> };
+  readonly replicas: { open(sinceMs?: number): Iterable<NamedLog>; groups(): Iterable<readonly [unknown, Group]> };
   hasReplicas(node: string): Promise<boolean>;
   start(): void;
   close(): Promise<void>;
@@ -39,6 +45,8 @@ export class LocalNode<Logs extends NamedLogs> {
   readonly logs: Logs;
   readonly view: ClusterView;
   readonly alarms: Alarms = new Alarms();
+  readonly followers: Followers;
+  readonly inSync: InSyncReplicas;
   readonly removals: Removals;
   readonly gossipKeys: GossipKeys;
   readonly upgrade: ProtocolUpgrade;
@@ -59,6 +67,7 @@ export class LocalNode<Logs extends NamedLogs> {
     const removals = new Removals({
       ...{ log, roster, wakeup },
       isSilent: (node) => parts.host.isSilent(node),
+      sync: () => parts.host.groupOf(defaultLog)?.sync ?? [],
       hasReplicas: (node) => logs.hasReplicas(node),
     });
     const gossipKeys = new GossipKeys({
@@ -69,6 +78,25 @@ export class LocalNode<Logs extends NamedLogs> {
     this.view = view;
     this.gossipKeys = gossipKeys;
     this.removals = removals;
+    const isUp = (node: string): boolean => node === self.nodeId || !this.isMissing(node);
+    const isRemoved = (node: string): boolean => removals.removed.has(node);
+    this.followers = new Followers({
+      groups: () => this.#groupsInUse(),
+      host: parts.host,
+      isUp,
+      isRemoved,
+      clock,
+      logger,
+    });
+    this.inSync = new InSyncReplicas({
+      nodes: () => view.nodes().filter(isUp),
+      // During an upgrade, the nodes that have the new release already ask each other.
+      canReport: (node) =>
+        parts.features.has('syncReports') || protocolHintOf(gossip.member(node)) >= protocolNumbers.syncReports,
+      ask: (node, timeoutMs) => this.#groupsLedBy(node, timeoutMs),
+      clock,
+    });
+    this.alarms.watch(() => this.followers.alarms());
     this.#reconciler = new Reconciler(settings.system.reconciler, {
       ...{ group: log, log, roster, clock, logger, wakeup },
       zones: () => logs.nodeRecords.zones,
@@ -134,6 +162,7 @@ export class LocalNode<Logs extends NamedLogs> {
     this.logs.start();
     this.parts.clocks.start();
     this.upgrade.start();
+    this.followers.start();
   }
 
   /** Resolves when everything is synced. */
@@ -143,6 +172,7 @@ export class LocalNode<Logs extends NamedLogs> {
     this.#connections.stop();
     this.parts.clocks.stop();
     this.upgrade.stop();
+    this.followers.stop();
     this.parts.forwarding.close();
     await this.parts.check.close();
     await gossip.stop();
@@ -153,8 +183,24 @@ export class LocalNode<Logs extends NamedLogs> {
     for (const closed of [main, ...others]) if (closed.status === 'rejected') throw closed.reason;
   }
 
+  /** The host also has those of deleted logs, and of moves that are not complete. */
+  #groupsInUse(): readonly RaftGroup[] {
+    const named = Array.from(this.logs.replicas.groups(), ([, { member }]) => member.id);
+    return [defaultLog, systemId, ...named].flatMap((id) => this.parts.host.groupOf(id) ?? []);
+  }
+
+  async #groupsLedBy(node: string, timeoutMs: number): Promise<readonly inspectionV1.LedGroup[]> {
+    const { self, host, forwarding } = this.parts;
+    if (node === self.nodeId) return this.followers.report();
+    if (host.unreachable.includes(node)) throw new ApiError('UNAVAILABLE', `there is no connection to "${node}"`);
+    const { channel, release } = forwarding.open(node, ofThisNode);
+    const client = channel.client(inspectionV1.InspectionServiceDefinition);
+    return (await client.listLedGroups({}, { timeoutMs }).finally(release)).groups;
+  }
+
   async #remove(node: string, signal: AbortSignal): Promise<void> {
     try {
+      if (!this.removals.removed.has(node)) await this.inSync.requireDispensable(node);
       await this.removals.remove(node, signal);
     } catch (error) {
       throw this.#with.toCallError(error, this.view);

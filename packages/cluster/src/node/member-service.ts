@@ -80,6 +80,7 @@ export abstract class MemberService {
       isDiskFull: isStorageRefusing,
       isRefusingAppends: isRefusingData,
       store: this.#storeStatus(system()),
+      checksReplication: true,
       isCatchingUp: !catchUp.isDone,
       unavailableReplicas: logs()?.replicas.unavailable ?? 0,
       alarms: alarms.current.map((alarm) => ({ isWarning: false, ...alarm })),

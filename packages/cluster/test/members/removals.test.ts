@@ -1,4 +1,4 @@
-import { type MemberId, nodeOf } from '@commitlog/raft';
+import { type MemberId, type MemberSync, nodeOf } from '@commitlog/raft';
 import { Wakeup } from '@commitlog/runtime';
 import { nodeClock } from '@commitlog/runtime/node';
 import { expect, it } from 'vitest';
@@ -11,6 +11,7 @@ interface Situation {
   /** Nodes that gossip has declared failed. */
   readonly failed?: readonly string[];
   readonly silent?: readonly string[];
+  readonly sync?: readonly MemberSync[];
   /** The node to remove instead of n3. */
   readonly node?: string;
   readonly hasReplicas?: boolean;
@@ -25,7 +26,11 @@ async function removeNode(situation: Situation) {
   let isChanged = false;
   const log = {
     metadata,
-    member: { isLeader: true, status: { commitIndex: 1, configuration: { index: 1, configuration } } },
+    member: {
+      isLeader: true,
+
+      status: { commitIndex: 1, configuration: { index: 1, configuration } },
+    },
     changeMetadata: async (change: (current: string) => string) => {
       isChanged = change(metadata) !== metadata;
       configuration.voters.pop();
@@ -42,6 +47,7 @@ async function removeNode(situation: Situation) {
     log,
     roster: { known: () => known },
     isSilent: (each) => silent.includes(each),
+    sync: () => situation.sync ?? [],
     hasReplicas: async () => hasReplicas,
     wakeup: new Wakeup({ clock: nodeClock }),
   });
@@ -57,6 +63,7 @@ it.each<[string, Situation, string]>([
   ['the state is full', { removed: Array.from({ length: 256 }, (_, at) => `old-${at}`) }, '256'],
   ['another voter has failed', { failed: ['n2'] }, 'start or remove n2 first'],
   ['another voter is silent', { silent: ['n2'] }, 'start or remove n2 first'],
+  ['another voter is behind', { sync: [{ member: 'n2@a', isVoter: true, state: 'out-of-sync' }] }, 'n2 first'],
   ['another voter has lost its disk', { learners: ['n2@new'] }, 'n2'],
   ['another voter and the learner are down', { learners: ['n4@a'], failed: ['n2', 'n4'] }, 'n2'],
   ['the other voters are being removed', { removed: ['n1', 'n2'] }, 'last voter'],

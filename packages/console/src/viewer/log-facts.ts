@@ -16,8 +16,8 @@ import { Polling } from './view.js';
 const everyMs = 3000;
 
 const risks: Readonly<Record<NonNullable<LogAnswer['risk']>, string>> = {
-  stopped: 'cannot take appends: most of its nodes are down. What this node has can be read.',
-  fragile: 'is one failure away from stopping: some of its nodes are down.',
+  stopped: 'cannot take appends: most of its nodes are down or not in sync. What this node has can be read.',
+  fragile: 'is one failure away from stopping: some of its nodes are down or not in sync.',
   'under-replicated': 'has fewer replicas than its settings ask for.',
 };
 

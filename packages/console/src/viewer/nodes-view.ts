@@ -81,7 +81,8 @@ function diskOf({ disk, isDiskFull }: ShownNode): Cell[] {
 }
 
 function rowOf(node: ShownNode, at: number): Row {
-  const { id, address, role, health, isLeader, isDataLost, isDiskFull } = node;
+  const { id, address, role, isLeader, isDataLost, isDiskFull } = node;
+  const health = node.isOutOfSync ? 'not in sync' : node.health;
   const counts = [node.replicas, node.leaders].map((count) => (count === undefined ? '–' : countText(count)));
   const cells = [
     id,

@@ -242,7 +242,7 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.getByRole('row', { name: 'n3' }).getByText('data lost').waitFor();
     await page.getByText('Logs at risk: chat/42 and 7 more').waitFor();
     await page.getByRole('link', { name: 'chat/42' }).press('Enter');
-    await page.getByText('This log cannot take appends: most of its nodes are down.').waitFor();
+    await page.getByText('This log cannot take appends: most of its nodes are down or not in sync.').waitFor();
     await page.getByRole('link', { name: 'Logs' }).press('Enter');
     await page.getByRole('row', { name: 'chat/42 no quorum' }).waitFor();
     log.isWell = true;

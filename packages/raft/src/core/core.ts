@@ -8,6 +8,7 @@ import type { Entry, Index, Term } from './entry.js';
 import { type EntryFormat, plainFormat } from './entry-format.js';
 import { checkFollowersRoom, maybeOffer } from './full-disk.js';
 import { checkQuorum } from './heartbeat.js';
+import { type MemberSync, syncOfMembers } from './in-sync.js';
 import { invariant } from './invariant.js';
 import type { MemberId } from './member.js';
 import { type MemberStatus, memberStatuses, noteLost } from './member-status.js';
@@ -285,6 +286,15 @@ export class RaftCore {
       isAsleep: raft.sleep.isAsleep,
       members: memberStatuses(raft),
     };
+  }
+
+  /**
+   * Which members are in sync. Empty unless this member leads.
+   *
+   * @param nowMs time of the same clock as for `step`
+   */
+  syncAt(nowMs: number): readonly MemberSync[] {
+    return syncOfMembers(this.#raft, nowMs);
   }
 
   get snapshot(): SnapshotMeta | null {

@@ -23,6 +23,7 @@ export {
 } from './effect.js';
 export { type Entry, type EntryType, entryBytes, type Index, type Term } from './entry.js';
 export { type EntryFormat, plainFormat, stampsMax } from './entry-format.js';
+export { type MemberSync, silentTimeoutsMax } from './in-sync.js';
 export { ConflictError, InvariantError } from './invariant.js';
 export { type MemberId, memberId, nodeOf, storageOf } from './member.js';
 export type { MemberStatus } from './member-status.js';

@@ -91,6 +91,9 @@ export class Progress {
   roundTarget: Index;
   roundStartedAtMs: number;
   isCaughtUp = false;
+  /** The member has all entries that the leader had at this time (`in-sync.ts`). */
+  completeAtMs: number = Number.NEGATIVE_INFINITY;
+  readonly createdAtMs: number;
   /** See `MemberStatus.isLost`. */
   isLost = false;
 
@@ -98,6 +101,7 @@ export class Progress {
     this.next = lastIndex + 1;
     this.inflight = new Inflight(settings.inflightCountMax, settings.inflightBytesMax);
     this.pace = new ResendPace(2 * settings.heartbeatMs, 10 * settings.electionTimeoutMs);
+    this.createdAtMs = nowMs;
     this.heardAtMs = nowMs;
     this.#steadySinceMs = nowMs;
     this.#pauseMs = pauseHeartbeats * settings.heartbeatMs;
@@ -196,6 +200,7 @@ export class Progress {
   maybeEndRound(lastIndex: Index, nowMs: number, roundMsMax: number): void {
     if (this.match < this.roundTarget) return;
     this.isCaughtUp = nowMs - this.roundStartedAtMs < roundMsMax || this.match >= lastIndex;
+    this.completeAtMs = this.match >= lastIndex ? nowMs : this.roundStartedAtMs;
     this.roundTarget = lastIndex;
     this.roundStartedAtMs = nowMs;
   }

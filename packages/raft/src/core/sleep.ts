@@ -78,6 +78,7 @@ function wakeLeader(raft: Raft): void {
     progress.heardAtMs = raft.nowMs;
     // Restart the round, so that the time asleep does not count as lag.
     progress.roundStartedAtMs = raft.nowMs;
+    if (progress.match === raft.lastIndex) progress.completeAtMs = raft.nowMs;
   }
 }
 

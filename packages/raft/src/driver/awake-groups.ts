@@ -31,6 +31,10 @@ export class AwakeGroups {
     return this.#groups.size === 0;
   }
 
+  get all(): readonly RaftGroup[] {
+    return [...this.#groups.keys()];
+  }
+
   has(group: RaftGroup): boolean {
     return this.#groups.has(group);
   }

@@ -9,6 +9,7 @@ import {
   type Index,
   type Input,
   type MemberId,
+  type MemberSync,
   type Message,
   membersOf,
   type NodeView,
@@ -188,6 +189,14 @@ export class RaftGroup {
     const { status } = this.#core;
     if (this.#state === 'running') return status;
     return { ...status, role: 'follower', leader: null, members: [] };
+  }
+
+  /**
+   * Which members have answered within 10 election timeouts, and lack no entry that is older than
+   * 30. Empty unless this member leads. Asking does not wake a sleeping group.
+   */
+  get sync(): readonly MemberSync[] {
+    return this.isLeader ? this.#core.syncAt(this.#components.clock.monotonicMs()) : [];
   }
 
   get isLeader(): boolean {

@@ -188,6 +188,24 @@ export class RaftHost {
   }
 
   /**
+   * The other nodes of the groups that have confirmed no heartbeat of this one for ten election
+   * timeouts. Always empty without `sleep`.
+   */
+  get unreachable(): readonly string[] {
+    return [...this.#nodes].filter((node) => this.#neighbours?.isUnreachable(node));
+  }
+
+  /** This node's member of a group; `undefined` unless it is open. */
+  groupOf(id: string): RaftGroup | undefined {
+    return this.#groups.get(id)?.group ?? undefined;
+  }
+
+  /** The open groups that do not sleep. */
+  get awakeGroups(): readonly RaftGroup[] {
+    return this.#awake.all;
+  }
+
+  /**
    * Closes all groups, including those being opened. Call `transfer` first to hand over leadership.
    */
   async stop(): Promise<void> {

@@ -1,4 +1,5 @@
 import type { Random } from '@commitlog/runtime';
+import { silentTimeoutsMax } from '../core/index.js';
 
 /** A node's own heartbeat. It takes the place of those of all its sleeping groups. */
 export interface NodeHeartbeat {
@@ -37,6 +38,9 @@ interface Neighbour {
   isAsking: boolean;
   silentTicks: number;
   sentRound: number;
+  /** The newest of our heartbeats that it has confirmed, and the ticks for which the next waits. */
+  confirmedRound: number;
+  unconfirmedTicks: number;
   /** Groups to report as left, and the first heartbeat that did so. */
   readonly left: Map<string, number>;
 }
@@ -77,6 +81,11 @@ export class Neighbours {
     return neighbour !== undefined && neighbour.start !== 0 && neighbour.silentTicks >= this.#timeoutTicks;
   }
 
+  /** Whether a node confirms no heartbeats, so that at least one direction of its link is down. */
+  isUnreachable(node: string): boolean {
+    return (this.#nodes.get(node)?.unconfirmedTicks ?? 0) >= silentTimeoutsMax * this.#timeoutTicks;
+  }
+
   /**
    * Counts ticks instead of milliseconds, because time in which this process did not run proves
    * nothing: the heartbeats may wait in its queues.
@@ -86,6 +95,7 @@ export class Neighbours {
   tick(weight = 1): void {
     for (const [node, neighbour] of this.#nodes) {
       neighbour.silentTicks += weight;
+      if (neighbour.sentRound > neighbour.confirmedRound) neighbour.unconfirmedTicks += weight;
       if (neighbour.silentTicks < this.#silentTicksMax || !this.#heard.has(node)) continue;
       this.#heard = new Set([...this.#heard].filter((each) => each !== node));
       this.#events.lost(node);
@@ -116,7 +126,11 @@ export class Neighbours {
     neighbour.round = round;
     neighbour.isAsking = !isAnswer;
     neighbour.silentTicks = 0;
+    // The time for which it was down says nothing about its link.
+    if (hasRestarted) neighbour.unconfirmedTicks = 0;
     if (heardStart === this.#start) {
+      if (heardRound > neighbour.confirmedRound) neighbour.unconfirmedTicks = 0;
+      neighbour.confirmedRound = heardRound;
       for (const [group, first] of neighbour.left) if (first <= heardRound) neighbour.left.delete(group);
     }
     const isBack = !this.#heard.has(node);
@@ -144,6 +158,8 @@ export class Neighbours {
     if (known !== undefined) return known;
     const neighbour: Neighbour = {
       ...{ start: 0, round: 0, isAsking: false, silentTicks: 0, sentRound: 0 },
+      confirmedRound: 0,
+      unconfirmedTicks: 0,
       left: new Map(),
     };
     this.#nodes.set(node, neighbour);

@@ -64,7 +64,7 @@ export class World<Plan extends WorldPlan = WorldPlan> {
   isHealed = false;
   readonly #with: WorldComponents;
   readonly #receivers: Map<string, { readonly receive: Receive; readonly heard: Heard | undefined }> = new Map();
-  /** Links that drop all packets, as `from>to`. */
+  /** Links that drop all packets, as `from>to`, or those of one lane, as `from>to lane`. */
   readonly #cut: Set<string> = new Set();
   #violation: Violation | null = null;
 
@@ -116,8 +116,9 @@ export class World<Plan extends WorldPlan = WorldPlan> {
 
   transport(node: string, life: Mortal): Transport {
     return {
-      send: (to, _lane, packet) => {
-        if (!life.isDead) this.send(node, to, () => this.#receivers.get(to)?.receive(packet as never));
+      send: (to, lane, packet) => {
+        if (life.isDead || (this.#cut.size > 0 && this.#cut.has(`${node}>${to} ${lane}`))) return;
+        this.send(node, to, () => this.#receivers.get(to)?.receive(packet as never));
       },
       sendHeartbeat: (to, heartbeat) => {
         if (!life.isDead) this.send(node, to, () => this.#receivers.get(to)?.heard?.(node, heartbeat as never));
@@ -145,8 +146,9 @@ export class World<Plan extends WorldPlan = WorldPlan> {
     }
   }
 
-  cut(from: string, to: string): void {
-    this.#cut.add(`${from}>${to}`);
+  /** @param lane drops only the packets of this lane of a transport. Default: everything */
+  cut(from: string, to: string, lane?: string): void {
+    this.#cut.add(lane === undefined ? `${from}>${to}` : `${from}>${to} ${lane}`);
   }
 
   isCut(from: string, to: string): boolean {

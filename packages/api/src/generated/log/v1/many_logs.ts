@@ -48,7 +48,15 @@ export interface LogLocation {
   /** Term of the leader. 0: this server does not store the log, and `leader_id` is a guess. */
   term: bigint;
   /** Why the caller cannot use the log. The other fields are then empty. */
-  error: Status | undefined;
+  error:
+    | Status
+    | undefined;
+  /** The replicas that are in sync. Only the leader sets this, and only for `whole_log`. */
+  inSync?: ServerIds | undefined;
+}
+
+export interface ServerIds {
+  ids: string[];
 }
 
 export interface AppendManyRequest {
@@ -296,7 +304,7 @@ export const LocateLogsResponse: MessageFns<LocateLogsResponse> = {
 };
 
 function createBaseLogLocation(): LogLocation {
-  return { serverIds: [], leaderId: "", term: 0n, error: undefined };
+  return { serverIds: [], leaderId: "", term: 0n, error: undefined, inSync: undefined };
 }
 
 export const LogLocation: MessageFns<LogLocation> = {
@@ -315,6 +323,9 @@ export const LogLocation: MessageFns<LogLocation> = {
     }
     if (message.error !== undefined) {
       Status.encode(message.error, writer.uint32(106).fork()).join();
+    }
+    if (message.inSync !== undefined) {
+      ServerIds.encode(message.inSync, writer.uint32(114).fork()).join();
     }
     return writer;
   },
@@ -364,6 +375,14 @@ export const LogLocation: MessageFns<LogLocation> = {
             message.error = Status.decode(reader, reader.uint32());
             continue;
           }
+          case 14: {
+            if (tag !== 114) {
+              break;
+            }
+
+            message.inSync = ServerIds.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -387,6 +406,64 @@ export const LogLocation: MessageFns<LogLocation> = {
     message.error = (object.error !== undefined && object.error !== null)
       ? Status.fromPartial(object.error)
       : undefined;
+    message.inSync = (object.inSync !== undefined && object.inSync !== null)
+      ? ServerIds.fromPartial(object.inSync)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseServerIds(): ServerIds {
+  return { ids: [] };
+}
+
+export const ServerIds: MessageFns<ServerIds> = {
+  encode(message: ServerIds, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.ids) {
+      writer.uint32(82).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ServerIds {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseServerIds();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.ids.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<ServerIds>, I>>(base?: I): ServerIds {
+    return ServerIds.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<ServerIds>, I>>(object: I): ServerIds {
+    const message = createBaseServerIds();
+    message.ids = object.ids?.map((e) => e) || [];
     return message;
   },
 };

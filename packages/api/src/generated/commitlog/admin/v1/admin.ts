@@ -116,7 +116,11 @@ export interface GetClusterStatusResponse {
     | bigint
     | undefined;
   /** Number of logs besides `default` that this node leads. */
-  ledLogs?: number | undefined;
+  ledLogs?:
+    | number
+    | undefined;
+  /** Whether this node has the alarms `no-link` and `out-of-sync`. Earlier releases do not. */
+  checksReplication?: boolean | undefined;
 }
 
 /** {@link GetClusterStatusResponse} as it is received: with the fields that a sender may leave out. */
@@ -212,8 +216,9 @@ export interface DecodedAddMemberResponse extends AddMemberResponse {
 export interface RemoveMemberRequest {
   nodeId: string;
   /**
-   * Also removes a running node that has the only copy of a log. Otherwise the call fails with
-   * FAILED_PRECONDITION. Earlier releases always remove it.
+   * Also removes a running node that has the only copy of a log, or that a log needs because
+   * another replica is not in sync. Otherwise the call fails with FAILED_PRECONDITION. Earlier
+   * releases always remove it.
    */
   force?: boolean | undefined;
 }
@@ -266,7 +271,7 @@ export interface GetLogsHealthRequest {
 export interface GetLogsHealthResponse {
   /** Number of logs that have records. */
   logs: number;
-  /** Number of logs that accept no appends, because a majority of their nodes is down. */
+  /** Number of logs that accept no appends, because most replicas are down or not in sync. */
   stopped: number;
   /** Number of logs with several replicas that accept no appends if one more node fails. */
   fragile: number;
@@ -277,7 +282,10 @@ export interface GetLogsHealthResponse {
    * cluster's members, up or down, allow. Such a log may be stopped or fragile, too.
    */
   underReplicated?: number | undefined;
-  /** Number of logs that are stopped, fragile or under-replicated. Absent: `stopped` plus `fragile`. */
+  /**
+   * Number of logs that are stopped, fragile, under-replicated or unconfirmed. Absent: `stopped`
+   * plus `fragile`.
+   */
   atRisk?:
     | number
     | undefined;
@@ -288,6 +296,15 @@ export interface GetLogsHealthResponse {
   isOutdated?: boolean | undefined;
   /** The nodes that store logs, also those that are down. */
   nodes?: NodeReplicas[] | undefined;
+  /**
+   * Number of logs, including `default` and the catalog, whose nodes are up, but whose replicas no
+   * leader has reported on.
+   */
+  unconfirmed?:
+    | number
+    | undefined;
+  /** The running nodes that have a voter which is not in sync. */
+  outOfSyncNodeIds?: string[] | undefined;
 }
 
 /** {@link GetLogsHealthResponse} as it is received: with the fields that a sender may leave out. */
@@ -295,6 +312,7 @@ export interface DecodedGetLogsHealthResponse extends GetLogsHealthResponse {
   underReplicated: number;
   isOutdated: boolean;
   nodes: NodeReplicas[];
+  outOfSyncNodeIds: string[];
 }
 
 export interface NodeReplicas {
@@ -515,6 +533,7 @@ function createBaseGetClusterStatusResponse(): DecodedGetClusterStatusResponse {
     diskUsedBytes: undefined,
     diskFreeBytes: undefined,
     ledLogs: undefined,
+    checksReplication: undefined,
   };
 }
 
@@ -600,6 +619,9 @@ export const GetClusterStatusResponse: MessageFns<GetClusterStatusResponse, Deco
     }
     if (message.ledLogs !== undefined) {
       writer.uint32(184).uint32(message.ledLogs);
+    }
+    if (message.checksReplication !== undefined) {
+      writer.uint32(192).bool(message.checksReplication);
     }
     return writer;
   },
@@ -801,6 +823,14 @@ export const GetClusterStatusResponse: MessageFns<GetClusterStatusResponse, Deco
             message.ledLogs = reader.uint32();
             continue;
           }
+          case 24: {
+            if (tag !== 192) {
+              break;
+            }
+
+            message.checksReplication = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -849,6 +879,7 @@ export const GetClusterStatusResponse: MessageFns<GetClusterStatusResponse, Deco
       ? BigInt(object.diskFreeBytes)
       : undefined;
     message.ledLogs = object.ledLogs ?? undefined;
+    message.checksReplication = object.checksReplication ?? undefined;
     return message;
   },
 };
@@ -1780,6 +1811,8 @@ function createBaseGetLogsHealthResponse(): DecodedGetLogsHealthResponse {
     atRisk: undefined,
     isOutdated: false,
     nodes: [],
+    unconfirmed: undefined,
+    outOfSyncNodeIds: [],
   };
 }
 
@@ -1808,6 +1841,12 @@ export const GetLogsHealthResponse: MessageFns<GetLogsHealthResponse, DecodedGet
     }
     for (const v of (message.nodes ?? [])) {
       NodeReplicas.encode(v!, writer.uint32(66).fork()).join();
+    }
+    if (message.unconfirmed !== undefined) {
+      writer.uint32(72).uint32(message.unconfirmed);
+    }
+    for (const v of (message.outOfSyncNodeIds ?? [])) {
+      writer.uint32(82).string(v!);
     }
     return writer;
   },
@@ -1889,6 +1928,22 @@ export const GetLogsHealthResponse: MessageFns<GetLogsHealthResponse, DecodedGet
             message.nodes.push(NodeReplicas.decode(reader, reader.uint32()));
             continue;
           }
+          case 9: {
+            if (tag !== 72) {
+              break;
+            }
+
+            message.unconfirmed = reader.uint32();
+            continue;
+          }
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.outOfSyncNodeIds.push(reader.string());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1914,6 +1969,8 @@ export const GetLogsHealthResponse: MessageFns<GetLogsHealthResponse, DecodedGet
     message.atRisk = object.atRisk ?? undefined;
     message.isOutdated = object.isOutdated ?? false;
     message.nodes = object.nodes?.map((e) => NodeReplicas.fromPartial(e)) || [];
+    message.unconfirmed = object.unconfirmed ?? undefined;
+    message.outOfSyncNodeIds = object.outOfSyncNodeIds?.map((e) => e) || [];
     return message;
   },
 };

@@ -72,6 +72,26 @@ export interface LogEnd {
   appendTimeMs: number;
 }
 
+export interface ListLedGroupsRequest {
+}
+
+export interface ListLedGroupsResponse {
+  /** Without the groups whose new leader cannot judge all voters yet. */
+  groups: LedGroup[];
+}
+
+/** The lists have the ids of nodes, and leave out those that are down. */
+export interface LedGroup {
+  group: string;
+  term: number;
+  /** Voters and learners that are in sync, including the leader. */
+  inSync: string[];
+  /** Voters that are not in sync. */
+  outOfSync: string[];
+  /** Voters without which those in sync are no majority. */
+  needed: string[];
+}
+
 export interface ClaimSpaceRequest {
   /** The id of the calling node. */
   node: string;
@@ -668,6 +688,207 @@ export const LogEnd: MessageFns<LogEnd> = {
   },
 };
 
+function createBaseListLedGroupsRequest(): ListLedGroupsRequest {
+  return {};
+}
+
+export const ListLedGroupsRequest: MessageFns<ListLedGroupsRequest> = {
+  encode(_: ListLedGroupsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListLedGroupsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListLedGroupsRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<ListLedGroupsRequest>, I>>(base?: I): ListLedGroupsRequest {
+    return ListLedGroupsRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<ListLedGroupsRequest>, I>>(_: I): ListLedGroupsRequest {
+    const message = createBaseListLedGroupsRequest();
+    return message;
+  },
+};
+
+function createBaseListLedGroupsResponse(): ListLedGroupsResponse {
+  return { groups: [] };
+}
+
+export const ListLedGroupsResponse: MessageFns<ListLedGroupsResponse> = {
+  encode(message: ListLedGroupsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.groups) {
+      LedGroup.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListLedGroupsResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListLedGroupsResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.groups.push(LedGroup.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<ListLedGroupsResponse>, I>>(base?: I): ListLedGroupsResponse {
+    return ListLedGroupsResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<ListLedGroupsResponse>, I>>(object: I): ListLedGroupsResponse {
+    const message = createBaseListLedGroupsResponse();
+    message.groups = object.groups?.map((e) => LedGroup.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseLedGroup(): LedGroup {
+  return { group: "", term: 0, inSync: [], outOfSync: [], needed: [] };
+}
+
+export const LedGroup: MessageFns<LedGroup> = {
+  encode(message: LedGroup, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.group !== "") {
+      writer.uint32(10).string(message.group);
+    }
+    if (message.term !== 0) {
+      writer.uint32(16).uint64(message.term);
+    }
+    for (const v of message.inSync) {
+      writer.uint32(26).string(v!);
+    }
+    for (const v of message.outOfSync) {
+      writer.uint32(34).string(v!);
+    }
+    for (const v of message.needed) {
+      writer.uint32(42).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): LedGroup {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseLedGroup();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.group = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.term = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.inSync.push(reader.string());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.outOfSync.push(reader.string());
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.needed.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<LedGroup>, I>>(base?: I): LedGroup {
+    return LedGroup.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<LedGroup>, I>>(object: I): LedGroup {
+    const message = createBaseLedGroup();
+    message.group = object.group ?? "";
+    message.term = object.term ?? 0;
+    message.inSync = object.inSync?.map((e) => e) || [];
+    message.outOfSync = object.outOfSync?.map((e) => e) || [];
+    message.needed = object.needed?.map((e) => e) || [];
+    return message;
+  },
+};
+
 function createBaseClaimSpaceRequest(): ClaimSpaceRequest {
   return { node: "", bytes: 0, leftOutOf: undefined };
 }
@@ -950,6 +1171,16 @@ export const InspectionServiceDefinition = {
       requestType: ClaimSpaceRequest as typeof ClaimSpaceRequest,
       requestStream: false,
       responseType: ClaimSpaceResponse as typeof ClaimSpaceResponse,
+      responseStream: false,
+      options: { _unknownFields: { 407290: [new Uint8Array([4, 110, 111, 100, 101]) as Uint8Array] } },
+    },
+    /** Tells which replicas are in sync in the Raft groups that this node leads. Wakes no group. */
+    listLedGroups: {
+      isAddedLater: true,
+      name: "ListLedGroups",
+      requestType: ListLedGroupsRequest as typeof ListLedGroupsRequest,
+      requestStream: false,
+      responseType: ListLedGroupsResponse as typeof ListLedGroupsResponse,
       responseStream: false,
       options: { _unknownFields: { 407290: [new Uint8Array([4, 110, 111, 100, 101]) as Uint8Array] } },
     },

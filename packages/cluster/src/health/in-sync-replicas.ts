@@ -1,0 +1,59 @@
+import { ApiError } from '@commitlog/api';
+import { sleep } from '@commitlog/runtime';
+import { type SyncReport, SyncSurvey, type SyncSurveyComponents } from './sync-survey.js';
+
+const timeoutMsDefault = 2000;
+/** A shared report is renewed after `renewMs`, and used until `ageMsMax`. */
+const shared = { renewMs: 2000, ageMsMax: 5000, waitMsMax: 300, timeoutMs: 4000 };
+
+/** Which replicas of the cluster are in sync. It asks the leaders only on demand. */
+export class InSyncReplicas {
+  readonly #with: SyncSurveyComponents;
+  #latest: { readonly report: SyncReport; readonly atMs: number } | undefined;
+  #renewal: Promise<SyncReport> | undefined;
+
+  constructor(components: SyncSurveyComponents) {
+    this.#with = components;
+  }
+
+  /** Asks all nodes now. @param timeoutMs for the answer of each node */
+  async current(timeoutMs: number = timeoutMsDefault): Promise<SyncSurvey> {
+    const survey = new SyncSurvey({ timeoutMs }, this.#with);
+    await survey.askAll();
+    return survey;
+  }
+
+  /**
+   * A report of the last seconds, which frequent callers share. A silent node must not hold up
+   * clients, so the first report after a pause lacks the answers that are late.
+   */
+  async recent(): Promise<SyncReport> {
+    const latest = this.#latest;
+    const ageMs = this.#with.clock.monotonicMs() - (latest?.atMs ?? 0);
+    if (latest !== undefined && ageMs < shared.renewMs) return latest.report;
+    this.#renewal ??= this.#renew();
+    return latest !== undefined && ageMs < shared.ageMsMax ? latest.report : await this.#renewal;
+  }
+
+  /** @throws ApiError `FAILED_PRECONDITION` if a group needs this node because another is behind */
+  async requireDispensable(node: string): Promise<void> {
+    const { groups } = await this.current();
+    const behind = new Set(groups.flatMap(({ needed, outOfSync }) => (needed.includes(node) ? outOfSync : [])));
+    if (behind.size === 0) return;
+    const message = `without "${node}", some logs would stop, because their replicas on ${[...behind].join(' and ')} are not in sync: \`commitlog cluster status\` names the cause. Repair that first, or add --force`;
+    throw new ApiError('FAILED_PRECONDITION', message, { metadata: { node } });
+  }
+
+  async #renew(): Promise<SyncReport> {
+    const { clock } = this.#with;
+    const report = new SyncSurvey(shared, this.#with);
+    const answered = new AbortController();
+    void report.askAll().then(() => {
+      this.#latest = { report, atMs: clock.monotonicMs() };
+      this.#renewal = undefined;
+      answered.abort();
+    });
+    await sleep(shared.waitMsMax, clock, answered.signal);
+    return report;
+  }
+}

@@ -1,0 +1,65 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { inspectionV1 } from '@commitlog/api/peer';
+import { SimulatedClock } from '@commitlog/simulation';
+import { expect, it } from 'vitest';
+import { InSyncReplicas } from '../../src/health/in-sync-replicas.js';
+
+type Answer = Partial<inspectionV1.LedGroup> | 'old' | 'silent' | 'failed';
+
+function given(answers: Record<string, Answer>) {
+  const clock = new SimulatedClock();
+  const asked: string[] = [];
+  const replicas = new InSyncReplicas({
+    nodes: () => Object.keys(answers),
+    canReport: (node) => answers[node] !== 'old',
+    async ask(node) {
+      asked.push(node);
+      const answer = answers[node]!;
+      if (answer === 'silent') await new Promise(() => {});
+      if (typeof answer === 'string') throw new Error(answer);
+      return [{ ...inspectionV1.LedGroup.fromPartial({ group: 'g' }), ...answer }];
+    },
+    clock,
+  });
+  return { replicas, asked, clock };
+}
+
+it('believes the leader of the latest term, and asks no node of an earlier release', async () => {
+  const { replicas, asked } = given({ a: { term: 3, outOfSync: ['b'] }, b: { term: 2 }, c: 'old', d: 'failed' });
+  expect(await replicas.current()).toMatchObject({ outOfSync: ['b'], unchecked: ['c'] });
+  expect(asked).toEqual(['a', 'b', 'd']);
+});
+
+it('asks again for a group that has no leader yet', async () => {
+  const answers = { a: {} };
+  const { replicas, clock } = given(answers);
+  const report = await replicas.current();
+  answers.a = { group: 'new' };
+  const waiting = report.waitFor(new Set(['new']));
+  clock.advance(50);
+  await waiting;
+  expect(report.of('new')).toBeDefined();
+});
+
+it('shares a recent report, and renews it only on demand', async () => {
+  const { replicas, asked, clock } = given({ a: {} });
+  const [first] = await Promise.all([replicas.recent(), replicas.recent()]);
+  expect(await replicas.recent()).toBe(first);
+  clock.advance(60_000);
+  expect(asked).toHaveLength(1);
+  expect(await replicas.recent()).not.toBe(first);
+});
+
+it('does not let a silent node hold up a recent report', async () => {
+  const { replicas, clock } = given({ a: { inSync: ['a'] }, b: 'silent' });
+  const report = replicas.recent();
+  await nextTurn();
+  clock.advance(300);
+  expect((await report).of('g')?.inSync).toEqual(['a']);
+});
+
+it('refuses to do without a node that is needed because another is behind', async () => {
+  const { replicas } = given({ a: { needed: ['a', 'b'], outOfSync: ['c'] } });
+  await expect(replicas.requireDispensable('b')).rejects.toThrow('replicas on c are not in sync');
+  await expect(replicas.requireDispensable('c')).resolves.toBeUndefined();
+});
