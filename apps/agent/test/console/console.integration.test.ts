@@ -87,6 +87,7 @@ it('the console shows and changes the logs of a running server', async () => {
     .toEqual({
       sentence: 'The only voter is up: appends stop if it fails.',
       isWell: true,
+      needsRenewal: false,
       atRisk: { logs: [], count: 0 },
       nodes: [expect.objectContaining({ id: 'n1', role: 'voter', health: 'alive', isLeader: true, isDiskFull: false })],
       timeline: `http://${agent.adminAddress}/timeline`,
