@@ -25,6 +25,7 @@ export type {
   PartitionedLog,
 } from './public/commitlog.js';
 export type {
+  Concurrency,
   ConsumedLog,
   ConsumedRecord,
   ConsumeFrom,
@@ -98,3 +99,4 @@ export type {
 export type { Compression, ConnectSettings, TlsSettings } from './public/settings.js';
 export type { Table, TableChange, TableOptions } from './public/table.js';
 export type { Token, TokenAction, TokenSettings } from './public/tokens.js';
+export { giveUp, type RetryTime, retryLater } from './public/verdicts.js';

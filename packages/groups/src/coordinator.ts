@@ -14,6 +14,7 @@ import { isPrefix, Selections, type Wish } from './logs/selections.js';
 import { isNewer } from './logs/subscriptions.js';
 import { DueTimes } from './members/due-times.js';
 import { notOwner, ownedCursor } from './members/ownership.js';
+import { ProgressRoom } from './members/progress-room.js';
 import { lettersIdOf, ReplayMembers, replayIdOf } from './members/replay-members.js';
 import { StreamedMembers } from './members/streamed-members.js';
 import {
@@ -24,6 +25,7 @@ import {
   requireHost,
   requireMemberId,
   requireMembers,
+  requireProgressFormat,
   requireWish,
 } from './requests.js';
 import { reportedResults } from './restore/restored-cursors.js';
@@ -34,6 +36,7 @@ import { reportedDeaths } from './state/crashes.js';
 import type { Group, MemberReport, Selection, WantedStart } from './state/group.js';
 import { isRepeating, lettersAhead, type StoredCursor } from './state/group-records.js';
 import { leaseMs, type MemberConnection } from './state/lease.js';
+import { reportedProgress } from './state/progress.js';
 
 export interface GroupCoordinatorComponents {
   readonly store: SystemStore;
@@ -44,6 +47,8 @@ export interface GroupCoordinatorComponents {
   readonly logger: Logger;
   /** Whether all nodes can read cursors that are stored together. Default: true. */
   readonly isUpgraded?: () => boolean;
+  /** Whether all nodes know the progress of members. Default: true. */
+  readonly storesProgress?: () => boolean;
   /** Whether all nodes can read the names of Kafka's groups. Default: true. */
   readonly hasKafka?: () => boolean;
   /** Whether all nodes know compaction. Before that, no log has gaps. Default: true. */
@@ -64,6 +69,8 @@ interface MemberRequest {
 const waitingSyncEveryMs = 100;
 /** Delay after a log has not answered. */
 const askAgainMs = 500;
+/** Size of the progress in an answer: half of the largest message. */
+const answeredProgressBytesMax = 4 * 1024 * 1024;
 
 /**
  * Coordinates the consumer groups of the cluster: members, assignments and cursors. Every node has
@@ -74,6 +81,7 @@ export class GroupCoordinator {
   readonly administration: GroupAdministration;
   /** Serves the members that are Kafka clients. */
   readonly kafka: KafkaGroups;
+  readonly #progressRoom: ProgressRoom;
   readonly #expiry: ExpiryScan;
   readonly #with: GroupCoordinatorComponents;
   readonly #access: GroupAccess;
@@ -120,6 +128,7 @@ export class GroupCoordinator {
     this.#replays = new ReplayMembers({ index, rounds: this.#rounds });
     this.administration = new GroupAdministration({ ...components, access, index, rounds: this.#rounds });
     const shared = { isLeading: () => true, ...components, index, rounds: this.#rounds };
+    this.#progressRoom = new ProgressRoom(shared);
     this.kafka = new KafkaGroups(shared);
     this.#expiry = new ExpiryScan(
       [(entries) => expireKafkaGroups(entries, shared), (entries) => expirePurgedCursors(entries, shared)],
@@ -169,9 +178,17 @@ export class GroupCoordinator {
         const heard = requests.map((request) =>
           request instanceof ApiError
             ? request
-            : attempt(() => heardBy(find, request, nowMs, replaying.has(request) ? this.#replays : undefined)),
+            : attempt(() =>
+                heardBy(
+                  find,
+                  this.#withinRoom(request, find),
+                  nowMs,
+                  replaying.has(request) ? this.#replays : undefined,
+                ),
+              ),
         );
-        return () => ({ members: heard.map((each) => this.#stateOf(each, nowMs, times)) });
+        const room = { bytes: answeredProgressBytesMax };
+        return () => ({ members: heard.map((each) => this.#stateOf(each, nowMs, times, room)) });
       },
     });
   }
@@ -212,8 +229,11 @@ export class GroupCoordinator {
     connection: MemberConnection | undefined,
   ): MemberRequest {
     const held = requireHeld(member.held);
+    const format = requireProgressFormat(member.progressFormat);
+    const progressFormat = this.#with.storesProgress?.() === false ? undefined : format;
     const known = this.#checked.get(member);
-    if (known !== undefined) return { group: known.group, report: { ...known.report, held, connection } };
+    if (known !== undefined)
+      return { group: known.group, report: { ...known.report, held, connection, progressFormat } };
     const group = requireGroupName(member.group);
     const wish = requireWish(member.logs, member.matchesDeadLetters);
     if (wish.patterns.length === 0) {
@@ -235,6 +255,7 @@ export class GroupCoordinator {
         connection,
         isLeaving: member.isLeaving,
         takesReplays: member.takesReplays,
+        progressFormat,
         outputLog: member.outputLog === undefined ? undefined : requireLogName(member.outputLog),
         host: requireHost(member.host),
         subscription: { subject: subjectOf(principal), ...wish, isFromStart: from === 'start' },
@@ -242,6 +263,11 @@ export class GroupCoordinator {
     };
     this.#checked.set(member, request);
     return request;
+  }
+
+  #withinRoom(request: MemberRequest, find: FindGroup): MemberRequest {
+    const group = find(request.group);
+    return group === undefined ? request : { ...request, report: this.#progressRoom.admit(group, request.report) };
   }
 
   /**
@@ -257,13 +283,18 @@ export class GroupCoordinator {
     if (first !== undefined) throw gapsRefused(this.#index.get(first)!.name);
   }
 
-  #stateOf(heard: ApiError | Heard, nowMs: number, { arrivedMs, dueMs }: RequestTimes): groupsV1.MemberState {
+  #stateOf(
+    heard: ApiError | Heard,
+    nowMs: number,
+    { arrivedMs, dueMs }: RequestTimes,
+    room: { bytes: number },
+  ): groupsV1.MemberState {
     // At least 1, because 0 means that it is not set.
     const until = (ms: number): number => Math.max(1, Math.ceil(ms - arrivedMs));
     if (heard instanceof ApiError) {
       return { error: toStatus(heard), logs: [], leaseMs: 0, syncEveryMs: until(dueMs) };
     }
-    const { group, replay, id, matchesNoLog, patterns } = heard;
+    const { group, replay, id, matchesNoLog, patterns, heldWithProgress } = heard;
     const missingPartition = patterns.map((name) => this.#index.missingPartitionOf(name)).find(Boolean);
     const unreadAncestor = group && this.#unreadAncestorOf(group, id);
     const logs: groupsV1.AssignedLog[] = [];
@@ -271,7 +302,12 @@ export class GroupCoordinator {
     for (const [logId, stored] of group?.logsOf(id) ?? []) {
       const log = this.#index.get(logId);
       if (log === undefined) continue;
-      logs.push(assignedOf(log.name, logId, stored));
+      const held = heldWithProgress?.get(logId);
+      const hasBegun = held?.hasBegun === true && held.epoch === stored.epoch;
+      const progress = heldWithProgress && reportedProgress(stored, hasBegun ? undefined : room);
+      // The member gets the log with the next answer that has room for its progress.
+      if (progress !== undefined && progress.data === undefined && held === undefined) continue;
+      logs.push({ ...assignedOf(log.name, logId, stored), ...(progress && { progress }) });
       // Its next request gets the replay.
       if (stored.replayEnds !== undefined && stored.takesReplays && replay === undefined) isWaiting = true;
     }
@@ -353,6 +389,8 @@ interface Heard {
   readonly id: string;
   readonly matchesNoLog: boolean;
   readonly patterns: readonly string[];
+  /** The logs in the member's request, by their ids. Absent if it stores no progress. */
+  readonly heldWithProgress: ReadonlyMap<string, MemberReport['held'][number]> | undefined;
 }
 
 function assignedOf(log: string, logId: string, stored: StoredCursor): groupsV1.AssignedLog {
@@ -388,6 +426,8 @@ function heardBy(
     id: report.id,
     matchesNoLog: report.selection.logs.size === 0,
     patterns: report.subscription?.patterns ?? [],
+    heldWithProgress:
+      report.progressFormat === undefined ? undefined : new Map(report.held.map((held) => [held.log, held])),
   };
 }
 

@@ -46,6 +46,7 @@ export class NodeGroups {
       isUpgraded: () => features.has('latestCursors'),
       hasKafka: () => features.has('kafka'),
       hasCompaction: () => features.has('compaction'),
+      storesProgress: () => features.has('groupProgress'),
       isLeading: () => system.opened?.member.isLeader === true,
       positions: new RoutedPositions({ broker, principal, clock }),
     });

@@ -16,6 +16,7 @@ import type { SupersededLetters } from './state/superseded-letters.js';
 /** Limits of one request. A member may have all logs, and `default`. */
 const limits = { members: 1000, patterns: 100, held: logsMax + 1, hostCharacters: 256, idCharacters: 128 } as const;
 
+const progressBytesMax = 32 * 1024;
 const memberIdPattern = /^[A-Za-z0-9_-]{16,64}$/;
 /** Maximum length of a text in an error. */
 const shownCharactersMax = 64;
@@ -95,11 +96,26 @@ export function requireHeld(held: readonly groupsV1.HeldLog[]): readonly HeldRep
     unfinishedOffset: unfinishedOffset === undefined ? undefined : requireOffset(unfinishedOffset),
     slowHandler: more.slowHandler,
     superseded: more.superseded && requireSuperseded(more.superseded),
+    progress: more.progress && requireProgress(more.progress),
+    hasBegun: more.hasBegun,
     recovery: recovery && {
       ...recovery,
       aloneOffset: recovery.aloneOffset === undefined ? undefined : requireOffset(recovery.aloneOffset),
     },
   }));
+}
+
+/** @throws ApiError `INVALID_REQUEST` */
+export function requireProgressFormat(format: string | undefined): string | undefined {
+  if (format === undefined || format.length <= limits.idCharacters) return format;
+  throw invalid('progress_format', `expected at most ${limits.idCharacters} characters, got ${format.length}`);
+}
+
+function requireProgress({ sequence, data, front, waiting }: groupsV1.Progress): HeldReport['progress'] {
+  if (data.length > progressBytesMax) {
+    throw invalid('progress', `expected at most ${progressBytesMax} bytes, got ${data.length}`);
+  }
+  return { sequence, data: Buffer.from(data).toString('base64'), front: requireOffset(front), waiting };
 }
 
 function requireSuperseded({ lettersId, recovery, ranges }: groupsV1.SupersededLetters): SupersededLetters {

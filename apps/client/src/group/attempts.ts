@@ -12,6 +12,7 @@ import { CommitlogError } from '../errors.js';
 import { describeThrown, isFinal, unencodable } from '../failures.js';
 import type { FailedRecord } from '../public/consumer.js';
 import type { HandlerContext } from '../public/handler.js';
+import { verdictOf } from '../public/verdicts.js';
 import { Backoff } from '../waiting/backoff.js';
 import { searchLetters } from './letter-search.js';
 import type { LogWorker } from './log-worker.js';
@@ -38,6 +39,15 @@ export interface AttemptsComponents {
   readonly fail: (error: CommitlogError) => void;
 }
 
+/** A call of a handler that has thrown, or was interrupted. */
+export interface Failure {
+  /** Of the handler's first record. */
+  readonly offset: number;
+  readonly error: unknown;
+  /** The signal that the handler had. */
+  readonly signal: AbortSignal;
+}
+
 /** Maximum length of an error in a dead letter, in characters. */
 const errorCharactersMax = 1000;
 
@@ -62,48 +72,82 @@ export class Attempts {
     return Math.max(2, this.#init.maxAttempts);
   }
 
+  /** How many attempts a record gets, and how long the delays between them can take. */
+  get schedule(): { readonly maxAttempts: number; readonly durationMs: number } {
+    const { maxAttempts, retryMs } = this.#init;
+    const doubling = Math.min(maxAttempts - 1, Math.ceil(Math.log2(retryMs.max / retryMs.first)));
+    const durationMs = retryMs.first * (2 ** doubling - 1) + retryMs.max * (maxAttempts - 1 - doubling);
+    return { maxAttempts, durationMs };
+  }
+
   get writesDeadLetters(): boolean {
     return this.#init.deadLetterLog !== false;
   }
 
   /**
-   * Calls a handler until it succeeds, after a first failure or interruption.
+   * Notes in the worker's `retries` when a record is due again.
    *
-   * @param first the offset of the handler's first record, its error, and the signal that it had
+   * @returns the failure if it was the last attempt
+   */
+  failed(worker: LogWorker, { offset, error, signal }: Failure): FailedRecord | undefined {
+    const { world, onError, onRetry } = this.#with;
+    const { retries } = worker;
+    const { log } = worker.assigned;
+    const before = retries.get(offset);
+    const earlier = before?.attempts ?? 0;
+    // An attempt that was interrupted says nothing about the record.
+    if (signal.aborted) {
+      if (before !== undefined && !worker.isStopping) onError(interrupted(log, offset));
+      retries.set(offset, { attempts: earlier, isPostponed: false }, 0);
+      return undefined;
+    }
+    const verdict = verdictOf(error);
+    if (typeof verdict === 'object') {
+      const delayMs = 'atMs' in verdict ? verdict.atMs - world.clock.wallMs() : verdict.afterMs;
+      retries.set(offset, { attempts: earlier, isPostponed: true }, Math.max(1, delayMs));
+      return undefined;
+    }
+    const attempts = earlier + 1;
+    if (verdict === 'give up' || attempts >= this.#init.maxAttempts) return { log, offset, error, attempts };
+    const delayMs = this.#delayMsAfter(attempts);
+    retries.set(offset, { attempts, isPostponed: false }, delayMs);
+    onRetry({ log, offset: worker.originOf(offset), error, attempts }, delayMs);
+    return undefined;
+  }
+
+  /**
+   * Calls a handler until it succeeds, after a first failure.
+   *
    * @returns its result; `stopped` if no handler may start any more; otherwise the last failure
    */
   async again<R>(
     worker: LogWorker,
-    first: { readonly offset: number; readonly error: unknown; readonly signal: AbortSignal },
+    first: Failure,
     call: (context: HandlerContext) => R | Promise<R>,
   ): Promise<{ readonly value: R } | FailedRecord | 'stopped'> {
-    const { maxAttempts, retryMs } = this.#init;
-    const backoff = new Backoff(this.#with.world.random, retryMs);
-    const { log } = worker.assigned;
-    let { error } = first;
-    // An attempt that was interrupted says nothing about the record.
-    let attempts = first.signal.aborted ? 0 : 1;
-    for (;;) {
-      if (attempts >= maxAttempts) return { log, offset: first.offset, error, attempts };
-      if (attempts > 0) {
-        const delayMs = backoff.nextMs();
-        this.#with.onRetry({ log, offset: worker.originOf(first.offset), error, attempts }, delayMs);
-        await worker.pause(delayMs);
-      }
-      await worker.isolate();
+    const { offset } = first;
+    let last = this.failed(worker, first);
+    while (last === undefined) {
+      await worker.beforeRetry(offset);
       while (!worker.isOpen) if (!(await worker.opened())) return 'stopped';
       const { signal } = worker;
       try {
-        const value = await worker.call(first.offset, attempts + 1, call);
-        if (!worker.hasInterrupted(signal)) return { value };
-      } catch (failure) {
-        if (!signal.aborted) {
-          error = failure;
-          attempts += 1;
-        }
+        const value = await worker.call(offset, call);
+        if (worker.hasInterrupted(signal)) signal.throwIfAborted();
+        return { value };
+      } catch (error) {
+        last = this.failed(worker, { offset, error, signal });
       }
-      if (signal.aborted && !worker.isStopping) this.#with.onError(interrupted(log, first.offset));
     }
+    return last;
+  }
+
+  /** Doubles with each attempt. Jitter takes off up to half, but never goes below `first`. */
+  #delayMsAfter(attempts: number): number {
+    const { first, max } = this.#init.retryMs;
+    const longestMs = Math.min(max, first * 2 ** (attempts - 1));
+    const shortestMs = Math.max(first, longestMs / 2);
+    return shortestMs + ((longestMs - shortestMs) * this.#with.world.random.uint32()) / 2 ** 32;
   }
 
   /** Asks for the letters after the cursor, until it has them or the log ends. Never rejects. */
@@ -155,6 +199,8 @@ export class Attempts {
     const { deadLetterLog } = this.#init;
     const { log, offset, error, attempts } = failed;
     if (deadLetterLog === false) {
+      // A corrected program gets all attempts again.
+      worker.retries.delete(view.offset);
       const message = `the handler has failed ${attempts} times at offset ${offset} of ${log}: ${wordsOf(error)}`;
       this.#with.fail(new CommitlogError('HANDLER_FAILED', message, { offset, cause: error }));
       return false;

@@ -62,7 +62,7 @@ export class BatchProcessor<T> implements Processor {
     const { handler } = this.#init;
     const { signal } = this.#worker;
     try {
-      await this.#worker.call(offset, 1, (context) => handler(given, context));
+      await this.#worker.call(offset, (context) => handler(given, context));
       if (this.#worker.hasInterrupted(signal)) signal.throwIfAborted();
     } catch (error) {
       const failure = { offset, error, signal };
@@ -79,6 +79,7 @@ export class BatchProcessor<T> implements Processor {
   }
 
   async #handleEach(records: readonly LogRecord<T>[], batch: StoredBatch): Promise<boolean> {
+    this.#worker.retries.clear();
     for (const record of records) if (!(await this.#handle([record], batch))) return false;
     return true;
   }

@@ -5,7 +5,7 @@ import { wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
 import type { Attempts } from './attempts.js';
 import type { HandlerGate } from './handler-gate.js';
-import type { LogWorker, Recovery } from './log-worker.js';
+import type { LogWorker, Recovery, Stage } from './log-worker.js';
 import type { Processor } from './processor.js';
 import type { GroupWorld } from './world.js';
 
@@ -50,6 +50,7 @@ export class CrashRecovery implements Recovery {
   readonly #losses: number;
   /** Known with the first record. `endOffset` is the end of the log at that time. */
   #search: { readonly step: number; readonly untilOffset: number; readonly endOffset: number } | undefined;
+  #stage: Stage | undefined;
   #stepEndOffset: number | undefined;
   /** Offset after the last record that was given to the processor alone. */
   #givenOffset = 0;
@@ -68,10 +69,47 @@ export class CrashRecovery implements Recovery {
     this.#losses = worker.assigned.losses ?? 0;
   }
 
+  /** Chosen at the first use. In a short backlog, the last stage comes sooner. */
+  get stage(): Stage {
+    const isNarrow = this.#losses > 2 || (this.#worker.lag ?? Number.POSITIVE_INFINITY) <= stages[2].suspected;
+    this.#stage ??= this.#losses === 1 ? stages[0] : stages[isNarrow ? 2 : 1];
+    return this.#stage;
+  }
+
   /** Number of processes that have died while this record ran alone. */
   deathsAt(offset: number): number {
     const { deaths } = this.#worker.assigned;
     return deaths !== undefined && Number(deaths.offset) === offset ? deaths.count : 0;
+  }
+
+  /** Whether a record has ended too many processes to run again. */
+  isFatal(offset: number): boolean {
+    return this.deathsAt(offset) >= this.#with.attempts.deathsMax;
+  }
+
+  /** As `Attempts.giveUp`, for a record that {@link isFatal}. */
+  async giveUp(view: RecordView): Promise<boolean> {
+    const worker = this.#worker;
+    const { attempts } = this.#with;
+    const deaths = this.deathsAt(view.offset);
+    // Without dead letters the consumer stops. A corrected program must get the record again.
+    if (!attempts.writesDeadLetters) this.#isOver = true;
+    const error = new Error(`the process ended or stopped responding ${deaths} times while it handled this record`);
+    const failed = { log: worker.assigned.log, offset: view.offset, error, attempts: deaths };
+    return await attempts.giveUp(worker, view, failed);
+  }
+
+  /** Runs the handler of a suspected record while no other handler of the process runs. */
+  async runAlone<T>(offset: number, run: () => Promise<T>): Promise<T> {
+    const worker = this.#worker;
+    this.#suspect = offset;
+    await this.isolate();
+    const result = await run();
+    this.#suspect = undefined;
+    this.withdraw();
+    // The gate does not stop the next record of this log.
+    while (this.#withdrawal !== undefined && !worker.isEnding) await worker.changed();
+    return result;
   }
 
   /** Gives a batch to the processor, in steps while its records are suspected. */
@@ -110,7 +148,7 @@ export class CrashRecovery implements Recovery {
       await worker.changed();
     }
     this.#attempt = { offset, untilMs: world.clock.monotonicMs() + patienceMs };
-    await this.#save();
+    await this.save();
   }
 
   /** Ends the stored attempt. Other handlers start when the cluster knows it. */
@@ -133,13 +171,13 @@ export class CrashRecovery implements Recovery {
   }
 
   /** The state for the next call to the cluster. Ends an attempt that holds up others too long. */
-  report(): groupsV1.Recovery {
+  report(processor: Processor): groupsV1.Recovery {
     const { gate, world } = this.#with;
     const { cursor, heldBack, lag, isPaused, busySinceMs } = this.#worker;
     const isOverdue = gate.isWanted && world.clock.monotonicMs() > (this.#attempt?.untilMs ?? 0);
     if (isOverdue || (isPaused && busySinceMs === undefined)) this.withdraw();
     const isPast = this.#search === undefined ? lag === 0 : cursor >= this.#search.untilOffset;
-    this.#isOver ||= isPast && heldBack === undefined;
+    this.#isOver ||= (processor.endSearch?.() ?? isPast) && heldBack === undefined;
     this.#sentSequence = this.#sequence;
     const aloneOffset = this.#attempt && BigInt(this.#attempt.offset);
     return { sequence: this.#sequence, aloneOffset, isOver: this.#isOver };
@@ -155,8 +193,7 @@ export class CrashRecovery implements Recovery {
   #stepAt(offset: number): number | undefined {
     const { cursor, lag = Number.POSITIVE_INFINITY } = this.#worker;
     if (this.#search === undefined) {
-      const isNarrow = this.#losses > 2 || lag <= stages[2].suspected;
-      const { suspected, step } = this.#losses === 1 ? stages[0] : stages[isNarrow ? 2 : 1];
+      const { suspected, step } = this.stage;
       const endOffset = cursor + lag;
       this.#search = { step, endOffset, untilOffset: Math.min(offset + suspected, endOffset) };
     }
@@ -169,7 +206,7 @@ export class CrashRecovery implements Recovery {
     this.#stepEndOffset ??= offset + step;
     if (offset >= this.#stepEndOffset) {
       await processor.idle?.();
-      await this.#save();
+      await this.save();
       this.#stepEndOffset = offset + step;
     }
     return this.#stepEndOffset;
@@ -177,37 +214,27 @@ export class CrashRecovery implements Recovery {
 
   async #processAlone(view: RecordView, part: StoredBatch, processor: Processor): Promise<void> {
     const worker = this.#worker;
-    const { attempts } = this.#with;
     // An empty part waits until the processor can start a handler: `transform` opens its output.
     // A death during that wait must not count against the record.
     await processor.process({ ...part, nextOffset: part.firstOffset });
     // The last owner may have died after it had written the results.
     if (worker.isStopping || worker.cursor > view.offset) return;
-    const deaths = this.deathsAt(view.offset);
-    if (deaths >= attempts.deathsMax) {
-      // Without dead letters the consumer stops. A corrected program must get the record again.
-      if (!attempts.writesDeadLetters) this.#isOver = true;
-      const error = new Error(`the process ended or stopped responding ${deaths} times while it handled this record`);
-      const failed = { log: worker.assigned.log, offset: view.offset, error, attempts: deaths };
-      const isGivenUp = await attempts.giveUp(worker, view, failed);
+    if (this.isFatal(view.offset)) {
+      const isGivenUp = await this.giveUp(view);
       if (isGivenUp) processor.gaveUp?.(view.offset);
       // A loop may not have acknowledged the records before it.
       if (isGivenUp && worker.cursor >= this.#givenOffset) worker.processed(part.nextOffset);
       return;
     }
-    this.#suspect = view.offset;
     this.#givenOffset = part.nextOffset;
-    await this.isolate();
-    await processor.process(part);
-    await processor.idle?.();
-    this.#suspect = undefined;
-    this.withdraw();
-    // The gate does not stop the next record of this log.
-    while (this.#withdrawal !== undefined && !worker.isEnding) await worker.changed();
+    await this.runAlone(view.offset, async () => {
+      await processor.process(part);
+      await processor.idle?.();
+    });
   }
 
   /** Resolves when the cluster has the cursor and the attempt, or when no handler may start. */
-  async #save(): Promise<void> {
+  async save(): Promise<void> {
     this.#sequence += 1;
     this.#with.syncSoon();
     while (this.#savedSequence < this.#sequence && !this.#worker.isStopping) await this.#worker.changed();

@@ -8,21 +8,26 @@ import { CommitlogError } from '../errors.js';
 import { closed, describeThrown, invalid, skippedRecords } from '../failures.js';
 import type { ConsumedLog, ConsumedRecord, Consumer, ConsumerCallbacks, TransformTarget } from '../public/consumer.js';
 import type { HandlerContext, TransformOutput } from '../public/handler.js';
-import type { LogRecord, RecordBatch } from '../public/record.js';
+import type { BatchPlace, LogRecord, RecordBatch } from '../public/record.js';
 import { decode } from '../read/log-reading.js';
-import type { StoredBatch } from '../read/stream.js';
 import { Changes } from '../waiting/changes.js';
 import { Attempts } from './attempts.js';
 import { BatchProcessor } from './batch-processor.js';
 import { CrashRecovery } from './crash-recovery.js';
+import { HandlerLimit } from './handler-limit.js';
 import { RecordIteration } from './iteration.js';
+import { SharedMemory } from './lanes/lane-memory.js';
+import { LaneProcessor } from './lanes/lane-processor.js';
 import { LogWorker } from './log-worker.js';
 import { Member } from './member.js';
 import { OutputFinder } from './output-finder.js';
 import { Pauses } from './pauses.js';
 import type { Processor } from './processor.js';
+import { progressFormatOf } from './progress.js';
+import { type UnsavedReason, unsavedWarning } from './progress-saves.js';
 import { ReadBudget } from './read-ahead.js';
 import type { ReadTurns } from './read-turns.js';
+import { recordAttemptOf } from './record-attempt.js';
 import { RecordProcessor } from './record-processor.js';
 import { ReplayReading } from './replay-reading.js';
 import {
@@ -61,6 +66,8 @@ export class GroupConsumer<T> implements Consumer<T> {
   readonly #with: GroupComponents;
   readonly #onClosed: () => void;
   readonly #budget: ReadBudget;
+  readonly #handlerLimit: HandlerLimit | undefined;
+  readonly #unsavedReasons = new Set<UnsavedReason>();
   readonly #workers = new Set<LogWorker>();
   /** Those of them that replay dead letters. */
   readonly #replayWorkers = new Set<LogWorker>();
@@ -85,7 +92,10 @@ export class GroupConsumer<T> implements Consumer<T> {
     this.#with = components;
     this.#onClosed = onClosed;
     this.#observer = components.observerOf?.(settings.group) ?? unobserved;
-    this.#budget = new ReadBudget(settings.prefetchBytes);
+    const { prefetchBytes, lanes, maxHandlers } = settings;
+    // Lanes get the other half.
+    this.#budget = new ReadBudget(lanes === undefined ? prefetchBytes : prefetchBytes / 2);
+    this.#handlerLimit = maxHandlers === undefined ? undefined : new HandlerLimit(maxHandlers, components.world.clock);
     this.memberId = Buffer.from(components.world.random.bytes(16)).toString('hex');
   }
 
@@ -99,16 +109,25 @@ export class GroupConsumer<T> implements Consumer<T> {
   }
 
   run(handler: (record: LogRecord<T>, context: HandlerContext) => unknown): Promise<void> {
-    const { codec, concurrency, isByKey } = this.#settings;
+    const { codec, lanes, prefetchBytes } = this.#settings;
+    const { clock } = this.#with.world;
     const init = {
-      ...{ concurrency, isByKey, handler: this.#observer.handler(handler) },
-      decode: (view: RecordView, batch: StoredBatch) => decode(view, batch, codec),
+      handler: this.#observer.handler(handler),
+      decode: (view: RecordView, place: BatchPlace) => decode(view, place, codec),
     };
-    return this.#start(
-      'run',
-      () => requireHandler(handler),
-      (worker, attempts) => new RecordProcessor(init, worker, attempts),
-    );
+    const memories = { flowing: new SharedMemory(prefetchBytes / 4), lagging: new SharedMemory(prefetchBytes / 4) };
+    const processorOf: ProcessorOf = (worker, attempts) => {
+      const attempt = recordAttemptOf(init, worker, attempts);
+      if (lanes === undefined) return new RecordProcessor(worker, attempt);
+      return new LaneProcessor(lanes, worker, {
+        clock,
+        memories,
+        attempt,
+        schedule: attempts.schedule,
+        onDefect: this.#onDefect,
+      });
+    };
+    return this.#start('run', () => requireHandler(handler), processorOf);
   }
 
   runBatches(handler: (batch: RecordBatch<T>, context: HandlerContext) => unknown): Promise<void> {
@@ -232,10 +251,10 @@ export class GroupConsumer<T> implements Consumer<T> {
 
   async #runUntilClosed(how: string, check: () => void, processorOf: ProcessorOf, outputLog?: string): Promise<void> {
     check();
-    const { group, logs, from, readsDeadLetters: matchesDeadLetters, concurrency, isByKey } = this.#settings;
+    const { group, logs, from, readsDeadLetters: matchesDeadLetters, lanes } = this.#settings;
     if (this.#closing !== undefined) throw closed('the consumer');
     if (this.#member !== undefined) throw invalid('a consumer can be started once: create another one');
-    if (how !== 'run' && (concurrency > 1 || isByKey)) {
+    if (how !== 'run' && lanes !== undefined) {
       throw invalid(`concurrency: expected 1, because ${how} processes the records of a log in order`);
     }
     if (how === 'for await' && this.#settings.handlerTimeoutMs !== undefined) {
@@ -252,6 +271,7 @@ export class GroupConsumer<T> implements Consumer<T> {
         matchesDeadLetters,
         outputLog,
         takesReplays: world.readDeadLetters !== undefined,
+        progressFormat: how === 'for await' ? undefined : progressFormatOf(lanes?.by ?? 'log'),
       },
       {
         ...{ world, syncs },
@@ -300,6 +320,13 @@ export class GroupConsumer<T> implements Consumer<T> {
       ...{ world, processorOf, member: this.#member! },
       reading: { turns, budget: this.#budget, onError: (error) => this.#tell('error', error) },
       limits: this.#settings,
+      handlerLimit: this.#handlerLimit,
+      syncSoon: () => syncs.soon(),
+      onUnsaved: (reason) => {
+        if (replay !== undefined || this.#unsavedReasons.has(reason)) return;
+        this.#unsavedReasons.add(reason);
+        this.#warn(unsavedWarning(log, reason));
+      },
       recoveryOf: (of, gate) => new CrashRecovery(of, { world, gate, attempts, syncSoon: () => syncs.soon() }),
       onError: (error) => this.#tell('error', error),
       replay,
@@ -312,13 +339,13 @@ export class GroupConsumer<T> implements Consumer<T> {
         if (worker.unreachedOffset !== undefined) this.#warn(seekDropped(log, worker.unreachedOffset));
         if (replay === undefined) this.#tell('revoked', log, worker.cursor);
       },
-      onDefect: (cause) => this.#fail(new CommitlogError('INTERNAL', `the consumer has failed: ${cause}`, { cause })),
+      onDefect: this.#onDefect,
     });
     worker.letters.onUnknown = () => void attempts.findLetters(worker);
     if (!worker.letters.isKnown) void attempts.findLetters(worker);
     const sourceId = assigned.replay?.sourceId ?? logId;
     for (const other of replay === undefined ? this.#replayWorkers : this.#workers) {
-      if ((other.assigned.replay?.sourceId ?? other.assigned.logId) === sourceId) worker.takeTurnsWith(other);
+      if ((other.assigned.replay?.sourceId ?? other.assigned.logId) === sourceId) worker.turns.join(other.turns);
     }
     this.#workers.add(worker);
     if (replay !== undefined) {
@@ -351,6 +378,10 @@ export class GroupConsumer<T> implements Consumer<T> {
   readonly #fail = (error: CommitlogError): void => {
     this.#failure ??= error;
     void this.close();
+  };
+
+  readonly #onDefect = (cause: unknown): void => {
+    this.#fail(new CommitlogError('INTERNAL', `the consumer has failed: ${cause}`, { cause }));
   };
 
   /** Reports a problem that must not go unnoticed, even without `on.error`. */

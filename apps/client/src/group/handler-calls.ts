@@ -1,6 +1,7 @@
 import type { groupsV1 } from '@commitlog/api/client';
 import type { Clock, Timer } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
+import { verdictOf } from '../public/verdicts.js';
 
 /** As in `ConsumerSettings`. */
 export interface HandlerLimits {
@@ -63,8 +64,8 @@ export class HandlerCalls {
     let running: Promise<R> | undefined;
     try {
       const result = handler(timeout?.signal);
-      if (!isThenable(result)) return result;
-      running = timeout === undefined ? Promise.resolve(result) : this.#limited(call, result, timeout);
+      if (!isThenable(result)) return checked(result);
+      running = (timeout === undefined ? Promise.resolve(result) : this.#limited(call, result, timeout)).then(checked);
       const end = (): void => this.end(call);
       running.then(end, end);
       return running;
@@ -135,6 +136,12 @@ export class HandlerCalls {
       this.#with.onError(new CommitlogError('DEADLINE_EXCEEDED', message, { retryable: true, offset }));
     }
   }
+}
+
+/** A handler that returns `retryLater()` instead of throwing it must not lose its record. */
+function checked<R>(result: R): R {
+  if (verdictOf(result) !== undefined) throw result;
+  return result;
 }
 
 /** Whether the handler is still running. Some libraries return promises of their own. */

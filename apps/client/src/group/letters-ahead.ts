@@ -15,7 +15,7 @@ export class LettersAhead {
   /** By the offsets of their records, as the next two. `undefined` until they are named. */
   #skipped: ReadonlyMap<number, groupsV1.GivenUpRecord> | undefined;
   readonly #repeated = new Map<number, readonly groupsV1.GivenUpRecord[]>();
-  /** Their records are in process. They are superseded when the cursor passes these. */
+  /** Their records are in process. They are superseded when these are finished. */
   readonly #begun = new Map<number, readonly groupsV1.GivenUpRecord[]>();
   /** What the cluster has not saved yet. */
   #superseded: groupsV1.SupersededLetters = { lettersId: '', recovery: '', ranges: [] };
@@ -129,13 +129,18 @@ export class LettersAhead {
     this.#reportedRanges = 0;
   }
 
-  #passed(cursor: number): void {
-    for (const [offset, letters] of this.#begun) {
-      if (offset >= cursor) continue;
-      this.#begun.delete(offset);
-      for (const { letterOffset, othersBefore } of letters) {
-        this.#superseded.ranges.push({ firstOffset: letterOffset - othersBefore, nextOffset: letterOffset + 1n });
-      }
+  /** A record is finished. The cursor may not pass it before another owner has the log. */
+  finished(offset: number): void {
+    const letters = this.#begun.get(offset);
+    if (letters === undefined) return;
+    this.#begun.delete(offset);
+    this.#repeated.delete(offset);
+    for (const { letterOffset, othersBefore } of letters) {
+      this.#superseded.ranges.push({ firstOffset: letterOffset - othersBefore, nextOffset: letterOffset + 1n });
     }
+  }
+
+  #passed(cursor: number): void {
+    for (const offset of this.#begun.keys()) if (offset < cursor) this.finished(offset);
   }
 }

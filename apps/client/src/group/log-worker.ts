@@ -1,4 +1,5 @@
 import type { groupsV1 } from '@commitlog/api/client';
+import type { RecordView } from '@commitlog/record';
 import { sleep, type Timer } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import type { HandlerContext } from '../public/handler.js';
@@ -6,26 +7,44 @@ import type { StoredBatch } from '../read/stream.js';
 import { Changes } from '../waiting/changes.js';
 import { type HandlerCall, HandlerCalls, type HandlerLimits } from './handler-calls.js';
 import { gateOf, type HandlerGate } from './handler-gate.js';
+import type { HandlerLimit } from './handler-limit.js';
 import { LettersAhead } from './letters-ahead.js';
-import { abandonMs, type LogWork } from './member.js';
+import { LogCursor } from './log-cursor.js';
+import type { LogReport, LogWork } from './member.js';
 import type { Processor } from './processor.js';
-import { type Gap, ReadAhead, type ReadAheadComponents } from './read-ahead.js';
+import { type CallRoom, ProgressSaves, type ProgressSavesComponents } from './progress-saves.js';
+import { ReadAhead, type ReadAheadComponents } from './read-ahead.js';
 import type { ReplayReading } from './replay-reading.js';
+import { ReplayTurns } from './replay-turns.js';
+import { Retries, timerMsOf } from './retries.js';
 import type { GroupWorld } from './world.js';
+
+/** How many records are suspected of ending a process, and after how many their owner saves. */
+export interface Stage {
+  readonly suspected: number;
+  readonly step: number;
+}
 
 /** The search for a record that ends processes. `CrashRecovery` describes each method. */
 export interface Recovery {
+  readonly stage: Stage;
   process(batch: StoredBatch, processor: Processor): Promise<void>;
   deathsAt(offset: number): number;
+  isFatal(offset: number): boolean;
+  giveUp(view: RecordView): Promise<boolean>;
+  runAlone<T>(offset: number, run: () => Promise<T>): Promise<T>;
+  save(): Promise<void>;
   isolate(): Promise<void>;
   withdraw(): void;
   release(): void;
-  report(): groupsV1.Recovery;
+  report(processor: Processor): groupsV1.Recovery;
   saved(): void;
 }
 
-export interface LogWorkerComponents {
-  readonly limits: HandlerLimits;
+export interface LogWorkerComponents extends ProgressSavesComponents {
+  readonly limits: HandlerLimits & { readonly delayMs: number; readonly retryMs: { readonly max: number } };
+  /** Shared by all logs of the consumer. */
+  readonly handlerLimit: HandlerLimit | undefined;
   readonly world: Pick<GroupWorld, 'clock' | 'random' | 'read'>;
   readonly reading: Pick<ReadAheadComponents, 'turns' | 'budget' | 'onError'>;
   /** Present if the worker replays dead letters. It reads them in place of the log. */
@@ -53,6 +72,12 @@ export const sliceMs = 50;
 export class LogWorker implements LogWork {
   readonly assigned: groupsV1.AssignedLog;
   readonly letters: LettersAhead;
+  readonly position: LogCursor;
+  readonly retries: Retries;
+  readonly saves: ProgressSaves;
+  readonly turns: ReplayTurns;
+  /** Only if owners of the log were lost. */
+  readonly recovery: Recovery | undefined;
   readonly #with: LogWorkerComponents;
   readonly #ahead: ReadAhead;
   readonly #changes = new Changes();
@@ -60,12 +85,7 @@ export class LogWorker implements LogWork {
   readonly #gate: HandlerGate;
   readonly #calls: HandlerCalls;
   readonly #processor: Processor;
-  /** Only if owners of the log were lost. */
-  readonly #recovery: Recovery | undefined;
   readonly #abandoned = new Changes();
-  /** The workers that have the same log or its replay. */
-  readonly #partners = new Set<LogWorker>();
-  readonly #createdMs: number;
   #hasBatch = false;
   #abandonment: { readonly atMs: number; readonly timer: Timer } | undefined;
   #isOver = false;
@@ -75,15 +95,7 @@ export class LogWorker implements LogWork {
   #context: HandlerContext | undefined;
   /** Whether a handler has read the signal of its context. */
   #isSignalUsed = false;
-  #cursor: number;
-  #skipped: number;
-  /**
-   * Records after the cursor that retention has removed, in order. They count as skipped when the
-   * cursor passes them: until then, the next owner would count them again.
-   */
-  #gaps: Gap[] = [];
   #hasPassedGap: boolean;
-  #beforeGap: LogWork['heldBack'];
   #sliceEndMs = 0;
   #isPaused: boolean;
   #isEnding = false;
@@ -97,38 +109,48 @@ export class LogWorker implements LogWork {
     this.letters = new LettersAhead(assigned);
     this.#with = components;
     this.#isPaused = isPaused;
-    this.#cursor = Number(assigned.cursor);
-    this.#skipped = Number(assigned.skipped);
-    this.#hasPassedGap = this.#skipped > 0;
-    const { world, reading, replay, processorOf } = components;
-    this.#createdMs = world.clock.monotonicMs();
-    this.#ahead = new ReadAhead(assigned, this.#cursor, {
-      ...reading,
-      world:
-        replay === undefined
-          ? world
-          : { clock: world.clock, random: world.random, read: (_, { offset, signal }) => replay.read(offset, signal) },
-      onArrived: () => this.#changes.notify(),
-      onSkipped: (gap) => {
-        this.#gaps.push(gap);
-        this.processed(this.#cursor);
+    this.#hasPassedGap = assigned.skipped > 0n;
+    const { world, reading, replay, limits, handlerLimit, processorOf } = components;
+    this.position = new LogCursor(assigned, {
+      owesWarning: (offset) => this.#processor.owesWarning?.(offset) === true,
+      onPassedGap: () => {
+        this.#hasPassedGap = true;
+        this.#changes.notify();
+      },
+      onSkipped: (count) => {
+        // The next owner reports them.
+        if (!this.#isLost) components.onSkipped(count);
       },
     });
+    this.turns = new ReplayTurns({ isReplay: replay !== undefined, createdMs: world.clock.monotonicMs() }, this);
+    this.saves = new ProgressSaves(assigned.progress, components);
+    this.retries = new Retries(world.clock);
+    const { front = 0, lanes = [] } = this.saves.restored ?? {};
+    for (const { offset, retry } of lanes) if (retry) this.retries.restore(offset, retry, limits.retryMs.max);
     const gate = gateOf(world.clock);
     this.#gate = gate;
-    this.#recovery = assigned.losses ? components.recoveryOf(this, gate) : undefined;
+    this.recovery = assigned.losses ? components.recoveryOf(this, gate) : undefined;
     this.#calls = new HandlerCalls(assigned.log, components.limits, {
       ...{ clock: world.clock, onError: components.onError },
       onEnded: ({ hasTimedOut }) => {
         // A handler that has timed out may still run, and end the process.
-        if (!hasTimedOut) this.#recovery?.withdraw();
+        if (!hasTimedOut) this.recovery?.withdraw();
         gate.handlerEnded();
-        this.#touchPartners();
+        handlerLimit?.ended(this);
+        this.turns.touchPartners();
       },
     });
     gate.add(this);
     const processor = processorOf(this);
     this.#processor = processor;
+    this.#ahead = this.openRead(Math.max(this.cursor, this.#hasLanes ? front : 0), {
+      budget: reading.budget,
+      onArrived: () => this.#changes.notify(),
+      onSkipped: (gap) => {
+        this.position.addGap(gap);
+        this.processed(this.cursor);
+      },
+    });
     const abandoned = this.#abandoned.next().then(() => this.#leaveBehind(processor));
     this.#running = Promise.race([this.#run(processor), abandoned])
       .catch(components.onDefect)
@@ -136,12 +158,23 @@ export class LogWorker implements LogWork {
   }
 
   get cursor(): number {
-    return this.#cursor;
+    return this.position.offset;
   }
 
-  /** The position before a gap that the processor has yet to check. A crash must not hide it. */
   get heldBack(): LogWork['heldBack'] {
-    return this.#processor.owesWarning?.(this.#cursor) ? this.#beforeGap : undefined;
+    return this.position.heldBack;
+  }
+
+  get hasUnsavedProgress(): boolean {
+    return this.saves.isBehind;
+  }
+
+  get crowdedReports(): number {
+    return this.saves.crowdedReports;
+  }
+
+  get #hasLanes(): boolean {
+    return this.#processor.progress !== undefined;
   }
 
   /** The target of the last seek, until the cursor has moved there. */
@@ -155,13 +188,18 @@ export class LogWorker implements LogWork {
   }
 
   get skipped(): number {
-    return this.#skipped;
+    return this.position.skipped;
+  }
+
+  /** The end of the log, by the last response. */
+  get endOffset(): number | undefined {
+    return this.#ahead.endOffset;
   }
 
   /** Number of records after the cursor, by the last response; `undefined` before the first. */
   get lag(): number | undefined {
     const { endOffset } = this.#ahead;
-    return endOffset === undefined ? undefined : Math.max(0, endOffset - this.#cursor);
+    return endOffset === undefined ? undefined : Math.max(0, endOffset - this.cursor);
   }
 
   /** When the oldest running handler has started; `undefined` if none runs. */
@@ -182,10 +220,10 @@ export class LogWorker implements LogWork {
    * Calls a handler, right after {@link isOpen}.
    *
    * @param offset of its first record
-   * @param attempt counts the attempts of this worker, from 1
    */
-  call<R>(offset: number, attempt: number, handler: (context: HandlerContext) => R | PromiseLike<R>): R | Promise<R> {
-    const total = attempt + (this.#recovery?.deathsAt(offset) ?? 0);
+  call<R>(offset: number, handler: (context: HandlerContext) => R | PromiseLike<R>): R | Promise<R> {
+    const total = 1 + (this.retries.get(offset)?.attempts ?? 0) + (this.recovery?.deathsAt(offset) ?? 0);
+    this.#with.handlerLimit?.started(this);
     return this.#calls.run(this.originOf(offset), this.#checkedMs, (timeout) => {
       if (total > 1 || timeout !== undefined) return handler(this.#contextOf(total, timeout));
       this.#context ??= this.#contextOf(1, undefined);
@@ -207,37 +245,23 @@ export class LogWorker implements LogWork {
     return this.#with.replay?.originOf(offset) ?? offset;
   }
 
-  /** The handlers of a log and of its replay never run at the same time. The replay goes first. */
-  takeTurnsWith(other: LogWorker): void {
-    this.#partners.add(other);
-    other.#partners.add(this);
+  /** Begins a read of the log, or of the dead letters that this worker replays. */
+  openRead(offset: number, how: Pick<ReadAheadComponents, 'budget' | 'onArrived' | 'onSkipped'>): ReadAhead {
+    const { world, reading, replay } = this.#with;
+    const read: GroupWorld['read'] = (log, from) => replay?.read(from.offset, from.signal) ?? world.read(log, from);
+    const { clock, random } = world;
+    return new ReadAhead(this.assigned, offset, { ...reading, ...how, world: { clock, random, read } });
   }
 
-  get #hasTurn(): boolean {
-    return ![...this.#partners].some((other) => this.#waitsFor(other));
+  get hasDueRecords(): boolean {
+    return this.#hasBatch && this.retries.waitMsIn(this.cursor, Number.POSITIVE_INFINITY) === 0;
   }
 
-  #waitsFor(other: LogWorker): boolean {
-    const { busySinceMs } = other;
-    if (this.#with.replay !== undefined) return busySinceMs !== undefined;
-    if (busySinceMs === undefined) return other.#hasBatch && other.isReady;
-    // A reset starts a new worker, and also leaves a hanging handler of the replay behind.
-    return busySinceMs >= this.#createdMs || this.#checkedMs < this.#createdMs + abandonMs;
-  }
-
-  /** A log moves after its replay, so that the next owner does not overlap with that handler. */
-  get #awaitsReplayEnd(): boolean {
-    if (!this.#isEnding || this.#isLost || this.#with.replay !== undefined) return false;
-    return [...this.#partners].some((other) => other.#isEnding);
-  }
-
-  #touchPartners(): void {
-    if (this.#partners.size > 0) for (const other of this.#partners) other.touch();
-  }
-
-  /** Call this before a further attempt. After crashes, it waits until the record is alone. */
-  async isolate(): Promise<void> {
-    await this.#recovery?.isolate();
+  /** Waits until a record is due again. After crashes, it also waits until the record is alone. */
+  async beforeRetry(offset: number): Promise<void> {
+    this.turns.touchPartners();
+    await this.#waitWhile(() => this.retries.waitMs(offset));
+    await this.recovery?.isolate();
   }
 
   #contextOf(attempt: number, timeout: AbortSignal | undefined): HandlerContext {
@@ -279,12 +303,13 @@ export class LogWorker implements LogWork {
 
   /** Whether a handler may start at this moment. If not, {@link opened} waits. */
   get isOpen(): boolean {
-    return this.isReady && this.#checkedMs < this.#sliceEndMs && (this.#partners.size === 0 || this.#hasTurn);
+    if (!this.isReady || this.#checkedMs >= this.#sliceEndMs || !this.turns.admits(this.#checkedMs)) return false;
+    return this.#with.handlerLimit?.admits(this) ?? true;
   }
 
   /** As `isOpen`, for callers that let other events of the process run by themselves. */
   get isReady(): boolean {
-    if (this.#isPaused || this.isStopping || !this.#gate.admits(this)) return false;
+    if (this.#isPaused || this.isStopping || this.saves.isDiscarding || !this.#gate.admits(this)) return false;
     this.#checkedMs = this.#with.world.clock.monotonicMs();
     return this.#checkedMs < this.#with.member.leaseEndMs;
   }
@@ -342,19 +367,7 @@ export class LogWorker implements LogWork {
 
   /** All records before `offset` are processed. */
   processed(offset: number): void {
-    if (this.#isOver && this.#isLost) return;
-    if (offset > this.#cursor) this.#cursor = offset;
-    while (this.#gaps.length > 0 && this.#cursor >= this.#gaps[0]!.firstOffset) {
-      const { firstOffset, nextOffset, isCompacted } = this.#gaps.shift()!;
-      this.#beforeGap = this.heldBack ?? { cursor: firstOffset, skipped: this.#skipped };
-      this.#hasPassedGap = true;
-      this.#changes.notify();
-      this.#cursor = Math.max(this.#cursor, nextOffset);
-      if (isCompacted) continue;
-      this.#skipped += nextOffset - firstOffset;
-      // The next owner reports them.
-      if (!this.#isLost) this.#with.onSkipped(nextOffset - firstOffset);
-    }
+    if (!this.#isOver || !this.#isLost) this.position.advanceTo(offset);
   }
 
   /** Continues at `offset`, once no handler is running. */
@@ -381,13 +394,14 @@ export class LogWorker implements LogWork {
       this.#context = undefined;
     }
     this.#ahead.confirmed();
+    this.#processor.renewed?.();
     this.#changes.notify();
   }
 
   lost(): void {
     this.#isLost = true;
     this.#abort.abort(new Error('the group has given the log to another consumer, or was reset'));
-    this.#recovery?.release();
+    this.recovery?.release();
     this.#changes.notify();
   }
 
@@ -401,19 +415,25 @@ export class LogWorker implements LogWork {
     this.#abandonment = { atMs, timer: clock.after(afterMs, () => this.#abandoned.notify()) };
   }
 
-  report(): Pick<groupsV1.HeldLog, 'slowHandler' | 'recovery' | 'unfinishedOffset' | 'superseded'> {
-    const begunOffset = Math.max(this.#processor.begunOffset ?? 0, this.#cursor);
+  report(room: CallRoom): LogReport {
+    const begunOffset = Math.max(this.#processor.begunOffset ?? 0, this.cursor);
     const { cursor } = this.heldBack ?? this;
+    const recovery = this.recovery?.report(this.#processor);
+    const progress = this.#hasLanes ? this.#processor.progress!() : this.retries.progressFrom(this.cursor);
+    const isNeeded = this.#isOver || this.retries.size > 0 || recovery?.isOver === false;
     return {
       slowHandler: this.slowHandler ?? this.#processor.heldUpBy?.(),
-      recovery: this.#recovery?.report(),
+      recovery,
+      hasBegun: true,
+      progress: this.saves.report({ progress, cursor, isNeeded }, room),
       ...this.letters.report(cursor),
       ...(this.#isOver && begunOffset > cursor && { unfinishedOffset: BigInt(begunOffset) }),
     };
   }
 
-  saved(): void {
-    this.#recovery?.saved();
+  saved(now: groupsV1.AssignedLog | undefined): void {
+    if (now?.epoch === this.assigned.epoch) this.saves.saved(now.progress);
+    this.recovery?.saved();
     this.letters.saved();
     this.#changes.notify();
   }
@@ -432,8 +452,9 @@ export class LogWorker implements LogWork {
     this.#abandonment?.timer.cancel();
     this.#calls.close();
     this.#gate.remove(this);
-    for (const other of this.#partners) other.#partners.delete(this);
-    this.#touchPartners();
+    this.#with.handlerLimit?.remove(this);
+    this.#processor.close?.();
+    this.turns.leave();
     this.#with.onEnded();
   }
 
@@ -441,33 +462,52 @@ export class LogWorker implements LogWork {
     for (;;) {
       if (this.isStopping) {
         await processor.settled();
-        while (this.#awaitsReplayEnd) await this.#changes.next();
+        while (this.#isEnding && !this.#isLost && this.turns.awaitsReplayEnd) await this.#changes.next();
         this.#applySeek();
         if (this.#isEnding) return;
       }
       this.#reachSought();
       const batch = this.letters.isKnown ? this.#ahead.take() : undefined;
       // Only after work: idle partners would wake each other without end.
-      if (this.#hasBatch) this.#touchPartners();
+      if (this.#hasBatch) this.turns.touchPartners();
       this.#hasBatch = batch !== undefined;
-      this.#with.replay?.processed(this.#cursor);
+      this.#with.replay?.processed(this.cursor);
       if (batch !== undefined) await this.#process(batch, processor);
       else if (this.#hasPassedGap) {
         this.#hasPassedGap = false;
         await processor.passedGap?.();
       } else {
         await this.#changes.next();
-        this.#sliceEndMs = this.#with.world.clock.monotonicMs() + sliceMs;
+        // A batch arrives by an event of the process, so other events have had their turn.
+        if (this.#ahead.first !== undefined) this.#sliceEndMs = this.#with.world.clock.monotonicMs() + sliceMs;
       }
     }
   }
 
   async #process(batch: StoredBatch, processor: Processor): Promise<void> {
-    while (!this.letters.prepare(this.#cursor, batch.nextOffset)) {
+    if (this.#waitMsFor(batch) > 0) {
+      await this.#waitWhile(() => this.#waitMsFor(batch));
+      if (this.isStopping) return;
+    }
+    while (!this.letters.prepare(this.cursor, batch.nextOffset)) {
       if (this.isStopping) return;
       await this.#changes.next();
     }
-    await (this.#recovery?.process(batch, processor) ?? processor.process(batch));
+    const recovery = this.#hasLanes ? undefined : this.recovery;
+    await (recovery?.process(batch, processor) ?? processor.process(batch));
+  }
+
+  /** The rest of `delayMs`, or of a delay that a former owner has begun. Lanes keep their own. */
+  #waitMsFor({ timeMs, firstOffset, nextOffset }: StoredBatch): number {
+    const { limits, replay, world } = this.#with;
+    const isDelayed = limits.delayMs > 0 && replay === undefined;
+    const delayMs = isDelayed ? timerMsOf(timeMs + limits.delayMs - world.clock.wallMs()) : 0;
+    return this.#hasLanes ? delayMs : Math.max(delayMs, this.retries.waitMsIn(firstOffset, nextOffset));
+  }
+
+  /** Timers may fire early, and cannot wait for a month. */
+  async #waitWhile(leftMs: () => number): Promise<void> {
+    while (leftMs() > 0 && !this.isStopping) await this.pause(leftMs());
   }
 
   #applySeek(): void {
@@ -478,17 +518,19 @@ export class LogWorker implements LogWork {
     this.#unreachedOffset = offset ?? this.#unreachedOffset;
     this.#reachSought();
     if (offset === undefined) return;
-    this.#gaps = [];
-    this.#beforeGap = undefined;
+    this.position.forgetGaps();
+    this.#processor.sought?.();
+    this.retries.clear();
+    this.saves.discard();
     this.#ahead.seek(offset);
   }
 
   /** An offset after the end must not become the cursor: the group would skip the next records. */
   #reachSought(): void {
     const offset = this.#unreachedOffset;
-    if (offset === undefined || this.#isLost || offset > Math.max(this.#cursor, this.#ahead.endOffset ?? 0)) return;
-    this.letters.sought(this.#cursor, offset);
-    this.#cursor = offset;
+    if (offset === undefined || this.#isLost || offset > Math.max(this.cursor, this.#ahead.endOffset ?? 0)) return;
+    this.letters.sought(this.cursor, offset);
+    this.position.offset = offset;
     this.#unreachedOffset = undefined;
   }
 

@@ -3,8 +3,12 @@ import type { Timer } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { isPassing, toCommitlogError } from '../failures.js';
 import { Changes } from '../waiting/changes.js';
+import type { CallRoom } from './progress-saves.js';
 import type { GroupSyncs, SyncedMember } from './syncs.js';
 import type { GroupWorld } from './world.js';
+
+/** What a call says of a log besides its cursor. */
+export type LogReport = Omit<groupsV1.HeldLog, 'logId' | 'epoch' | 'cursor' | 'skipped' | 'isReleased'>;
 
 /** The work on one log, while the member has it. */
 export interface LogWork {
@@ -14,6 +18,10 @@ export interface LogWork {
   readonly skipped: number;
   /** What to save in place of these two, while a next owner would have to start there. */
   readonly heldBack?: Pick<LogWork, 'cursor' | 'skipped'> | undefined;
+  /** Whether the cluster lacks the progress of the last `report`. */
+  readonly hasUnsavedProgress?: boolean;
+  /** Number of successive reports whose progress did not fit into their calls. */
+  readonly crowdedReports?: number;
   /** Starts no more handlers. Resolves when none is running: the cursor is final. Never rejects. */
   end(): Promise<void>;
   /** The lease has ended, and the cluster does not answer: another member may have the log. */
@@ -25,9 +33,9 @@ export interface LogWork {
   /** As `lost`, and `end` waits at most this long for handlers that still run. */
   abandon?(afterMs: number): void;
   /** Further state for the next call. */
-  report?(): Pick<groupsV1.HeldLog, 'slowHandler' | 'recovery' | 'unfinishedOffset' | 'superseded'>;
-  /** The cluster has answered the call with the last `report`. */
-  saved?(): void;
+  report?(room: CallRoom): LogReport;
+  /** The cluster has answered the last `report`, and has assigned the log like this. */
+  saved?(now: groupsV1.AssignedLog | undefined): void;
 }
 
 export interface MemberInit {
@@ -42,6 +50,8 @@ export interface MemberInit {
   readonly outputLog?: string | undefined;
   /** Whether `begin` understands the replay of dead letters. Default: false. */
   readonly takesReplays?: boolean;
+  /** Of the progress that its work reports and continues. Default: none. */
+  readonly progressFormat?: string | undefined;
 }
 
 export interface MemberComponents {
@@ -73,6 +83,8 @@ interface Holding {
  * too, unless the log has another owner.
  */
 const lastSaveMs = 1000;
+/** The same while calls only time out. A busy cluster answers when they get a longer limit. */
+const slowSaveMs = 8000;
 /** How long a log that was reset or lost waits for its running handlers, in ms. */
 export const abandonMs = 10_000;
 
@@ -110,11 +122,15 @@ export class Member implements SyncedMember {
   }
 
   /** The state of this member for the next call. */
-  request(): groupsV1.GroupMember {
+  request(room: CallRoom): groupsV1.GroupMember {
     const { id: memberId, group, logs, from, matchesDeadLetters, outputLog, takesReplays } = this.#init;
-    const held = [...this.#held.values()].map((holding) => {
+    const waitOf = ({ work }: Holding): number => work.crowdedReports ?? 0;
+    const holdings = [...this.#held.values()].sort((one, other) => waitOf(other) - waitOf(one));
+    const held = holdings.map((holding) => {
       const { assigned, work, phase, next, savedCursor } = holding;
-      holding.isReleaseSent = phase === 'released';
+      const report = next === undefined ? work.report?.(room) : undefined;
+      // A release must include the last progress.
+      holding.isReleaseSent = phase === 'released' && (report === undefined || !work.crowdedReports);
       const { cursor, skipped } = work.heldBack ?? work;
       holding.sentCursor = Math.max(savedCursor, cursor);
       const { logId, epoch } = next ?? assigned;
@@ -123,13 +139,14 @@ export class Member implements SyncedMember {
         ...{ logId, epoch, isReleased: holding.isReleaseSent },
         cursor: isMoved ? BigInt(holding.sentCursor) : undefined,
         skipped: next?.skipped ?? BigInt(skipped),
-        ...(next === undefined && work.report?.()),
+        ...report,
       };
     });
     this.#isLeavingSent = this.#isLeaving;
     return {
       ...{ group, memberId, logs: [...logs], from, held, matchesDeadLetters, outputLog, takesReplays },
       acceptsGaps: true,
+      progressFormat: this.#init.progressFormat,
       ...{ isLeaving: this.#isLeaving, host: this.#with.world.host },
     };
   }
@@ -146,9 +163,9 @@ export class Member implements SyncedMember {
     this.#watchLease();
     this.#isKnown = true;
     this.#trouble = undefined;
-    for (const { work } of this.#held.values()) work.saved?.();
-    for (const [id, { isReleaseSent }] of this.#held) if (isReleaseSent) this.#held.delete(id);
     const assigned = new Map(logs.map((log) => [log.logId, log]));
+    for (const [id, { work }] of this.#held) work.saved?.(assigned.get(id));
+    for (const [id, { isReleaseSent }] of this.#held) if (isReleaseSent) this.#held.delete(id);
     for (const [id, holding] of this.#held) {
       const now = assigned.get(id);
       assigned.delete(id);
@@ -163,6 +180,7 @@ export class Member implements SyncedMember {
   unanswered(error: CommitlogError): void {
     this.#trouble = error;
     this.#interruptIfLapsed();
+    this.#changes.notify();
     // A cluster that has accepted the member before will do so again.
     this.#with.onError(error, !this.#isKnown && !error.retryable);
   }
@@ -187,24 +205,34 @@ export class Member implements SyncedMember {
     const timeout = timeoutMs === undefined ? undefined : clock.after(timeoutMs, abandon);
     while (!this.#isIdle) await this.#changes.next();
     timeout?.cancel();
+    await this.#saveAndEnd();
+    return this.#saveError();
+  }
+
+  async #saveAndEnd(): Promise<void> {
+    const { clock } = this.#with.world;
+    const beganMs = clock.monotonicMs();
+    const leastMs = this.#held.size > 0 && this.#trouble === undefined ? lastSaveMs : 0;
     this.#with.syncs.soon();
-    let isSaving = this.#held.size > 0 && this.#trouble === undefined;
-    const timer = clock.after(lastSaveMs, () => {
-      isSaving = false;
-      this.#changes.notify();
-    });
-    while (!this.#isGone && (isSaving || clock.monotonicMs() < this.#leaseEndMs)) await this.#changes.next();
-    timer.cancel();
+    while (!this.#isGone) {
+      const isSlow = this.#trouble === undefined || this.#trouble.code === 'DEADLINE_EXCEEDED';
+      const limitMs = isSlow && this.#unsaved.length > 0 ? slowSaveMs : leastMs;
+      const leftMs = Math.max(beganMs + limitMs, this.#leaseEndMs) - clock.monotonicMs();
+      if (leftMs <= 0) break;
+      const timer = clock.after(Math.ceil(leftMs), () => this.#changes.notify());
+      await this.#changes.next();
+      timer.cancel();
+    }
     this.#isOver = true;
     this.#leaseTimer?.cancel();
     for (const { work } of this.#held.values()) work.lost();
     this.#with.syncs.remove(this);
-    return this.#saveError();
   }
 
   get #unsaved(): Holding[] {
     return [...this.#held.values()].filter(
-      ({ work, savedCursor, next }) => next === undefined && (work.heldBack ?? work).cursor > savedCursor,
+      ({ work, savedCursor, next }) =>
+        next === undefined && ((work.heldBack ?? work).cursor > savedCursor || work.hasUnsavedProgress),
     );
   }
 

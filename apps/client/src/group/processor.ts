@@ -1,5 +1,6 @@
 import type { groupsV1 } from '@commitlog/api/client';
 import type { StoredBatch } from '../read/stream.js';
+import type { Progress } from './progress.js';
 
 /** Gives the records of one log to handlers. */
 export interface Processor {
@@ -20,6 +21,20 @@ export interface Processor {
   owesWarning?(offset: number): boolean;
   /** Resolves when no handler is running. Never rejects. */
   settled(): Promise<void>;
+  /** Only if it finishes records out of order. `undefined` while none is unfinished. */
+  progress?(): Progress | undefined;
+  /**
+   * Only if it searches by itself for a record that ends the process.
+   *
+   * @returns whether that search is over
+   */
+  endSearch?(): boolean;
+  /** The member still has the log. */
+  renewed?(): void;
+  /** The next batch is from another offset. No handler is running. */
+  sought?(): void;
+  /** The worker has ended. Abandoned handlers may still run. */
+  close?(): void;
   /** A slow handler that holds up the log, although an earlier worker may have started it. */
   heldUpBy?(): groupsV1.SlowHandler | undefined;
 }

@@ -82,6 +82,16 @@ export class ReadAhead {
     return this.#source?.endOffset;
   }
 
+  /** The offset after the batches and gaps that have arrived. */
+  get nextOffset(): number {
+    return this.#nextOffset;
+  }
+
+  /** The batch that {@link take} would return. */
+  get first(): StoredBatch | undefined {
+    return this.#queue[0];
+  }
+
   /** Each log may have one batch, so that a slow log does not stop the others. */
   get #isFull(): boolean {
     return this.#queue.length > 0 && !this.#with.budget.hasRoom;

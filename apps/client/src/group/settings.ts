@@ -5,6 +5,8 @@ import { type Codec, requireCodec } from '../public/codec.js';
 import type { ConsumeFrom, ConsumerCallbacks, ConsumerSettings, TransformTarget } from '../public/consumer.js';
 import { optionsCheck, requireWithin } from '../public/options.js';
 import { requireSettings } from '../public/settings.js';
+import type { LaneSettings } from './lanes/lanes.js';
+import { lanesMax } from './progress.js';
 
 /** The settings of a consumer, checked and complete. */
 export interface CheckedSettings<T> {
@@ -12,8 +14,10 @@ export interface CheckedSettings<T> {
   readonly logs: readonly string[];
   readonly codec: Codec<T>;
   readonly from: groupsV1.GroupMember['from'];
-  readonly concurrency: number;
-  readonly isByKey: boolean;
+  /** `undefined`: the records of a log are processed in order. */
+  readonly lanes: LaneSettings | undefined;
+  readonly maxHandlers: number | undefined;
+  readonly delayMs: number;
   readonly prefetchBytes: number;
   readonly maxAttempts: number;
   readonly slowHandlerMs: number;
@@ -30,8 +34,8 @@ type Reads = Pick<CheckedSettings<unknown>, 'logs' | 'readsDeadLetters'>;
 
 const mebibyte = 1024 * 1024;
 const logsMax = 100;
-/** Number of records of one log in process with `concurrency: 'key'`. */
-const byKeyMax = 64;
+/** Number of running handlers of one log with `concurrency: 'key'`. */
+const runningDefault = 64;
 const requireConsumerSettings = optionsCheck<ConsumerSettings<unknown>>(
   'from',
   'maxAttempts',
@@ -53,7 +57,9 @@ export function checkedSettings<T>(settings: ConsumerSettings<T>, defaultCodec: 
     throw invalid(`logs: expected 1 to ${logsMax} names or patterns such as 'orders/*', got ${logs.length}`);
   }
   for (const log of logs) requirePattern(log);
-  if (concurrency !== 'key') requireWithin('concurrency', concurrency, 1, 1000);
+  const { delayMs = 0, maxHandlers } = settings;
+  requireWithin('delayMs', delayMs, 0, 2 ** 46);
+  if (maxHandlers !== undefined) requireWithin('maxHandlers', maxHandlers, 1, 1_000_000);
   requireWithin('prefetchBytes', prefetchBytes, 1, 2 ** 40);
   requireWithin('maxAttempts', maxAttempts, 1, 1_000_000);
   const { slowHandlerMs = 30_000, handlerTimeoutMs, closeTimeoutMs } = settings;
@@ -74,9 +80,25 @@ export function checkedSettings<T>(settings: ConsumerSettings<T>, defaultCodec: 
     ...{ group, logs, codec, maxAttempts, prefetchBytes, retryMs, deadLetterLog, readsDeadLetters, on },
     ...{ slowHandlerMs, handlerTimeoutMs, closeTimeoutMs },
     from: wireFrom(from),
-    concurrency: concurrency === 'key' ? byKeyMax : concurrency,
-    isByKey: concurrency === 'key',
+    lanes: lanesOf(concurrency),
+    maxHandlers,
+    delayMs,
   };
+}
+
+function lanesOf(concurrency: NonNullable<ConsumerSettings<unknown>['concurrency']>): LaneSettings | undefined {
+  if (concurrency === 'key') return lanesOf({ by: 'key' });
+  if (typeof concurrency !== 'object' || concurrency === null) {
+    requireWithin('concurrency', concurrency, 1, lanesMax);
+    return concurrency === 1 ? undefined : lanesOf({ by: 'record', running: concurrency });
+  }
+  const { by, unfinished, running = Math.min(runningDefault, unfinished ?? lanesMax), ...others } = concurrency;
+  if ((by !== 'key' && by !== 'record') || Object.keys(others).length > 0) {
+    throw invalid(`concurrency: expected { by: 'key' or 'record', running, unfinished }, got ${inspect(concurrency)}`);
+  }
+  if (unfinished !== undefined) requireWithin('concurrency.unfinished', unfinished, 1, lanesMax);
+  requireWithin('concurrency.running', running, 1, unfinished ?? lanesMax);
+  return { by, running, unfinished };
 }
 
 /**

@@ -2,12 +2,15 @@ import type { groupsV1 } from '@commitlog/api/client';
 import type { Timer } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { Backoff } from '../waiting/backoff.js';
+import type { CallRoom } from './progress-saves.js';
 import type { GroupWorld } from './world.js';
 
 /** Interval between calls until the cluster has named one, in ms. */
 const everyMsDefault = 1000;
 /** Maximum number of members in a call. */
 const membersMax = 1000;
+/** Size of the progress in a call: half of the largest message. */
+const progressBytesMax = 4 * 1024 * 1024;
 /** Time limit of a call, in ms. A lease of 3 s leaves time for another call. */
 const timeoutMs = 1000;
 /** The same for a cluster that needs so long to answer that members would lose their logs. */
@@ -15,7 +18,7 @@ const slowTimeoutMs = 3000;
 
 /** What a call says for one member, and what happens with its answer. */
 export interface SyncedMember {
-  request(): groupsV1.GroupMember;
+  request(room: CallRoom): groupsV1.GroupMember;
   /** @param sentMs when the request was sent: the lease begins then */
   answered(state: groupsV1.MemberState, sentMs: number): void;
   /** The call failed. The next one says the same again. */
@@ -88,7 +91,8 @@ export class GroupSyncs {
     const sentMs = clock.monotonicMs();
     const limitMs = this.#lateCalls > 1 ? slowTimeoutMs : timeoutMs;
     try {
-      const requests = members.map((member) => member.request());
+      const room = { bytes: progressBytesMax };
+      const requests = members.map((member) => member.request(room));
       const calls: Promise<groupsV1.SyncResponse>[] = [];
       for (let at = 0; at < requests.length; at += membersMax) {
         calls.push(this.#world.sync({ members: requests.slice(at, at + membersMax) }, limitMs));

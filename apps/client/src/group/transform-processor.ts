@@ -163,7 +163,7 @@ export class TransformProcessor<T, U> implements Processor {
     };
     const { signal } = worker;
     try {
-      const results = await worker.call(view.offset, 1, call);
+      const results = await worker.call(view.offset, call);
       if (worker.hasInterrupted(signal)) signal.throwIfAborted();
       return results;
     } catch (error) {

@@ -25,11 +25,18 @@ export interface ConsumerSettings<T> {
    */
   readonly from?: ConsumeFrom;
   /**
-   * How many records of one log {@link Consumer.run} processes at the same time. 1: in order. A
-   * higher number, up to 1,000: in no order. `'key'`: up to 64 at a time, and those with the same
-   * key in order; records without a key count as one key. Default 1.
+   * How many records of one log {@link Consumer.run} processes at the same time. Default 1: in
+   * order. `'key'` is short for `{ by: 'key' }`, and a higher number for
+   * `{ by: 'record', running }`.
    */
-  readonly concurrency?: number | 'key';
+  readonly concurrency?: number | 'key' | Concurrency;
+  /** Maximum number of running handlers in all logs of this consumer. Default: no limit. */
+  readonly maxHandlers?: number;
+  /**
+   * Each record is processed at least this long after its append, in ms, by the clock of this
+   * process. Default 0.
+   */
+  readonly delayMs?: number;
   /**
    * Maximum size of records that were read and wait for a handler, in bytes, for all logs together.
    * Each log may have one batch in any case. Default 16 MiB.
@@ -57,8 +64,8 @@ export interface ConsumerSettings<T> {
    */
   readonly closeTimeoutMs?: number;
   /**
-   * Delay before the second attempt, and the longest delay, in ms. It doubles each time. Default
-   * 100 and 10,000.
+   * Delay before the second attempt, and the longest delay, in ms. It doubles each time. Jitter
+   * takes off up to half, but never goes below `first`. Default 100 and 10,000.
    */
   readonly retryMs?: { readonly first: number; readonly max: number };
   /**
@@ -77,6 +84,23 @@ export interface ConsumerSettings<T> {
    * consumer has ended becomes a process warning.
    */
   readonly on?: ConsumerCallbacks;
+}
+
+/** How the records of one log are processed at the same time. */
+export interface Concurrency {
+  /**
+   * `'key'`: records with the same key stay in order, and those without a key count as one key.
+   * `'record'`: in no order.
+   */
+  readonly by: 'key' | 'record';
+  /** Maximum number of running handlers, up to 1,000. Default 64. */
+  readonly running?: number;
+  /**
+   * Maximum number of keys or records that run or wait for a retry, from `running` to 1,000. By
+   * default it rises from `running` to 1,000 only while other records succeed, so that an outage
+   * does not make dead letters of a whole backlog.
+   */
+  readonly unfinished?: number;
 }
 
 /** See {@link ConsumerSettings.from}. */
@@ -224,8 +248,9 @@ export interface Consumer<T> extends AsyncIterable<ConsumedRecord<T>> {
    * Waits for running handlers, saves the cursors and leaves the group, so that others continue at
    * once. Do not await it in a handler, or in a loop before `record.ack()`. Never throws.
    *
-   * If the cursors cannot be saved within three seconds, the last records may be processed
-   * again. Then `on.error` gets `UNAVAILABLE` with `retryable: false` before this call resolves.
+   * If the cursors cannot be saved within three seconds, or eight if the cluster is only slow, the
+   * last records may be processed again. Then `on.error` gets `UNAVAILABLE` with `retryable: false`
+   * before this call resolves.
    */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;

@@ -12,7 +12,7 @@ export interface HandlerContext {
    * not count as processed.
    */
   readonly signal: AbortSignal;
-  /** 1 for the first attempt. Of other processes, only those count that died of this record. */
+  /** 1 for the first attempt. Those of former owners count, unless a crash has hidden them. */
   readonly attempt: number;
 }
 

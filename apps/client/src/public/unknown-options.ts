@@ -79,6 +79,8 @@ const known: { readonly [Call in keyof OptionsOf]: Record<keyof NonNullable<Opti
     codec: true,
     from: true,
     concurrency: true,
+    maxHandlers: true,
+    delayMs: true,
     prefetchBytes: true,
     maxAttempts: true,
     slowHandlerMs: true,

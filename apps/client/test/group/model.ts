@@ -33,6 +33,8 @@ export class ModelWorld implements GroupWorld {
   owner: string | undefined;
   /** The cursors that were saved. */
   readonly cursors = new Map<string, number>();
+  /** The progress that was saved. `undefined`: the cluster runs an earlier release. */
+  progress: Map<string, groupsV1.StoredProgress> | undefined;
   /** The requests of the consumer, oldest first. */
   readonly requests: groupsV1.GroupMember[] = [];
   /** Fails all calls with this error. */
@@ -56,12 +58,15 @@ export class ModelWorld implements GroupWorld {
     if (this.trouble !== undefined) throw this.trouble;
     const states = members.map((member) => {
       this.requests.push(member);
-      for (const { logId, epoch, cursor } of member.held) {
+      for (const { logId, epoch, cursor, progress } of member.held) {
         const isOwn = this.assigned.some((log) => log.logId === logId && log.epoch === epoch);
         const isReleased = member.held.some((held) => held.logId === logId && held.isReleased);
         if (cursor !== undefined && (isOwn || isReleased)) this.cursors.set(logId, Number(cursor));
+        if (progress !== undefined) this.progress?.set(logId, progress);
       }
-      const logs = this.owner === undefined || this.owner === member.memberId ? this.assigned : [];
+      const owned = this.owner === undefined || this.owner === member.memberId ? this.assigned : [];
+      const none = this.progress && { sequence: 0, data: Buffer.alloc(0) };
+      const logs = owned.map((log) => ({ ...log, progress: this.progress?.get(log.logId) ?? none }));
       return { error: undefined, logs, leaseMs, syncEveryMs: 1000 };
     });
     return { members: states };

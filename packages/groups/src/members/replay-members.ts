@@ -46,7 +46,7 @@ export class ReplayMembers {
     const held = report.held.flatMap((each): HeldReport[] => {
       const log = lettersIdOf(each.log);
       // A member skips the letters of other groups, which are no loss.
-      return log === undefined ? [] : [{ ...each, log, skipped: 0 }];
+      return log === undefined ? [] : [{ ...each, log, skipped: 0, progress: undefined }];
     });
     // A slow handler of a replay holds up its source.
     const slow = new Map(held.map(({ log, slowHandler }) => [this.#with.index.get(log)?.deadLettersOf, slowHandler]));

@@ -69,8 +69,10 @@ function isSame(state: groupsV1.MemberState, before: groupsV1.MemberState): bool
   if (state.error !== undefined || before.error !== undefined || state.logs.length !== before.logs.length) return false;
   if (state.ownsHeld !== before.ownsHeld || state.unreadAncestor !== before.unreadAncestor) return false;
   if (state.matchesNoLog !== before.matchesNoLog || state.missingPartition !== before.missingPartition) return false;
-  return state.logs.every(({ logId, epoch, log }, at) => {
+  return state.logs.every(({ logId, epoch, log, progress }, at) => {
     const other = before.logs[at]!;
+    if (progress?.sequence !== other.progress?.sequence) return false;
+    if (progress?.data?.length !== other.progress?.data?.length) return false;
     return logId === other.logId && epoch === other.epoch && log === other.log;
   });
 }

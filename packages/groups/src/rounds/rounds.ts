@@ -22,7 +22,15 @@ import {
   type StoredCursor,
   type StoredGroup,
 } from '../state/group-records.js';
-import { cursorGrowth, type Growth, keysMax, type Need, noRoom, plainGrowth } from '../state/key-limits.js';
+import {
+  cursorGrowth,
+  type Growth,
+  keysMax,
+  keysMaxForProgress,
+  type Need,
+  noRoom,
+  plainGrowth,
+} from '../state/key-limits.js';
 import { memberTimeoutMsDefault } from '../state/lease.js';
 import { KeyCount } from './key-count.js';
 import { Office } from './office.js';
@@ -148,6 +156,11 @@ export class Rounds {
   async requireRoom(group?: Group): Promise<void> {
     const growth = group === undefined ? plainGrowth('', [1]) : cursorGrowth(group, [1]);
     if (!(await this.#hasRoom(growth))) throw noRoom(growth);
+  }
+
+  /** @internal Counts further bytes of progress, if they fit. */
+  hasRoomForProgress(bytes: number): Promise<boolean> {
+    return this.#count.hasRoom([bytes], keysMaxForProgress);
   }
 
   #hasRoom({ sizes, need }: Omit<Growth, 'group'>): Promise<boolean> {

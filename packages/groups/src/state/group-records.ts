@@ -84,8 +84,21 @@ export interface StoredCursor {
   readonly superseded?: SupersededLetters | undefined;
   /** Present from the loss of an owner until a later one has recovered: see `crashes.ts`. */
   readonly crashes?: StoredCrashes | undefined;
+  /** Counts only in its epoch: see `progress.ts`. */
+  readonly progress?: StoredProgress | undefined;
   /** What a Kafka client has committed together with this offset. */
   readonly metadata?: string | undefined;
+}
+
+/** As `Progress` in `groups.proto`. */
+export interface StoredProgress {
+  readonly epoch: number;
+  readonly format: string;
+  readonly sequence: number;
+  /** In base64. */
+  readonly data: string;
+  readonly front: number;
+  readonly waiting: number;
 }
 
 /** Where the dead letters of records after a cursor are: see `letter-writer.ts`. */
@@ -159,6 +172,7 @@ export function resetCursor(stored: StoredCursor, cursor: number, letters?: Lett
     letters,
     restoredResults: undefined,
     unfinishedOffset: undefined,
+    progress: undefined,
     metadata: undefined,
   };
 }
@@ -205,6 +219,14 @@ const crashesRecord = z.looseObject({
   deaths: z.object({ offset: z.number(), count: z.number() }).optional(),
   attempt: z.object({ epoch: z.number(), sequence: z.number(), offset: z.number().optional() }).optional(),
 });
+const progressRecord = z.looseObject({
+  epoch: z.number(),
+  format: z.string(),
+  sequence: z.number(),
+  data: z.string(),
+  front: z.number(),
+  waiting: z.number(),
+});
 const cursorRecord = z.looseObject({
   owner: z.string().default(''),
   epoch: z.number(),
@@ -228,6 +250,7 @@ const cursorRecord = z.looseObject({
     })
     .optional(),
   crashes: crashesRecord.optional(),
+  progress: progressRecord.optional(),
   metadata: z.string().optional(),
 });
 export const profileRecord: z.ZodType<Profile> = z.looseObject({

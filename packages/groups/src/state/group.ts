@@ -16,6 +16,7 @@ import type { Topics } from './kafka-holdings.js';
 import { KafkaMembers } from './kafka-members.js';
 import type { Commit, Roster } from './kafka-protocol.js';
 import { type Contact, expiryOf, leaseMs, type MemberConnection } from './lease.js';
+import { handedOver, type ProgressReport, withProgress } from './progress.js';
 import { type SupersededLetters, supersededBefore, withSuperseded } from './superseded-letters.js';
 
 /** After this time without a request, in ms, a member may be dead. */
@@ -45,6 +46,7 @@ export interface MemberReport {
   readonly isLeaving: boolean;
   readonly outputLog?: string | undefined;
   readonly takesReplays?: boolean | undefined;
+  readonly progressFormat?: string | undefined;
   /** Absent for a replay, which the group need not remember. */
   readonly subscription: Subscription | undefined;
   /** Only for display. */
@@ -62,6 +64,8 @@ export interface HeldReport {
   readonly unfinishedOffset?: number | undefined;
   readonly recovery?: RecoveryReport | undefined;
   readonly superseded?: SupersededLetters | undefined;
+  readonly progress?: ProgressReport | undefined;
+  readonly hasBegun?: boolean | undefined;
   /** Only for display. */
   readonly slowHandler?: groupsV1.SlowHandler | undefined;
 }
@@ -249,6 +253,7 @@ export class Group {
         outputLog: this.#members.get(to)!.report?.outputLog,
         restoredResults: resultsAhead(stored),
         letters: lettersAhead(stored),
+        progress: handedOver(stored, this.reportOf(to)?.progressFormat, cursor),
         metadata: undefined,
         takesReplays: this.reportOf(to)?.takesReplays,
         epoch: stored.epoch + 1,
@@ -361,8 +366,8 @@ export class Group {
     } else if (cursor < stored.cursor) {
       // Within an epoch, the highest cursor counts.
       this.#cursors.change(log, { ...repeatingCursor(stored, cursor), metadata });
-    } else if (metadata !== stored.metadata) {
-      this.#cursors.change(log, { ...stored, cursor, metadata });
+    } else if (metadata !== stored.metadata || stored.progress !== undefined) {
+      this.#cursors.change(log, { ...stored, cursor, metadata, progress: undefined });
     } else if (cursor > stored.cursor) {
       this.#cursors.move(log, { ...stored, cursor });
     }
@@ -470,7 +475,7 @@ export class Group {
   }
 
   #hearOf(
-    { log, epoch, cursor = 0, skipped, isReleased, recovery, superseded, unfinishedOffset = 0 }: HeldReport,
+    { log, epoch, cursor = 0, skipped, isReleased, recovery, superseded, progress, unfinishedOffset = 0 }: HeldReport,
     member: Member,
   ): void {
     const stored = this.cursors.get(log);
@@ -498,6 +503,7 @@ export class Group {
       });
     }
     this.#supersede(log, superseded);
+    this.#saveProgress(log, progress, member.report!.progressFormat);
     if (recovery !== undefined) {
       const next = recovering(this.cursors.get(log)!, recovery);
       if (next !== this.cursors.get(log)) this.#cursors.change(log, next);
@@ -506,6 +512,12 @@ export class Group {
       this.#cursors.change(log, { ...this.cursors.get(log)!, unfinishedOffset });
     }
     if (isReleased) this.#release(log, member);
+  }
+
+  #saveProgress(log: string, progress: ProgressReport | undefined, format: string | undefined): void {
+    if (progress === undefined || format === undefined) return;
+    const next = withProgress(this.cursors.get(log)!, progress, format);
+    if (next !== undefined) this.#cursors.change(log, next);
   }
 
   #supersede(log: string, letters: SupersededLetters | undefined): void {

@@ -13,6 +13,9 @@ export const keysMax: Readonly<Record<Need, number>> = {
   existingGroup: 250_000,
 };
 
+/** The progress of members stops well before, because a group also works without it. */
+export const keysMaxForProgress = 175_000;
+
 /** What the room in the store is needed for. */
 export type Need = 'newGroup' | 'firstCursors' | 'existingGroup';
 

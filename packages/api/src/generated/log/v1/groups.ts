@@ -61,7 +61,14 @@ export interface GroupMember {
    * The member reads with `ReadRequest.accepts_gaps`. Absent: it gets FAILED_PRECONDITION if it
    * names a compacted log, or if its patterns match only such logs.
    */
-  acceptsGaps?: boolean | undefined;
+  acceptsGaps?:
+    | boolean
+    | undefined;
+  /**
+   * Names the encoding of this member's `Progress`, in at most 128 characters. The member gets the
+   * progress of a log's former owner only if that had the same format. Otherwise it is discarded.
+   */
+  progressFormat?: string | undefined;
 }
 
 export interface HeldLog {
@@ -98,7 +105,41 @@ export interface HeldLog {
    * Letters from FindDeadLetters whose records this member has handled again. Repeat this until a
    * call succeeds.
    */
-  superseded?: SupersededLetters | undefined;
+  superseded?:
+    | SupersededLetters
+    | undefined;
+  /** Repeated until an answer names its sequence. */
+  progress?:
+    | Progress
+    | undefined;
+  /** The member has begun to work in this epoch, so answers need not have the data of its progress. */
+  hasBegun?: boolean | undefined;
+}
+
+/**
+ * How far an owner has come beyond its cursor. It is stored with the cursor, and discarded by a
+ * reset, a recovery, a restore and a commit of a Kafka client.
+ */
+export interface Progress {
+  /** Counts the changes within an epoch, from 1, so that a late request has no effect. */
+  sequence: number;
+  /** At most 32 KiB, which the cluster does not decode. Empty: discard the stored progress. */
+  data: Uint8Array;
+  /** The data says nothing about records from this offset on. */
+  front: bigint;
+  /** Number of records that wait for another attempt. Only for display. */
+  waiting: number;
+}
+
+/** The progress that the cluster has for a log. */
+export interface StoredProgress {
+  /** 0 at the start of an epoch. If it stays below the one that was sent, the cluster has no room. */
+  sequence: number;
+  /**
+   * May be absent with `has_begun`, and in a very large answer. A new owner that lacks it must
+   * discard the stored progress before it processes a record.
+   */
+  data?: Uint8Array | undefined;
 }
 
 /** Dead letters that are no longer pending, because their group has handled their records again. */
@@ -233,7 +274,11 @@ export interface AssignedLog {
     | boolean
     | undefined;
   /** A reset has moved the cursor back, and the group has not caught up with its former cursor. */
-  isRepeating?: boolean | undefined;
+  isRepeating?:
+    | boolean
+    | undefined;
+  /** Absent for a replay, without a `progress_format`, and until all nodes can store progress. */
+  progress?: StoredProgress | undefined;
 }
 
 /** A restore keeps no producers, which would name the last result in each partition. */
@@ -718,6 +763,7 @@ function createBaseGroupMember(): GroupMember {
     outputLog: undefined,
     takesReplays: undefined,
     acceptsGaps: undefined,
+    progressFormat: undefined,
   };
 }
 
@@ -772,6 +818,9 @@ export const GroupMember: MessageFns<GroupMember> = {
     }
     if (message.acceptsGaps !== undefined) {
       writer.uint32(328).bool(message.acceptsGaps);
+    }
+    if (message.progressFormat !== undefined) {
+      writer.uint32(402).string(message.progressFormat);
     }
     return writer;
   },
@@ -901,6 +950,14 @@ export const GroupMember: MessageFns<GroupMember> = {
             message.acceptsGaps = reader.bool();
             continue;
           }
+          case 50: {
+            if (tag !== 402) {
+              break;
+            }
+
+            message.progressFormat = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -954,6 +1011,7 @@ export const GroupMember: MessageFns<GroupMember> = {
     message.outputLog = object.outputLog ?? undefined;
     message.takesReplays = object.takesReplays ?? undefined;
     message.acceptsGaps = object.acceptsGaps ?? undefined;
+    message.progressFormat = object.progressFormat ?? undefined;
     return message;
   },
 };
@@ -969,6 +1027,8 @@ function createBaseHeldLog(): HeldLog {
     recovery: undefined,
     unfinishedOffset: undefined,
     superseded: undefined,
+    progress: undefined,
+    hasBegun: undefined,
   };
 }
 
@@ -1009,6 +1069,12 @@ export const HeldLog: MessageFns<HeldLog> = {
     }
     if (message.superseded !== undefined) {
       SupersededLetters.encode(message.superseded, writer.uint32(402).fork()).join();
+    }
+    if (message.progress !== undefined) {
+      Progress.encode(message.progress, writer.uint32(562).fork()).join();
+    }
+    if (message.hasBegun !== undefined) {
+      writer.uint32(568).bool(message.hasBegun);
     }
     return writer;
   },
@@ -1098,6 +1164,22 @@ export const HeldLog: MessageFns<HeldLog> = {
             message.superseded = SupersededLetters.decode(reader, reader.uint32());
             continue;
           }
+          case 70: {
+            if (tag !== 562) {
+              break;
+            }
+
+            message.progress = Progress.decode(reader, reader.uint32());
+            continue;
+          }
+          case 71: {
+            if (tag !== 568) {
+              break;
+            }
+
+            message.hasBegun = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1132,6 +1214,171 @@ export const HeldLog: MessageFns<HeldLog> = {
     message.superseded = (object.superseded !== undefined && object.superseded !== null)
       ? SupersededLetters.fromPartial(object.superseded)
       : undefined;
+    message.progress = (object.progress !== undefined && object.progress !== null)
+      ? Progress.fromPartial(object.progress)
+      : undefined;
+    message.hasBegun = object.hasBegun ?? undefined;
+    return message;
+  },
+};
+
+function createBaseProgress(): Progress {
+  return { sequence: 0, data: new Uint8Array(0), front: 0n, waiting: 0 };
+}
+
+export const Progress: MessageFns<Progress> = {
+  encode(message: Progress, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.sequence !== 0) {
+      writer.uint32(80).uint32(message.sequence);
+    }
+    if (message.data.length !== 0) {
+      writer.uint32(90).bytes(message.data);
+    }
+    if (message.front !== 0n) {
+      if (BigInt.asUintN(64, message.front) !== message.front) {
+        throw new globalThis.Error("value provided for field message.front of type uint64 too large");
+      }
+      writer.uint32(96).uint64(message.front);
+    }
+    if (message.waiting !== 0) {
+      writer.uint32(104).uint32(message.waiting);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Progress {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseProgress();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.sequence = reader.uint32();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.data = reader.bytes();
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.front = reader.uint64() as bigint;
+            continue;
+          }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.waiting = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<Progress>, I>>(base?: I): Progress {
+    return Progress.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<Progress>, I>>(object: I): Progress {
+    const message = createBaseProgress();
+    message.sequence = object.sequence ?? 0;
+    message.data = object.data ?? new Uint8Array(0);
+    message.front = (object.front !== undefined && object.front !== null) ? BigInt(object.front) : 0n;
+    message.waiting = object.waiting ?? 0;
+    return message;
+  },
+};
+
+function createBaseStoredProgress(): StoredProgress {
+  return { sequence: 0, data: undefined };
+}
+
+export const StoredProgress: MessageFns<StoredProgress> = {
+  encode(message: StoredProgress, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.sequence !== 0) {
+      writer.uint32(80).uint32(message.sequence);
+    }
+    if (message.data !== undefined) {
+      writer.uint32(90).bytes(message.data);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StoredProgress {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStoredProgress();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.sequence = reader.uint32();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.data = reader.bytes();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<StoredProgress>, I>>(base?: I): StoredProgress {
+    return StoredProgress.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<StoredProgress>, I>>(object: I): StoredProgress {
+    const message = createBaseStoredProgress();
+    message.sequence = object.sequence ?? 0;
+    message.data = object.data ?? undefined;
     return message;
   },
 };
@@ -1751,6 +1998,7 @@ function createBaseAssignedLog(): AssignedLog {
     hasLettersAhead: undefined,
     isUnfinished: undefined,
     isRepeating: undefined,
+    progress: undefined,
   };
 }
 
@@ -1800,6 +2048,9 @@ export const AssignedLog: MessageFns<AssignedLog> = {
     }
     if (message.isRepeating !== undefined) {
       writer.uint32(496).bool(message.isRepeating);
+    }
+    if (message.progress !== undefined) {
+      StoredProgress.encode(message.progress, writer.uint32(562).fork()).join();
     }
     return writer;
   },
@@ -1921,6 +2172,14 @@ export const AssignedLog: MessageFns<AssignedLog> = {
             message.isRepeating = reader.bool();
             continue;
           }
+          case 70: {
+            if (tag !== 562) {
+              break;
+            }
+
+            message.progress = StoredProgress.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1957,6 +2216,9 @@ export const AssignedLog: MessageFns<AssignedLog> = {
     message.hasLettersAhead = object.hasLettersAhead ?? undefined;
     message.isUnfinished = object.isUnfinished ?? undefined;
     message.isRepeating = object.isRepeating ?? undefined;
+    message.progress = (object.progress !== undefined && object.progress !== null)
+      ? StoredProgress.fromPartial(object.progress)
+      : undefined;
     return message;
   },
 };

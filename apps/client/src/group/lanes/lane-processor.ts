@@ -1,0 +1,224 @@
+import type { RecordView } from '@commitlog/record';
+import { wantedOf } from '../../read/log-reading.js';
+import type { StoredBatch } from '../../read/stream.js';
+import { Changes } from '../../waiting/changes.js';
+import type { LogWorker } from '../log-worker.js';
+import type { Processor } from '../processor.js';
+import type { Progress } from '../progress.js';
+import type { AttemptOutcome, RecordAttempt } from '../record-attempt.js';
+import type { Lane } from './lane.js';
+import { LaneSearch } from './lane-search.js';
+import { type LaneSettings, Lanes, type LanesComponents } from './lanes.js';
+import { SecondRead } from './second-read.js';
+
+export interface LaneProcessorComponents extends Pick<LanesComponents, 'clock' | 'memories' | 'schedule'> {
+  readonly attempt: RecordAttempt;
+  readonly onDefect: (error: unknown) => void;
+}
+
+/** The batch of the main read whose records are being divided among the lanes. */
+interface Input {
+  readonly batch: StoredBatch;
+  readonly views: Iterator<RecordView, void>;
+  next: RecordView | undefined;
+}
+
+/**
+ * Runs the handlers of several lanes of a log at the same time. The ready lane with the lowest
+ * offset goes first, and the main read advances only when no lane can use a free slot. Failing
+ * lanes get at most half of the slots while others have work, because their handlers may be slow.
+ */
+export class LaneProcessor implements Processor {
+  readonly #settings: LaneSettings;
+  readonly #worker: LogWorker;
+  readonly #with: LaneProcessorComponents;
+  /** The input is used up, or the worker stops. */
+  readonly #changes = new Changes();
+  #lanes: Lanes;
+  #secondRead: SecondRead;
+  #search: LaneSearch | undefined;
+  #input: Input | undefined;
+  /** Includes the records whose dead letters are being written. */
+  #running = 0;
+  #runningFailing = 0;
+  #awaitsOpening = false;
+
+  constructor(settings: LaneSettings, worker: LogWorker, components: LaneProcessorComponents) {
+    this.#settings = settings;
+    this.#worker = worker;
+    this.#with = components;
+    [this.#lanes, this.#secondRead] = this.#newLanes();
+    const { saves } = worker;
+    if (saves.restored !== undefined) this.#lanes.restore(saves.restored, worker.cursor);
+    this.#search = this.#newSearch();
+    void this.#followWorker();
+  }
+
+  progress(): Progress | undefined {
+    return this.#lanes.progress;
+  }
+
+  endSearch(): boolean {
+    if (this.#search?.isOver) this.#search = undefined;
+    return this.#search === undefined;
+  }
+
+  async process(batch: StoredBatch): Promise<void> {
+    this.#worker.position.passGapsBefore(batch.firstOffset);
+    this.#input = { batch, views: wantedOf(batch), next: undefined };
+    this.#advance();
+    while (this.#input !== undefined && !this.#worker.isStopping) await this.#changes.next();
+    this.#input = undefined;
+  }
+
+  async settled(): Promise<void> {
+    while (this.#running > 0) await this.#changes.next();
+  }
+
+  renewed(): void {
+    this.#secondRead.confirmed();
+  }
+
+  sought(): void {
+    this.close();
+    [this.#lanes, this.#secondRead] = this.#newLanes();
+    this.#search &&= this.#newSearch();
+  }
+
+  close(): void {
+    this.#secondRead.close();
+    this.#lanes.close();
+  }
+
+  #newSearch(): LaneSearch | undefined {
+    const { recovery } = this.#worker;
+    return recovery && new LaneSearch(this.#settings.running, this.#worker, recovery, this.#lanes);
+  }
+
+  #newLanes(): [Lanes, SecondRead] {
+    const { clock, memories, schedule } = this.#with;
+    const worker = this.#worker;
+    const { retries, assigned } = worker;
+    const canReread = assigned.replay === undefined;
+    const lanes = new Lanes(this.#settings, { clock, retries, memories, schedule, canReread, onDue: this.#advance });
+    const secondRead = new SecondRead({
+      clock,
+      lanes,
+      open: (offset, how) => worker.openRead(offset, how),
+      onRefilled: this.#advance,
+      onSkipped: (count) => worker.position.countSkipped(count),
+    });
+    return [lanes, secondRead];
+  }
+
+  async #followWorker(): Promise<void> {
+    // The worker is still being constructed.
+    let change = Promise.resolve();
+    while (!this.#worker.isOver) {
+      await change;
+      // A handler may pause or close its consumer at once.
+      change = this.#worker.changed();
+      this.#advance();
+    }
+  }
+
+  /** Does all that is possible without waiting. */
+  readonly #advance = (): void => {
+    const worker = this.#worker;
+    try {
+      worker.processed(this.#lanes.cursor);
+      while (!worker.isStopping && this.#step());
+    } catch (error) {
+      this.#with.onDefect(error);
+    }
+    this.#lanes.makeRoom();
+    const { all, ready } = this.#lanes;
+    // Ready lanes may be too far ahead to start before the first lane has moved the cursor.
+    const needsRecords = ready.length < this.#settings.running || all[0]!.state === 'empty';
+    if (worker.isStopping) this.#changes.notify();
+    else if (needsRecords) this.#secondRead.check();
+  };
+
+  /** Starts a handler, or takes a record from the main read. @returns false if it must wait */
+  #step(): boolean {
+    const { ready } = this.#lanes;
+    const free = this.#settings.running - this.#running;
+    if (free === 0 || this.#search?.isBusy) return false;
+    if (ready.length === 0) return this.#takeInput();
+    if (this.#search?.isNarrow) return (ready.length < free && this.#takeInput()) || this.#startInTurn();
+    if (ready[0]!.isFailing && 2 * this.#runningFailing >= this.#settings.running) {
+      const healthy = ready.find(({ isFailing }) => !isFailing);
+      if (healthy === undefined ? this.#takeInput() : this.#start(healthy)) return true;
+    }
+    return this.#start(ready[0]!);
+  }
+
+  #startInTurn(): boolean {
+    const { ready } = this.#lanes;
+    const longestReady = ready.reduce((longest, lane) => (lane.sinceMs < longest.sinceMs ? lane : longest));
+    return this.#start(this.#worker.saves.isStored ? longestReady : ready[0]!);
+  }
+
+  #takeInput(): boolean {
+    const input = this.#input;
+    if (input === undefined) return false;
+    input.next ??= input.views.next().value ?? undefined;
+    if (input.next === undefined) {
+      this.#input = undefined;
+      this.#changes.notify();
+      return false;
+    }
+    if (this.#search?.holdsBack(input.next.offset) || !this.#lanes.add(input.next, input.batch)) return false;
+    input.next = undefined;
+    return true;
+  }
+
+  #start(lane: Lane): boolean {
+    if (this.#lanes.holdsBack(lane)) return true;
+    if (!this.#mayStart(lane)) return false;
+    const { view, place } = lane.records[0]!;
+    const { attempt } = this.#with;
+    const start = this.#lanes.started(lane);
+    this.#running += 1;
+    if (lane.isFailing) this.#runningFailing += 1;
+    const outcome = this.#search?.run(lane, () => attempt(view, place)) ?? attempt(view, place);
+    if (typeof outcome === 'string') this.#ended(lane, start, outcome);
+    else {
+      const ended = (late: AttemptOutcome): void => {
+        this.#ended(lane, start, late);
+        this.#advance();
+      };
+      outcome.then(ended).catch(this.#with.onDefect);
+    }
+    return true;
+  }
+
+  #mayStart({ offset }: Lane): boolean {
+    const worker = this.#worker;
+    if (!worker.letters.prepare(worker.cursor, offset + 1)) return false;
+    if (!worker.saves.admits(offset - this.#lanes.cursor, this.#running)) return false;
+    if (this.#search?.savesFirst(this.#advance)) return false;
+    if (worker.isOpen) return true;
+    if (!this.#awaitsOpening) void this.#awaitOpening();
+    return false;
+  }
+
+  async #awaitOpening(): Promise<void> {
+    this.#awaitsOpening = true;
+    await this.#worker.opened();
+    this.#awaitsOpening = false;
+    this.#advance();
+  }
+
+  #ended(lane: Lane, start: number, outcome: AttemptOutcome): void {
+    const worker = this.#worker;
+    this.#running -= 1;
+    if (lane.isFailing) this.#runningFailing -= 1;
+    if (outcome !== 'unfinished' && !worker.isOver) {
+      worker.letters.finished(lane.offset);
+      worker.saves.finished();
+    }
+    this.#lanes.ended(lane, start, outcome);
+    worker.processed(this.#lanes.cursor);
+  }
+}

@@ -1,0 +1,103 @@
+import type { LogWorker, Recovery } from '../log-worker.js';
+import type { AttemptOutcome } from '../record-attempt.js';
+import type { Lane } from './lane.js';
+import type { Lanes } from './lanes.js';
+
+/**
+ * `CrashRecovery` for lanes. The record that has ended a process may be far from the cursor, so
+ * this counts the records that start instead of offsets, and saves the progress after each step.
+ */
+export class LaneSearch {
+  readonly #worker: LogWorker;
+  readonly #recovery: Recovery;
+  readonly #lanes: Lanes;
+  /** Records that may have been running at the last save. */
+  readonly #formerCount: number;
+  /** The unfinished records that have started, and whether each is still suspected. */
+  readonly #started = new Map<number, boolean>();
+  #startedCount = 0;
+  #savedCount = 0;
+  #endOffset: number | undefined;
+  #isBusy = false;
+
+  constructor(runningMax: number, worker: LogWorker, recovery: Recovery, lanes: Lanes) {
+    this.#worker = worker;
+    this.#recovery = recovery;
+    this.#lanes = lanes;
+    this.#formerCount = lanes.all.length + runningMax;
+  }
+
+  /** While the progress is being saved or a record runs alone, no other record starts. */
+  get isBusy(): boolean {
+    return this.#isBusy;
+  }
+
+  /** Then few records are suspected, so all lanes must get their turn among them. */
+  get isNarrow(): boolean {
+    return this.#worker.assigned.losses! > 1;
+  }
+
+  get isOver(): boolean {
+    const { cursor, saves } = this.#worker;
+    const isPending = ({ offset, state }: Lane): boolean =>
+      this.#suspects(offset) && (state !== 'delayed' || !saves.isStored);
+    return !this.#isBusy && !this.#suspects(Math.max(cursor, this.#lanes.front)) && !this.#lanes.all.some(isPending);
+  }
+
+  /** Whether the main read must wait before it delivers this record. */
+  holdsBack(offset: number): boolean {
+    const { all, cursor, empty } = this.#lanes;
+    if (all.length === 0 || !this.#suspects(offset)) return false;
+    // Without stored progress, the next owner searches from the cursor.
+    if (!this.#worker.saves.isStored) return offset - cursor >= this.#recovery.stage.step;
+    return this.isNarrow && empty.size > 0;
+  }
+
+  /** Saves the progress if a step is complete. @returns whether the next record must wait */
+  savesFirst(onSaved: () => void): boolean {
+    const { step } = this.#recovery.stage;
+    if (step === 1 || this.#startedCount - this.#savedCount < step) return false;
+    this.#savedCount = this.#startedCount;
+    void this.#exclusively(() => this.#recovery.save()).then(onSaved);
+    return true;
+  }
+
+  /** Makes an attempt with the first record of a lane, alone in the process if that is needed. */
+  async run(lane: Lane, attempt: () => AttemptOutcome | Promise<AttemptOutcome>): Promise<AttemptOutcome> {
+    const { offset } = lane;
+    if (!this.#suspects(offset)) return await attempt();
+    if (!this.#started.has(offset)) this.#startedCount += 1;
+    this.#started.set(offset, true);
+    const isAlone = this.#recovery.stage.step === 1;
+    const outcome = await (isAlone ? this.#exclusively(() => this.#runAlone(lane, attempt)) : attempt());
+    if (outcome !== 'unfinished') this.#started.delete(offset);
+    // If its next attempt ends the process, the next owner begins with that attempt.
+    else if (this.#worker.saves.isStored && this.#worker.retries.waitMs(offset) > 0) this.#started.set(offset, false);
+    return outcome;
+  }
+
+  async #runAlone(lane: Lane, attempt: () => AttemptOutcome | Promise<AttemptOutcome>): Promise<AttemptOutcome> {
+    const [worker, recovery] = [this.#worker, this.#recovery];
+    const { view } = lane.records[0]!;
+    if (recovery.isFatal(view.offset)) return (await recovery.giveUp(view)) ? 'dead letter' : 'unfinished';
+    return await recovery.runAlone(view.offset, async () => {
+      while (!worker.isOpen) if (!(await worker.opened())) return 'unfinished';
+      return await attempt();
+    });
+  }
+
+  async #exclusively<T>(work: () => Promise<T>): Promise<T> {
+    this.#isBusy = true;
+    const result = await work();
+    this.#isBusy = false;
+    return result;
+  }
+
+  #suspects(offset: number): boolean {
+    this.#endOffset ??= this.#worker.endOffset;
+    if (offset >= (this.#endOffset ?? Number.POSITIVE_INFINITY)) return false;
+    if (this.#startedCount === 0) return true;
+    // Twice, because the records start in another order than in the lost process.
+    return this.#started.get(offset) ?? this.#startedCount < 2 * this.#recovery.stage.suspected + this.#formerCount;
+  }
+}

@@ -1,0 +1,300 @@
+import type { RecordView } from '@commitlog/record';
+import type { Clock } from '@commitlog/runtime';
+import type { BatchPlace } from '../../public/record.js';
+import { wantedOf } from '../../read/log-reading.js';
+import type { StoredBatch } from '../../read/stream.js';
+import type { Attempts } from '../attempts.js';
+import { laneHashOf, lanesMax, type Progress, type Retry } from '../progress.js';
+import type { AttemptOutcome } from '../record-attempt.js';
+import type { Retries } from '../retries.js';
+import { Lane, SortedLanes } from './lane.js';
+import { type LaneMemories, LaneMemory } from './lane-memory.js';
+import { LastAttempts } from './last-attempts.js';
+import { OutageGuard } from './outage-guard.js';
+import { WaitingRecord } from './waiting-record.js';
+
+/** As `Concurrency`, checked. */
+export interface LaneSettings {
+  readonly by: 'key' | 'record';
+  readonly running: number;
+  /** `undefined`: as many as {@link OutageGuard} allows. */
+  readonly unfinished: number | undefined;
+}
+
+export interface LanesComponents {
+  readonly clock: Clock;
+  readonly retries: Retries;
+  readonly memories: LaneMemories;
+  readonly schedule: Attempts['schedule'];
+  /** Whether records that were dropped can be read again. */
+  readonly canReread: boolean;
+  /** A delay has ended. */
+  readonly onDue: () => void;
+}
+
+/** A lane whose first record is unfinished for this long does not hold up the main read. */
+const slowMs = 1000;
+
+/** The unfinished records of one log before its front, divided into lanes. */
+export class Lanes {
+  /** The offset after the last record that the main read has delivered. */
+  front = 0;
+  /** The lanes in the state `empty`, beginning with the one that has waited longest. */
+  readonly empty: Set<Lane> = new Set();
+  readonly #settings: LaneSettings;
+  readonly #with: LanesComponents;
+  readonly #memory: LaneMemory;
+  readonly #guard = new OutageGuard();
+  readonly #lastAttempts: LastAttempts;
+  readonly #byHash = new Map<number, Lane>();
+  readonly #sorted = new SortedLanes();
+  readonly #ready = new SortedLanes();
+  #isClosed = false;
+
+  constructor(settings: LaneSettings, components: LanesComponents) {
+    this.#settings = settings;
+    this.#with = components;
+    this.#memory = new LaneMemory(components.memories);
+    const { schedule, clock } = components;
+    this.#lastAttempts = new LastAttempts({ count: settings.running, durationMs: schedule.durationMs }, clock);
+  }
+
+  /** In the order of their offsets, as {@link ready}. */
+  get all(): readonly Lane[] {
+    return this.#sorted.all;
+  }
+
+  get ready(): readonly Lane[] {
+    return this.#ready.all;
+  }
+
+  /** All records before this offset are finished. */
+  get cursor(): number {
+    return this.all[0]?.offset ?? this.front;
+  }
+
+  get progress(): Progress | undefined {
+    const lanes = this.all.map((lane) => ({
+      hash: lane.hash,
+      offset: lane.offset,
+      retry: this.#retryOf(lane),
+      isExcused: this.#guard.isExcused(lane),
+    }));
+    return lanes.length === 0 ? undefined : { front: this.front, lanes };
+  }
+
+  /** Whether lagging lanes can take records before they need them. */
+  get hasSpareMemory(): boolean {
+    return this.#memory.fillOf('lagging') < 0.5;
+  }
+
+  /** Continues the work of a former owner. The cursor may be newer than its progress. */
+  restore({ front, lanes }: Progress, cursor: number): void {
+    this.front = front;
+    for (const { hash, offset, retry, isExcused } of lanes) {
+      const lane = this.#open(hash, offset);
+      const nextOffset = this.#settings.by === 'record' ? offset + 1 : front;
+      lane.isLagging = true;
+      lane.hasRetry = retry !== undefined;
+      lane.isFailing = lane.hasRetry;
+      lane.missing = { firstOffset: offset, nextOffset };
+      if (isExcused) this.#guard.excuse(lane);
+      else if (retry !== undefined) this.#guard.failed(lane);
+      this.#searchedUntil(lane, Math.max(offset, cursor));
+    }
+  }
+
+  /** Takes the next record of the main read. @returns false if that read must wait */
+  add(view: RecordView, place: BatchPlace): boolean {
+    const hash = laneHashOf(this.#settings.by, view);
+    const lane = this.#byHash.get(hash);
+    if (lane === undefined) {
+      if (!this.#mayOpenLane) return false;
+      const opened = this.#open(hash, view.offset);
+      this.#memory.push(opened, this.#recordOf(view, place));
+      this.#schedule(opened);
+    } else if (lane.missing !== undefined) {
+      lane.missing.nextOffset = view.offset + 1;
+    } else {
+      if (!lane.isLagging && !this.#findMemory()) return false;
+      this.#memory.push(lane, this.#recordOf(view, place).copy());
+      this.makeRoom();
+    }
+    this.front = view.offset + 1;
+    return true;
+  }
+
+  /** Delays a ready lane if {@link LastAttempts} has no room for it. @returns whether it did */
+  holdsBack(lane: Lane): boolean {
+    const waitMs = this.#isLastAttempt(lane) ? this.#lastAttempts.waitMs() : 0;
+    if (waitMs > 0) this.#delay(lane, waitMs);
+    return waitMs > 0;
+  }
+
+  /** The first record of a ready lane starts. @returns a number for {@link ended} */
+  started(lane: Lane): number {
+    this.#enter(lane, 'running');
+    if (this.#isLastAttempt(lane)) this.#lastAttempts.started(lane);
+    return this.#guard.started();
+  }
+
+  ended(lane: Lane, start: number, outcome: AttemptOutcome): void {
+    if (this.#isClosed) return;
+    if (lane.hasRetry && outcome !== 'dead letter') this.#lastAttempts.passed(lane);
+    lane.hasRetry ||= outcome === 'unfinished';
+    lane.isFailing = outcome !== 'handled';
+    if (outcome === 'handled') this.#guard.succeeded(lane, start);
+    else this.#heldUp(lane);
+    if (outcome === 'unfinished') this.#memory.copyFirst(lane);
+    else this.#memory.shift(lane);
+    this.#schedule(lane);
+  }
+
+  /** The lanes that can run, and whose missing records begin in a range. */
+  missingIn(firstOffset: number, nextOffset: number): readonly Lane[] {
+    return this.all.filter(({ state, missing }) => {
+      return state !== 'delayed' && missing && missing.firstOffset >= firstOffset && missing.firstOffset < nextOffset;
+    });
+  }
+
+  /** Gives lanes their missing records. @param batches all that the log has in this range */
+  refill(firstOffset: number, nextOffset: number, batches: readonly StoredBatch[]): void {
+    const lanes = new Map(this.missingIn(firstOffset, nextOffset).map((lane) => [lane.hash, lane]));
+    for (const batch of batches) {
+      for (const view of wantedOf(batch)) {
+        const lane = lanes.get(laneHashOf(this.#settings.by, view));
+        const isMissing = lane && view.offset >= lane.missing!.firstOffset && view.offset < lane.missing!.nextOffset;
+        if (isMissing) this.#memory.push(lane, this.#recordOf(view, batch).copy());
+      }
+    }
+    for (const lane of lanes.values()) this.#searchedUntil(lane, nextOffset);
+    this.makeRoom();
+  }
+
+  /** The log now begins at this offset. @returns how many missing records are lost at most */
+  trimmedTo(start: number): number {
+    let [sum, lowest] = [0, start];
+    for (const lane of this.all.filter(({ missing }) => missing && missing.firstOffset < start)) {
+      const { firstOffset, nextOffset } = lane.missing!;
+      sum += Math.min(start, nextOffset) - firstOffset;
+      lowest = Math.min(lowest, firstOffset);
+      this.#searchedUntil(lane, start);
+    }
+    return Math.min(sum, start - lowest);
+  }
+
+  /** Call this regularly, because other logs may have reduced the share of this one. */
+  makeRoom(): void {
+    this.#memory.makeRoom(this.all);
+  }
+
+  /** Frees records and timers. The progress stays as it is. */
+  close(): void {
+    this.#isClosed = true;
+    for (const lane of this.all) {
+      lane.timer?.cancel();
+      this.#memory.drop(lane, 0);
+    }
+  }
+
+  get #mayOpenLane(): boolean {
+    const { running, unfinished = Math.min(lanesMax, running + this.#guard.excusedCount) } = this.#settings;
+    return this.all.length < unfinished && (this.#with.canReread || this.#hasMemory);
+  }
+
+  get #hasMemory(): boolean {
+    return this.#memory.flowingRecords < this.#settings.running || this.#memory.fillOf('flowing') < 1;
+  }
+
+  /** Quick lanes soon free their memory. Dropping their records would gain nothing. */
+  #findMemory(): boolean {
+    if (this.#hasMemory || !this.#with.canReread) return this.#hasMemory;
+    const slowSinceMs = this.#with.clock.monotonicMs() - slowMs;
+    for (const lane of this.all)
+      if (!lane.isLagging && lane.records[0]!.sinceMs <= slowSinceMs) this.#memory.setLagging(lane);
+    return this.#hasMemory;
+  }
+
+  #recordOf(view: RecordView, place: BatchPlace): WaitingRecord {
+    return new WaitingRecord(view, place, this.#with.clock.monotonicMs());
+  }
+
+  #retryOf({ hasRetry, offset }: Lane): Retry | undefined {
+    return hasRetry ? this.#with.retries.get(offset) : undefined;
+  }
+
+  /** A program that sets `unfinished` has chosen how many lanes may fail at once. */
+  #isLastAttempt(lane: Lane): boolean {
+    const { attempts = 0 } = this.#retryOf(lane) ?? {};
+    return attempts > 0 && attempts + 1 >= this.#with.schedule.maxAttempts && this.#settings.unfinished === undefined;
+  }
+
+  #open(hash: number, offset: number): Lane {
+    const lane = new Lane(hash, offset);
+    this.#byHash.set(hash, lane);
+    this.#sorted.add(lane);
+    return lane;
+  }
+
+  #heldUp(lane: Lane): void {
+    if (this.#retryOf(lane)?.isPostponed) this.#guard.excuse(lane);
+    else this.#guard.failed(lane);
+    if (this.#with.canReread) this.#memory.setLagging(lane);
+  }
+
+  /** A lane misses no record before this offset any more. */
+  #searchedUntil(lane: Lane, offset: number): void {
+    if (offset < lane.missing!.nextOffset) lane.missing!.firstOffset = offset;
+    else lane.missing = undefined;
+    if (lane.state === 'empty' || lane.state === 'delayed') this.#schedule(lane);
+  }
+
+  /** Finds the next state of a lane whose handler does not run. */
+  #schedule(lane: Lane): void {
+    const { retries } = this.#with;
+    const offset = lane.records[0]?.offset ?? lane.missing?.firstOffset;
+    if (offset !== lane.offset) {
+      if (lane.hasRetry) retries.delete(lane.offset);
+      lane.hasRetry = false;
+      this.#sorted.delete(lane);
+      if (offset === undefined) {
+        this.#remove(lane);
+        return;
+      }
+      lane.offset = offset;
+      this.#sorted.add(lane);
+    }
+    const waitMs = lane.hasRetry ? retries.waitMs(offset) : 0;
+    if (waitMs > 0) this.#delay(lane, waitMs);
+    else this.#enter(lane, lane.records.length > 0 ? 'ready' : 'empty');
+  }
+
+  #delay(lane: Lane, waitMs: number): void {
+    const { clock, onDue } = this.#with;
+    this.#enter(lane, 'delayed');
+    lane.timer = clock.after(waitMs, () => {
+      this.#schedule(lane);
+      onDue();
+    });
+  }
+
+  #remove(lane: Lane): void {
+    this.#leaveState(lane);
+    this.#byHash.delete(lane.hash);
+    this.#guard.forget(lane);
+  }
+
+  #enter(lane: Lane, state: Lane['state']): void {
+    this.#leaveState(lane);
+    lane.state = state;
+    lane.sinceMs = this.#with.clock.monotonicMs();
+    if (state === 'ready') this.#ready.add(lane);
+    if (state === 'empty') this.empty.add(lane);
+  }
+
+  #leaveState(lane: Lane): void {
+    if (lane.state === 'ready') this.#ready.delete(lane);
+    if (lane.state === 'empty') this.empty.delete(lane);
+    if (lane.state === 'delayed') lane.timer?.cancel();
+  }
+}

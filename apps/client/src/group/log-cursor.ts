@@ -1,0 +1,68 @@
+import type { groupsV1 } from '@commitlog/api/client';
+import type { LogWork } from './member.js';
+import type { Gap } from './read-ahead.js';
+
+export interface LogCursorComponents {
+  /** See `Processor.owesWarning`. */
+  readonly owesWarning: (offset: number) => boolean;
+  readonly onPassedGap: () => void;
+  readonly onSkipped: (count: number) => void;
+}
+
+/** The cursor of a log while a member has it, and the removed records that it passes. */
+export class LogCursor {
+  offset: number;
+  skipped: number;
+  readonly #with: LogCursorComponents;
+  /**
+   * Records after the cursor that retention has removed, in order. They count as skipped when they
+   * are passed: until then, the next owner would count them again.
+   */
+  #gaps: Gap[] = [];
+  #beforeGap: LogWork['heldBack'];
+
+  constructor({ cursor, skipped }: groupsV1.AssignedLog, components: LogCursorComponents) {
+    this.offset = Number(cursor);
+    this.skipped = Number(skipped);
+    this.#with = components;
+  }
+
+  /** The position before a gap that the processor has yet to check. A crash must not hide it. */
+  get heldBack(): LogWork['heldBack'] {
+    return this.#with.owesWarning(this.offset) ? this.#beforeGap : undefined;
+  }
+
+  addGap(gap: Gap): void {
+    this.#gaps.push(gap);
+  }
+
+  advanceTo(offset: number): void {
+    if (offset > this.offset) this.offset = offset;
+    while (this.#gaps.length > 0 && this.offset >= this.#gaps[0]!.firstOffset) {
+      const gap = this.#gaps.shift()!;
+      this.#beforeGap = this.heldBack ?? { cursor: gap.firstOffset, skipped: this.skipped };
+      this.#with.onPassedGap();
+      this.offset = Math.max(this.offset, gap.nextOffset);
+      this.#count(gap);
+    }
+  }
+
+  /** Counts the gaps before a front, at which the next owner would begin to read. */
+  passGapsBefore(front: number): void {
+    while (this.#gaps.length > 0 && this.#gaps[0]!.nextOffset <= front) this.#count(this.#gaps.shift()!);
+  }
+
+  countSkipped(count: number): void {
+    this.skipped += count;
+    if (count > 0) this.#with.onSkipped(count);
+  }
+
+  forgetGaps(): void {
+    this.#gaps = [];
+    this.#beforeGap = undefined;
+  }
+
+  #count({ firstOffset, nextOffset, isCompacted }: Gap): void {
+    if (!isCompacted) this.countSkipped(nextOffset - firstOffset);
+  }
+}

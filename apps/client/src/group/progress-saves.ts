@@ -1,0 +1,160 @@
+import { Buffer } from 'node:buffer';
+import type { groupsV1 } from '@commitlog/api/client';
+import { CommitlogError } from '../errors.js';
+import { decodeProgress, encodeProgress, type Progress } from './progress.js';
+
+export type UnsavedReason = 'earlier release' | 'no room';
+
+export interface ProgressSavesComponents {
+  /** Sends the next call to the cluster without delay. */
+  readonly syncSoon: () => void;
+  /** Progress is needed, but the cluster does not store it. */
+  readonly onUnsaved: (reason: UnsavedReason) => void;
+}
+
+/** The space for progress that is left in a call to the cluster. */
+export interface CallRoom {
+  bytes: number;
+}
+
+/**
+ * Maximum number of records that start beyond the cursor and the saved progress. A crash repeats
+ * them, and the cluster must still know their dead letters then.
+ */
+const unsavedMax = 10_000;
+const none = Buffer.alloc(0);
+
+/** Keeps the cluster's copy of one log's progress up to date. */
+export class ProgressSaves {
+  /** What the former owner has left. */
+  readonly restored: Progress | undefined;
+  /** Number of successive reports whose progress did not fit into their calls. */
+  crowdedReports = 0;
+  readonly #with: ProgressSavesComponents;
+  #isSupported: boolean;
+  #isRefused = false;
+  /** The newest progress. It is sent until the cluster names its sequence. */
+  #newest: groupsV1.Progress;
+  #savedSequence: number;
+  #discardSequence = 0;
+  /** Numbers of finished records: now, in the last report, and in the last one that was saved. */
+  #finished = 0;
+  #reported = { finished: 0, sequence: 0, front: 0 };
+  #savedFinished = 0;
+  #isUrgent = false;
+
+  constructor(stored: groupsV1.StoredProgress | undefined, components: ProgressSavesComponents) {
+    const { sequence = 0, data } = stored ?? {};
+    this.#with = components;
+    this.#isSupported = stored !== undefined;
+    this.restored = data && decodeProgress(data);
+    this.#newest = { sequence, data: data ?? none, front: 0n, waiting: 0 };
+    this.#savedSequence = sequence;
+    this.#reported.front = this.restored?.front ?? 0;
+    if (stored !== undefined && this.restored === undefined && data?.length !== 0) this.#discard();
+  }
+
+  /** Whether a next owner would get the progress that this one reports. */
+  get isStored(): boolean {
+    return this.#isSupported && !this.#isRefused;
+  }
+
+  /**
+   * No handler may start meanwhile. It could repeat a record of a key, and after a crash the next
+   * owner would skip the later ones.
+   */
+  get isDiscarding(): boolean {
+    return this.#isSupported && this.#savedSequence < this.#discardSequence;
+  }
+
+  /** Whether the cluster lacks the last report. */
+  get isBehind(): boolean {
+    return this.#isSupported && this.#savedSequence < this.#newest.sequence;
+  }
+
+  finished(): void {
+    this.#finished += 1;
+  }
+
+  /**
+   * Whether another record may start. If not, a later save or a higher cursor allows it.
+   *
+   * @param distance of the record from the cursor
+   */
+  admits(distance: number, running: number): boolean {
+    const unsaved = this.#isSupported ? Math.min(distance, this.#finished + running - this.#savedFinished) : distance;
+    if (unsaved >= unsavedMax / 2 && !this.#isUrgent && this.isStored) {
+      this.#isUrgent = true;
+      this.#with.syncSoon();
+    }
+    if (unsaved >= unsavedMax && !this.#isSupported) this.#with.onUnsaved('earlier release');
+    return unsaved < unsavedMax;
+  }
+
+  /** Call this when finished records will run again. */
+  discard(): void {
+    this.#reported.front = 0;
+    if (this.#newest.data.length > 0 || this.isBehind) this.#discard();
+  }
+
+  /**
+   * The progress for the next call. Quick handlers need none: their cursor soon says the same.
+   *
+   * @param progress `undefined` if it says no more than the cursor
+   * @param isNeeded whether to save it even then
+   */
+  report(
+    { progress, cursor, isNeeded }: { progress: Progress | undefined; cursor: number; isNeeded: boolean },
+    room: CallRoom,
+  ): groupsV1.Progress | undefined {
+    const isWanted = (isNeeded || this.#isUrgent || cursor < this.#reported.front) && this.#isSupported;
+    const wanted = isWanted && !this.isDiscarding ? progress : undefined;
+    this.#change(wanted);
+    const { sequence, data } = this.#newest;
+    const coversAll = progress === undefined || wanted !== undefined;
+    const finished = coversAll ? this.#finished : this.#savedFinished;
+    this.#reported = { finished, sequence, front: progress?.front ?? 0 };
+    this.crowdedReports = this.isBehind && data.length > room.bytes ? this.crowdedReports + 1 : 0;
+    if (!this.isBehind || this.crowdedReports > 0) return undefined;
+    room.bytes -= data.length;
+    return this.#newest;
+  }
+
+  /** The cluster has answered the call with the last report. */
+  saved(stored: groupsV1.StoredProgress | undefined): void {
+    this.#isSupported = stored !== undefined;
+    this.#isUrgent = false;
+    if (stored === undefined) return;
+    this.#savedSequence = stored.sequence;
+    if (this.crowdedReports > 0) return;
+    this.#isRefused = stored.sequence < this.#reported.sequence;
+    if (this.#isRefused) this.#with.onUnsaved('no room');
+    else this.#savedFinished = this.#reported.finished;
+  }
+
+  #change(progress: Progress | undefined): void {
+    const data = progress === undefined ? none : encodeProgress(progress);
+    if (data.equals(this.#newest.data)) return;
+    const waiting = progress?.lanes.filter(({ retry }) => retry !== undefined).length ?? 0;
+    this.#newest = { sequence: this.#nextSequence, data, front: BigInt(progress?.front ?? 0), waiting };
+  }
+
+  #discard(): void {
+    this.#discardSequence = this.#nextSequence;
+    this.#newest = { sequence: this.#discardSequence, data: none, front: 0n, waiting: 0 };
+    this.#with.syncSoon();
+  }
+
+  get #nextSequence(): number {
+    return Math.max(this.#newest.sequence, this.#savedSequence) + 1;
+  }
+}
+
+export function unsavedWarning(log: string, reason: UnsavedReason): CommitlogError {
+  const effect = `only the cursor of ${log} is saved, so a handover repeats records, and the log waits ${unsavedMax} records after an unfinished one`;
+  if (reason === 'earlier release') {
+    return new CommitlogError('UNSUPPORTED', `${effect}: upgrade all servers`, { retryable: true });
+  }
+  const advice = 'there is no room for its progress. Delete unused groups, or lower concurrency.unfinished';
+  return new CommitlogError('OVERLOADED', `${effect}: ${advice}`, { retryable: true });
+}

@@ -1,0 +1,70 @@
+import type { Clock } from '@commitlog/runtime';
+import type { Progress, Retry } from './progress.js';
+
+/** Timers of Node.js fire at once after a longer delay. */
+const timerMsMax = 2 ** 31 - 1;
+
+/** The attempts and delays of one log's unfinished records, by their offsets. */
+export class Retries {
+  readonly #clock: Clock;
+  /** `dueMs` follows the monotonic clock, so a wrong wall clock matters only in a handover. */
+  readonly #all = new Map<number, Retry & { readonly dueMs: number }>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  get size(): number {
+    return this.#all.size;
+  }
+
+  get(offset: number): Retry | undefined {
+    return this.#all.get(offset);
+  }
+
+  set(offset: number, { attempts, isPostponed }: Omit<Retry, 'dueAtMs'>, delayMs: number): void {
+    const dueAtMs = Math.ceil(this.#clock.wallMs() + delayMs);
+    this.#all.set(offset, { attempts, isPostponed, dueAtMs, dueMs: this.#clock.monotonicMs() + delayMs });
+  }
+
+  /** @param delayMsMax `retryMs.max`, which a deployment may have lowered */
+  restore(offset: number, retry: Retry, delayMsMax: number): void {
+    const delayMs = retry.dueAtMs - this.#clock.wallMs();
+    this.set(offset, retry, retry.isPostponed ? delayMs : Math.min(delayMs, delayMsMax));
+  }
+
+  /** How long to wait before asking again; 0 if the record is due. */
+  waitMs(offset: number): number {
+    const retry = this.#all.get(offset);
+    return retry === undefined ? 0 : timerMsOf(retry.dueMs - this.#clock.monotonicMs());
+  }
+
+  /** As {@link waitMs}, for all records in a range. */
+  waitMsIn(firstOffset: number, nextOffset: number): number {
+    let waitMs = 0;
+    for (const offset of this.#all.keys()) {
+      if (offset >= firstOffset && offset < nextOffset) waitMs = Math.max(waitMs, this.waitMs(offset));
+    }
+    return waitMs;
+  }
+
+  /** The progress of a log that is processed in order. Forgets the records before its cursor. */
+  progressFrom(cursor: number): Progress | undefined {
+    for (const offset of this.#all.keys()) if (offset < cursor) this.#all.delete(offset);
+    const [offset, retry] = [...this.#all].at(-1) ?? [0, undefined];
+    return retry && { front: offset + 1, lanes: [{ hash: 0, offset, retry, isExcused: false }] };
+  }
+
+  delete(offset: number): void {
+    this.#all.delete(offset);
+  }
+
+  clear(): void {
+    this.#all.clear();
+  }
+}
+
+/** The nearest delay that a timer can have. */
+export function timerMsOf(leftMs: number): number {
+  return Math.min(timerMsMax, Math.max(0, Math.ceil(leftMs)));
+}

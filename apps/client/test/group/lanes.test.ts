@@ -1,0 +1,261 @@
+import { sleep } from '@commitlog/runtime';
+import { describe, expect, test } from 'vitest';
+import { encodeProgress, laneHashOf } from '../../src/group/progress.js';
+import { CommitlogError, type Consumer, type ConsumerSettings, giveUp, retryLater } from '../../src/index.js';
+import { ModelWorld } from './model.js';
+
+const minute = { first: 60_000, max: 60_000 };
+
+/** A log in which the record at each offset has the key that `keyOf` returns. */
+function backlog(count: number, keyOf: (offset: number) => string = String) {
+  const world = new ModelWorld();
+  world.progress = new Map();
+  world.put('jobs', ...Array.from({ length: count }, (_, at) => `${keyOf(at)}:${at}`));
+  const done: number[] = [];
+  const errors: string[] = [];
+  const start = (settings: Partial<ConsumerSettings<string>>, handler: Parameters<Consumer<string>['run']>[0]) => {
+    world.assign('jobs', { cursor: world.cursors.get('jobs') ?? 0 });
+    const consumer = world.consumer({
+      ...settings,
+      on: { error: ({ code }) => errors.push(code), retry() {}, deadLetter() {}, ...settings.on },
+    });
+    void consumer.run(async (record, context) => {
+      await handler(record, context);
+      done.push(record.offset);
+    });
+    return consumer;
+  };
+  const work = async (ms: number, ...how: Parameters<typeof start>) => {
+    const consumer = start(...how);
+    await world.pass(ms);
+    await Promise.all([consumer.close(), world.pass(100)]);
+  };
+  return { world, done, errors, start, work };
+}
+
+const offsets = (count: number): number[] => [...Array(count).keys()];
+const badOrOwn = (offset: number): string => (offset % 10 === 0 ? 'bad' : `${offset}`);
+const failBad = ({ key }: { key: Buffer | undefined }): void => {
+  if (`${key}` === 'bad') throw new Error('refused');
+};
+
+describe('a failing key', () => {
+  test('stops no other key, and continues in order after its records were dropped', async () => {
+    const { world, done, start } = backlog(25_000, badOrOwn);
+    start({ concurrency: 'key', retryMs: minute, prefetchBytes: 1e6 }, (record, { attempt }) => {
+      if (record.offset === 0 && attempt === 1) failBad(record);
+    });
+    await world.pass(900);
+    expect(done).toHaveLength(22_500);
+    await world.pass(61_000);
+    expect(done.slice(22_500)).toEqual(offsets(2500).map((at) => 10 * at));
+    expect([world.cursors.get('jobs'), world.openReadsMax, world.openReads]).toEqual([25_000, 2, 1]);
+  });
+
+  test('holds up its log after 10,000 records with a released server, and says so once', async () => {
+    const { world, done, errors, work } = backlog(10_500, badOrOwn);
+    world.progress = undefined;
+    await work(5000, { concurrency: 'key', retryMs: minute }, failBad);
+    expect([Math.max(...done), errors]).toEqual([9999, ['UNSUPPORTED']]);
+  });
+
+  test('continues at its first remaining record after a trim, with new attempts', async () => {
+    const { world, work } = backlog(40, badOrOwn);
+    await work(100, { concurrency: 'key', retryMs: minute }, failBad);
+    world.starts.set('jobs', 15);
+    const seen: string[] = [];
+    const on = { skipped: (_log: string, count: number) => seen.push(`skipped ${count}`) };
+    await work(61_000, { concurrency: 'key', retryMs: minute, on }, ({ offset }, { attempt }) =>
+      seen.push(`${offset} ${attempt}`),
+    );
+    expect(seen).toEqual(['skipped 15', '20 1', '30 1']);
+  });
+});
+
+test('a hanging handler does not hold up other keys when the memory is full', async () => {
+  const { world, done, start } = backlog(2000, badOrOwn);
+  start({ concurrency: 'key', prefetchBytes: 1 }, ({ offset }) => offset === 0 && new Promise(() => {}));
+  await world.pass(3000);
+  expect(done).toHaveLength(1800);
+});
+
+describe.each([1, 5, 'key'] as const)('with concurrency %s', (concurrency) => {
+  test('orderly handovers repeat nothing', async () => {
+    const { world, done, work } = backlog(100, badOrOwn);
+    for (let owners = 0; owners < 50 && done.length < 100; owners += 1) {
+      await work(25, { concurrency }, ({ offset }) => sleep(offset % 10 === 0 ? 20 : 1, world.clock));
+    }
+    expect(done.toSorted((one, other) => one - other)).toEqual(offsets(100));
+  });
+
+  test('attempts and delays survive handovers', async () => {
+    const { world, work } = backlog(1, badOrOwn);
+    const calls: string[] = [];
+    for (let owners = 0; owners < 6; owners += 1) {
+      await work(25_000, { concurrency, maxAttempts: 3, retryMs: minute }, (record, { attempt }) => {
+        calls.push(`${attempt} at ${Math.floor(world.clock.monotonicMs() / 1000)}`);
+        failBad(record);
+      });
+    }
+    expect(calls).toEqual(['1 at 0', '2 at 60', '3 at 120']);
+    expect(world.valuesOf('jobs.dead')).toEqual(['bad:0']);
+  });
+
+  test('retryLater uses no attempt, and giveUp needs no further one', async () => {
+    const { world } = backlog(1);
+    world.assign('jobs');
+    const calls: string[] = [];
+    void world.consumer({ concurrency, maxAttempts: 2 }).run(async (_record, { attempt }) => {
+      calls.push(`${attempt} at ${Math.floor(world.clock.monotonicMs() / 1000)}`);
+      if (calls.length === 1) throw retryLater({ afterMs: 20_000 });
+      if (calls.length === 2) return retryLater({ atMs: world.clock.wallMs() + 5000 });
+      throw giveUp('the address is gone');
+    });
+    await world.pass(30_000);
+    expect(calls).toEqual(['1 at 0', '1 at 20', '1 at 25']);
+    expect(world.valuesOf('jobs.dead')).toEqual(['0:0']);
+  });
+
+  test('delayMs holds a record back, but not close()', async () => {
+    const { world, done, work } = backlog(2);
+    // The model has appended all records at the time 1.
+    const settings = { concurrency, delayMs: world.clock.wallMs() + 5000 };
+    await work(4800, settings, () => {});
+    expect(done).toEqual([]);
+    await work(200, settings, () => {});
+    expect(done).toEqual([0, 1]);
+  });
+
+  test('maxHandlers limits all logs together, and they take turns', async () => {
+    const world = new ModelWorld();
+    for (const log of ['a', 'b', 'c', 'd', 'e']) {
+      world.assign(log);
+      world.put(log, ...offsets(20).map(String));
+    }
+    const started: string[] = [];
+    let [running, most] = [0, 0];
+    void world.consumer({ concurrency, maxHandlers: 2 }).run(async (_record, { log }) => {
+      started.push(log);
+      running += 1;
+      most = Math.max(most, running);
+      await sleep(100, world.clock);
+      running -= 1;
+    });
+    await world.pass(5500);
+    expect([most, started.length, new Set(started.slice(0, 8)).size]).toEqual([2, 100, 5]);
+  });
+});
+
+test.each([
+  [10, 10],
+  [{ by: 'record', running: 10, unfinished: 300 }, 300],
+] as const)('in an outage, concurrency %j begins %d records', async (concurrency, expected) => {
+  const { work } = backlog(2000, () => 'bad');
+  let calls = 0;
+  await work(30_000, { concurrency, retryMs: minute }, (record) => {
+    calls += 1;
+    failBad(record);
+  });
+  expect(calls).toBe(expected);
+});
+
+test('an outage that spares some records makes no more dead letters than the slots allow', async () => {
+  const { world, done, start } = backlog(200, (offset) => (offset % 2 === 0 ? 'bad' : 'ignored'));
+  let isDown = true;
+  start({ concurrency: 4, maxAttempts: 2, retryMs: { first: 5000, max: 5000 } }, (record) => isDown && failBad(record));
+  await world.pass(12_000);
+  isDown = false;
+  await world.pass(5000);
+  expect([world.valuesOf('jobs.dead').length, done.length]).toEqual([8, 192]);
+});
+
+test('keys that fail slowly leave half of the slots to the others', async () => {
+  const { world, done, start } = backlog(100);
+  start({ concurrency: { by: 'key', running: 4, unfinished: 50 }, maxAttempts: 1000 }, async ({ offset }) => {
+    await sleep(offset < 10 ? 1000 : 1, world.clock);
+    if (offset < 10) throw retryLater({ afterMs: 1 });
+  });
+  await world.pass(6000);
+  expect(done).toHaveLength(90);
+});
+
+test('a burst of one key does not hold up the others when the memory is full', async () => {
+  const { world, done, start } = backlog(501, (offset) => (offset < 500 ? 'busy' : 'other'));
+  start({ concurrency: 'key', prefetchBytes: 1 }, () => sleep(500, world.clock));
+  await world.pass(3000);
+  expect(done).toContain(500);
+});
+
+test("a lane that resumes at the record of another one does not take that record's delay", async () => {
+  const { world, done, work } = backlog(3, (offset) => (offset === 1 ? 'bad' : 'good'));
+  const lanes = ['good', 'bad'].map((key, offset) => ({
+    hash: laneHashOf('key', { offset, key: Buffer.from(key) }),
+    offset,
+    retry: key === 'bad' ? { attempts: 1, dueAtMs: world.clock.wallMs() + 60_000, isPostponed: true } : undefined,
+    isExcused: false,
+  }));
+  world.progress!.set('jobs', { sequence: 0, data: encodeProgress({ front: 3, lanes }) });
+  world.cursors.set('jobs', 1);
+  await work(1000, { concurrency: 'key' }, () => {});
+  expect(done).toEqual([2]);
+});
+
+test('fetches the first lane again while all ready ones are too far ahead', async () => {
+  const { world, done, start } = backlog(10_010);
+  world.progress = undefined;
+  const concurrency = { by: 'key', running: 1, unfinished: 5 } as const;
+  start({ concurrency, prefetchBytes: 1 }, ({ offset }, { attempt }) => {
+    if (offset === 0 && attempt === 1) throw new Error('refused');
+  });
+  await world.pass(2000);
+  expect(done).toHaveLength(10_010);
+});
+
+test('quick handlers store no progress', async () => {
+  const { world, done, work } = backlog(2000);
+  await work(5000, { concurrency: 10 }, () => sleep(20, world.clock));
+  expect([done.length, world.progress!.size]).toEqual([2000, 0]);
+});
+
+test('after a seek, no handler starts before the stored progress is gone', async () => {
+  const { world, done, start } = backlog(10, badOrOwn);
+  const consumer = start({ concurrency: 'key', retryMs: minute }, failBad);
+  await world.pass(1100);
+  world.trouble = new CommitlogError('UNAVAILABLE', 'no server');
+  consumer.seek('jobs', 5);
+  await world.pass(500);
+  expect(done.slice(9)).toEqual([]);
+  world.trouble = undefined;
+  await world.pass(2000);
+  expect(done.slice(9)).toEqual([5, 6, 7, 8, 9]);
+});
+
+test('close() waits for a cluster that is only slow', async () => {
+  const { world, start } = backlog(3);
+  const consumer = start({}, () => {});
+  await world.pass(100);
+  world.trouble = new CommitlogError('DEADLINE_EXCEEDED', 'no answer in time');
+  const closed = consumer.close();
+  await world.pass(5000);
+  world.trouble = undefined;
+  await Promise.all([closed, world.pass(2000)]);
+  expect(world.cursors.get('jobs')).toBe(3);
+});
+
+test.each([
+  { concurrency: { by: 'partition' } },
+  { concurrency: { by: 'key', runing: 5 } },
+  { concurrency: { by: 'key', running: 20, unfinished: 10 } },
+  { maxHandlers: 0 },
+  { delayMs: '1h' },
+])('refuses %j', (settings) => {
+  expect(() => new ModelWorld().consumer(settings as never)).toThrow(new RegExp(`${Object.keys(settings)}.*expected`));
+});
+
+test.each([5000, {}, { afterMs: Number.NaN }, { afterMs: 1, atMs: 1 }])('retryLater refuses %j', (time) => {
+  expect(() => retryLater(time as never)).toThrow('expected { afterMs } or { atMs }');
+});
+
+test('the hash of a key stays as stored progress has it', () => {
+  expect(laneHashOf('key', { offset: 0, key: Buffer.from('customer-7') })).toMatchInlineSnapshot(`239891377008369`);
+});
