@@ -77,6 +77,12 @@ export const benchmarks = {
     main: 'harness/bench/groups/main.ts',
     builds: ['prepare'],
   },
+  workers: {
+    measures: 'a worker compared with BullMQ, and its speed and memory while keys fail',
+    minutes: 3,
+    main: 'harness/bench/workers/main.ts',
+    builds: ['prepare'],
+  },
   kv: {
     measures: 'puts, reads, watches, and the longest pause by a snapshot',
     minutes: 1,

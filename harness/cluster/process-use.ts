@@ -29,7 +29,7 @@ export function rssBytesOf(nodes: readonly NodeProcess[]): Promise<number[]> {
 }
 
 /** Highest resident memory of each node since its start. */
-export function peakRssMbOf(nodes: readonly NodeProcess[]): Promise<number[]> {
+export function peakRssMbOf(nodes: readonly Process[]): Promise<number[]> {
   return Promise.all(nodes.map(async (node) => Math.round((await statusBytesOf(node, 'VmHWM')) / 1e6)));
 }
 
@@ -43,7 +43,7 @@ export function descriptorsOf(nodes: readonly NodeProcess[]): Promise<number[]> 
   return Promise.all(nodes.map(async (node) => (await readdir(pathOf(node, 'fd'))).length));
 }
 
-async function statusBytesOf(node: NodeProcess, field: string): Promise<number> {
+async function statusBytesOf(node: Process, field: string): Promise<number> {
   const status = await readFile(pathOf(node, 'status'), 'utf8');
   return 1024 * Number(new RegExp(`^${field}:\\s+(\\d+) kB$`, 'm').exec(status)?.[1]);
 }

@@ -5,7 +5,7 @@ import type { ProcessCluster } from './process-cluster.js';
  * The SDK that users install, bundled by `npm run prepare`. Benchmarks and fault scenarios use it,
  * because the loader of the sources makes closures slower.
  */
-const installedSdk: string = new URL('../../dist/lib/index.js', import.meta.url).href;
+export const installedSdk: string = new URL('../../dist/lib/index.js', import.meta.url).href;
 
 /**
  * @param url of the SDK's main file, of any release. Older releases lack some of the calls

@@ -60,11 +60,12 @@ export async function buildWithGo({ name, module, version }: GoProgram): Promise
 /**
  * Installs a package from npm with everything that it needs.
  *
+ * @param peers its optional peer dependencies, as `name@version`
  * @returns the directory with its `node_modules`
  */
-export async function installFromNpm(name: string, version: string): Promise<string> {
+export async function installFromNpm(name: string, version: string, peers: readonly string[] = []): Promise<string> {
   return await cached(`tools/${name.replace(/\W+/g, '-')}-${version}`, `installing ${name} ${version}`, async (cwd) => {
-    await runTool(['npm', 'install', '--prefix', cwd, '--no-audit', '--no-fund', `${name}@${version}`], cwd);
+    await runTool(['npm', 'install', '--prefix', cwd, '--no-audit', '--no-fund', `${name}@${version}`, ...peers], cwd);
   });
 }
 

@@ -1,0 +1,108 @@
+/**
+ * Compares a worker of Commitlog with one of BullMQ. docs/benchmarks.md describes the method.
+ *
+ *     pnpm bench workers [--rounds N] [--behind N] [--json]
+ *
+ * With --json the last line of standard output is `{ "commitlog": { "jobsPerSecond",
+ * "withFailingKey", "peakRssMb" }, "bullmq": { "jobsPerSecond" } }`. The rates are medians, in jobs
+ * per second. `peakRssMb` is the worker's memory with --behind records behind a failing key.
+ */
+import { mkdir } from 'node:fs/promises';
+import { fileURLToPath } from 'node:url';
+import { integer, readFlags } from '../../../scripts/kit/flags.js';
+import { printResult, stepPrinter } from '../../../scripts/kit/output.js';
+import { median } from '../../../scripts/kit/statistics.js';
+import { exitOnInterrupt } from '../../cluster/interrupt.js';
+import { ProcessCluster } from '../../cluster/process-cluster.js';
+import { peakRssMbOf } from '../../cluster/process-use.js';
+import { installedSdk } from '../../cluster/sdk.js';
+import { eventually } from '../../cluster/waiting.js';
+import { installFromNpm, runTool } from '../../tools/cache.js';
+import { Driver } from '../comparison/driver.js';
+import { settle } from '../comparison/meter.js';
+
+const commandMsMax = 120_000;
+
+const flags = readFlags('pnpm bench workers', {
+  rounds: integer({ min: 1, max: 100, default: 5 }),
+  behind: integer({ min: 1000, max: 1e7, default: 1_000_000 }),
+});
+const say = stepPrinter(flags);
+exitOnInterrupt();
+say((await runTool(['redis-server', '--version'])).trim());
+const bullmqDirectory = await installFromNpm('bullmq', '6.9.0', ['ioredis@6.1.1']);
+const redis = await launchRedis();
+const cluster = await ProcessCluster.launch({ nodes: 1, isInsecure: true, hasDefaultTiming: true });
+const bullmq = startDriver('bullmq.mjs', bullmqDirectory, redis);
+const commitlog = startDriver('commitlog.mjs', installedSdk, cluster);
+
+await commitlog.ask('fill', commandMsMax);
+say(`warm-up: ${JSON.stringify(await measureRound())}`);
+const rounds: Round[] = [];
+while (rounds.length < flags.rounds) {
+  rounds.push(await measureRound());
+  say(`round ${rounds.length}: ${JSON.stringify(rounds.at(-1))}`);
+}
+const medianOf = (name: keyof Round): number => median(rounds.map((round) => round[name]));
+printResult(flags, {
+  commitlog: {
+    jobsPerSecond: medianOf('commitlog'),
+    withFailingKey: medianOf('withFailingKey'),
+    peakRssMb: await measureMemory(),
+  },
+  bullmq: { jobsPerSecond: medianOf('bullmq') },
+});
+await redis.stop();
+await cluster.stop();
+
+/** In jobs per second. */
+type Round = Record<'bullmq' | 'commitlog' | 'withFailingKey', number>;
+
+async function measureRound(): Promise<Round> {
+  await bullmq.ask('fill', commandMsMax);
+  return {
+    bullmq: await measureSlice(bullmq, 'work'),
+    commitlog: await measureSlice(commitlog, 'work'),
+    withFailingKey: await measureSlice(commitlog, 'workWithFailures'),
+  };
+}
+
+async function measureSlice(driver: Driver, command: string): Promise<number> {
+  await Promise.all([settle(cluster), settle(redis)]);
+  return (await driver.ask<{ jobsPerSecond: number }>(command, commandMsMax)).jobsPerSecond;
+}
+
+/** In a new process, so that the memory for appending does not count. */
+async function measureMemory(): Promise<number> {
+  await commitlog.ask(`fillBehind ${flags.behind}`, commandMsMax);
+  const worker = startDriver('commitlog.mjs', installedSdk, cluster);
+  await worker.ask(`workBehind ${flags.behind}`, commandMsMax);
+  return (await peakRssMbOf([worker]))[0]!;
+}
+
+/** Without the loader of TypeScript, which would add to the worker's memory. */
+function startDriver(file: string, library: string, server: ProcessCluster): Driver {
+  const program = fileURLToPath(new URL(file, import.meta.url));
+  const { host, port } = server.node('n1');
+  return new Driver([process.execPath, program, library, host, `${port}`], server.stopped);
+}
+
+async function launchRedis(): Promise<ProcessCluster> {
+  const server = await ProcessCluster.create({ nodes: 1 });
+  const node = server.node('n1');
+  const settings = {
+    bind: node.host,
+    port: `${node.port}`,
+    dir: server.dataDir(node.name),
+    appendonly: 'yes',
+    appendfsync: 'always',
+    // Snapshots and rewrites would take CPU time from the worker.
+    save: '',
+    'auto-aof-rewrite-percentage': '0',
+  };
+  await mkdir(settings.dir, { recursive: true });
+  server.run(node, ['redis-server', ...Object.entries(settings).flatMap(([name, value]) => [`--${name}`, value])]);
+  const ping = ['redis-cli', '-h', settings.bind, '-p', settings.port, 'ping'];
+  await eventually(() => runTool(ping), { check: server.checkRunning, timeoutMs: 10_000 });
+  return server;
+}
