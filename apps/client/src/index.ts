@@ -25,6 +25,7 @@ export type {
   PartitionedLog,
 } from './public/commitlog.js';
 export type {
+  BatchOptions,
   Concurrency,
   ConsumedLog,
   ConsumedRecord,

@@ -1,91 +1,177 @@
-import type { RecordView } from '@commitlog/record';
+import type { Clock } from '@commitlog/runtime';
 import type { Codec } from '../public/codec.js';
 import type { HandlerContext } from '../public/handler.js';
-import type { LogRecord, RecordBatch } from '../public/record.js';
+import type { RecordBatch } from '../public/record.js';
 import { decode, wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
-import type { Attempts } from './attempts.js';
+import type { Attempts, Failure } from './attempts.js';
+import { BatchQueue, type BatchSize, type QueuedRecord } from './batch-queue.js';
 import type { LogWorker } from './log-worker.js';
 import type { Processor } from './processor.js';
 
+/** The options of `runBatches`, checked and complete. */
+export interface BatchSettings extends BatchSize {
+  readonly maxWaitMs: number;
+  /**
+   * Calls begin with one stored batch, and grow only while they take less than this, so that
+   * merging does not make a handler time out. `undefined` if the program has chosen its calls.
+   */
+  readonly quickMs: number | undefined;
+}
+
 export interface BatchProcessorInit<T> {
+  readonly settings: BatchSettings;
   readonly codec: Codec<T>;
   readonly handler: (batch: RecordBatch<T>, context: HandlerContext) => unknown;
 }
 
-/** Gives records to a handler in batches, as they are stored. */
+export interface BatchProcessorComponents {
+  readonly attempts: Attempts;
+  readonly clock: Clock;
+}
+
+type Call<T> = readonly QueuedRecord<T>[];
+
+/**
+ * Merges stored batches into calls of a handler. Failures narrow the calls down: to one stored
+ * batch, and after its last attempt to single records. Only those become dead letters.
+ */
 export class BatchProcessor<T> implements Processor {
   readonly #init: BatchProcessorInit<T>;
   readonly #worker: LogWorker;
-  readonly #attempts: Attempts;
+  readonly #with: BatchProcessorComponents;
+  readonly #queue: BatchQueue<T>;
+  /** The records before this offset get a call each. */
+  #singleUntilOffset = 0;
 
-  constructor(init: BatchProcessorInit<T>, worker: LogWorker, attempts: Attempts) {
+  constructor(init: BatchProcessorInit<T>, worker: LogWorker, components: BatchProcessorComponents) {
     this.#init = init;
     this.#worker = worker;
-    this.#attempts = attempts;
+    this.#with = components;
+    const { settings } = init;
+    const hasFailed = worker.saves.restored?.lanes.some(({ retry }) => (retry?.attempts ?? 0) > 0);
+    this.#queue = new BatchQueue(settings, hasFailed || settings.quickMs !== undefined ? 1 : settings.maxRecords);
   }
 
+  /** Makes the calls that are full. The other records stay in the queue. */
   async process(batch: StoredBatch): Promise<void> {
-    let records: LogRecord<T>[] = [];
+    const worker = this.#worker;
+    // The program hears of skipped records before it gets later ones.
+    if (worker.position.skipsBefore(batch.firstOffset) && !(await this.#flush())) return;
+    const nowMs = this.#with.clock.monotonicMs();
     for (const view of wantedOf(batch)) {
       let error: unknown;
       try {
-        if (!this.#worker.letters.has(view)) {
-          records.push(decode(view, batch, this.#init.codec));
+        if (!worker.letters.has(view)) {
+          this.#queue.add(decode(view, batch, this.#init.codec), view, batch, nowMs);
           continue;
         }
       } catch (undecodable) {
         error = undecodable;
       }
-      const failed = { log: this.#worker.assigned.log, offset: view.offset, error, attempts: 1 };
-      if (!(await this.#handle(records, batch))) return;
-      if (!(await this.#attempts.giveUp(this.#worker, view, failed))) return;
-      this.#worker.processed(view.offset + 1);
-      records = [];
+      const failed = { log: worker.assigned.log, offset: view.offset, error, attempts: 1 };
+      if (!(await this.#flush())) return;
+      if (!(await this.#with.attempts.giveUp(worker, view, failed))) return;
+      worker.processed(view.offset + 1);
     }
-    await this.#handle(records, batch);
+    while (this.#queue.isFull) if (!(await this.#attempt())) return;
   }
 
-  /** Handlers run one at a time, within `process`. */
+  async beforeNextBatch(): Promise<void> {
+    const { first } = this.#queue;
+    if (first === undefined) return;
+    // Replayed letters are not merged, because their offsets are in no order.
+    const mayMerge = this.#worker.assigned.replay === undefined;
+    if (mayMerge && (await this.#worker.hasNextBatchBy(first.queuedMs + this.#init.settings.maxWaitMs))) return;
+    await this.#flush();
+  }
+
+  async idle(): Promise<void> {
+    await this.#flush();
+  }
+
+  /** Handlers run one at a time, within the methods above. */
   async settled(): Promise<void> {}
 
-  /** @returns false if records are still to be processed, because no handler may start any more */
-  async #handle(records: readonly LogRecord<T>[], batch: StoredBatch): Promise<boolean> {
-    const [first] = records;
-    if (first === undefined) return true;
-    while (!this.#worker.isOpen) if (!(await this.#worker.opened())) return false;
-    const nextOffset = records.at(-1)!.offset + 1;
-    const given = { records, firstOffset: first.offset, nextOffset, term: batch.term, timeMs: batch.timeMs };
-    // A replayed dead letter shows another offset than the cursor has.
-    const [offset, end] =
-      batch.originOffset === undefined ? [first.offset, nextOffset] : [batch.firstOffset, batch.nextOffset];
-    const { handler } = this.#init;
-    const { signal } = this.#worker;
-    try {
-      await this.#worker.call(offset, (context) => handler(given, context));
-      if (this.#worker.hasInterrupted(signal)) signal.throwIfAborted();
-    } catch (error) {
-      const failure = { offset, error, signal };
-      const outcome = await this.#attempts.again(this.#worker, failure, (context) => handler(given, context));
-      if (outcome === 'stopped') return false;
-      if (!('value' in outcome)) {
-        // Only the records that fail by themselves become dead letters.
-        if (records.length > 1) return this.#handleEach(records, batch);
-        if (!(await this.#attempts.giveUp(this.#worker, viewAt(batch, offset), outcome))) return false;
-      }
-    }
-    this.#worker.processed(end);
+  sought(): void {
+    this.#queue.clear();
+    this.#singleUntilOffset = 0;
+  }
+
+  /** @returns false if records are left, because no handler may start any more */
+  async #flush(): Promise<boolean> {
+    while (this.#queue.first !== undefined) if (!(await this.#attempt())) return false;
     return true;
   }
 
-  async #handleEach(records: readonly LogRecord<T>[], batch: StoredBatch): Promise<boolean> {
-    this.#worker.retries.clear();
-    for (const record of records) if (!(await this.#handle([record], batch))) return false;
+  /**
+   * Calls the handler once, with the first records of the queue.
+   *
+   * @returns false if no handler may start any more
+   */
+  async #attempt(): Promise<boolean> {
+    const worker = this.#worker;
+    const { clock } = this.#with;
+    const first = this.#queue.first!;
+    const { offset } = first.view;
+    const call = offset < this.#singleUntilOffset ? [first] : this.#queue.nextCall();
+    const batch = batchOf(call);
+    while (!worker.isOpen) if (!(await worker.opened())) return false;
+    const { handler } = this.#init;
+    const { signal } = worker;
+    const startMs = clock.monotonicMs();
+    try {
+      await worker.call(offset, (context) => handler(batch, context));
+      if (worker.hasInterrupted(signal)) signal.throwIfAborted();
+    } catch (error) {
+      return await this.#failed(call, { offset, error, signal });
+    }
+    this.#resize(call.length, clock.monotonicMs() - startMs);
+    this.#finish(call);
     return true;
+  }
+
+  /** Prepares the next attempt, or writes a dead letter. The result is that of `#attempt`. */
+  async #failed(call: Call<T>, failure: Failure): Promise<boolean> {
+    const worker = this.#worker;
+    const { attempts } = this.#with;
+    const [first, last] = [call[0]!, call.at(-1)!];
+    const final = attempts.failed(worker, failure);
+    // `retryLater` and an interruption use no attempt, and say nothing about the size of a call.
+    if (final !== undefined || worker.retries.get(failure.offset)!.attempts > 0) this.#queue.window = 1;
+    if (final === undefined) {
+      await worker.beforeRetry(failure.offset);
+      if (worker.isStopping) return false;
+    }
+    if (first.stored !== last.stored) {
+      // The cause may be in any stored batch, so the first one keeps all its attempts.
+      worker.retries.clear();
+    } else if (final !== undefined && call.length > 1) {
+      worker.retries.clear();
+      this.#singleUntilOffset = last.view.offset + 1;
+    } else if (final !== undefined) {
+      if (!(await attempts.giveUp(worker, first.view, final))) return false;
+      this.#finish(call);
+    }
+    return true;
+  }
+
+  /** After a success: doubles the next call if this one was quick, and halves it if very slow. */
+  #resize(records: number, tookMs: number): void {
+    const queue = this.#queue;
+    const { quickMs = Number.POSITIVE_INFINITY } = this.#init.settings;
+    if (tookMs < quickMs) queue.window = Math.max(queue.window, 2 * records);
+    else queue.window = tookMs < 2 * quickMs ? records : Math.ceil(records / 2);
+  }
+
+  #finish(call: Call<T>): void {
+    this.#queue.remove(call.length);
+    this.#worker.processed(call.at(-1)!.view.offset + 1);
   }
 }
 
-function viewAt(batch: StoredBatch, offset: number): RecordView {
-  for (const view of wantedOf(batch)) if (view.offset === offset) return view;
-  throw new RangeError(`the batch has no record at offset ${offset}`);
+function batchOf<T>(call: Call<T>): RecordBatch<T> {
+  const records = call.map(({ record }) => record);
+  const { offset, term, timeMs } = records.at(-1)!;
+  return { records, firstOffset: records[0]!.offset, nextOffset: offset + 1, term, timeMs };
 }

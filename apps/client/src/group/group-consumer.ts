@@ -6,13 +6,20 @@ import { TaskLimit } from '@commitlog/runtime';
 import { type ConsumerObserver, unobserved } from '../connection/consumer-observer.js';
 import { CommitlogError } from '../errors.js';
 import { closed, describeThrown, invalid, skippedRecords } from '../failures.js';
-import type { ConsumedLog, ConsumedRecord, Consumer, ConsumerCallbacks, TransformTarget } from '../public/consumer.js';
+import type {
+  BatchOptions,
+  ConsumedLog,
+  ConsumedRecord,
+  Consumer,
+  ConsumerCallbacks,
+  TransformTarget,
+} from '../public/consumer.js';
 import type { HandlerContext, TransformOutput } from '../public/handler.js';
 import type { BatchPlace, LogRecord, RecordBatch } from '../public/record.js';
 import { decode } from '../read/log-reading.js';
 import { Changes } from '../waiting/changes.js';
 import { Attempts } from './attempts.js';
-import { BatchProcessor } from './batch-processor.js';
+import { BatchProcessor, type BatchProcessorInit } from './batch-processor.js';
 import { CrashRecovery } from './crash-recovery.js';
 import { HandlerLimit } from './handler-limit.js';
 import { RecordIteration } from './iteration.js';
@@ -31,6 +38,7 @@ import { recordAttemptOf } from './record-attempt.js';
 import { RecordProcessor } from './record-processor.js';
 import { ReplayReading } from './replay-reading.js';
 import {
+  batchSettingsOf,
   type CheckedSettings,
   canRead,
   partitionedOf,
@@ -130,12 +138,21 @@ export class GroupConsumer<T> implements Consumer<T> {
     return this.#start('run', () => requireHandler(handler), processorOf);
   }
 
-  runBatches(handler: (batch: RecordBatch<T>, context: HandlerContext) => unknown): Promise<void> {
-    const init = { codec: this.#settings.codec, handler: this.#observer.handler(handler) };
+  runBatches(
+    handler: (batch: RecordBatch<T>, context: HandlerContext) => unknown,
+    options: BatchOptions = {},
+  ): Promise<void> {
+    const { codec } = this.#settings;
+    const { clock } = this.#with.world;
+    let init: BatchProcessorInit<T>;
+    const check = (): void => {
+      requireHandler(handler);
+      init = { codec, handler: this.#observer.handler(handler), settings: batchSettingsOf(options, this.#settings) };
+    };
     return this.#start(
       'runBatches',
-      () => requireHandler(handler),
-      (worker, attempts) => new BatchProcessor(init, worker, attempts),
+      check,
+      (worker, attempts) => new BatchProcessor(init, worker, { attempts, clock }),
     );
   }
 

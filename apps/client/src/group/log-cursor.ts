@@ -36,6 +36,15 @@ export class LogCursor {
     this.#gaps.push(gap);
   }
 
+  /** Whether the cursor will count records as skipped on its way to this offset. */
+  skipsBefore(offset: number): boolean {
+    for (const { firstOffset, isCompacted } of this.#gaps) {
+      if (firstOffset >= offset) break;
+      if (!isCompacted) return true;
+    }
+    return false;
+  }
+
   advanceTo(offset: number): void {
     if (offset > this.offset) this.offset = offset;
     while (this.#gaps.length > 0 && this.offset >= this.#gaps[0]!.firstOffset) {

@@ -365,6 +365,24 @@ export class LogWorker implements LogWork {
     timer.cancel();
   }
 
+  /** Waits until the processor can get another batch, but not beyond a monotonic time. */
+  async hasNextBatchBy(untilMs: number): Promise<boolean> {
+    const { clock } = this.#with.world;
+    for (let hasWaited = false; !this.isStopping; hasWaited = true) {
+      const { first, nextOffset, endOffset = 0 } = this.#ahead;
+      const dueInMs = first === undefined ? Number.POSITIVE_INFINITY : this.#waitMsFor(first);
+      if (first !== undefined && dueInMs === 0) return this.letters.prepare(this.cursor, first.nextOffset);
+      const leftMs = untilMs - clock.monotonicMs();
+      // The batches of one response arrive one by one, before any timer fires.
+      const isArriving = !hasWaited && first === undefined && nextOffset < endOffset;
+      if (leftMs <= 0 && !isArriving) break;
+      const timer = clock.after(timerMsOf(Math.min(leftMs, dueInMs)), () => this.#changes.notify());
+      await this.#changes.next();
+      timer.cancel();
+    }
+    return false;
+  }
+
   /** All records before `offset` are processed. */
   processed(offset: number): void {
     if (!this.#isOver || !this.#isLost) this.position.advanceTo(offset);
@@ -495,6 +513,7 @@ export class LogWorker implements LogWork {
     }
     const recovery = this.#hasLanes ? undefined : this.recovery;
     await (recovery?.process(batch, processor) ?? processor.process(batch));
+    if (processor.beforeNextBatch !== undefined) await processor.beforeNextBatch();
   }
 
   /** The rest of `delayMs`, or of a delay that a former owner has begun. Lanes keep their own. */

@@ -13,6 +13,8 @@ export interface Processor {
   process(batch: StoredBatch): Promise<void>;
   /** Waits for work that continues after `process`. More batches may follow. Never rejects. */
   idle?(): Promise<void>;
+  /** `process` has had a whole stored batch. The next one may take long. Never rejects. */
+  beforeNextBatch?(): Promise<void>;
   /** A record has become a dead letter without being given to `process`. */
   gaveUp?(offset: number): void;
   /** The cursor has passed removed records, and no record follows yet. Never rejects. */

@@ -2,9 +2,17 @@ import { inspect } from 'node:util';
 import { type groupsV1, isLogName, isNativeGroupName, logNameProblem } from '@commitlog/api/client';
 import { invalid } from '../failures.js';
 import { type Codec, requireCodec } from '../public/codec.js';
-import type { ConsumeFrom, ConsumerCallbacks, ConsumerSettings, TransformTarget } from '../public/consumer.js';
+import type {
+  BatchOptions,
+  ConsumeFrom,
+  ConsumerCallbacks,
+  ConsumerSettings,
+  TransformTarget,
+} from '../public/consumer.js';
 import { optionsCheck, requireWithin } from '../public/options.js';
 import { requireSettings } from '../public/settings.js';
+import type { BatchSettings } from './batch-processor.js';
+import type { HandlerLimits } from './handler-calls.js';
 import type { LaneSettings } from './lanes/lanes.js';
 import { lanesMax } from './progress.js';
 
@@ -36,6 +44,10 @@ const mebibyte = 1024 * 1024;
 const logsMax = 100;
 /** Number of running handlers of one log with `concurrency: 'key'`. */
 const runningDefault = 64;
+/** The size of a call of `runBatches` without limits. Each log may hold one, so it is small. */
+const mergedDefault = { maxRecords: 1000, maxBytes: 256 * 1024 };
+/** The other limit, if a program sets only one. */
+const limitsDefault = { maxRecords: 100_000, maxBytes: 16 * mebibyte };
 const requireConsumerSettings = optionsCheck<ConsumerSettings<unknown>>(
   'from',
   'maxAttempts',
@@ -99,6 +111,23 @@ function lanesOf(concurrency: NonNullable<ConsumerSettings<unknown>['concurrency
   if (unfinished !== undefined) requireWithin('concurrency.unfinished', unfinished, 1, lanesMax);
   requireWithin('concurrency.running', running, 1, unfinished ?? lanesMax);
   return { by, running, unfinished };
+}
+
+/** @throws CommitlogError `INVALID_ARGUMENT` */
+export function batchSettingsOf(options: BatchOptions, limits: HandlerLimits): BatchSettings {
+  const names = ['maxRecords', 'maxBytes', 'maxWaitMs'];
+  if (typeof options !== 'object' || options === null || Object.keys(options).some((key) => !names.includes(key))) {
+    throw invalid(`options: expected { ${names.join(', ')} }, got ${inspect(options)}`);
+  }
+  const splitsStored = options.maxRecords !== undefined || options.maxBytes !== undefined;
+  const defaults = splitsStored ? limitsDefault : mergedDefault;
+  const { maxRecords = defaults.maxRecords, maxBytes = defaults.maxBytes, maxWaitMs = 0 } = options;
+  requireWithin('maxRecords', maxRecords, 1, 1_000_000);
+  requireWithin('maxBytes', maxBytes, 1, 1024 * mebibyte);
+  requireWithin('maxWaitMs', maxWaitMs, 0, 2 ** 31 - 1);
+  const { slowHandlerMs, handlerTimeoutMs = slowHandlerMs } = limits;
+  const quickMs = splitsStored || maxWaitMs > 0 ? undefined : Math.min(slowHandlerMs, handlerTimeoutMs) / 4;
+  return { maxRecords, maxBytes, splitsStored, maxWaitMs, quickMs };
 }
 
 /**

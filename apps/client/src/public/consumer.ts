@@ -103,6 +103,22 @@ export interface Concurrency {
   readonly unfinished?: number;
 }
 
+/**
+ * Options of {@link Consumer.runBatches}. Without a maximum, stored batches are merged up to 1,000
+ * records or 256 KiB, and a larger one comes whole.
+ */
+export interface BatchOptions {
+  /** Maximum number of records in a call, up to 1,000,000. With `maxBytes`, default 100,000. */
+  readonly maxRecords?: number;
+  /**
+   * Maximum size of the keys, values and headers in a call, up to 1 GiB. A larger record comes
+   * alone. With `maxRecords`, default 16 MiB.
+   */
+  readonly maxBytes?: number;
+  /** How long a call that is not full waits for more records, in ms. Default 0. */
+  readonly maxWaitMs?: number;
+}
+
 /** See {@link ConsumerSettings.from}. */
 export type ConsumeFrom = 'start' | 'end' | { readonly time: number } | { readonly offset: number };
 
@@ -184,11 +200,15 @@ export interface Consumer<T> extends AsyncIterable<ConsumedRecord<T>> {
   run(handler: (record: LogRecord<T>, context: HandlerContext) => unknown): Promise<void>;
 
   /**
-   * Calls a handler for each batch of records, which is faster. The batches of a log come in order,
-   * one at a time. If a batch keeps failing, the handler gets its records one by one, and those
-   * that still fail become dead letters.
+   * Gives the waiting records of a log to a handler together, which is faster. The calls for a log
+   * come in order, one at a time. A batch has the `term` and `timeMs` of its last record.
+   *
+   * After a failure, the calls get smaller. Only a record that fails alone becomes a dead letter.
    */
-  runBatches(handler: (batch: RecordBatch<T>, context: HandlerContext) => unknown): Promise<void>;
+  runBatches(
+    handler: (batch: RecordBatch<T>, context: HandlerContext) => unknown,
+    options?: BatchOptions,
+  ): Promise<void>;
 
   /**
    * Writes what a handler returns for each record to another log, exactly once: none, one or
