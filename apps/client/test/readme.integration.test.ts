@@ -30,7 +30,7 @@ async function run(name: string): Promise<string> {
   return stdout;
 }
 
-it.concurrent.each(['journey.ts', 'two-workers.ts'])('%s prints what the README shows', async (name) => {
+it.concurrent.each(['journey.ts', 'two-workers.ts', 'webhooks.ts'])('%s prints what the README shows', async (name) => {
   expect(readme).toContain(`\`\`\`\n${await run(name)}\`\`\``);
 });
 
