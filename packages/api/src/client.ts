@@ -39,6 +39,8 @@ export { pemFiles, type TlsMaterial } from './grpc/tls-material.js';
 export { tracing } from './grpc/tracing.js';
 export { requireOffset } from './integers.js';
 export { isLogName, logNameProblem } from './log-name.js';
+/** @internal */
+export { cutErrorText, type WaitReason } from './log-status.js';
 export { laterPlacesOf } from './outdated-records.js';
 export {
   isPartitionHash,

@@ -53,6 +53,8 @@ export interface LogAnswer extends ShownLog {
   readonly logId?: string;
   /** The partitioned log that this log is a partition of. */
   readonly partitionOf?: string;
+  /** The name stands for the dead-letter logs of this partitioned log. `partitions` lists them. */
+  readonly lettersOf?: string;
   /** The logs that read its records. Only for an administrator. */
   readonly forks?: { readonly names: readonly string[]; readonly hasMore: boolean };
   readonly mayAppend?: boolean;
@@ -254,6 +256,19 @@ export interface ShownCursor {
   readonly lag?: number;
   /** The pending dead letters of this group, and their log. Absent if there are none. */
   readonly deadLetters?: { readonly log: string; readonly count: number };
+  /** Why its records wait. Times are in ms since 1970. */
+  readonly wait?: { readonly explanation: string; readonly untilMs?: number | undefined };
+  readonly lastFailure?: {
+    readonly offset: number;
+    readonly attempts: number;
+    readonly timeMs: number;
+    /** Absent if the visitor may not read the log. */
+    readonly error?: string | undefined;
+    readonly retryAtMs?: number | undefined;
+    readonly isDeadLetter: boolean;
+  };
+  /** How far the group has taken records, and how many keys or records wait for another attempt. */
+  readonly progress?: { readonly front: number; readonly waitingLanes: number };
 }
 
 /**

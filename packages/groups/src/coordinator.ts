@@ -307,7 +307,8 @@ export class GroupCoordinator {
       const progress = heldWithProgress && reportedProgress(stored, hasBegun ? undefined : room);
       // The member gets the log with the next answer that has room for its progress.
       if (progress !== undefined && progress.data === undefined && held === undefined) continue;
-      logs.push({ ...assignedOf(log.name, logId, stored), ...(progress && { progress }) });
+      const retention = log.retentionMs !== undefined && { retentionMs: BigInt(log.retentionMs) };
+      logs.push({ ...assignedOf(log.name, logId, stored), ...(progress && { progress }), ...retention });
       // Its next request gets the replay.
       if (stored.replayEnds !== undefined && stored.takesReplays && replay === undefined) isWaiting = true;
     }

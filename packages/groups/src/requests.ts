@@ -1,6 +1,7 @@
 import {
   ApiError,
   anyGroupNameProblem,
+  cutErrorText,
   type groupsV1,
   isAnyGroupName,
   isLogName,
@@ -17,6 +18,8 @@ import type { SupersededLetters } from './state/superseded-letters.js';
 const limits = { members: 1000, patterns: 100, held: logsMax + 1, hostCharacters: 256, idCharacters: 128 } as const;
 
 const progressBytesMax = 32 * 1024;
+/** Later than any retry, and early enough for a `Date`. */
+const timeMsMax = 2n ** 47n;
 const memberIdPattern = /^[A-Za-z0-9_-]{16,64}$/;
 /** Maximum length of a text in an error. */
 const shownCharactersMax = 64;
@@ -95,6 +98,8 @@ export function requireHeld(held: readonly groupsV1.HeldLog[]): readonly HeldRep
     isReleased,
     unfinishedOffset: unfinishedOffset === undefined ? undefined : requireOffset(unfinishedOffset),
     slowHandler: more.slowHandler,
+    lastFailure: more.lastFailure && limitedFailure(more.lastFailure),
+    wait: more.wait && limitedWait(more.wait),
     superseded: more.superseded && requireSuperseded(more.superseded),
     progress: more.progress && requireProgress(more.progress),
     hasBegun: more.hasBegun,
@@ -116,6 +121,28 @@ function requireProgress({ sequence, data, front, waiting }: groupsV1.Progress):
     throw invalid('progress', `expected at most ${progressBytesMax} bytes, got ${data.length}`);
   }
   return { sequence, data: Buffer.from(data).toString('base64'), front: requireOffset(front), waiting };
+}
+
+/** A member must not lose its logs over a field that is only for display, so none is refused. */
+function limitedFailure({ error, timeMs, retryAtMs, ...failure }: groupsV1.RecordFailure): groupsV1.RecordFailure {
+  return {
+    ...failure,
+    error: error && cutErrorText(error),
+    timeMs: limitedTime(timeMs),
+    retryAtMs: retryAtMs && limitedTime(retryAtMs),
+  };
+}
+
+function limitedWait({ reason, untilMs, error }: groupsV1.LogWait): groupsV1.LogWait {
+  return {
+    reason: reason.slice(0, shownCharactersMax),
+    untilMs: untilMs && limitedTime(untilMs),
+    error: error && cutErrorText(error),
+  };
+}
+
+function limitedTime(timeMs: bigint): bigint {
+  return timeMs < timeMsMax ? timeMs : timeMsMax;
 }
 
 function requireSuperseded({ lettersId, recovery, ranges }: groupsV1.SupersededLetters): SupersededLetters {

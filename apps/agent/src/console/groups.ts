@@ -1,5 +1,6 @@
-import { type groupsV1, partitionsMax } from '@commitlog/api';
+import { explainWait, type groupsV1, partitionsMax } from '@commitlog/api';
 import type { GroupAnswer, GroupsAnswer, ShownCursor, ShownGroup } from '@commitlog/console';
+import { withoutErrorTexts } from '@commitlog/groups/internal';
 import { inTurns } from './named-log.js';
 import type { ConsoleRequest } from './request.js';
 
@@ -53,6 +54,7 @@ export async function groupOf(request: ConsoleRequest): Promise<GroupAnswer> {
       ...(host !== undefined && { host }),
       ...(lag !== undefined && { lag: Number(lag) }),
       ...(deadLetters !== undefined && { deadLetters }),
+      ...statusOf(logs[at]!, request),
     };
   });
   const obstacles = obstaclesOf(members, logs);
@@ -63,6 +65,28 @@ export async function groupOf(request: ConsoleRequest): Promise<GroupAnswer> {
     logs: shown,
     next,
     isAdmin: session.permissions.mayUseGroup('admin', name),
+  };
+}
+
+function statusOf(
+  described: groupsV1.GroupLog,
+  { session }: ConsoleRequest,
+): Pick<ShownCursor, 'wait' | 'lastFailure' | 'progress'> {
+  // The service knows what the subject may do. The visitor's token may allow less.
+  const mayRead = session.permissions.may('consume', described.log);
+  const { wait, lastFailure: failure, front, waitingLanes = 0 } = mayRead ? described : withoutErrorTexts(described);
+  const timeOf = (ms: bigint | undefined): number | undefined => (ms === undefined ? undefined : Number(ms));
+  return {
+    ...(wait && { wait: { explanation: explainWait(wait), untilMs: timeOf(wait.untilMs) } }),
+    ...(failure && {
+      lastFailure: {
+        ...failure,
+        offset: Number(failure.offset),
+        timeMs: Number(failure.timeMs),
+        retryAtMs: timeOf(failure.retryAtMs),
+      },
+    }),
+    ...(front !== undefined && { progress: { front: Number(front), waitingLanes } }),
   };
 }
 

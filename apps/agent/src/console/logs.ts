@@ -1,4 +1,4 @@
-import { ApiError, requireLogName } from '@commitlog/api';
+import { ApiError, isLogName, requireLogName } from '@commitlog/api';
 import { formerSourceOf } from '@commitlog/auth/server';
 import type { Action, CatalogEntry, CatalogLog, NamedLogs } from '@commitlog/broker';
 import { contentTypeOf, partitionedNameOf, traitsOf, withCatalog } from '@commitlog/broker/internal';
@@ -11,6 +11,7 @@ import type { ConsoleRequest } from './request.js';
 
 /** A page ends with the row that reaches one of these limits. */
 const page = { rows: 50, logs: 1000 };
+const lettersSuffix = '.dead';
 
 /** One page of the logs that the visitor may use. */
 export async function logsOf(request: ConsoleRequest): Promise<LogsAnswer> {
@@ -18,6 +19,9 @@ export async function logsOf(request: ConsoleRequest): Promise<LogsAnswer> {
   const names: string[] = [];
   let [last, next] = ['', ''];
   await withCatalog(async () => {
+    const { contains = '', after = '' } = request.parameters;
+    const letters = after === '' ? await lettersRowOf(contains, request) : undefined;
+    if (letters !== undefined) rows.push(letters);
     for await (const { place, row } of rowsOf(request)) {
       if (rows.length === page.rows || names.length >= page.logs) {
         next = last;
@@ -79,6 +83,25 @@ async function rowOf({ logs: all, partitioned }: NamedLogs, request: ConsoleRequ
   return { logs, ...(partitioned && { partitioned }) };
 }
 
+/** Unless a log has this name, `orders.dead` stands for the dead letters of all partitions. */
+async function lettersRowOf(name: string, request: ConsoleRequest): Promise<LogRow | undefined> {
+  const { names, permissions } = request.session;
+  const sourceName = name.slice(0, -lettersSuffix.length);
+  if (!name.endsWith(lettersSuffix) || !isLogName(sourceName)) return undefined;
+  const source = await names.find(sourceName);
+  if (source?.partitioned === undefined || !permissions.may('any', source)) return undefined;
+  if ((await names.find(name)) !== undefined) return undefined;
+  const { logs: partitions } = await rowOf(source, request);
+  const letters = await inTurns(partitions, request, async ({ entry }) =>
+    entry ? await names.deadLettersOf(entry.log) : [],
+  );
+  const logs = await inTurns(letters.flat(), request, async (log) => ({
+    name: log.name,
+    entry: await names.entryOf(log.name),
+  }));
+  return { partitioned: { ...source.partitioned, name }, logs };
+}
+
 /**
  * A log with the groups that read it. Administrators also see its settings.
  *
@@ -87,6 +110,11 @@ async function rowOf({ logs: all, partitioned }: NamedLogs, request: ConsoleRequ
 export async function logOf(request: ConsoleRequest): Promise<LogAnswer> {
   const { names, permissions, logs } = request.session;
   const name = requireLogName(request.parameters.log ?? '');
+  const letters = await lettersRowOf(name, request);
+  if (letters !== undefined) {
+    const { shown, groups } = (await figuresOf([letters], request))[0]!;
+    return { ...shown, groups, lettersOf: name.slice(0, -lettersSuffix.length) };
+  }
   const named = await names.find(name);
   if (named !== undefined) permissions.requireKnown(name, named);
   const may = (action: Action): boolean => permissions.may(action, named ?? name);

@@ -326,6 +326,22 @@ export class Metrics {
       ['group', 'log'],
       async () => (await skipping()).map(({ group, log, skipped }) => ({ labels: { group, log }, value: skipped })),
     );
+    const ofProgress = (field: 'front' | 'waitingLanes') => async () =>
+      (await lags()).flatMap(({ group, log, [field]: value }) =>
+        value === undefined ? [] : { labels: { group, log }, value },
+      );
+    this.#gauges(
+      'commitlog_group_front_offset',
+      'Offset up to which a consumer group has taken records, while earlier ones are unfinished.',
+      ['group', 'log'],
+      ofProgress('front'),
+    );
+    this.#gauges(
+      'commitlog_group_waiting_lanes',
+      'Keys or records of a consumer group that wait for another attempt.',
+      ['group', 'log'],
+      ofProgress('waitingLanes'),
+    );
     this.#gauges(
       'commitlog_group_pending_dead_letters',
       'Dead letters of a consumer group that no replay has finished, from the logs that this node leads.',

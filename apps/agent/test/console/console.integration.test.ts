@@ -2,12 +2,13 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { ApiError, partitionOf } from '@commitlog/api';
+import { ApiError, groupsV1, partitionOf } from '@commitlog/api';
 import { brokerWith, caller } from '@commitlog/broker/test/test-broker.js';
 import type { CatalogEntry } from '@commitlog/catalog';
 import type { LogAnswer, LogsAnswer, NodesAnswer, RecordsAnswer } from '@commitlog/console';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it, onTestFinished } from 'vitest';
+import { groupOf } from '../../src/console/groups.js';
 import { logOf, logsOf } from '../../src/console/logs.js';
 import type { ConsoleRequest } from '../../src/console/request.js';
 import { type ConsoleComponents, consoleRoutes } from '../../src/console/routes.js';
@@ -351,4 +352,13 @@ it('the console compacts and grows logs, and shows current values', async () => 
   expect(await act('grow-log?log=orders&partitions=3&unordered=true')).toEqual({});
   // A page that follows the log continues with the new partition.
   expect(await get('records?log=orders&offset=0,0')).toMatchObject({ offsets: [0, 0, 0] });
+});
+
+it.each([true, false])("shows a group's error texts only if the token may consume: %s", async (mayConsume) => {
+  const log = { log: 'chat', lastFailure: { error: 'secret' }, wait: { reason: 'dead-letter', error: 'secret' } };
+  const groupsService = { describeGroup: async () => groupsV1.DescribeGroupResponse.fromPartial({ logs: [log] }) };
+  const session = sessionWith({}, [entry], (_log, actions) => mayConsume || actions?.join() !== 'consume');
+  const request = { parameters: { group: 'billing' }, session, services: { groupsService } };
+  const answer = await groupOf(request as unknown as ConsoleRequest);
+  expect(JSON.stringify(answer).match(/secret/g) ?? []).toHaveLength(mayConsume ? 2 : 0);
 });

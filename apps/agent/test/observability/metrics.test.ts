@@ -101,6 +101,20 @@ it('has the lag of each consumer group and log', async () => {
   expect(values.get('commitlog_group_skipped_records_total{group="billing",log="orders"}')).toBe(3);
 });
 
+it('has the front and the waiting lanes of a group with stored progress', async () => {
+  const lag = { group: 'billing', log: 'orders', lag: 5, skipped: 0 };
+  const values = await scraped({
+    groupLags: async () => [
+      { ...lag, front: 9, waitingLanes: 2 },
+      { ...lag, log: 'mails' },
+    ],
+  });
+  expect([...values].filter(([name]) => /^commitlog_group_(front|waiting)/.test(name))).toEqual([
+    ['commitlog_group_front_offset{group="billing",log="orders"}', 9],
+    ['commitlog_group_waiting_lanes{group="billing",log="orders"}', 2],
+  ]);
+});
+
 it('has values of single logs, which are read once for each scrape', async () => {
   let reads = 0;
   const logs = () => {

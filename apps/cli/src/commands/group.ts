@@ -2,6 +2,7 @@ import type { GroupDetails, GroupSummary, MovedCursor } from '@commitlog/client'
 import type { Command } from 'commander';
 import { confirmName } from '../confirmation.js';
 import { type ConnectionOptions, withConnection } from '../connection.js';
+import { statusText } from '../groups/log-status.js';
 import { expandLetters } from '../groups/partition-letters.js';
 import { replay } from '../groups/replay.js';
 import { warnOfPendingLetters } from '../groups/reset-warning.js';
@@ -201,6 +202,7 @@ function printDetails(
       ...obstaclesOf({ name, members, logs }).map((line) => `warning: ${line}\n`),
       ...(members.length > 0 ? ['\n', membersTable] : []),
       ...(logs.length > 0 ? ['\n', logsTable] : []),
+      ...logs.map(statusText),
     ].join(''),
   });
 }

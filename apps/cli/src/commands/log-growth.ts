@@ -1,5 +1,6 @@
-import type { LogDescription, Logs } from '@commitlog/client';
+import type { Commitlog, LogDescription, Logs } from '@commitlog/client';
 import { confirmName } from '../confirmation.js';
+import { warnOfWaitingLanes } from '../groups/growth-warning.js';
 import type { Invocation } from '../invocation.js';
 import { awaitChange, pause } from '../pause.js';
 import { unconfirmedOf, unconfirmedText } from '../presentation/log-descriptions.js';
@@ -22,7 +23,7 @@ const checkEveryMs = 200;
 export async function confirmGrowth(
   name: string,
   { partitions = 0, unordered, yes = false }: GrowthOptions,
-  logs: Logs,
+  { logs, groups }: Pick<Commitlog, 'logs' | 'groups'>,
   { world }: Invocation,
 ): Promise<void> {
   const answerTo = <T>(question: Promise<T>): Promise<T> =>
@@ -41,6 +42,7 @@ Programs with this release's SDK follow the change. Upgrade those with an earlie
     the cluster cannot tell it from a reader of single partitions
   - producers and transforms fail with LOG_NOT_FOUND until they are restarted
 `);
+  await answerTo(warnOfWaitingLanes(groups, { name, partitions: before }, { world }));
   if (!yes) await answerTo(confirmName(name, 'log', world, 'grow'));
 }
 

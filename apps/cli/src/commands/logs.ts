@@ -216,7 +216,7 @@ Examples:
       const { partitions, unordered } = options;
       if (unordered && !partitions) throw new CommandError('usage', '--unordered needs --partitions');
       if (partitions)
-        await withClient(options, invocation, ({ logs }) => confirmGrowth(name, options, logs, invocation));
+        await withClient(options, invocation, (client) => confirmGrowth(name, options, client, invocation));
       if (options.compact) {
         await withClient(options, invocation, async ({ logs }, signal) => {
           const log = await awaitChange(logs.describe(name), signal, 'nothing was changed');

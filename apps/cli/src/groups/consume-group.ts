@@ -68,6 +68,8 @@ export async function consumeGroup(
         confirmed.lastError = error;
         waiting.show(() => `waiting for the cluster: ${error.message}`);
       },
+      // The handler throws only to leave a record to the next member.
+      retry() {},
       revoked: (log) => confirmed.revoked(log),
       skipped: (log, count) => {
         waiting.end();

@@ -1,4 +1,4 @@
-import { type Commitlog, type Consumer, connect, text } from '@commitlog/client';
+import { type Commitlog, type Consumer, connect, giveUp, text } from '@commitlog/client';
 import { expect, it } from 'vitest';
 import { lastLine, type Result, typed } from '../command-line.js';
 import { oneNode } from '../one-node.js';
@@ -54,6 +54,41 @@ it('the command line and the console show a handler that runs very long', async 
   await expect.poll(described).toContain('warning: the handler for offset 0 of "stuck" has been running for');
   const shown: unknown = await (await fetch(`${url()}/console/group?group=stuck`)).json();
   expect(shown).toMatchObject({ obstacles: [expect.stringContaining('offset 0 of stuck has been running')] });
+});
+
+it('the command line and the console show a failing group, and its dead letters', async () => {
+  await run('log', 'create', 'hooks', '--replicas', '1', '--partitions', '2');
+  await produce('hooks/0', 'refused', 'fine');
+  await produce('hooks/1', 'gone');
+  await using client = await connect({ servers: environment.COMMITLOG_SERVERS!, insecure: true, codec: text() });
+  const settings = { concurrency: 4, retryMs: { first: 600_000, max: 600_000 }, on: { retry() {}, deadLetter() {} } };
+  void client.consumer({ group: 'hooks', logs: 'hooks', ...settings }).run(({ value }) => {
+    if (value !== 'fine') throw value === 'gone' ? giveUp(value) : new Error('no\n\x1b[2J');
+  });
+  const described = async () => (await run('group', 'describe', 'hooks')).out;
+  await expect.poll(described).toMatch(/2, with 1 waiting lane.*became a dead letter/s);
+  expect(await described()).toMatch(/not due.*offset 0, attempt 1.*Error: no\\n\\x1b\[2J\n +next retry +20/s);
+
+  const shown = async (path: string): Promise<unknown> => await (await fetch(`${url()}/console/${path}`)).json();
+  const failing = { lastFailure: { retryAtMs: expect.any(Number) }, progress: { front: 2, waitingLanes: 1 } };
+  expect(await shown('group?group=hooks')).toMatchObject({
+    logs: [failing, { lastFailure: { error: 'GiveUp: gone' } }],
+  });
+  const letters = { name: 'hooks.dead', end: 1, partitions: [{ name: 'hooks/1.dead' }] };
+  expect(await shown('log?log=hooks.dead')).toMatchObject({ ...letters, lettersOf: 'hooks' });
+  expect(await shown('logs?contains=hooks.dead')).toMatchObject({ logs: [letters] });
+
+  const { err } = await run('log', 'change', 'hooks', '--partitions', '4');
+  expect(err).toContain('group "hooks" has 1 waiting lane in "hooks"');
+});
+
+it('a consumer learns the retention of its log, and warns of a longer delay', async () => {
+  await run('log', 'create', 'brief', '--replicas', '1', '--retention', '1h');
+  await using client = await connect({ servers: environment.COMMITLOG_SERVERS!, insecure: true });
+  const warning = await new Promise<Error>((error) => {
+    void client.consumer({ group: 'brief', logs: 'brief', delayMs: 7_200_000, on: { error } }).run(() => {});
+  });
+  expect(warning.message).toContain('brief keeps records for only 3600000 ms');
 });
 
 it('two shells share the logs of a group', async () => {

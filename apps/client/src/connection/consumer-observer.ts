@@ -16,8 +16,8 @@ export interface ConsumerObserver {
   detached<Result>(work: () => Result): Result;
   /** Called about once a second. */
   synced(): void;
-  /** Reports a problem that no callback has taken. */
-  warn(error: CommitlogError): void;
+  /** Reports a problem that no callback has taken, with the stack of `thrown`. */
+  warn(problem: Pick<CommitlogError, 'code' | 'message'>, thrown?: unknown): void;
 }
 
 export const unobserved: ConsumerObserver = {

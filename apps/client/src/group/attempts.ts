@@ -14,6 +14,7 @@ import type { FailedRecord } from '../public/consumer.js';
 import type { HandlerContext } from '../public/handler.js';
 import { verdictOf } from '../public/verdicts.js';
 import { Backoff } from '../waiting/backoff.js';
+import type { ConsumerEvents } from './consumer-events.js';
 import { searchLetters } from './letter-search.js';
 import type { LogWorker } from './log-worker.js';
 import type { GroupWorld } from './world.js';
@@ -29,12 +30,7 @@ export interface AttemptsInit {
 
 export interface AttemptsComponents {
   readonly world: GroupWorld;
-  /** A handler has failed and is called again after `delayMs`. */
-  readonly onRetry: (failed: FailedRecord, delayMs: number) => void;
-  readonly onDeadLetter: (failed: FailedRecord) => void;
-  readonly onError: (error: CommitlogError) => void;
-  /** As `onError`, for a problem that a person must solve. */
-  readonly warn: (error: CommitlogError) => void;
+  readonly events: ConsumerEvents;
   /** Stops the consumer. */
   readonly fail: (error: CommitlogError) => void;
 }
@@ -90,14 +86,14 @@ export class Attempts {
    * @returns the failure if it was the last attempt
    */
   failed(worker: LogWorker, { offset, error, signal }: Failure): FailedRecord | undefined {
-    const { world, onError, onRetry } = this.#with;
+    const { world, events } = this.#with;
     const { retries } = worker;
     const { log } = worker.assigned;
     const before = retries.get(offset);
     const earlier = before?.attempts ?? 0;
     // An attempt that was interrupted says nothing about the record.
     if (signal.aborted) {
-      if (before !== undefined && !worker.isStopping) onError(interrupted(log, offset));
+      if (before !== undefined && !worker.isStopping) events.error(interrupted(log, offset));
       retries.set(offset, { attempts: earlier, isPostponed: false }, 0);
       return undefined;
     }
@@ -105,13 +101,16 @@ export class Attempts {
     if (typeof verdict === 'object') {
       const delayMs = 'atMs' in verdict ? verdict.atMs - world.clock.wallMs() : verdict.afterMs;
       retries.set(offset, { attempts: earlier, isPostponed: true }, Math.max(1, delayMs));
+      events.delayed(worker.assigned, 'retryLater', delayMs);
       return undefined;
     }
     const attempts = earlier + 1;
     if (verdict === 'give up' || attempts >= this.#init.maxAttempts) return { log, offset, error, attempts };
     const delayMs = this.#delayMsAfter(attempts);
     retries.set(offset, { attempts, isPostponed: false }, delayMs);
-    onRetry({ log, offset: worker.originOf(offset), error, attempts }, delayMs);
+    const failed = { log, offset: worker.originOf(offset), error, attempts };
+    worker.status.failed(failed, { retryOffset: offset });
+    events.retry(failed, delayMs);
     return undefined;
   }
 
@@ -155,7 +154,8 @@ export class Attempts {
     const { group, memberId } = this.#init;
     const { letters, assigned } = worker;
     const { log, logId, epoch } = assigned;
-    const { world, onError, warn } = this.#with;
+    const { world, events } = this.#with;
+    const sinceMs = world.clock.monotonicMs();
     const backoff = new Backoff(world.random, rewriteMs);
     for (let attempts = 1; !worker.isEnding && !letters.isKnown; attempts += 1) {
       const from = letters.repeatedFrom;
@@ -168,19 +168,19 @@ export class Attempts {
         );
         if (worker.isEnding) return;
         if (found.repeated?.isPartial)
-          warn(staysPending(log, 'OVERLOADED', 'there are too many for a server of an earlier release'));
+          events.warn(staysPending(log, 'OVERLOADED', 'there are too many for a server of an earlier release'));
         letters.found(found, from);
       } catch (cause) {
         if (worker.isEnding) return;
         const { code, message: reason } = cause as CommitlogError;
         // A letter that stays pending loses nothing, so the log does not wait long for those.
         if (letters.knowsSkipped && (isFinal(cause as CommitlogError) || attempts >= repeatedAttemptsMax)) {
-          if (code !== 'UNSUPPORTED') warn(staysPending(log, code, reason));
+          if (code !== 'UNSUPPORTED') events.warn(staysPending(log, code, reason));
           letters.found({ records: [] }, from);
           continue;
         }
         const message = `cannot read the last dead letters of ${log}, so that log waits: ${reason}`;
-        onError(new CommitlogError(code, message, { retryable: true, cause }));
+        events.callFailed(new CommitlogError(code, message, { retryable: true, cause }), sinceMs);
         await worker.pause(backoff.nextMs());
       }
     }
@@ -205,7 +205,26 @@ export class Attempts {
       this.#with.fail(new CommitlogError('HANDLER_FAILED', message, { offset, cause: error }));
       return false;
     }
+    worker.status.failed(failed);
+    const isWritten = await this.#writeLetter(worker, view, failed, deadLetterLog);
+    worker.status.refusedLetters.delete(view.offset);
+    if (!isWritten) return false;
+    worker.status.failed(failed, { isDeadLetter: true });
+    this.#with.events.deadLetter(failed);
+    return true;
+  }
+
+  /** Tries until the letter is written. @returns false if the consumer or its log ends first */
+  async #writeLetter(
+    worker: LogWorker,
+    view: RecordView,
+    failed: FailedRecord,
+    deadLetterLog: string | undefined,
+  ): Promise<boolean> {
+    const { events } = this.#with;
+    const { log, offset } = failed;
     const { key, value, time } = view;
+    let refusedSinceMs: number | undefined;
     let hasWarned = false;
     const headers = this.#headersOf(failed);
     if (worker.assigned.replay) headers.push({ key: earlierLetterHeader, value: encoder.encode(`${view.offset}`) });
@@ -216,7 +235,6 @@ export class Attempts {
       try {
         if (deadLetterLog === undefined) await this.#append(worker, view.offset, letter);
         else await this.#with.world.append(deadLetterLog, letter);
-        this.#with.onDeadLetter(failed);
         return true;
       } catch (cause) {
         const refusal = cause as CommitlogError;
@@ -226,8 +244,10 @@ export class Attempts {
         }
         const message = `cannot write the dead letter for offset ${offset} of ${log}, so that log waits: ${refusal.message}`;
         const waiting = new CommitlogError(refusal.code, message, { retryable: true, offset, cause });
-        if (isFinal(refusal) && !hasWarned) this.#with.warn(waiting);
-        else this.#with.onError(waiting);
+        worker.status.refusedLetters.set(view.offset, refusal.message);
+        refusedSinceMs ??= this.#with.world.clock.monotonicMs();
+        if (isFinal(refusal) && !hasWarned) events.warn(waiting);
+        else events.callFailed(waiting, refusedSinceMs);
         hasWarned ||= isFinal(refusal);
         // The limit may be raised meanwhile.
         origin = headers;

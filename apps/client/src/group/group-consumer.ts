@@ -5,21 +5,15 @@ import type { RecordView } from '@commitlog/record';
 import { TaskLimit } from '@commitlog/runtime';
 import { type ConsumerObserver, unobserved } from '../connection/consumer-observer.js';
 import { CommitlogError } from '../errors.js';
-import { closed, describeThrown, invalid, skippedRecords } from '../failures.js';
-import type {
-  BatchOptions,
-  ConsumedLog,
-  ConsumedRecord,
-  Consumer,
-  ConsumerCallbacks,
-  TransformTarget,
-} from '../public/consumer.js';
+import { closed, invalid } from '../failures.js';
+import type { BatchOptions, ConsumedLog, ConsumedRecord, Consumer, TransformTarget } from '../public/consumer.js';
 import type { HandlerContext, TransformOutput } from '../public/handler.js';
 import type { BatchPlace, LogRecord, RecordBatch } from '../public/record.js';
 import { decode } from '../read/log-reading.js';
 import { Changes } from '../waiting/changes.js';
 import { Attempts } from './attempts.js';
 import { BatchProcessor, type BatchProcessorInit } from './batch-processor.js';
+import { ConsumerEvents } from './consumer-events.js';
 import { CrashRecovery } from './crash-recovery.js';
 import { HandlerLimit } from './handler-limit.js';
 import { RecordIteration } from './iteration.js';
@@ -80,6 +74,7 @@ export class GroupConsumer<T> implements Consumer<T> {
   /** Those of them that replay dead letters. */
   readonly #replayWorkers = new Set<LogWorker>();
   readonly #observer: ConsumerObserver;
+  readonly #events: ConsumerEvents;
   readonly #pauses = new Pauses((log) => partitionedOf(log, this.#settings));
   readonly #changes = new Changes();
   /** The obstacle in the last answers, and their number. */
@@ -100,6 +95,11 @@ export class GroupConsumer<T> implements Consumer<T> {
     this.#with = components;
     this.#onClosed = onClosed;
     this.#observer = components.observerOf?.(settings.group) ?? unobserved;
+    this.#events = new ConsumerEvents(settings.on, {
+      clock: components.world.clock,
+      observer: this.#observer,
+      onCallbackFailed: (error) => (this.#isClosed ? this.#observer.warn(error) : this.#fail(error)),
+    });
     const { prefetchBytes, lanes, maxHandlers } = settings;
     // Lanes get the other half.
     this.#budget = new ReadBudget(lanes === undefined ? prefetchBytes : prefetchBytes / 2);
@@ -174,8 +174,8 @@ export class GroupConsumer<T> implements Consumer<T> {
     const components = {
       ...{ world, finder, fail: this.#fail },
       calls: { open: new TaskLimit(outputCallsMax.open), append: new TaskLimit(outputCallsMax.append) },
-      onError: (error: CommitlogError) => this.#tell('error', error),
-      warn: (error: CommitlogError) => this.#warn(error),
+      onError: (error: CommitlogError) => this.#events.callFailed(error),
+      warn: (error: CommitlogError) => this.#events.warn(error),
     };
     const processorOf: ProcessorOf = (worker, attempts) => {
       const outputCodec = this.#with.outputCodecOf?.(target) ?? target.codec;
@@ -192,7 +192,7 @@ export class GroupConsumer<T> implements Consumer<T> {
     const iteration = new RecordIteration(codec, {
       clock: this.#with.world.clock,
       close: () => this.close(),
-      onLateAck: (error) => this.#warn(error),
+      onLateAck: (error) => this.#events.warn(error),
     });
     this.#start(
       'for await',
@@ -249,7 +249,8 @@ export class GroupConsumer<T> implements Consumer<T> {
 
   async #close(): Promise<void> {
     const saveError = await this.#member?.leave(this.#settings.closeTimeoutMs);
-    if (saveError !== undefined) this.#tell('error', saveError);
+    if (saveError !== undefined) this.#events.warn(saveError);
+    this.#events.closed();
     this.#isClosed = true;
     this.#changes.notify();
     this.#onClosed();
@@ -263,7 +264,7 @@ export class GroupConsumer<T> implements Consumer<T> {
    */
   #start(how: string, check: () => void, processorOf: ProcessorOf, outputLog?: string): Promise<void> {
     const ended = this.#observer.detached(() => this.#runUntilClosed(how, check, processorOf, outputLog));
-    return reportUnawaited(ended, (error) => this.#warn(error as CommitlogError));
+    return reportUnawaited(ended, (error) => this.#events.warn(error as CommitlogError));
   }
 
   async #runUntilClosed(how: string, check: () => void, processorOf: ProcessorOf, outputLog?: string): Promise<void> {
@@ -295,7 +296,8 @@ export class GroupConsumer<T> implements Consumer<T> {
         begin: (assigned) =>
           this.#observer.detached(() => this.#begin(assigned, attempts, (worker) => processorOf(worker, attempts))),
         onSynced: (state) => this.#synced(state),
-        onError: (error, isFinal) => (isFinal ? this.#fail(error) : this.#tell('error', error)),
+        onError: (error, isFinal) => (isFinal ? this.#fail(error) : this.#events.syncFailed(error)),
+        onLost: (error) => this.#events.error(error),
       },
     );
     while (!this.#isClosed) await this.#changes.next();
@@ -304,13 +306,14 @@ export class GroupConsumer<T> implements Consumer<T> {
 
   #synced(state: groupsV1.MemberState): void {
     this.#observer.synced();
+    this.#events.synced();
     this.#iteration?.touch();
-    this.#tell('progress', this.logs);
+    this.#events.tell('progress', this.logs);
     const obstacle = obstacleIn(state, this.#settings);
     this.#obstacleSyncs = obstacle?.message === this.#obstacle ? this.#obstacleSyncs + 1 : 1;
     this.#obstacle = obstacle?.message;
     if (obstacle === undefined || this.#obstacleSyncs !== obstacleSyncsMax || this.#closing !== undefined) return;
-    this.#warn(obstacle);
+    this.#events.warn(obstacle);
   }
 
   #attempts(): Attempts {
@@ -318,13 +321,7 @@ export class GroupConsumer<T> implements Consumer<T> {
     const { memberId } = this;
     return new Attempts(
       { group, memberId, maxAttempts, retryMs, deadLetterLog },
-      {
-        ...{ world: this.#with.world, fail: this.#fail },
-        warn: (error) => this.#warn(error),
-        onRetry: (failed, delayMs) => this.#tell('retry', failed, delayMs),
-        onDeadLetter: (failed) => this.#tell('deadLetter', failed),
-        onError: (error) => this.#tell('error', error),
-      },
+      { world: this.#with.world, events: this.#events, fail: this.#fail },
     );
   }
 
@@ -335,26 +332,26 @@ export class GroupConsumer<T> implements Consumer<T> {
     const replay = assigned.replay && new ReplayReading(owner, world);
     const worker = new LogWorker(assigned, this.#pauses.has(log), {
       ...{ world, processorOf, member: this.#member! },
-      reading: { turns, budget: this.#budget, onError: (error) => this.#tell('error', error) },
+      reading: { turns, budget: this.#budget, onError: (error) => this.#events.readFailed(error) },
       limits: this.#settings,
       handlerLimit: this.#handlerLimit,
       syncSoon: () => syncs.soon(),
       onUnsaved: (reason) => {
         if (replay !== undefined || this.#unsavedReasons.has(reason)) return;
         this.#unsavedReasons.add(reason);
-        this.#warn(unsavedWarning(log, reason));
+        this.#events.warn(unsavedWarning(log, reason));
       },
       recoveryOf: (of, gate) => new CrashRecovery(of, { world, gate, attempts, syncSoon: () => syncs.soon() }),
-      onError: (error) => this.#tell('error', error),
+      onError: (error) => this.#events.error(error),
       replay,
       onSkipped: (count) => {
-        if (replay === undefined) this.#tellSkipped(log, count);
+        if (replay === undefined) this.#events.skipped(log, count);
       },
       onEnded: () => {
         this.#workers.delete(worker);
         this.#replayWorkers.delete(worker);
-        if (worker.unreachedOffset !== undefined) this.#warn(seekDropped(log, worker.unreachedOffset));
-        if (replay === undefined) this.#tell('revoked', log, worker.cursor);
+        if (worker.unreachedOffset !== undefined) this.#events.warn(seekDropped(log, worker.unreachedOffset));
+        if (replay === undefined) this.#events.tell('revoked', log, worker.cursor);
       },
       onDefect: this.#onDefect,
     });
@@ -369,8 +366,9 @@ export class GroupConsumer<T> implements Consumer<T> {
       this.#replayWorkers.add(worker);
       return worker;
     }
-    this.#tell('assigned', log, assigned.logId);
-    if (assigned.skipped > 0n) this.#tellSkipped(log, Number(assigned.skipped));
+    this.#events.tell('assigned', log, assigned.logId);
+    this.#events.delayed(assigned, 'delayMs', this.#settings.delayMs);
+    if (assigned.skipped > 0n) this.#events.skipped(log, Number(assigned.skipped));
     return worker;
   }
 
@@ -389,7 +387,7 @@ export class GroupConsumer<T> implements Consumer<T> {
     if (this.#hasWarnedOfName) return;
     this.#hasWarnedOfName = true;
     const expected = `the name of one log that matches ${this.#settings.logs.join(', ')}`;
-    this.#warn(invalid(`${call}() had no effect: expected ${expected}, got ${inspect(log)}`));
+    this.#events.warn(invalid(`${call}() had no effect: expected ${expected}, got ${inspect(log)}`));
   }
 
   readonly #fail = (error: CommitlogError): void => {
@@ -400,34 +398,6 @@ export class GroupConsumer<T> implements Consumer<T> {
   readonly #onDefect = (cause: unknown): void => {
     this.#fail(new CommitlogError('INTERNAL', `the consumer has failed: ${cause}`, { cause }));
   };
-
-  /** Reports a problem that must not go unnoticed, even without `on.error`. */
-  #warn(error: CommitlogError): void {
-    if (this.#settings.on.error === undefined) this.#observer.warn(error);
-    else this.#tell('error', error);
-  }
-
-  /** Not through `on.error`, because programs may stop at an error that is not retryable. */
-  #tellSkipped(log: string, count: number): void {
-    if (this.#settings.on.skipped === undefined) this.#observer.warn(skippedRecords(log, count, 'on.skipped'));
-    else this.#tell('skipped', log, count);
-  }
-
-  #tell<K extends keyof ConsumerCallbacks>(name: K, ...values: Parameters<NonNullable<ConsumerCallbacks[K]>>): void {
-    const callback = this.#settings.on[name] as ((...values: unknown[]) => unknown) | undefined;
-    const failed = (cause: unknown): void => {
-      const message = `the callback \`on.${name}\` has thrown: ${describeThrown(cause)}`;
-      const error = new CommitlogError('HANDLER_FAILED', message, { cause });
-      if (this.#isClosed) this.#observer.warn(error);
-      else this.#fail(error);
-    };
-    try {
-      // Do not wait for an async callback: it may itself wait for `close()`.
-      Promise.resolve(this.#observer.detached(() => callback?.(...values))).catch(failed);
-    } catch (cause) {
-      failed(cause);
-    }
-  }
 }
 
 type ProcessorOf = (worker: LogWorker, attempts: Attempts) => Processor;

@@ -17,7 +17,9 @@ import type {
   GroupLogDescription,
   GroupSummary,
   Groups,
+  LogWait,
   MovedCursor,
+  RecordFailure,
   ReplayOptions,
   ReplayStep,
   ResetOptions,
@@ -222,6 +224,10 @@ function logOf({
   outputLog,
   slowHandler: slow,
   deaths,
+  lastFailure,
+  wait,
+  front,
+  waitingLanes,
   unreadAncestor,
   deadLetterLog,
   deadLetters,
@@ -242,6 +248,10 @@ function logOf({
     ...(outputLog !== undefined && { outputLog }),
     ...(slow !== undefined && { slowHandler: { offset: Number(slow.offset), runningMs: Number(slow.runningMs) } }),
     ...(deaths !== undefined && { deaths: { offset: Number(deaths.offset), count: deaths.count } }),
+    ...(lastFailure !== undefined && { lastFailure: failureOf(lastFailure) }),
+    ...(wait !== undefined && { wait: waitOf(wait) }),
+    ...(front !== undefined && { front: Number(front) }),
+    ...(waitingLanes !== undefined && { waitingLanes }),
     ...(unreadAncestor !== undefined && { unreadAncestor }),
     ...(deadLetterLog !== undefined && { deadLetterLog }),
     ...(deadLetters !== undefined && { deadLetters: Number(deadLetters) }),
@@ -260,5 +270,32 @@ function logOf({
     ...(metadata !== undefined && { metadata }),
     ...(restoredResults !== undefined && { restoredResults: restoredResults.nextOffsets.map(Number) }),
     ...(restoredResults?.grown !== undefined && { restoredShares: sharesOf(restoredResults) }),
+  };
+}
+
+function failureOf({
+  offset,
+  attempts,
+  timeMs,
+  error,
+  retryAtMs,
+  isDeadLetter,
+}: groupsV1.RecordFailure): RecordFailure {
+  return {
+    offset: Number(offset),
+    attempts,
+    timeMs: Number(timeMs),
+    ...(error !== undefined && { error }),
+    ...(retryAtMs !== undefined && { retryAtMs: Number(retryAtMs) }),
+    isDeadLetter,
+  };
+}
+
+function waitOf({ reason, untilMs, error, ancestor }: groupsV1.LogWait): LogWait {
+  return {
+    reason,
+    ...(untilMs !== undefined && { untilMs: Number(untilMs) }),
+    ...(error !== undefined && { error }),
+    ...(ancestor !== undefined && { ancestor }),
   };
 }

@@ -30,6 +30,11 @@ export class HandlerLimit {
     return false;
   }
 
+  /** Whether a log waits for a slot, and has none. */
+  holdsUp(log: LimitedLog): boolean {
+    return this.#waiting.has(log) && !this.#running.get(log);
+  }
+
   /** Call this right after {@link admits}. */
   started(log: LimitedLog): void {
     this.#turns.get(log)?.cancel();

@@ -1,4 +1,4 @@
-import type { groupsV1 } from '@commitlog/api/client';
+import type { groupsV1, WaitReason } from '@commitlog/api/client';
 import type { RecordView } from '@commitlog/record';
 import { sleep, type Timer } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
@@ -10,6 +10,7 @@ import { gateOf, type HandlerGate } from './handler-gate.js';
 import type { HandlerLimit } from './handler-limit.js';
 import { LettersAhead } from './letters-ahead.js';
 import { LogCursor } from './log-cursor.js';
+import { LogStatus } from './log-status.js';
 import type { LogReport, LogWork } from './member.js';
 import type { Processor } from './processor.js';
 import { type CallRoom, ProgressSaves, type ProgressSavesComponents } from './progress-saves.js';
@@ -75,6 +76,7 @@ export class LogWorker implements LogWork {
   readonly position: LogCursor;
   readonly retries: Retries;
   readonly saves: ProgressSaves;
+  readonly status: LogStatus;
   readonly turns: ReplayTurns;
   /** Only if owners of the log were lost. */
   readonly recovery: Recovery | undefined;
@@ -87,6 +89,8 @@ export class LogWorker implements LogWork {
   readonly #processor: Processor;
   readonly #abandoned = new Changes();
   #hasBatch = false;
+  /** The batch that waits until it is due. */
+  #earlyBatch: StoredBatch | undefined;
   #abandonment: { readonly atMs: number; readonly timer: Timer } | undefined;
   #isOver = false;
   /** When the lease was last checked. That is the start of a handler, and saves a clock reading. */
@@ -125,6 +129,7 @@ export class LogWorker implements LogWork {
     this.turns = new ReplayTurns({ isReplay: replay !== undefined, createdMs: world.clock.monotonicMs() }, this);
     this.saves = new ProgressSaves(assigned.progress, components);
     this.retries = new Retries(world.clock);
+    this.status = new LogStatus(world.clock, this.retries);
     const { front = 0, lanes = [] } = this.saves.restored ?? {};
     for (const { offset, retry } of lanes) if (retry) this.retries.restore(offset, retry, limits.retryMs.max);
     const gate = gateOf(world.clock);
@@ -445,6 +450,7 @@ export class LogWorker implements LogWork {
       hasBegun: true,
       progress: this.saves.report({ progress, cursor, isNeeded }, room),
       ...this.letters.report(cursor),
+      ...this.status.report({ obstacle: this.#obstacle, isRunning: this.busySinceMs !== undefined, progress }),
       ...(this.#isOver && begunOffset > cursor && { unfinishedOffset: BigInt(begunOffset) }),
     };
   }
@@ -454,6 +460,16 @@ export class LogWorker implements LogWork {
     this.recovery?.saved();
     this.letters.saved();
     this.#changes.notify();
+  }
+
+  get #obstacle(): WaitReason | undefined {
+    if (this.#isPaused) return 'paused';
+    if (!this.letters.isKnown) return 'letter-search';
+    if (this.saves.isDiscarding) return 'unsaved-progress';
+    if (!this.#gate.admits(this)) return 'crash-search';
+    if (this.#with.handlerLimit?.holdsUp(this)) return 'max-handlers';
+    if (this.#earlyBatch !== undefined && this.#delayMsFor(this.#earlyBatch) > 0) return 'delay';
+    return this.#processor.obstacle?.();
   }
 
   #leaveBehind(processor: Processor): void {
@@ -504,7 +520,9 @@ export class LogWorker implements LogWork {
 
   async #process(batch: StoredBatch, processor: Processor): Promise<void> {
     if (this.#waitMsFor(batch) > 0) {
+      this.#earlyBatch = batch;
       await this.#waitWhile(() => this.#waitMsFor(batch));
+      this.#earlyBatch = undefined;
       if (this.isStopping) return;
     }
     while (!this.letters.prepare(this.cursor, batch.nextOffset)) {
@@ -517,11 +535,16 @@ export class LogWorker implements LogWork {
   }
 
   /** The rest of `delayMs`, or of a delay that a former owner has begun. Lanes keep their own. */
-  #waitMsFor({ timeMs, firstOffset, nextOffset }: StoredBatch): number {
+  #waitMsFor(batch: StoredBatch): number {
+    const { firstOffset, nextOffset } = batch;
+    const delayMs = this.#delayMsFor(batch);
+    return this.#hasLanes ? delayMs : Math.max(delayMs, this.retries.waitMsIn(firstOffset, nextOffset));
+  }
+
+  #delayMsFor({ timeMs }: StoredBatch): number {
     const { limits, replay, world } = this.#with;
     const isDelayed = limits.delayMs > 0 && replay === undefined;
-    const delayMs = isDelayed ? timerMsOf(timeMs + limits.delayMs - world.clock.wallMs()) : 0;
-    return this.#hasLanes ? delayMs : Math.max(delayMs, this.retries.waitMsIn(firstOffset, nextOffset));
+    return isDelayed ? timerMsOf(timeMs + limits.delayMs - world.clock.wallMs()) : 0;
   }
 
   /** Timers may fire early, and cannot wait for a month. */

@@ -61,8 +61,10 @@ export interface MemberComponents {
   readonly begin: (assigned: groupsV1.AssignedLog) => LogWork;
   /** Called after each answer of the cluster. */
   readonly onSynced: (state: groupsV1.MemberState) => void;
-  /** The member was refused, cannot reach the cluster, or has lost a log after its lease. */
+  /** The member was refused, or cannot reach the cluster. */
   readonly onError: (error: CommitlogError, isFinal: boolean) => void;
+  /** The member has lost a log after its lease. */
+  readonly onLost?: (error: CommitlogError) => void;
 }
 
 interface Holding {
@@ -281,7 +283,7 @@ export class Member implements SyncedMember {
   /** Members whose handlers block their processes would otherwise pass a log around silently. */
   #reportLost(log: string): void {
     const message = `the consumer lost the log "${log}" after its lease ended, so the last records may be processed again. If this repeats, check that no handler blocks the process for longer than the servers' group-member-timeout`;
-    this.#with.onError(new CommitlogError('UNAVAILABLE', message, { retryable: true }), false);
+    this.#with.onLost?.(new CommitlogError('UNAVAILABLE', message, { retryable: true }));
   }
 
   #begin(assigned: groupsV1.AssignedLog): void {

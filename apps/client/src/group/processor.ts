@@ -1,4 +1,4 @@
-import type { groupsV1 } from '@commitlog/api/client';
+import type { groupsV1, WaitReason } from '@commitlog/api/client';
 import type { StoredBatch } from '../read/stream.js';
 import type { Progress } from './progress.js';
 
@@ -37,6 +37,8 @@ export interface Processor {
   sought?(): void;
   /** The worker has ended. Abandoned handlers may still run. */
   close?(): void;
+  /** A limit of its own that keeps it from starting handlers. */
+  obstacle?(): WaitReason | undefined;
   /** A slow handler that holds up the log, although an earlier worker may have started it. */
   heldUpBy?(): groupsV1.SlowHandler | undefined;
 }

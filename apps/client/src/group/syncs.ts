@@ -2,6 +2,7 @@ import type { groupsV1 } from '@commitlog/api/client';
 import type { Timer } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { Backoff } from '../waiting/backoff.js';
+import { limitErrorTexts } from './log-status.js';
 import type { CallRoom } from './progress-saves.js';
 import type { GroupWorld } from './world.js';
 
@@ -93,6 +94,7 @@ export class GroupSyncs {
     try {
       const room = { bytes: progressBytesMax };
       const requests = members.map((member) => member.request(room));
+      limitErrorTexts(requests);
       const calls: Promise<groupsV1.SyncResponse>[] = [];
       for (let at = 0; at < requests.length; at += membersMax) {
         calls.push(this.#world.sync({ members: requests.slice(at, at + membersMax) }, limitMs));

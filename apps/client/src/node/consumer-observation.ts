@@ -4,6 +4,8 @@ import type { CommitlogError } from '../errors.js';
 import { describeThrown } from '../failures.js';
 import type { HandlerContext } from '../public/handler.js';
 import { headersOf, type LogRecord, type NewRecord, type Tombstone } from '../public/record.js';
+import { verdictOf } from '../public/verdicts.js';
+import { stackText } from './stack-text.js';
 import { activeTrace, detached, originOf, tracer, withTraceHeaders } from './trace-context.js';
 
 /** OpenTelemetry's default limit for the links of a span. */
@@ -39,8 +41,9 @@ export class ConsumerObservation implements ConsumerObserver {
     this.#mayTrace = true;
   }
 
-  warn({ code, message }: CommitlogError): void {
-    process.emitWarning(`consumer of group "${this.#group}": ${message}`, { type: 'CommitlogWarning', code });
+  warn({ code, message }: Pick<CommitlogError, 'code' | 'message'>, thrown?: unknown): void {
+    const stack = thrown !== undefined && { detail: stackText(thrown) };
+    process.emitWarning(`consumer of group "${this.#group}": ${message}`, { type: 'CommitlogWarning', code, ...stack });
   }
 
   #traced<Input extends HandlerInput, Result>(
@@ -87,8 +90,11 @@ function runIn<Result>(span: Span, work: () => Result): Result {
     return value;
   };
   const failed = (error: unknown): never => {
-    span.setAttribute('error.type', error instanceof Error ? error.name : '_OTHER');
-    span.setStatus({ code: SpanStatusCode.ERROR, message: describeThrown(error) });
+    const isPostponed = typeof verdictOf(error) === 'object';
+    if (!isPostponed) {
+      span.setAttribute('error.type', error instanceof Error ? error.name : '_OTHER');
+      span.setStatus({ code: SpanStatusCode.ERROR, message: describeThrown(error) });
+    }
     span.end();
     throw error;
   };

@@ -132,9 +132,9 @@ export interface ConsumerCallbacks {
   readonly skipped?: (log: string, count: number) => void;
   /** All logs of this consumer, about once a second. */
   readonly progress?: (logs: readonly ConsumedLog[]) => void;
-  /** A handler has failed, and is called again after `delayMs`. */
+  /** A handler has failed, and is called again after `delayMs`. Default: a process warning. */
   readonly retry?: (failed: FailedRecord, delayMs: number) => void;
-  /** A record was written to the dead-letter log. */
+  /** A record was written to the dead-letter log. Default: a process warning. */
   readonly deadLetter?: (failed: FailedRecord) => void;
   /**
    * A call to the cluster has failed. The consumer repeats it until it succeeds, except for the
@@ -144,8 +144,10 @@ export interface ConsumerCallbacks {
    * if the end of the lease interrupts a repeated handler. Gets a retryable `DEADLINE_EXCEEDED` for
    * a handler that runs very long, or that the consumer no longer waits for.
    *
-   * Two problems come here, or else as a process warning: the failure of a `run()` that is not
-   * awaited, and a retryable `LOG_NOT_FOUND` if no permitted log matches `logs`.
+   * The failure of a `run()` that is not awaited comes here, too, and a retryable `LOG_NOT_FOUND`
+   * if no permitted log matches `logs`. Errors of handlers go to `retry` and `deadLetter`.
+   *
+   * Default: a process warning, except for calls that succeed again within 5 s.
    */
   readonly error?: (error: CommitlogError) => void;
 }

@@ -27,6 +27,34 @@ export interface GroupMemberDescription {
   readonly silentMs?: number;
 }
 
+/** A record that could not be processed. Times follow its worker's clock, in ms since 1970. */
+export interface RecordFailure {
+  readonly offset: number;
+  /** Number of attempts that have failed. */
+  readonly attempts: number;
+  readonly timeMs: number;
+  /** At most 500 characters. It may contain record data, so it needs `consume` for the log. */
+  readonly error?: string;
+  /** When the next attempt is due. Absent if there is none. */
+  readonly retryAtMs?: number;
+  readonly isDeadLetter: boolean;
+}
+
+/** Why the records of a log wait. */
+export interface LogWait {
+  /**
+   * `retry`, `postponed`, `delay`, `paused`, `unfinished`, `unsaved-progress`, `max-handlers`,
+   * `dead-letter`, `letter-search`, `crash-search` or `ancestor`. Later releases may add others.
+   */
+  readonly reason: string;
+  /** With `retry` and `postponed`: when the first record is due, in ms since 1970. */
+  readonly untilMs?: number;
+  /** With `dead-letter`: why it was refused. Needs `consume` for the log. */
+  readonly error?: string;
+  /** With `ancestor`: the partition that has earlier records of this one's keys. */
+  readonly ancestor?: string;
+}
+
 /** How far a group has processed a log. */
 export interface GroupLogDescription {
   /** Name of the log. */
@@ -62,6 +90,13 @@ export interface GroupLogDescription {
     readonly count?: number | undefined;
     readonly nextOffset: number;
   }[];
+  /** The last failure since the present member has got the log. */
+  readonly lastFailure?: RecordFailure;
+  readonly wait?: LogWait;
+  /** Offset up to which the group has taken records. Only while earlier ones stay unfinished. */
+  readonly front?: number;
+  /** With `front`: the number of keys or records that wait for another attempt. */
+  readonly waitingLanes?: number;
   /** This partition waits for earlier records of its keys in that one, which no member reads. */
   readonly unreadAncestor?: string;
   /** The oldest running handler, if it has run for longer than its consumer's `slowHandlerMs`. */

@@ -3,7 +3,8 @@ import { type ActionDialogComponents, actionButton } from './action-dialog.js';
 import { type Address, addressOf } from './address.js';
 import { element } from './dom.js';
 import { deleteGroup, replayGroup, resetGroup } from './group-actions.js';
-import { logLink } from './log-rows.js';
+import { GroupStatus } from './group-status.js';
+import { lettersLink, logLink } from './log-rows.js';
 import { Pages } from './pages.js';
 import { countText } from './shown.js';
 import { type Row, Table } from './table.js';
@@ -25,6 +26,7 @@ export class GroupView implements View {
     ['Log', 'Read by', { number: 'Next offset' }, { trend: 'Lag' }, { number: 'Pending dead letters' }],
     'The group has read no log yet.',
   );
+  readonly #status = new GroupStatus();
   readonly #members = new Table(['Host', 'Subject', { number: 'Logs' }], 'The group has no members at present.');
 
   constructor(name: string, address: Address, components: ActionDialogComponents) {
@@ -45,6 +47,7 @@ export class GroupView implements View {
       this.#obstacles,
       element('h2', {}, 'Logs'),
       this.#logs.root,
+      this.#status.root,
       this.#pages.root,
       element('h2', {}, 'Members'),
       this.#members.root,
@@ -59,6 +62,7 @@ export class GroupView implements View {
       this.#actions.hidden = !isAdmin;
       this.#obstacles.replaceChildren(...obstacles.map((text) => element('p', { class: 'problem' }, text)));
       this.#logs.show(rowsOf(this.#name, logs));
+      this.#status.show(logs);
       this.#members.show(
         members.map(({ host, subject, logs: count }, at) => ({
           key: `${at}`,
@@ -84,7 +88,7 @@ function rowsOf(group: string, cursors: readonly ShownCursor[]): Row[] {
       hosts.length > 2 ? countText(hosts.length, 'host') : hosts.join(', '),
       '',
       lagTrend(`group ${group} ${name}`, isKnown ? parts.reduce((sum, { lag = 0 }) => sum + lag, 0) : undefined),
-      letters === 0 ? '' : countText(letters),
+      letters === 0 ? '' : lettersLink(name, countText(letters)),
     ];
     return { key: name, cells, partitions: parts.map((part) => rowOf(group, part)) };
   });

@@ -80,6 +80,7 @@ export class LogFacts {
     fill(this.#count, countText(partitions?.length ?? 0, 'partition'));
     this.#table.show(partitions?.map(logRow) ?? []);
     this.#partitions.hidden = partitions === undefined;
+    if (answer.lettersOf !== undefined) this.#partitions.open = true;
     this.#with.onAnswer(answer);
   }
 
@@ -117,10 +118,11 @@ function figuresOf(log: LogAnswer): Cell[] {
 }
 
 function factsOf(log: LogAnswer): Cell[] {
-  const { settings, compaction, groups, partitionOf, forks } = log;
+  const { settings, compaction, groups, partitionOf, lettersOf, forks } = log;
   const forkLinks = forks?.names.flatMap((name, at) => [at === 0 ? '' : ', ', logLink(name)]) ?? [];
   const relations = [
     fact('Partition of', partitionOf === undefined ? '' : logLink(partitionOf)),
+    fact('Dead letters of', lettersOf === undefined ? '' : logLink(lettersOf)),
     fact('Read by', ...groups.flatMap(readerOf)),
     fact('Dead letters', deadLettersOf(log)),
     fact('Forks', ...forkLinks, forks?.hasMore ? ' and more' : ''),

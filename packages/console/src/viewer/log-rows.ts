@@ -51,13 +51,22 @@ export function logLink(log: string): HTMLElement {
   return element('a', { href: addressOf(['log', log]) }, log);
 }
 
+/** A link to the dead letters of all partitions of a log. */
+export function lettersLink(log: string, text: string): HTMLElement {
+  return element('a', { href: addressOf(['log', `${log}.dead`]) }, text);
+}
+
 /** The number of dead letters of a log, as a link. Of a partitioned log, it is their sum. */
-export function deadLettersOf({ deadLetters, partitions }: Pick<ShownLog, 'deadLetters' | 'partitions'>): Cell {
+export function deadLettersOf({
+  name,
+  deadLetters,
+  partitions,
+}: Pick<ShownLog, 'name' | 'deadLetters' | 'partitions'>): Cell {
   const logs = partitions?.flatMap((partition) => partition.deadLetters ?? []) ?? deadLetters ?? [];
   if (logs.length === 0) return '';
   if (partitions !== undefined && logs.length > 1) {
     const isKnown = logs.every(({ count }) => count !== undefined);
-    return isKnown ? countText(logs.reduce((sum, { count = 0 }) => sum + count, 0)) : '?';
+    return lettersLink(name, isKnown ? countText(logs.reduce((sum, { count = 0 }) => sum + count, 0)) : '?');
   }
   const links = logs.flatMap(({ log, count }) => [
     ' + ',

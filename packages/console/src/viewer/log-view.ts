@@ -12,8 +12,10 @@ export class LogView implements View {
   readonly root: HTMLElement;
   readonly #facts: LogFacts;
   readonly #list: RecordList | ValueList;
+  readonly #mayNameLetters: boolean;
 
   constructor(name: string, address: Address, components: ActionDialogComponents) {
+    this.#mayNameLetters = name.endsWith('.dead');
     const showsValues = address.parameters.get('show') === 'values';
     const records = showsValues ? undefined : new RecordList(name, address, components.server);
     this.#list = records ?? new ValueList(name, address, components.server);
@@ -24,7 +26,8 @@ export class LogView implements View {
     this.#facts = new LogFacts(name, {
       ...components,
       filter: () => records?.filter ?? { text: '', fields: '' },
-      onAnswer: ({ partitions, isCompacted }) => {
+      onAnswer: ({ partitions, isCompacted, lettersOf }) => {
+        this.#list.root.hidden = lettersOf !== undefined;
         records?.offerOffsets(partitions === undefined);
         fill(tabs, ...(isCompacted || showsValues ? links : []));
       },
@@ -37,7 +40,7 @@ export class LogView implements View {
     const stopped = new AbortController();
     const either = AbortSignal.any([signal, stopped.signal]);
     try {
-      await Promise.all([this.#facts.run(either), this.#list.run(either)]);
+      await Promise.all([this.#facts.run(either), this.#runList(either)]);
     } catch (error) {
       stopped.abort();
       // The log was deleted or trimmed. A new log with its name must not continue this list.
@@ -47,5 +50,11 @@ export class LogView implements View {
       this.#facts.refresh(signal).catch(() => {});
       throw error;
     }
+  }
+
+  /** The page for the dead letters of all partitions has no records: it links to their logs. */
+  async #runList(signal: AbortSignal): Promise<void> {
+    if (this.#mayNameLetters) await this.#facts.refresh(signal);
+    if (!this.#list.root.hidden) await this.#list.run(signal);
   }
 }

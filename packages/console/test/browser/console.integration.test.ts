@@ -317,6 +317,50 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     return page;
   }
 
+  test('shows why a failing group waits, and its errors as text', async () => {
+    const page = await open();
+    const failure = { offset: 17, attempts: 4, timeMs, isDeadLetter: false };
+    const retryAtMs = timeMs + 8000;
+    const statuses = [
+      {
+        lastFailure: { ...failure, error: 'ReferenceError: valeu is not defined', retryAtMs },
+        wait: { explanation: 'a failed record is not due for its next attempt yet', untilMs: retryAtMs },
+        progress: { front: 1250, waitingLanes: 3 },
+      },
+      {
+        lastFailure: { ...failure, error: `${markup}\u202e${'x'.repeat(200)}`, isDeadLetter: true },
+        deadLetters: { log: 'orders/1.dead', count: 1 },
+      },
+      {},
+    ];
+    const logs = statuses.map((status, at) => ({
+      log: `orders/${at}`,
+      partitionOf: 'orders',
+      host: 'worker-3',
+      cursor: 17,
+      lag: 1233,
+      ...status,
+    }));
+    const members = [{ host: 'worker-3', subject: 'shop', logs: 3 }];
+    await answer(page, 'group', { name: 'billing', members, logs, next: '', isAdmin: true } satisfies GroupAnswer);
+    await page.goto(`${url}#/group/billing`);
+    await page.getByRole('heading', { name: 'Failures and waits' }).waitFor();
+    expect(await page.locator('.group-status tbody tr').allInnerTexts()).toEqual([
+      expect.stringMatching(/valeu.*attempt 4.*Next retry: 2026-01-31 12:00:08.*not due.*1,250\s+3/s),
+      expect.stringContaining(`${markup}\\u{202e}`),
+    ]);
+    await page.screenshot({ path: `${kept}console-failing-group.png`, fullPage: true });
+
+    const partitions = [{ name: 'orders/1.dead', start: 0, end: 1 }];
+    await answer(page, 'log', { name: 'orders.dead', lettersOf: 'orders', partitions, groups: [] } satisfies LogAnswer);
+    const reads = await answer(page, 'records', {});
+    await page.getByRole('link', { name: '1', exact: true }).click();
+    await page.getByRole('link', { name: 'orders/1.dead' }).waitFor();
+    await picture(page, 'console-dead-letters');
+    expect([reads, await page.getByRole('searchbox').count()]).toEqual([[], 0]);
+    await page.close();
+  });
+
   test('warns about trimmed dead letters', async () => {
     const page = await replayWith({ replayed: 0, skipped: 2, next: 'a' }, { replayed: 0, skipped: 1 });
     expect(await page.getByText('has no dead letters').textContent()).toContain('Skipped 3 trimmed dead letters');

@@ -32,6 +32,7 @@ import { leaseMs } from '../state/lease.js';
 import { supersededIn } from '../state/superseded-letters.js';
 import { isResetNeeded, requireUnchanged, within } from './conditions.js';
 import { describedKafkaMembers, kafkaOwnersOf } from './kafka-shares.js';
+import { statusesOf, withoutErrorTexts } from './log-statuses.js';
 
 export interface GroupAdministrationComponents {
   readonly store: SystemStore;
@@ -119,7 +120,7 @@ export class GroupAdministration {
     // An administrator of the group also sees these names in the answer to a reset.
     const mayKnow = (log: IndexedLog): boolean =>
       access.has(principal, anyAction, log.name) || access.has(principal, ['admin'], group, 'group');
-    const { record, members, owners, slowHandlers, unreadAncestors, cursors } = await rounds.run({
+    const { record, members, owners, statuses, cursors } = await rounds.run({
       ...{ groups: [group], isCreating: false },
       change: (find, nowMs) => {
         const found = requireGroup(find, group);
@@ -130,8 +131,7 @@ export class GroupAdministration {
           return {
             record: found.record,
             members: [...alive.map((member) => describedMember(member, nowMs)), ...describedKafkaMembers(roster)],
-            slowHandlers: slowHandlersOf(found, nowMs),
-            unreadAncestors: found.unreadAncestors,
+            statuses: statusesOf(found, index, nowMs),
             owners: new Map([
               ...alive.flatMap(({ id, logs }) => [...logs].map((log) => [log, id] as const)),
               ...kafkaOwnersOf(roster, index),
@@ -167,8 +167,7 @@ export class GroupAdministration {
           endOffset: BigInt(end),
         })),
         ...reportedRepeats(stored!, this.#with.index),
-        slowHandler: slowHandlers.get(log.id),
-        unreadAncestor: index.get(unreadAncestors.get(log.id) ?? '')?.name,
+        ...(mayConsume(principal, log, this.#with) ? statuses.get(log.id) : withoutErrorTexts(statuses.get(log.id))),
         deaths: stored && reportedDeaths(stored),
         metadata: stored!.metadata,
         ...lags.get(log.id),
@@ -459,17 +458,6 @@ function describedMember(member: ReturnType<Group['members']>[number], nowMs: nu
   const { subject = '', patterns = [] } = report?.subscription ?? {};
   const silentMs = isLapsed ? Math.round(nowMs - contact.heardMs) : undefined;
   return { memberId: id, host: report?.host ?? '', subject, logs: [...patterns], assigned: logs.size, silentMs };
-}
-
-/** The handlers that run very long, by the ids of their logs. */
-function slowHandlersOf(group: Group, nowMs: number): ReadonlyMap<string, groupsV1.SlowHandler> {
-  const found = new Map<string, groupsV1.SlowHandler>();
-  for (const { logs, report } of group.members(nowMs)) {
-    for (const { log, slowHandler } of report?.held ?? []) {
-      if (slowHandler !== undefined && logs.has(log)) found.set(log, slowHandler);
-    }
-  }
-  return found;
 }
 
 function withinBytes(cursors: readonly CursorOf[]): readonly CursorOf[] {

@@ -1,7 +1,8 @@
 import { ownCopy } from '@commitlog/catalog/internal';
 import { pagesOf } from '@commitlog/cluster/internal';
 import type { ServedLog } from '@commitlog/replicated-log';
-import { CursorScan, decodeGroup, groupKeys, parseGroupKey } from '../state/group-records.js';
+import { CursorScan, decodeGroup, groupKeys, parseGroupKey, type StoredCursor } from '../state/group-records.js';
+import { shownProgress } from '../state/progress.js';
 import { type LocalLog, type ScannedGroup, type WaitingLogsComponents, waitingLogs } from './waiting-logs.js';
 
 /** How far a group is behind in a log. */
@@ -12,6 +13,9 @@ export interface GroupLag {
   readonly lag: number;
   /** Number of records that retention removed before the group has processed them. */
   readonly skipped: number;
+  /** Of the stored progress. Absent if that says no more than the cursor. */
+  readonly front?: number;
+  readonly waitingLanes?: number;
 }
 
 export interface GroupLagComponents extends WaitingLogsComponents {
@@ -32,11 +36,12 @@ export async function groupLags(components: GroupLagComponents): Promise<readonl
   const { logs, ledLog } = components;
   const isLed = (id: string): boolean => ledLog(id) !== undefined;
   const found: GroupLag[] = [];
-  const add = (group: string, id: string, cursor: number, skipped: number): void => {
+  const add = (group: string, id: string, stored?: StoredCursor): void => {
+    const { cursor = 0, skipped = 0, skippedBefore = 0 } = stored ?? {};
     const led = ledLog(id);
     if (led === undefined) return;
     const lag = Math.max(led.log.endOffset - Math.max(cursor, led.log.firstOffset), 0);
-    found.push({ group, log: led.name, lag, skipped });
+    found.push({ group, log: led.name, lag, skipped: skipped + skippedBefore, ...(stored && shownProgress(stored)) });
   };
   // Before the scan, which passes over the cursors in other logs.
   const led = new Map(logs.map((log) => [log.id, log]));
@@ -50,9 +55,9 @@ export async function groupLags(components: GroupLagComponents): Promise<readonl
       const next = scan.next(entry, (id) => led.has(id) || isLed(id));
       if (next === undefined) continue;
       groups.get(name)?.begun.add(next.log);
-      add(name, next.log, next.stored.cursor, next.stored.skipped + next.stored.skippedBefore);
+      add(name, next.log, next.stored);
     }
   }
-  for await (const { group, log } of waitingLogs(groups.values(), [...led.values()], components)) add(group, log, 0, 0);
+  for await (const { group, log } of waitingLogs(groups.values(), [...led.values()], components)) add(group, log);
   return found.sort((one, other) => other.lag - one.lag).slice(0, lagsMax);
 }

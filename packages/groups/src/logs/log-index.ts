@@ -31,6 +31,8 @@ export interface IndexedLog {
   /** The id of that partitioned log, and its own number there. */
   readonly place?: Pick<LogPartition, 'of' | 'index' | 'earlierCounts' | 'generationEnds'> | undefined;
   readonly isCompacted?: boolean;
+  /** Maximum age of its records. */
+  readonly retentionMs?: number | undefined;
   /** Changes when the log is recovered. */
   readonly recovery?: string | undefined;
 }
@@ -220,6 +222,7 @@ export class LogIndex {
         partitions: log.partition?.count,
         place: log.partition,
         isCompacted: log.settings.compaction !== undefined,
+        retentionMs: log.settings.retention.maxAgeMs,
         recovery,
       });
     }

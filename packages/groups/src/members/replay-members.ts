@@ -48,11 +48,10 @@ export class ReplayMembers {
       // A member skips the letters of other groups, which are no loss.
       return log === undefined ? [] : [{ ...each, log, skipped: 0, progress: undefined }];
     });
-    // A slow handler of a replay holds up its source.
-    const slow = new Map(held.map(({ log, slowHandler }) => [this.#with.index.get(log)?.deadLettersOf, slowHandler]));
+    const bySource = new Map(held.map((each) => [this.#with.index.get(each.log)?.deadLettersOf, each]));
     const own = report.held
       .filter(({ log }) => !log.endsWith(suffix))
-      .map((each) => ({ ...each, slowHandler: each.slowHandler ?? slow.get(each.log) }));
+      .map((each) => withStatusOf(bySource.get(each.log), each));
     group.hear({ ...report, held: own }, nowMs);
     if (replay === undefined) return undefined;
     const selection = this.#selectionOf(group, report.id, replay.reportOf(report.id)?.selection);
@@ -75,4 +74,16 @@ export class ReplayMembers {
     const isSame = last?.logs.size === logs.length && logs.every((log) => last.logs.has(log));
     return isSame ? last : { logs: new Set(logs), version: 1 };
   }
+}
+
+/** A description has no row for a replay, so its trouble is shown with its source. */
+function withStatusOf(replay: HeldReport | undefined, source: HeldReport): HeldReport {
+  if (replay === undefined) return source;
+  const isNewer = (replay.lastFailure?.timeMs ?? 0n) > (source.lastFailure?.timeMs ?? 0n);
+  return {
+    ...source,
+    slowHandler: source.slowHandler ?? replay.slowHandler,
+    lastFailure: isNewer ? replay.lastFailure : source.lastFailure,
+    wait: source.wait ?? replay.wait,
+  };
 }

@@ -66,8 +66,10 @@ export interface HeldReport {
   readonly superseded?: SupersededLetters | undefined;
   readonly progress?: ProgressReport | undefined;
   readonly hasBegun?: boolean | undefined;
-  /** Only for display. */
+  /** These three are only for display. */
   readonly slowHandler?: groupsV1.SlowHandler | undefined;
+  readonly lastFailure?: groupsV1.RecordFailure | undefined;
+  readonly wait?: groupsV1.LogWait | undefined;
 }
 
 /** What the store has for a group, apart from its record. */
@@ -196,6 +198,11 @@ export class Group {
   /** By waiting partition: an ancestor that no member reads, so that the wait does not end. */
   get unreadAncestors(): ReadonlyMap<string, string> {
     return this.#unreadAncestors;
+  }
+
+  /** The first ancestor that a partition still waits for. */
+  awaitedAncestorOf(partition: string): string | undefined {
+    return this.#awaitedBy(partition)[0]?.log;
   }
 
   /** Number of members of either kind that have not expired. */

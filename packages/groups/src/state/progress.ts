@@ -49,3 +49,11 @@ export function reportedProgress(stored: StoredCursor, room: { bytes: number } |
   if (room !== undefined) room.bytes -= data.length;
   return { sequence, data: Buffer.from(data, 'base64') };
 }
+
+/** What descriptions and metrics show; `undefined` if the progress says no more than the cursor. */
+export function shownProgress(
+  stored: StoredCursor,
+): { readonly front: number; readonly waitingLanes: number } | undefined {
+  const { front = 0, waiting = 0 } = progressOf(stored) ?? {};
+  return front > stored.cursor ? { front, waitingLanes: waiting } : undefined;
+}

@@ -1,4 +1,4 @@
-import { ApiError } from '@commitlog/api';
+import { ApiError, groupsV1, type Principal } from '@commitlog/api';
 import { sleep } from '@commitlog/runtime';
 import { expect, it, vi } from 'vitest';
 import { TestGroups } from '../groups.js';
@@ -23,4 +23,25 @@ it.each([3000, 10_000])('describes a group with many stopped logs within a deadl
   find.mockClear();
   await groups.system.pass(10_000);
   expect(find).not.toHaveBeenCalled();
+});
+
+it('cuts error texts, and shows them only to callers that may consume the log', async () => {
+  const isAllowed = ({ subject }: Principal & { subject?: string }, action: string) =>
+    subject === 'worker' || action === 'admin';
+  const authenticator = { authenticate: () => ({ refused: 'unused' }) };
+  const groups = await TestGroups.open(['orders/0'], {
+    authenticator,
+    authorizer: { isAllowed, onChange: () => () => {} },
+  });
+  const member = groups.member();
+  const { logId, epoch } = (await member.sync()).logs[0]!;
+  const long = 'x'.repeat(9000);
+  const status = { lastFailure: { attempts: 3, error: long }, wait: { reason: 'dead-letter', error: long } };
+  await groups.ask({ ...member.request, held: [groupsV1.HeldLog.fromPartial({ logId, epoch, ...status })] });
+  for (const [subject, error] of Object.entries({ worker: `${'x'.repeat(499)}…`, operator: undefined })) {
+    const { logs } = await groups.result((of) =>
+      of.describe({ group: 'billing', after: '', limit: 0 }, { kind: 'client', subject }),
+    );
+    expect(logs).toMatchObject([{ lastFailure: { attempts: 3, error }, wait: { reason: 'dead-letter', error } }]);
+  }
 });

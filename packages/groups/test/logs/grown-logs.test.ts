@@ -47,6 +47,13 @@ it('waits for an ancestor whose only reader is down, but not for one that was ne
   expect(other.logs).toEqual(['orders/3']);
 });
 
+it('describes which ancestor each new partition waits for', async () => {
+  const groups = await open();
+  await groups.member().sync();
+  const { logs } = await groups.result((of, who) => of.describe({ group: 'billing', after: '', limit: 0 }, who));
+  expect(logs.map(({ wait }) => wait?.ancestor)).toEqual([undefined, undefined, 'orders/0', 'orders/1']);
+});
+
 it('names an awaited ancestor once no member reads it, until it is reset', async () => {
   const groups = await open();
   const [former, waiting, other] = [0, 2, 3].map((index) => groups.member({ logs: [`orders/${index}`] }));

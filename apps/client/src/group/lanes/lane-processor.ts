@@ -1,3 +1,4 @@
+import type { WaitReason } from '@commitlog/api/client';
 import type { RecordView } from '@commitlog/record';
 import { wantedOf } from '../../read/log-reading.js';
 import type { StoredBatch } from '../../read/stream.js';
@@ -42,6 +43,7 @@ export class LaneProcessor implements Processor {
   #running = 0;
   #runningFailing = 0;
   #awaitsOpening = false;
+  #awaitsSave = false;
 
   constructor(settings: LaneSettings, worker: LogWorker, components: LaneProcessorComponents) {
     this.#settings = settings;
@@ -56,6 +58,12 @@ export class LaneProcessor implements Processor {
 
   progress(): Progress | undefined {
     return this.#lanes.progress;
+  }
+
+  obstacle(): WaitReason | undefined {
+    if (this.#running === this.#settings.running) return undefined;
+    if (this.#lanes.ready.length > 0) return this.#awaitsSave ? 'unsaved-progress' : undefined;
+    return this.#input?.next !== undefined && this.#lanes.isFull ? 'unfinished' : undefined;
   }
 
   endSearch(): boolean {
@@ -196,7 +204,8 @@ export class LaneProcessor implements Processor {
   #mayStart({ offset }: Lane): boolean {
     const worker = this.#worker;
     if (!worker.letters.prepare(worker.cursor, offset + 1)) return false;
-    if (!worker.saves.admits(offset - this.#lanes.cursor, this.#running)) return false;
+    this.#awaitsSave = !worker.saves.admits(offset - this.#lanes.cursor, this.#running);
+    if (this.#awaitsSave) return false;
     if (this.#search?.savesFirst(this.#advance)) return false;
     if (worker.isOpen) return true;
     if (!this.#awaitsOpening) void this.#awaitOpening();

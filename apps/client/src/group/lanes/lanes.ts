@@ -197,9 +197,14 @@ export class Lanes {
     }
   }
 
-  get #mayOpenLane(): boolean {
+  /** Whether the number of lanes is at its limit. */
+  get isFull(): boolean {
     const { running, unfinished = Math.min(lanesMax, running + this.#guard.excusedCount) } = this.#settings;
-    return this.all.length < unfinished && (this.#with.canReread || this.#hasMemory);
+    return this.all.length >= unfinished;
+  }
+
+  get #mayOpenLane(): boolean {
+    return !this.isFull && (this.#with.canReread || this.#hasMemory);
   }
 
   get #hasMemory(): boolean {

@@ -113,7 +113,52 @@ export interface HeldLog {
     | Progress
     | undefined;
   /** The member has begun to work in this epoch, so answers need not have the data of its progress. */
-  hasBegun?: boolean | undefined;
+  hasBegun?:
+    | boolean
+    | undefined;
+  /** These two are shown by DescribeGroup, and are not stored. */
+  lastFailure?: RecordFailure | undefined;
+  wait?: LogWait | undefined;
+}
+
+/**
+ * A record that could not be processed. Times follow the member's clock, in milliseconds since
+ * 1970-01-01T00:00:00Z.
+ */
+export interface RecordFailure {
+  offset: bigint;
+  /** Number of attempts that have failed. */
+  attempts: number;
+  timeMs: bigint;
+  /**
+   * Cut after 500 characters. It may contain record data, so DescribeGroup omits it unless the
+   * caller may consume the log.
+   */
+  error?:
+    | string
+    | undefined;
+  /** When the next attempt is due. Absent if there is none. */
+  retryAtMs?: bigint | undefined;
+  isDeadLetter: boolean;
+}
+
+/** Why the records of a log wait. */
+export interface LogWait {
+  /**
+   * `retry`, `postponed`, `delay`, `paused`, `unfinished`, `unsaved-progress`, `max-handlers`,
+   * `dead-letter`, `letter-search`, `crash-search` or `ancestor`. Later releases may add others.
+   */
+  reason: string;
+  /** With `retry` and `postponed`: when the first record is due, as the times in RecordFailure. */
+  untilMs?:
+    | bigint
+    | undefined;
+  /** With `dead-letter`: why it was refused. Cut and omitted as in RecordFailure. */
+  error?:
+    | string
+    | undefined;
+  /** With `ancestor`: the name of that partition. Only the coordinator sets it. */
+  ancestor?: string | undefined;
 }
 
 /**
@@ -278,7 +323,11 @@ export interface AssignedLog {
     | boolean
     | undefined;
   /** Absent for a replay, without a `progress_format`, and until all nodes can store progress. */
-  progress?: StoredProgress | undefined;
+  progress?:
+    | StoredProgress
+    | undefined;
+  /** Maximum age of the log's records. A stream sends no new answer if only this changes. */
+  retentionMs?: bigint | undefined;
 }
 
 /** A restore keeps no producers, which would name the last result in each partition. */
@@ -618,7 +667,17 @@ export interface GroupLog {
   replayEnds?: ReplayEnd[] | undefined;
   /** As in AssignedLog. */
   isRepeating?: boolean | undefined;
-  superseded?: SupersededLetters | undefined;
+  superseded?:
+    | SupersededLetters
+    | undefined;
+  /** The last failure since the present owner has got the log. */
+  lastFailure?: RecordFailure | undefined;
+  wait?:
+    | LogWait
+    | undefined;
+  /** `front` and `waiting` of the stored Progress. Absent if it says no more than the cursor. */
+  front?: bigint | undefined;
+  waitingLanes?: number | undefined;
 }
 
 /** {@link GroupLog} as it is received: with the fields that a sender may leave out. */
@@ -1029,6 +1088,8 @@ function createBaseHeldLog(): HeldLog {
     superseded: undefined,
     progress: undefined,
     hasBegun: undefined,
+    lastFailure: undefined,
+    wait: undefined,
   };
 }
 
@@ -1075,6 +1136,12 @@ export const HeldLog: MessageFns<HeldLog> = {
     }
     if (message.hasBegun !== undefined) {
       writer.uint32(568).bool(message.hasBegun);
+    }
+    if (message.lastFailure !== undefined) {
+      RecordFailure.encode(message.lastFailure, writer.uint32(642).fork()).join();
+    }
+    if (message.wait !== undefined) {
+      LogWait.encode(message.wait, writer.uint32(650).fork()).join();
     }
     return writer;
   },
@@ -1180,6 +1247,22 @@ export const HeldLog: MessageFns<HeldLog> = {
             message.hasBegun = reader.bool();
             continue;
           }
+          case 80: {
+            if (tag !== 642) {
+              break;
+            }
+
+            message.lastFailure = RecordFailure.decode(reader, reader.uint32());
+            continue;
+          }
+          case 81: {
+            if (tag !== 650) {
+              break;
+            }
+
+            message.wait = LogWait.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1218,6 +1301,230 @@ export const HeldLog: MessageFns<HeldLog> = {
       ? Progress.fromPartial(object.progress)
       : undefined;
     message.hasBegun = object.hasBegun ?? undefined;
+    message.lastFailure = (object.lastFailure !== undefined && object.lastFailure !== null)
+      ? RecordFailure.fromPartial(object.lastFailure)
+      : undefined;
+    message.wait = (object.wait !== undefined && object.wait !== null) ? LogWait.fromPartial(object.wait) : undefined;
+    return message;
+  },
+};
+
+function createBaseRecordFailure(): RecordFailure {
+  return { offset: 0n, attempts: 0, timeMs: 0n, error: undefined, retryAtMs: undefined, isDeadLetter: false };
+}
+
+export const RecordFailure: MessageFns<RecordFailure> = {
+  encode(message: RecordFailure, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.offset !== 0n) {
+      if (BigInt.asUintN(64, message.offset) !== message.offset) {
+        throw new globalThis.Error("value provided for field message.offset of type uint64 too large");
+      }
+      writer.uint32(80).uint64(message.offset);
+    }
+    if (message.attempts !== 0) {
+      writer.uint32(88).uint32(message.attempts);
+    }
+    if (message.timeMs !== 0n) {
+      if (BigInt.asUintN(64, message.timeMs) !== message.timeMs) {
+        throw new globalThis.Error("value provided for field message.timeMs of type uint64 too large");
+      }
+      writer.uint32(96).uint64(message.timeMs);
+    }
+    if (message.error !== undefined) {
+      writer.uint32(106).string(message.error);
+    }
+    if (message.retryAtMs !== undefined) {
+      if (BigInt.asUintN(64, message.retryAtMs) !== message.retryAtMs) {
+        throw new globalThis.Error("value provided for field message.retryAtMs of type uint64 too large");
+      }
+      writer.uint32(112).uint64(message.retryAtMs);
+    }
+    if (message.isDeadLetter !== false) {
+      writer.uint32(120).bool(message.isDeadLetter);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RecordFailure {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRecordFailure();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.offset = reader.uint64() as bigint;
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.attempts = reader.uint32();
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.timeMs = reader.uint64() as bigint;
+            continue;
+          }
+          case 13: {
+            if (tag !== 106) {
+              break;
+            }
+
+            message.error = reader.string();
+            continue;
+          }
+          case 14: {
+            if (tag !== 112) {
+              break;
+            }
+
+            message.retryAtMs = reader.uint64() as bigint;
+            continue;
+          }
+          case 15: {
+            if (tag !== 120) {
+              break;
+            }
+
+            message.isDeadLetter = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<RecordFailure>, I>>(base?: I): RecordFailure {
+    return RecordFailure.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<RecordFailure>, I>>(object: I): RecordFailure {
+    const message = createBaseRecordFailure();
+    message.offset = (object.offset !== undefined && object.offset !== null) ? BigInt(object.offset) : 0n;
+    message.attempts = object.attempts ?? 0;
+    message.timeMs = (object.timeMs !== undefined && object.timeMs !== null) ? BigInt(object.timeMs) : 0n;
+    message.error = object.error ?? undefined;
+    message.retryAtMs = (object.retryAtMs !== undefined && object.retryAtMs !== null)
+      ? BigInt(object.retryAtMs)
+      : undefined;
+    message.isDeadLetter = object.isDeadLetter ?? false;
+    return message;
+  },
+};
+
+function createBaseLogWait(): LogWait {
+  return { reason: "", untilMs: undefined, error: undefined, ancestor: undefined };
+}
+
+export const LogWait: MessageFns<LogWait> = {
+  encode(message: LogWait, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.reason !== "") {
+      writer.uint32(82).string(message.reason);
+    }
+    if (message.untilMs !== undefined) {
+      if (BigInt.asUintN(64, message.untilMs) !== message.untilMs) {
+        throw new globalThis.Error("value provided for field message.untilMs of type uint64 too large");
+      }
+      writer.uint32(88).uint64(message.untilMs);
+    }
+    if (message.error !== undefined) {
+      writer.uint32(98).string(message.error);
+    }
+    if (message.ancestor !== undefined) {
+      writer.uint32(106).string(message.ancestor);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): LogWait {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseLogWait();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.reason = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.untilMs = reader.uint64() as bigint;
+            continue;
+          }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.error = reader.string();
+            continue;
+          }
+          case 13: {
+            if (tag !== 106) {
+              break;
+            }
+
+            message.ancestor = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<LogWait>, I>>(base?: I): LogWait {
+    return LogWait.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<LogWait>, I>>(object: I): LogWait {
+    const message = createBaseLogWait();
+    message.reason = object.reason ?? "";
+    message.untilMs = (object.untilMs !== undefined && object.untilMs !== null) ? BigInt(object.untilMs) : undefined;
+    message.error = object.error ?? undefined;
+    message.ancestor = object.ancestor ?? undefined;
     return message;
   },
 };
@@ -1999,6 +2306,7 @@ function createBaseAssignedLog(): AssignedLog {
     isUnfinished: undefined,
     isRepeating: undefined,
     progress: undefined,
+    retentionMs: undefined,
   };
 }
 
@@ -2051,6 +2359,12 @@ export const AssignedLog: MessageFns<AssignedLog> = {
     }
     if (message.progress !== undefined) {
       StoredProgress.encode(message.progress, writer.uint32(562).fork()).join();
+    }
+    if (message.retentionMs !== undefined) {
+      if (BigInt.asUintN(64, message.retentionMs) !== message.retentionMs) {
+        throw new globalThis.Error("value provided for field message.retentionMs of type uint64 too large");
+      }
+      writer.uint32(640).uint64(message.retentionMs);
     }
     return writer;
   },
@@ -2180,6 +2494,14 @@ export const AssignedLog: MessageFns<AssignedLog> = {
             message.progress = StoredProgress.decode(reader, reader.uint32());
             continue;
           }
+          case 80: {
+            if (tag !== 640) {
+              break;
+            }
+
+            message.retentionMs = reader.uint64() as bigint;
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2218,6 +2540,9 @@ export const AssignedLog: MessageFns<AssignedLog> = {
     message.isRepeating = object.isRepeating ?? undefined;
     message.progress = (object.progress !== undefined && object.progress !== null)
       ? StoredProgress.fromPartial(object.progress)
+      : undefined;
+    message.retentionMs = (object.retentionMs !== undefined && object.retentionMs !== null)
+      ? BigInt(object.retentionMs)
       : undefined;
     return message;
   },
@@ -4419,6 +4744,10 @@ function createBaseGroupLog(): DecodedGroupLog {
     replayEnds: [],
     isRepeating: undefined,
     superseded: undefined,
+    lastFailure: undefined,
+    wait: undefined,
+    front: undefined,
+    waitingLanes: undefined,
   };
 }
 
@@ -4504,6 +4833,21 @@ export const GroupLog: MessageFns<GroupLog, DecodedGroupLog> = {
     }
     if (message.superseded !== undefined) {
       SupersededLetters.encode(message.superseded, writer.uint32(578).fork()).join();
+    }
+    if (message.lastFailure !== undefined) {
+      RecordFailure.encode(message.lastFailure, writer.uint32(642).fork()).join();
+    }
+    if (message.wait !== undefined) {
+      LogWait.encode(message.wait, writer.uint32(650).fork()).join();
+    }
+    if (message.front !== undefined) {
+      if (BigInt.asUintN(64, message.front) !== message.front) {
+        throw new globalThis.Error("value provided for field message.front of type uint64 too large");
+      }
+      writer.uint32(656).uint64(message.front);
+    }
+    if (message.waitingLanes !== undefined) {
+      writer.uint32(664).uint32(message.waitingLanes);
     }
     return writer;
   },
@@ -4689,6 +5033,38 @@ export const GroupLog: MessageFns<GroupLog, DecodedGroupLog> = {
             message.superseded = SupersededLetters.decode(reader, reader.uint32());
             continue;
           }
+          case 80: {
+            if (tag !== 642) {
+              break;
+            }
+
+            message.lastFailure = RecordFailure.decode(reader, reader.uint32());
+            continue;
+          }
+          case 81: {
+            if (tag !== 650) {
+              break;
+            }
+
+            message.wait = LogWait.decode(reader, reader.uint32());
+            continue;
+          }
+          case 82: {
+            if (tag !== 656) {
+              break;
+            }
+
+            message.front = reader.uint64() as bigint;
+            continue;
+          }
+          case 83: {
+            if (tag !== 664) {
+              break;
+            }
+
+            message.waitingLanes = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4739,6 +5115,12 @@ export const GroupLog: MessageFns<GroupLog, DecodedGroupLog> = {
     message.superseded = (object.superseded !== undefined && object.superseded !== null)
       ? SupersededLetters.fromPartial(object.superseded)
       : undefined;
+    message.lastFailure = (object.lastFailure !== undefined && object.lastFailure !== null)
+      ? RecordFailure.fromPartial(object.lastFailure)
+      : undefined;
+    message.wait = (object.wait !== undefined && object.wait !== null) ? LogWait.fromPartial(object.wait) : undefined;
+    message.front = (object.front !== undefined && object.front !== null) ? BigInt(object.front) : undefined;
+    message.waitingLanes = object.waitingLanes ?? undefined;
     return message;
   },
 };

@@ -1,0 +1,48 @@
+/** The values of `LogWait.reason`. @internal */
+export type WaitReason =
+  | 'retry'
+  | 'postponed'
+  | 'delay'
+  | 'paused'
+  | 'unfinished'
+  | 'unsaved-progress'
+  | 'max-handlers'
+  | 'dead-letter'
+  | 'letter-search'
+  | 'crash-search'
+  | 'ancestor';
+
+const explanations: Readonly<Record<WaitReason, string>> = {
+  retry: 'a failed record is not due for its next attempt yet',
+  postponed: 'the handler has postponed a record with retryLater',
+  delay: 'its next record is younger than delayMs',
+  paused: 'the program has paused it',
+  unfinished: 'it has the maximum number of unfinished keys or records (concurrency.unfinished)',
+  'unsaved-progress': 'the cluster has not saved its progress',
+  'max-handlers': 'other logs use all handlers of the consumer (maxHandlers)',
+  'dead-letter': 'a dead letter cannot be written',
+  'letter-search': 'the consumer must first read its last dead letters',
+  'crash-search': 'a record that may have ended a process runs alone',
+  ancestor: 'the group must first process earlier records of its keys',
+};
+
+const errorCharactersMax = 500;
+
+/** Why a log waits, for people. An unknown reason is returned as it is. @internal */
+export function explainWait({
+  reason,
+  ancestor,
+  error,
+}: {
+  readonly reason: string;
+  readonly ancestor?: string | undefined;
+  readonly error?: string | undefined;
+}): string {
+  const explanation = Object.hasOwn(explanations, reason) ? explanations[reason as WaitReason] : reason;
+  return `${explanation}${ancestor === undefined ? '' : ` in ${ancestor}`}${error === undefined ? '' : `: ${error}`}`;
+}
+
+/** Cuts a text to the length of `RecordFailure.error`. @internal */
+export function cutErrorText(text: string): string {
+  return text.length <= errorCharactersMax ? text : `${text.slice(0, errorCharactersMax - 1)}…`;
+}
