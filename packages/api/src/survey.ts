@@ -89,7 +89,7 @@ export async function surveyCluster(
     // The first release has neither a catalog nor the call.
     areLogsUnknown: logs === undefined ? cluster.store !== undefined : logs.isOutdated,
     alarms,
-    outOfSync: [...new Set([...(logs?.outOfSyncNodeIds ?? []), ...cutOff])],
+    outOfSync: [...new Set([...(logs?.outOfSync?.nodeIds ?? []), ...cutOff])],
     unconfirmed: logs?.unconfirmed ?? 0,
     unchecked,
   });

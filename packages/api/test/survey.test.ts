@@ -70,7 +70,7 @@ it('is not well while the new disk of a learner is not a member yet', async () =
 });
 
 it.each([
-  { says: 'Replicas on n3 are not in sync.', logs: { outOfSyncNodeIds: ['n3'] }, n3: {} },
+  { says: 'Replicas on n3 are not in sync.', logs: { outOfSync: { nodeIds: ['n3'] } }, n3: {} },
   { says: 'No leader has confirmed the replicas of 2 logs.', logs: { unconfirmed: 2 }, n3: {} },
   { says: 'Alarm of n3', logs: {}, n3: { alarms: [{ ...alarm, kind: 'no-link' }] } },
   { says: 'Alarm of n3', logs: {}, n3: { alarms: [{ ...alarm, kind: 'out-of-sync' }] } },

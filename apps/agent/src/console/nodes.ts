@@ -46,7 +46,7 @@ export async function nodesOf(request: ConsoleRequest): Promise<NodesAnswer> {
       ...{ id, address, isLeader, isDataLost },
       role: roles[role] ?? 'not a member',
       health: healthName(health),
-      ...(logs?.outOfSyncNodeIds?.includes(id) && { isOutOfSync: true }),
+      ...(logs?.outOfSync?.nodeIds.includes(id) && { isOutOfSync: true }),
       ...(logs && !isDataLost && { replicas: logs.nodes?.find(({ nodeId }) => nodeId === id)?.replicas ?? 0 }),
       ...(own?.ledLogs !== undefined && { leaders: own.ledLogs }),
       ...(own && { isDiskFull: own.isDiskFull }),

@@ -151,7 +151,7 @@ export class AdminService extends MemberService implements CompleteHandlers<Defi
     return adminV1.GetLogsHealthResponse.fromPartial({
       ...health,
       examples: [...(health?.examples ?? [])],
-      outOfSyncNodeIds: [...sync.outOfSync],
+      outOfSync: { nodeIds: [...sync.outOfSync] },
     });
   }
 

@@ -73,7 +73,7 @@ it('names a replica that is not in sync, and keeps the nodes that its log needs'
   expect(JSON.parse((await run('cluster status --json')).out)).toMatchObject({
     isWell: false,
     mayBeLost: 0,
-    logs: { fragile: 1, examples: ['orders'], outOfSyncNodeIds: [nodes[behind]] },
+    logs: { fragile: 1, examples: ['orders'], outOfSync: { nodeIds: [nodes[behind]] } },
     alarms: [{ kind: 'out-of-sync' }],
   });
   expect(JSON.parse((await run('log describe orders --json')).out)).toMatchObject({ inSync });

@@ -304,7 +304,7 @@ export interface GetLogsHealthResponse {
     | number
     | undefined;
   /** The running nodes that have a voter which is not in sync. */
-  outOfSyncNodeIds?: string[] | undefined;
+  outOfSync?: NodeList | undefined;
 }
 
 /** {@link GetLogsHealthResponse} as it is received: with the fields that a sender may leave out. */
@@ -312,7 +312,6 @@ export interface DecodedGetLogsHealthResponse extends GetLogsHealthResponse {
   underReplicated: number;
   isOutdated: boolean;
   nodes: NodeReplicas[];
-  outOfSyncNodeIds: string[];
 }
 
 export interface NodeReplicas {
@@ -451,6 +450,12 @@ export interface RemoveGossipKeyRequest {
 export interface RemoveGossipKeyResponse {
   /** Nodes that did not answer: call again. */
   unreachableNodeIds: string[];
+}
+
+/** Some nodes of the cluster. */
+export interface NodeList {
+  /** In the order of their ids. */
+  nodeIds: string[];
 }
 
 function createBaseGetClusterStatusRequest(): GetClusterStatusRequest {
@@ -1812,7 +1817,7 @@ function createBaseGetLogsHealthResponse(): DecodedGetLogsHealthResponse {
     isOutdated: false,
     nodes: [],
     unconfirmed: undefined,
-    outOfSyncNodeIds: [],
+    outOfSync: undefined,
   };
 }
 
@@ -1845,8 +1850,8 @@ export const GetLogsHealthResponse: MessageFns<GetLogsHealthResponse, DecodedGet
     if (message.unconfirmed !== undefined) {
       writer.uint32(72).uint32(message.unconfirmed);
     }
-    for (const v of (message.outOfSyncNodeIds ?? [])) {
-      writer.uint32(82).string(v!);
+    if (message.outOfSync !== undefined) {
+      NodeList.encode(message.outOfSync, writer.uint32(82).fork()).join();
     }
     return writer;
   },
@@ -1941,7 +1946,7 @@ export const GetLogsHealthResponse: MessageFns<GetLogsHealthResponse, DecodedGet
               break;
             }
 
-            message.outOfSyncNodeIds.push(reader.string());
+            message.outOfSync = NodeList.decode(reader, reader.uint32());
             continue;
           }
         }
@@ -1970,7 +1975,9 @@ export const GetLogsHealthResponse: MessageFns<GetLogsHealthResponse, DecodedGet
     message.isOutdated = object.isOutdated ?? false;
     message.nodes = object.nodes?.map((e) => NodeReplicas.fromPartial(e)) || [];
     message.unconfirmed = object.unconfirmed ?? undefined;
-    message.outOfSyncNodeIds = object.outOfSyncNodeIds?.map((e) => e) || [];
+    message.outOfSync = (object.outOfSync !== undefined && object.outOfSync !== null)
+      ? NodeList.fromPartial(object.outOfSync)
+      : undefined;
     return message;
   },
 };
@@ -3348,6 +3355,61 @@ export const RemoveGossipKeyResponse: MessageFns<RemoveGossipKeyResponse> = {
   fromPartial<I extends Exact<DeepPartial<RemoveGossipKeyResponse>, I>>(object: I): RemoveGossipKeyResponse {
     const message = createBaseRemoveGossipKeyResponse();
     message.unreachableNodeIds = object.unreachableNodeIds?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseNodeList(): NodeList {
+  return { nodeIds: [] };
+}
+
+export const NodeList: MessageFns<NodeList> = {
+  encode(message: NodeList, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.nodeIds) {
+      writer.uint32(10).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): NodeList {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseNodeList();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.nodeIds.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<NodeList>, I>>(base?: I): NodeList {
+    return NodeList.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<NodeList>, I>>(object: I): NodeList {
+    const message = createBaseNodeList();
+    message.nodeIds = object.nodeIds?.map((e) => e) || [];
     return message;
   },
 };
