@@ -1,5 +1,5 @@
 import { Departure, successorOf } from '@commitlog/cluster/test/internals.js';
-import { type MemberId, nodeOf } from '@commitlog/raft';
+import { type MemberId, nodeOf, type RaftGroup } from '@commitlog/raft';
 import { Wakeup } from '@commitlog/runtime';
 import { nodeClock } from '@commitlog/runtime/node';
 import { expect, it, onTestFinished, vi } from 'vitest';
@@ -23,6 +23,21 @@ it('a leaving node leaves also if it becomes the leader meanwhile', async () => 
 
   const members = () => first.log.member.status.configuration.configuration.voters.map(nodeOf);
   await expect.poll(members).not.toContain(leaving.identity.nodeId);
+});
+
+it('a leader with leave-on-stop stops, but stays a member, if only it knows that a follower is behind', async () => {
+  await using cluster = await createTestCluster({ nodes: 3, settings: { 'leave-on-stop': true } });
+  const { log, identity } = (await cluster.leader()).node;
+  const leader = log.member as RaftGroup;
+  await vi.waitUntil(() => leader.sync.every(({ isVoter, state }) => isVoter && state === 'in-sync'), 60_000);
+  const behind = leader.sync.findIndex(({ member }) => member !== leader.self);
+  const sync = leader.sync.with(behind, { ...leader.sync[behind]!, state: 'out-of-sync' });
+  vi.spyOn(leader, 'sync', 'get').mockReturnValue(sync);
+
+  await cluster.stopNode(identity.nodeId);
+
+  const { node: successor } = await cluster.leader();
+  expect(successor.removed).toEqual(new Set());
 });
 
 /** A node that leads the store and the log `default`. Of the log, n3 has the most entries. */

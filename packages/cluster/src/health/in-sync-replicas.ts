@@ -40,7 +40,7 @@ export class InSyncReplicas {
     const { groups } = await this.current();
     const behind = new Set(groups.flatMap(({ needed, outOfSync }) => (needed.includes(node) ? outOfSync : [])));
     if (behind.size === 0) return;
-    const message = `without "${node}", some logs would stop, because their replicas on ${[...behind].join(' and ')} are not in sync: \`commitlog cluster status\` names the cause. Repair that first, or add --force`;
+    const message = `without "${node}", some logs would stop, because their replicas on ${[...behind].join(' and ')} are not in sync: \`commitlog cluster status\` names the cause. Repair that first, or use \`commitlog cluster remove --force\``;
     throw new ApiError('FAILED_PRECONDITION', message, { metadata: { node } });
   }
 

@@ -11,6 +11,8 @@ export interface DepartureComponents
   readonly leaderAddress: () => string | undefined;
   /** Removes a node, while this one leads `default`. */
   readonly remove: (node: string, signal: AbortSignal) => Promise<void>;
+  /** Rejects if a log needs this node because another replica is not in sync. */
+  readonly requireDispensable: () => Promise<void>;
   /** The logs besides `default`. */
   readonly logs: {
     readonly replicas: { readonly leadsOthers: boolean };
@@ -54,11 +56,13 @@ export class Departure {
    * Removes this node from the cluster permanently. It may become the leader again, for example as
    * the successor of another node that stops. So its reconcilers continue until it closes.
    *
-   * @throws if it may have the only copy of a log, or no leader removes it in time
+   * @throws if a log may need it, or no leader removes it in time
    */
   async leave(): Promise<void> {
     const { self, wakeup, log, leaderAddress, remove, gossip, clock, dialer } = this.#with;
-    await this.#handOverAll();
+    // Ask while this node still leads: its successors need seconds to judge their followers.
+    const results = await Promise.allSettled([this.#with.requireDispensable(), this.#handOverAll()]);
+    for (const result of results) if (result.status === 'rejected') throw result.reason;
     await this.#requireNoOnlyCopies();
     const isLeader = () => log.member.isLeader;
     const leaving = { self, isLeader, leaderAddress, remove, wakeup, ...dialer };

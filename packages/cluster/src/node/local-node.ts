@@ -105,6 +105,7 @@ export class LocalNode<Logs extends NamedLogs> {
     this.departure = new Departure({
       ...{ self, log, system, logs, gossip, wakeup, clock, logger, dialer: parts.dialer },
       reconciler: this.#reconciler,
+      requireDispensable: () => this.#requireDispensable(self.nodeId),
       leaderAddress: () => view.leader?.address,
       remove: (node, signal) => this.#remove(node, signal),
     });
@@ -198,9 +199,13 @@ export class LocalNode<Logs extends NamedLogs> {
     return (await client.listLedGroups({}, { timeoutMs }).finally(release)).groups;
   }
 
+  async #requireDispensable(node: string): Promise<void> {
+    if (!this.removals.removed.has(node)) await this.inSync.requireDispensable(node);
+  }
+
   async #remove(node: string, signal: AbortSignal): Promise<void> {
     try {
-      if (!this.removals.removed.has(node)) await this.inSync.requireDispensable(node);
+      await this.#requireDispensable(node);
       await this.removals.remove(node, signal);
     } catch (error) {
       throw this.#with.toCallError(error, this.view);
