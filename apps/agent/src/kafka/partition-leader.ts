@@ -34,16 +34,18 @@ interface Partition extends Partial<LogLocation> {
  * then hold its records back, and go on with the other partitions.
  */
 export function partitionOf(partitionIndex: number, partition: Partition, known: KnownNodes): PartitionAnswer {
-  const { leader = '', nodes = [], group, factor } = partition;
+  const { leader = '', nodes = [], term, group, factor } = partition;
   const { brokers, idOf, isMissing, unreachable, inSyncOf } = known;
-  const listening = nodes.filter((node) => brokers.has(node));
-  const others = listening.length > 0 ? listening : [...brokers.keys()];
-  const shownLeader = brokers.has(leader) ? leader : (others[partitionIndex % others.length] ?? '');
-  const stored = nodes.length > 0 ? nodes : placeholders(shownLeader, factor, known);
   // Kafka cannot say "unknown", and an empty list would raise alarms with every new topic.
   const reported = group === undefined ? undefined : inSyncOf(group);
   const isInSync = (node: string): boolean =>
     !isMissing(node) && (reported?.includes(node) ?? !unreachable.includes(node));
+  const listening = nodes.filter((node) => brokers.has(node));
+  const others = [listening.filter(isInSync), listening].find(({ length }) => length > 0) ?? [...brokers.keys()];
+  // In term 0 the leader is a guess, which may name a node that is cut off.
+  const isShown = term === 0 ? others.includes(leader) : brokers.has(leader);
+  const shownLeader = isShown ? leader : (others[partitionIndex % others.length] ?? '');
+  const stored = nodes.length > 0 ? nodes : placeholders(shownLeader, factor, known);
   const idsOf = (some: readonly string[]): number[] => some.flatMap((node) => idOf(node) || []);
   const replicas = {
     replicaNodes: idsOf(stored),

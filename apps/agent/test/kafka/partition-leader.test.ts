@@ -42,6 +42,15 @@ it('takes the in-sync replicas from the leader, with or without a listener', () 
   expect(partitionOf(0, partition, known)).toMatchObject({ replicaNodes: [1, 2, 6, 3], isrNodes: [1, 6] });
 });
 
+it.each([
+  ['b', 0, 1],
+  ['plain', 7, 1],
+  ['b', 7, 2],
+])('guesses no leader that is not in sync: for %s in term %i, it names broker %i', (leader, term, leaderId) => {
+  const partition = { leader, term, nodes: ['b', 'a', 'plain'], group: 'reported', factor: 3 };
+  expect(partitionOf(0, partition, known)).toMatchObject({ leaderId });
+});
+
 it('counts the reachable replicas as in sync until a leader reports', () => {
   const partition = { nodes: ['a', 'b', 'plain'], group: 'new', factor: 3 };
   expect(partitionOf(0, partition, { ...known, unreachable: ['b'] })).toMatchObject({ isrNodes: [1, 6] });
