@@ -96,8 +96,8 @@ export class Partitions<T> implements PartitionedLog<T> {
       const records = recordsOf(given, this.#encoder, this.#nowMs);
       requireKeys(records);
       const isAlone = (record: RecordInput): boolean =>
-        isDeletion(record) || this.#client.keyOrder.mustWait(this.name, record.key!);
-      if (!this.#strays?.isCompacted || !records.some(isAlone))
+        (isDeletion(record) && this.#strays?.isCompacted) || this.#client.keyOrder.mustWait(this.name, record.key!);
+      if (!records.some(isAlone))
         return this.#thenDeleteStrays(this.#router.appendBatch(records, options.signal), records, options.signal);
       const writes = records.map((record) =>
         isDeletion(record) ? this.#delete(record, options) : this.#append(record.key!, record, options),

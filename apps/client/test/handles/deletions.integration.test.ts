@@ -95,6 +95,15 @@ test.each(['delete', 'appendBatch', 'producer'])('%s learns that its log has bec
   expect(await values()).toEqual(['new deleted deleted', 'old deleted', '']);
 });
 
+test('a batch keeps its place among waiting writes, also if its handle does not know of compaction', async () => {
+  const { log: earlier, values } = await withStrayKey('unaware', false);
+  await client.logs.change('unaware', { compact: true });
+  const later = await client.partitioned('unaware');
+  const key = 'ada';
+  await Promise.all([later.delete(key), earlier.append('a', { key }), earlier.appendBatch([{ key, value: 'b' }])]);
+  expect(await values()).toEqual(['new deleted a b', 'old deleted', '']);
+});
+
 test('a deletion fails, and names the partition that it cannot search', async () => {
   const { log, other } = await withStrayKey('incomplete');
   await client.logs.delete(other.name);
