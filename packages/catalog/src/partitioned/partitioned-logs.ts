@@ -33,7 +33,7 @@ import { attemptsMax, contended, transact, transactionOf } from '../records/tran
 import { requireGrowable } from './growth-rules.js';
 import { PartitionChanges } from './partition-changes.js';
 import { type PartitionedComponents, PartitionedCreation, type Resolved } from './partitioned-creation.js';
-import { afterDecision, mapPartitions, Tasks } from './tasks.js';
+import { afterDecision, type FinishOptions, mapPartitions, Tasks } from './tasks.js';
 
 /** The log after a call, and the task that makes it so. Without a task, it is so already. */
 interface Decision {
@@ -162,7 +162,7 @@ export class PartitionedLogs implements PartitionedCatalog {
 
   async delete(id: string, options: ChangeOptions = {}): ReturnType<PartitionedCatalog['delete']> {
     const { clock, latestMs } = this.#with;
-    const deleted = await this.#run(id, options, (stored) => {
+    const deleted = await this.#run(id, { ...options, isForDeletion: true }, (stored) => {
       const log = requireLive(stored);
       if (isChanged(stored, options)) throw conflict(log.name, options);
       return { log: { ...log, deletedMs: latestMs?.() ?? clock.wallMs() }, task: { kind: 'delete' } };
@@ -218,7 +218,7 @@ export class PartitionedLogs implements PartitionedCatalog {
   /** Decides a task after the previous one is complete, and completes it too. */
   async #run(
     id: string,
-    options: Cancellation,
+    options: FinishOptions,
     decide: (stored: StoredPartitioned) => Decision | Promise<Decision>,
   ): Promise<PartitionedLog> {
     const plan = async () => {

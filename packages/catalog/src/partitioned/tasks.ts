@@ -7,6 +7,7 @@ import type { Cancellation, PartitionedLog } from '../records/catalog-types.js';
 import {
   type PartitionedRecord,
   partitionAt,
+  partitionedPrefixes,
   readPartitioned,
   recordChange,
   type StoredPartitioned,
@@ -33,6 +34,13 @@ const essentialKinds: readonly Task['kind'][] = ['delete', 'undelete', 'purge'];
  * partitions were all purged before.
  */
 const essentialMark: Part = { conditions: [], operations: [{ kind: 'delete', key: prefixes.deleted }] };
+/** The same, but only while the reserve also suffices for a whole deletion. */
+const seriesMark: Part = { conditions: [], operations: [{ kind: 'delete', key: partitionedPrefixes.deleted }] };
+
+export interface FinishOptions extends Cancellation {
+  /** A deletion waits for the task, which may therefore use the reserve of full disks. */
+  readonly isForDeletion?: boolean;
+}
 
 /**
  * Takes a change of a partitioned log to its partitions, which do not fit into one transaction.
@@ -63,7 +71,7 @@ export class Tasks {
   }
 
   /** Does the remaining steps of a log's task, if it has one. @returns the current record */
-  async finish(id: string, options: Cancellation = {}): Promise<StoredPartitioned | undefined> {
+  async finish(id: string, options: FinishOptions = {}): Promise<StoredPartitioned | undefined> {
     const { store } = this.#with;
     for (;;) {
       const stored = await readPartitioned(store, id, { isCurrent: true });
@@ -75,7 +83,8 @@ export class Tasks {
         const current = attempts === 1 ? stored : await readPartitioned(store, id, { isCurrent: true });
         // Another node has done this step.
         if (current?.revision !== revision) return { result: undefined };
-        return { result: undefined, transaction: transactionOf(await this.#next(stored, task)) };
+        const marks = options.isForDeletion && fitsReserve(stored.log, task) ? [seriesMark] : [];
+        return { result: undefined, transaction: transactionOf(joined([await this.#next(stored, task), ...marks])) };
       };
       await transact(store, plan, options);
     }
@@ -116,6 +125,11 @@ export class Tasks {
     }
     return { part: joined(parts), after: next < all.count ? { log, task: { ...task, next } } : finished(all, task) };
   }
+}
+
+/** The reserve follows the existing partitions. Many new ones would leave none for other logs. */
+function fitsReserve(log: PartitionedLog, task: Task): boolean {
+  return targetOf(log, task).count <= 2 * (task.kind === 'create' ? task.next : log.count);
 }
 
 function finished(log: PartitionedLog, { kind }: Task): PartitionedRecord | undefined {

@@ -300,6 +300,20 @@ describe('on a full disk', () => {
     expect((await system.result(catalog.findById(logs.at(-1)!.id)))?.log.state).toBe('purged');
   });
 
+  test('deletes a log whose growth was interrupted', async () => {
+    const system = await TestSystem.open('interrupted', settings);
+    const { id } = await system.result(createPlaced(system, 'orders', 64));
+    const stopping = interrupted(system, (at) => at === 2 && Promise.reject(new Error('stopped')));
+    await expect(system.result(stopping.partitioned.grow(id, { count: 128 }))).rejects.toThrow('stopped');
+    await system.result(sleep(2000, system.clock));
+    await fillDisk(system);
+
+    await system.result(system.catalog.partitioned.delete(id));
+    await system.result(system.catalog.partitioned.purge(id));
+
+    expect(await system.result(stateOf(system))).toEqual({});
+  });
+
   test('leaves a large log whole if there was never space for the reserve', async () => {
     const system = await TestSystem.open('tight', settings);
     const { catalog, disk } = system;
