@@ -3,7 +3,7 @@ import type { Clock } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { closed, invalidCall, rejected } from '../failures.js';
 import type { Codec } from '../public/codec.js';
-import { optionsCheck } from '../public/options.js';
+import { type OptionWarnings, optionsCheck } from '../public/options.js';
 import {
   type Appended,
   type AppendedBatch,
@@ -31,6 +31,7 @@ export interface LogProducerComponents<T, One, Many> {
   readonly sender: ProducerSender<One, Many>;
   readonly codec: Codec<T>;
   readonly clock: Pick<Clock, 'wallMs'>;
+  readonly unknownOptions?: OptionWarnings | undefined;
   /** Called when the producer is over and its connection can be closed. */
   readonly onOver: () => void;
 }
@@ -68,11 +69,12 @@ export class LogProducer<T, One extends Appended = Appended, Many extends One | 
   }
 
   append(value: T, options?: RecordOptions): Promise<One> {
-    const { sender, codec, clock } = this.#with;
+    const { sender, codec, clock, unknownOptions } = this.#with;
     if (sender.end?.code === 'CLOSED') return this.#refuseClosed(sender.end);
     try {
       requireRecordOptions(options);
       requireUnconditional(options);
+      unknownOptions?.check('producer.append', options);
       return this.#asLast(sender.append(recordOf(codec, value, options, clock.wallMs())));
     } catch (error) {
       return this.#fail(error);

@@ -9,6 +9,7 @@ import type { ByName } from '../by-name.js';
 import type { Cluster, ClusterAnswer, Directory } from '../cluster/directory.js';
 import type { CommitlogError } from '../errors.js';
 import { closed } from '../failures.js';
+import type { OptionWarnings } from '../public/options.js';
 import type { Compression } from '../public/settings.js';
 import type { ReadComponents, ReadObserver } from '../read/stream.js';
 import type { LogCalls } from '../shared/shared-calls.js';
@@ -34,7 +35,7 @@ export interface LogScopeComponents extends ConnectionsComponents {
   readonly senderObserver?: (log: string) => SenderObserver;
   readonly consumerObserver?: (group: string) => ConsumerObserver;
   readonly readObserver?: ReadObserver;
-  readonly unknownOptions?: { check(call: string, options: unknown): void };
+  readonly unknownOptions?: OptionWarnings;
   /** Reports a problem that fails no call. A repeated message is ignored. */
   readonly warn?: (problem: CommitlogError) => void;
   /** Called when the servers or the leader of the client's first log have changed. */

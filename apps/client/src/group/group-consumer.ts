@@ -8,6 +8,7 @@ import { CommitlogError } from '../errors.js';
 import { closed, invalid } from '../failures.js';
 import type { BatchOptions, ConsumedLog, ConsumedRecord, Consumer, TransformTarget } from '../public/consumer.js';
 import type { HandlerContext, TransformOutput } from '../public/handler.js';
+import type { OptionWarnings } from '../public/options.js';
 import type { BatchPlace, LogRecord, RecordBatch } from '../public/record.js';
 import { decode } from '../read/log-reading.js';
 import { Changes } from '../waiting/changes.js';
@@ -52,6 +53,7 @@ export interface GroupComponents {
   readonly syncs: GroupSyncs;
   readonly turns: ReadTurns;
   readonly observerOf?: ((group: string) => ConsumerObserver) | undefined;
+  readonly unknownOptions?: OptionWarnings | undefined;
   /** The codec for the results of `transform`. Default: that of the target. */
   readonly outputCodecOf?: <U>(target: TransformTarget<U>) => TransformTarget<U>['codec'];
 }
@@ -177,6 +179,7 @@ export class GroupConsumer<T> implements Consumer<T> {
       onError: (error: CommitlogError) => this.#events.callFailed(error),
       warn: (error: CommitlogError) => this.#events.warn(error),
     };
+    this.#with.unknownOptions?.check('transform', target);
     const processorOf: ProcessorOf = (worker, attempts) => {
       const outputCodec = this.#with.outputCodecOf?.(target) ?? target.codec;
       const init = { codec, handler: this.#observer.transformer(handler), outputCodec };

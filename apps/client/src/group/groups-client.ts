@@ -61,6 +61,7 @@ export class GroupsClient implements Groups {
   }
 
   async describe(name: string, options?: { readonly lag?: boolean }): Promise<GroupDetails> {
+    this.#scope.components.unknownOptions?.check('groups.describe', options);
     const group = named(name);
     const logs: GroupLogDescription[] = [];
     for (let after = ''; ; ) {

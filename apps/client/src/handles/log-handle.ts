@@ -87,6 +87,7 @@ export class LogHandle<T> implements Commitlog<T> {
       requireAppendOptions(options);
       const { expectedOffset, signal } = options;
       const { components, appends } = this.#scope;
+      components.unknownOptions?.check('append', options);
       const record = recordOf(
         this.#encoder,
         value,
@@ -106,6 +107,7 @@ export class LogHandle<T> implements Commitlog<T> {
     try {
       requireBatchOptions(options);
       const { components, appends } = this.#scope;
+      components.unknownOptions?.check('appendBatch', options);
       const encoded = recordsOf(records, this.#encoder, components.clock.wallMs());
       return appends.appendBatch(encoded, options.expectedOffset, options.signal);
     } catch (error) {
@@ -117,6 +119,7 @@ export class LogHandle<T> implements Commitlog<T> {
     try {
       requireAppendOptions(options);
       const { components, appends } = this.#scope;
+      components.unknownOptions?.check('delete', options);
       const { headers, producerTimeMs, expectedOffset, signal } = options;
       const record = tombstoneOf({ key, headers, producerTimeMs }, components.clock.wallMs());
       return appends.append(record, expectedOffset, signal);
@@ -129,8 +132,8 @@ export class LogHandle<T> implements Commitlog<T> {
     const how = senderSettingsOf(settings, this.#scope);
     const { name } = settings;
     const { sender, release } = this.#scope.openSender(name, how);
-    const { clock } = this.#scope.components;
-    return new LogProducer(name, { sender, codec: this.#encoder, clock, onOver: release });
+    const { clock, unknownOptions } = this.#scope.components;
+    return new LogProducer(name, { sender, codec: this.#encoder, clock, unknownOptions, onOver: release });
   }
 
   read(options: ReadOptions = {}): Reading<T> {
@@ -257,7 +260,7 @@ export class LogHandle<T> implements Commitlog<T> {
     const opened = await (partitions === undefined
       ? openPartitioned(this.#scope, name)
       : createPartitioned(this.#scope, name, partitions, settings));
-    const handleOf = (partition: LogScope): Commitlog<T> => new LogHandle(partition, this.#codec);
+    const handleOf = <U>(partition: LogScope, codec: Codec<U>): Commitlog<U> => new LogHandle(partition, codec);
     return new Partitions({ name, opened, codec: this.#codec }, { client: this.#scope.first, handleOf });
   }
 
@@ -271,10 +274,10 @@ export class LogHandle<T> implements Commitlog<T> {
     requireOffset('maxBytes', maxBytes);
     requireSignal(signal);
     const logs = new ConnectedLogs(named(name), first);
-    const { clock, random, warn } = components;
+    const { clock, random, warn, unknownOptions } = components;
     const table = new LogTable(
       { name, codec: withNullWarning(codec, name, first), maxBytes, deadlineMs: init.deadlineMs },
-      { logs, clock, random, warn },
+      { logs, clock, random, warn, unknownOptions },
     );
     await table.load(signal);
     return table;

@@ -11,7 +11,7 @@ import { withNullWarning } from '../logs/null-values.js';
 import { PartitionWatch } from '../logs/partition-watch.js';
 import type { OpenPartitions } from '../logs/partitions-client.js';
 import { StrayDeletions } from '../logs/stray-deletions.js';
-import type { Codec } from '../public/codec.js';
+import { type Codec, requireCodec } from '../public/codec.js';
 import type {
   AppendStray,
   BareProducer,
@@ -36,9 +36,11 @@ export interface PartitionsInit<T> {
   readonly codec: Codec<T>;
 }
 
-export interface PartitionsComponents<T> {
+export interface PartitionsComponents {
   readonly client: LogScope;
-  readonly handleOf: (partition: LogScope) => Commitlog<T>;
+  readonly handleOf: <T>(partition: LogScope, codec: Codec<T>) => Commitlog<T>;
+  /** A handle of the same log with another codec. The two share their state. */
+  readonly original?: Partitions<unknown>;
 }
 
 /** Appends to the partition of a key, and reads all partitions. */
@@ -46,7 +48,8 @@ export class Partitions<T> implements PartitionedLog<T> {
   readonly name: string;
   readonly hash: PartitionHash;
   readonly #client: LogScope;
-  readonly #handleOf: PartitionsComponents<T>['handleOf'];
+  readonly #handleOf: PartitionsComponents['handleOf'];
+  readonly #codec: Codec<T>;
   readonly #encoder: Codec<T>;
   readonly #router: KeyRouter;
   /** Absent if the log had grown, because it then cannot become compacted. */
@@ -55,14 +58,22 @@ export class Partitions<T> implements PartitionedLog<T> {
   #opened: OpenPartitions;
   #partitions: readonly Commitlog<T>[] = [];
 
-  constructor({ name, opened, codec }: PartitionsInit<T>, { client, handleOf }: PartitionsComponents<T>) {
+  constructor({ name, opened, codec }: PartitionsInit<T>, { client, handleOf, original }: PartitionsComponents) {
     const { partitioned, partitioning } = opened;
     this.name = name;
     this.hash = partitioning.hash;
     this.#client = client;
     this.#handleOf = handleOf;
     this.#opened = opened;
+    this.#codec = codec;
     this.#encoder = withNullWarning(codec, name, client);
+    if (original !== undefined) {
+      // Its description may be outdated, and would then close the router of newer handles.
+      this.#router = original.#router;
+      this.#strays = original.#strays;
+      this.#partitions = original.#partitions.map((partition) => partition.withCodec(codec));
+      return;
+    }
     this.#router = client.routers.sharedBy(name, partitioned?.id, partitioning);
     this.#strays = partitioning.earlierCounts === undefined ? new StrayDeletions(name, opened, client) : undefined;
     this.#addHandles();
@@ -77,10 +88,19 @@ export class Partitions<T> implements PartitionedLog<T> {
     return this.partitions[this.#numberOf(key)]!;
   }
 
+  withCodec<U>(codec: Codec<U>): PartitionedLog<U> {
+    requireCodec(codec, 'encode', 'decode');
+    return new Partitions(
+      { name: this.name, opened: this.#opened, codec },
+      { client: this.#client, handleOf: this.#handleOf, original: this as Partitions<unknown> },
+    );
+  }
+
   append(value: T, options: KeyedAppendOptions): Promise<Placed> {
     try {
       const key = requireKey(options?.key);
       requireAppendOptions(options);
+      this.#client.components.unknownOptions?.check('append', options);
       return this.#append(key, recordOf(this.#encoder, value, options, this.#nowMs), options);
     } catch (error) {
       return rejected(error);
@@ -90,6 +110,7 @@ export class Partitions<T> implements PartitionedLog<T> {
   appendBatch(given: readonly KeyedRecord<T>[], options: AppendBatchOptions = {}): Promise<readonly Placed[]> {
     try {
       requireBatchOptions(options);
+      this.#client.components.unknownOptions?.check('appendBatch', options);
       if (options.expectedOffset !== undefined) {
         throw invalidCall('expectedOffset belongs to one partition: use `partitionOf(key).appendBatch`');
       }
@@ -112,6 +133,7 @@ export class Partitions<T> implements PartitionedLog<T> {
     try {
       requireKey(key);
       requireAppendOptions(options);
+      this.#client.components.unknownOptions?.check('delete', options);
       const { headers, producerTimeMs } = options;
       return this.#delete(tombstoneOf({ key, headers, producerTimeMs }, this.#nowMs), options);
     } catch (error) {
@@ -149,9 +171,9 @@ export class Partitions<T> implements PartitionedLog<T> {
       { pendingBytesMax: client.init.pendingBytesMax, isNamed: how.isNamed },
       { router, deleteStrays },
     );
-    const { clock } = client.components;
+    const { clock, unknownOptions } = client.components;
     return {
-      producer: new LogProducer(settings.name, { sender, codec: this.#encoder, clock, onOver }),
+      producer: new LogProducer(settings.name, { sender, codec: this.#encoder, clock, unknownOptions, onOver }),
       appendStray: (partition, options) => sender.appendTo(partition, tombstoneOf(options, this.#nowMs)),
       hasGrown: () => router.partitioning.count > partitioning.count,
     };
@@ -192,7 +214,7 @@ export class Partitions<T> implements PartitionedLog<T> {
   #addHandles(): void {
     const { partitioning } = this.#router;
     const handleOf = (at: number): Commitlog<T> =>
-      this.#handleOf(this.#client.of(partitionName(this.name, at)).useAsPartition(partitioning));
+      this.#handleOf(this.#client.of(partitionName(this.name, at)).useAsPartition(partitioning), this.#codec);
     this.#partitions = Array.from({ length: partitioning.count }, (_, at) => this.#partitions[at] ?? handleOf(at));
   }
 

@@ -140,6 +140,7 @@ export class LogsClient implements Logs {
   }
 
   async trim(name: string, options: { readonly before: number }): Promise<number> {
+    this.#scope.components.unknownOptions?.check('logs.trim', options);
     const before = options?.before;
     if (!(Number.isSafeInteger(before) && before >= 0)) {
       throw invalid(`before: expected a whole number from 0 to 2^53 − 1, got ${String(before)}`);
@@ -191,6 +192,7 @@ export class LogsClient implements Logs {
     if ((id !== undefined && typeof id !== 'string') || (id === undefined && Object.keys(others).length > 0)) {
       throw invalid(`options: expected { id } with the id of a deleted log, got ${inspect(options)}`);
     }
+    this.#scope.components.unknownOptions?.check('logs.purge', options);
     const purged: string[] = [];
     const partitionedIds = await this.#deletedIds(log, { partitioned: true });
     // A log that forks read comes first: it joins the others when its last fork is deleted.

@@ -226,6 +226,9 @@ export interface PartitionedLog<T> {
   /** The log that gets the records with this key. After a growth, older ones may be elsewhere. */
   partitionOf(key: Uint8Array | string): Commitlog<T>;
 
+  /** Returns the same log with values of another type. Appends through both keep their order. */
+  withCodec<U>(codec: Codec<U>): PartitionedLog<U>;
+
   /**
    * Appends a record to the partition of its key. Resolves with that partition and the position.
    *

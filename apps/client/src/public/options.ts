@@ -1,6 +1,11 @@
 import { inspect } from 'node:util';
 import { invalid, invalidCall } from '../failures.js';
 
+/** Warns of the options that a call ignores. */
+export interface OptionWarnings {
+  check(call: string, options: unknown): void;
+}
+
 /**
  * Creates the check for the options of a call. The check refuses `null`, and a key that differs
  * from one of `names` only by case, `_` or `-`. It accepts all other unknown keys.

@@ -41,8 +41,9 @@ export interface Table<T> extends Iterable<[string, T]> {
    */
   readonly problem: CommitlogError | undefined;
 
-  get(key: string): T | undefined;
-  has(key: string): boolean;
+  /** Also takes the `key` of a record. For a record without a key, the result is `undefined`. */
+  get(key: Uint8Array | string | undefined): T | undefined;
+  has(key: Uint8Array | string | undefined): boolean;
   keys(): IterableIterator<string>;
   values(): IterableIterator<T>;
   entries(): IterableIterator<[string, T]>;
@@ -51,7 +52,7 @@ export interface Table<T> extends Iterable<[string, T]> {
    * Whether a trim or retention may have removed a newer record of the key before the table could
    * read it. That happens only in a log that has grown, and also causes a process warning.
    */
-  mayBeOutdated(key: string): boolean;
+  mayBeOutdated(key: Uint8Array | string | undefined): boolean;
 
   /**
    * Appends a record to the log, or to the partition of the key. Resolves when the table has read
@@ -60,10 +61,10 @@ export interface Table<T> extends Iterable<[string, T]> {
    * @throws CommitlogError (rejected) as an append does. `DEADLINE_EXCEEDED` without an `outcome`:
    * the log has the record, but the table has not read it within another `deadlineMs`
    */
-  set(key: string, value: T): Promise<void>;
+  set(key: Uint8Array | string, value: T): Promise<void>;
 
   /** Appends a tombstone. Everything else is as for {@link set}. */
-  delete(key: string): Promise<void>;
+  delete(key: Uint8Array | string): Promise<void>;
 
   /**
    * The changes from this call on, in order. The loop ends when the table is closed. It throws

@@ -1,6 +1,6 @@
 import { inspect } from 'node:util';
-import type { GetOptions, LookupOptions } from './commitlog.js';
-import type { ConsumerSettings } from './consumer.js';
+import type { DeleteOptions, GetOptions, LookupOptions } from './commitlog.js';
+import type { ConsumerCallbacks, ConsumerSettings, TransformTarget } from './consumer.js';
 import type { Groups, ReplayOptions, ResetOptions } from './groups.js';
 import type {
   AdoptOptions,
@@ -14,31 +14,43 @@ import type {
 } from './logs.js';
 import type { ProducerSettings } from './producer.js';
 import type { PartitionedReadOptions, ReadOptions } from './reading.js';
+import type { AppendBatchOptions, AppendOptions, RecordOptions } from './record.js';
 import type { ConnectSettings } from './settings.js';
-import type { TableOptions } from './table.js';
+import type { Table, TableOptions } from './table.js';
 import type { TokenSettings } from './tokens.js';
 
-/** Appends are not listed: programs pass a whole record as their options. */
 interface OptionsOf {
   readonly connect: ConnectSettings;
+  readonly append: AppendOptions;
+  readonly appendBatch: AppendBatchOptions;
+  readonly delete: DeleteOptions;
   readonly producer: ProducerSettings;
+  readonly 'producer.append': RecordOptions;
   readonly read: Omit<ReadOptions, 'withStubs'> & PartitionedReadOptions;
   readonly get: GetOptions;
   readonly lookup: LookupOptions<unknown>;
   readonly consumer: ConsumerSettings<unknown>;
+  readonly transform: TransformTarget<unknown>;
   readonly partitioned: PartitionedLogSettings;
   readonly table: TableOptions<unknown>;
+  readonly 'table.changes': Parameters<Table<unknown>['changes']>[0];
   readonly 'logs.create': NewLogSettings;
   readonly 'logs.change': LogChange;
   readonly 'logs.compact': CompactOptions;
   readonly 'logs.adopt': AdoptOptions;
   readonly 'logs.list': ListOptions;
+  readonly 'logs.trim': Parameters<Logs['trim']>[1];
+  readonly 'logs.purge': Parameters<Logs['purge']>[1];
   readonly 'logs.undelete': Parameters<Logs['undelete']>[1];
   readonly 'logs.createToken': TokenSettings;
   readonly 'groups.list': Parameters<Groups['list']>[0];
+  readonly 'groups.describe': Parameters<Groups['describe']>[1];
   readonly 'groups.reset': ResetOptions;
   readonly 'groups.replay': ReplayOptions;
   readonly retention: LogSettings['retention'];
+  readonly retryMs: ConsumerSettings<unknown>['retryMs'];
+  readonly on: ConsumerCallbacks;
+  readonly tls: ConnectSettings['tls'];
 }
 
 /** The type makes the compiler check that no name is missing. */
@@ -55,7 +67,11 @@ const known: { readonly [Call in keyof OptionsOf]: Record<keyof NonNullable<Opti
     traceHeaders: true,
     codec: true,
   },
+  append: { key: true, headers: true, producerTimeMs: true, expectedOffset: true, signal: true },
+  appendBatch: { expectedOffset: true, signal: true },
+  delete: { headers: true, producerTimeMs: true, expectedOffset: true, signal: true },
   producer: { name: true, settleMs: true },
+  'producer.append': { key: true, headers: true, producerTimeMs: true },
   read: {
     from: true,
     offsets: true,
@@ -91,8 +107,10 @@ const known: { readonly [Call in keyof OptionsOf]: Record<keyof NonNullable<Opti
     readsDeadLetters: true,
     on: true,
   },
+  transform: { to: true, toId: true, codec: true },
   partitioned: { replicas: true, retention: true, compact: true, contentType: true, hash: true, force: true },
   table: { codec: true, maxBytes: true, signal: true },
+  'table.changes': { signal: true },
   'logs.create': {
     replicas: true,
     retention: true,
@@ -107,12 +125,18 @@ const known: { readonly [Call in keyof OptionsOf]: Record<keyof NonNullable<Opti
   'logs.compact': { signal: true, onProgress: true },
   'logs.adopt': { partitions: true, hash: true },
   'logs.list': { prefix: true, deleted: true, forkSources: true, partitioned: true },
+  'logs.trim': { before: true },
+  'logs.purge': { id: true },
   'logs.undelete': { as: true, force: true },
   'logs.createToken': { logs: true, allow: true, groups: true, adminGroups: true, ttl: true },
   'groups.list': { prefix: true },
+  'groups.describe': { lag: true },
   'groups.reset': { to: true, logs: true, dryRun: true },
   'groups.replay': { logs: true, toSource: true, onWaiting: true },
   retention: { maxAge: true, maxAgeMs: true, maxBytes: true },
+  retryMs: { first: true, max: true },
+  on: { assigned: true, revoked: true, skipped: true, progress: true, retry: true, deadLetter: true, error: true },
+  tls: { ca: true, cert: true, key: true },
 };
 
 const warningsMax = 100;
@@ -126,20 +150,28 @@ export class UnknownOptions {
     this.#warn = warn;
   }
 
+  /** Runs for every append, so it allocates nothing for known options. */
   check(call: keyof OptionsOf, options: unknown): void {
-    if (typeof options !== 'object' || options === null) return;
-    for (const [name, value] of Object.entries(options)) {
+    if (typeof options !== 'object' || options === null || isRecordFor(call, options)) return;
+    for (const name in options) {
+      const value = (options as Record<string, unknown>)[name];
       // `withStubs` is internal, so the warning does not offer it.
       if (value === undefined || name === 'withStubs') continue;
-      if (!Object.hasOwn(known[call], name)) this.#report(call, name);
-      else if (name === 'retention') this.check(name, value);
+      if (!Object.hasOwn(known[call], name)) this.#report(call, name.slice(0, 64));
+      else if (name === 'retention' || name === 'retryMs' || name === 'on' || name === 'tls') this.check(name, value);
     }
   }
 
   #report(call: keyof OptionsOf, name: string): void {
-    const problem = `${call} has no option ${inspect(name.slice(0, 64))}`;
-    if (this.#reported.has(problem) || this.#reported.size === warningsMax) return;
-    this.#reported.add(problem);
-    this.#warn(`${problem}: expected one of ${Object.keys(known[call]).join(', ')}`);
+    const key = `${call} ${name}`;
+    if (this.#reported.has(key) || this.#reported.size === warningsMax) return;
+    this.#reported.add(key);
+    this.#warn(`${call} has no option ${inspect(name)}: expected one of ${Object.keys(known[call]).join(', ')}`);
   }
+}
+
+/** Programs pass a record, with or without its value, to copy its key and its other fields. */
+function isRecordFor(call: keyof OptionsOf, options: object): boolean {
+  const writesRecord = call === 'append' || call === 'producer.append' || call === 'delete';
+  return writesRecord && ('value' in options || 'term' in options);
 }

@@ -5,13 +5,13 @@ import { type Clock, type Random, sleep } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { aborted, closed, invalidCall, outdatedValues, thrownMessage } from '../failures.js';
 import type { Codec } from '../public/codec.js';
-import { requireOptions, requireSignal } from '../public/options.js';
+import { type OptionWarnings, requireOptions, requireSignal } from '../public/options.js';
 import { recordOf, tombstoneOf } from '../public/record.js';
 import type { Table, TableChange } from '../public/table.js';
 import { Backoff } from '../waiting/backoff.js';
 import { Changes } from '../waiting/changes.js';
 import { ChangeFeed, type RowChange } from './change-feed.js';
-import { bytesOfKey, bytesOfRow, type Row } from './rows.js';
+import { bytesOfKey, bytesOfRow, keyOf, type Row } from './rows.js';
 import type { TableLogs, Written } from './table-logs.js';
 import { TableSource } from './table-source.js';
 
@@ -29,6 +29,7 @@ export interface LogTableComponents {
   readonly clock: Clock;
   readonly random: Random;
   readonly warn?: ((problem: CommitlogError) => void) | undefined;
+  readonly unknownOptions?: OptionWarnings | undefined;
 }
 
 /** Room for waiting changes besides those of loading again, which can replace every row. */
@@ -81,16 +82,20 @@ export class LogTable<T> implements Table<T> {
     return this.#end ?? this.#lost ?? this.#shown?.problem;
   }
 
-  get(key: string): T | undefined {
-    return this.#decode(key, this.#rows.get(requireKey(key)));
+  get(key: Uint8Array | string | undefined): T | undefined {
+    const rows = this.#rows;
+    if (key === undefined) return undefined;
+    const text = textOf(key);
+    return this.#decode(text, rows.get(text));
   }
 
-  has(key: string): boolean {
-    return this.#rows.has(requireKey(key));
+  has(key: Uint8Array | string | undefined): boolean {
+    const rows = this.#rows;
+    return key !== undefined && rows.has(textOf(key));
   }
 
-  mayBeOutdated(key: string): boolean {
-    return this.has(key) && this.#shown!.mayBeOutdated(key);
+  mayBeOutdated(key: Uint8Array | string | undefined): boolean {
+    return this.has(key) && this.#shown!.mayBeOutdated(textOf(key));
   }
 
   keys(): IterableIterator<string> {
@@ -109,26 +114,28 @@ export class LogTable<T> implements Table<T> {
     return this.entries();
   }
 
-  set(key: string, value: T): Promise<void> {
+  set(key: Uint8Array | string, value: T): Promise<void> {
     const { codec, maxBytes } = this.#settings;
     return this.#write(key, (bytes, nowMs) => {
       const record = recordOf(codec, value, { key: bytes }, nowMs);
       if (!(record.value instanceof Uint8Array)) {
         throw invalidCall(`value: expected bytes, or a codec such as json(), got ${inspect(value, { depth: 0 })}`);
       }
+      const text = textOf(key);
       // The record would end this table, and all others with the same limit.
-      const addedBytes = bytesOfRow(key, record) - bytesOfRow(key, this.#rows.get(key));
+      const addedBytes = bytesOfRow(text, record) - bytesOfRow(text, this.#rows.get(text));
       if (this.#shown!.bytes + addedBytes > maxBytes) throw this.#tooLarge({ outcome: 'not-applied' });
       return record;
     });
   }
 
-  delete(key: string): Promise<void> {
+  delete(key: Uint8Array | string): Promise<void> {
     return this.#write(key, (bytes, nowMs) => tombstoneOf({ key: bytes }, nowMs));
   }
 
   changes(options: { readonly signal?: AbortSignal | undefined } = {}): AsyncIterableIterator<TableChange<T>> {
     requireOptions(options);
+    this.#with.unknownOptions?.check('table.changes', options);
     requireSignal(options.signal);
     if (this.#end !== undefined) throw this.#end;
     const feed: ChangeFeed<T> = new ChangeFeed(
@@ -221,11 +228,12 @@ export class LogTable<T> implements Table<T> {
     if (change.row?.value !== change.previous?.value) for (const feed of this.#feeds) feed.push(change);
   }
 
-  #write(key: string, encode: (key: Buffer, nowMs: number) => RecordInput): Promise<void> {
+  #write(given: Uint8Array | string, encode: (key: Buffer, nowMs: number) => RecordInput): Promise<void> {
     const written = (async (): Promise<void> => {
       if (this.#end !== undefined)
         throw new CommitlogError(this.#end.code, this.#end.message, { outcome: 'not-applied' });
-      const bytes = bytesOfKey(requireKey(key));
+      const key = textOf(given);
+      const bytes = bytesOfKey(key);
       if (bytes === undefined)
         throw invalidCall(`key: ${shownKey(key)} has an unpaired surrogate, which UTF-8 cannot represent`);
       const { clock } = this.#with;
@@ -289,10 +297,11 @@ export class LogTable<T> implements Table<T> {
   }
 }
 
-/** A number would never be found. */
-function requireKey(key: string): string {
+/** A key as the rows have it. Refuses other types, because a number would never be found. */
+function textOf(key: unknown): string {
   if (typeof key === 'string') return key;
-  throw invalidCall(`key: expected text, got ${inspect(key, { depth: 0 })}`);
+  if (key instanceof Uint8Array) return keyOf(Buffer.from(key.buffer, key.byteOffset, key.byteLength));
+  throw invalidCall(`key: expected text or bytes, got ${inspect(key, { depth: 0 })}`);
 }
 
 function shownKey(key: string): string {

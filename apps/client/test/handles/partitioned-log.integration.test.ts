@@ -1,6 +1,6 @@
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { type Commitlog, connect, type PartitionedLog, text } from '../../src/index.js';
+import { type Commitlog, connect, json, type PartitionedLog, text } from '../../src/index.js';
 
 let cluster: TestCluster;
 let client: Commitlog<string>;
@@ -49,6 +49,38 @@ test('stores text keys as UTF-8, and acknowledges each record with its place', a
     expect(key).toEqual(Buffer.from(text));
     expect(appended[at]).toStrictEqual({ offset, term, timeMs, partition });
   }
+});
+
+test('withCodec changes the type of values, and keeps the order of appends', async () => {
+  const texts = await client.partitioned('counts', 2);
+  const numbers = texts.withCodec(json<number>());
+  const key = 'tea';
+  await Promise.all([texts.append('1', { key }), numbers.append(2, { key }), texts.append('3', { key })]);
+  expect(await all(numbers.read())).toMatchObject([{ value: 1 }, { value: 2 }, { value: 3 }]);
+  expect((await texts.partitionOf(key).get(1)).value).toBe('2');
+});
+
+test('withCodec of a deleted log does not disturb the next log with its name', async () => {
+  const deleted = await client.partitioned('reused', 2);
+  await client.logs.delete('reused');
+  const current = await client.partitioned('reused', 3);
+  await expect(deleted.withCodec(json()).append(1, { key: 'a' })).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
+  expect(await current.append('1', { key: 'a' })).toMatchObject({ offset: 0 });
+});
+
+test('its writes and its table warn of an unknown option', async () => {
+  const log = await client.partitioned('delayed', 1);
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  const options = { delay: 5, signal: undefined };
+  await log.append('1', { key: 'a', ...options });
+  await log.appendBatch([{ key: 'a', value: '2' }], options);
+  await log.delete('a', options);
+  await log.producer().append('3', { key: 'a', ...options });
+  await using table = await client.table('delayed');
+  table.changes(options);
+  const calls = warn.mock.calls.map(([message]) => String(message).split(" has no option 'delay'")[0]);
+  expect(calls).toEqual(['append', 'appendBatch', 'delete', 'producer.append', 'table.changes']);
 });
 
 test('a read continues at offsets, and at a cursor', async () => {

@@ -1,6 +1,6 @@
 import { freePorts } from '@commitlog/runtime/node';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { type Commitlog, connect } from '../../src/index.js';
+import { type Commitlog, connect, text } from '../../src/index.js';
 
 const [port] = await freePorts(1);
 const unconnected = { servers: `127.0.0.1:${port}`, insecure: true, lazy: true, deadlineMs: 50 };
@@ -10,18 +10,27 @@ const first = (items: AsyncIterable<unknown>) => items[Symbol.asyncIterator]().n
 const calls = {
   connect: (_, options) => connect({ ...unconnected, ...(options as object) }),
   append: (log, options) => log.append(value, options),
+  appendBatch: (log, options) => log.appendBatch([{ value }], options),
+  delete: (log, options) => log.delete('a', options),
   producer: (log, options) => log.producer(options),
   'producer.append': (log, options) => log.producer().append(value, options),
   read: (log, options) => log.read(options),
   get: (log, options) => log.get(0, options),
   consumer: (log, options) => log.consumer({ group: 'a', logs: 'a', ...(options as object) }),
+  transform: (log, options) => {
+    const group = log.consumer({ group: 'a', logs: 'a' });
+    return Promise.all([group.transform({ to: 'b', codec: text(), ...(options as object) }, () => []), group.close()]);
+  },
   partitioned: (log, options) => log.partitioned('a', 2, options),
   'logs.create': (log, options) => log.logs.create('a', options),
   'logs.change': (log, options) => log.logs.change('a', options),
   'logs.list': (log, options) => first(log.logs.list(options)),
+  'logs.trim': (log, options) => log.logs.trim('a', { before: 0, ...(options as object) }),
+  'logs.purge': (log, options) => log.logs.purge('a', { id: 'a', ...(options as object) }),
   'logs.undelete': (log, options) => log.logs.undelete('a', options),
   'logs.createToken': (log, options) => log.logs.createToken({ logs: 'a', allow: 'consume', ...(options as object) }),
   'groups.list': (log, options) => first(log.groups.list(options)),
+  'groups.describe': (log, options) => log.groups.describe('a', options),
   'groups.reset': (log, options) => log.groups.reset('a', { to: 'start', ...(options as object) }),
 } satisfies Record<string, (log: Commitlog, options: never) => unknown>;
 
@@ -95,17 +104,27 @@ async function warningsOf(name: Call, options: object): Promise<unknown[]> {
   return warn.mock.calls.map(([message]) => message);
 }
 
-test.each((Object.keys(calls) as Call[]).filter((name) => !name.endsWith('append')))(
-  '%s warns once of an unknown option',
-  async (name) => {
-    expect(await warningsOf(name, { colour: 'red', size: undefined })).toEqual([
-      expect.stringContaining(`${name} has no option 'colour'`),
-    ]);
-  },
-);
+test.each(Object.keys(calls) as Call[])('%s warns once of an unknown option', async (name) => {
+  expect(await warningsOf(name, { colour: 'red', size: undefined })).toEqual([
+    expect.stringContaining(`${name} has no option 'colour'`),
+  ]);
+});
 
 test('warns of an unknown limit of retention', async () => {
   expect(await warningsOf('logs.create', { retention: { maxAge: '1d', size: 1 } })).toEqual([
     "retention has no option 'size': expected one of maxAge, maxAgeMs, maxBytes",
   ]);
+});
+
+test.each<[Call, object, string]>([
+  ['consumer', { on: { failed() {} } }, "on has no option 'failed'"],
+  ['consumer', { retryMs: { first: 1, max: 2, factor: 3 } }, "retryMs has no option 'factor'"],
+  ['connect', { tls: { passphrase: 'a' } }, "tls has no option 'passphrase'"],
+])('%s warns of the nested option in %o', async (name, options, warning) => {
+  expect(await warningsOf(name, options)).toEqual([expect.stringContaining(warning)]);
+});
+
+test.each<Call>(['append', 'producer.append', 'delete'])('%s takes a record as its options', async (name) => {
+  expect(await warningsOf(name, { key: 'a', value })).toEqual([]);
+  expect(await warningsOf(name, { key: 'a', offset: 0, term: 1, timeMs: 0 })).toEqual([]);
 });

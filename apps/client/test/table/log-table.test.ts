@@ -411,3 +411,20 @@ test('keys that are not UTF-8 stay apart, and can be deleted', async () => {
     await expect(table.set(key, '1')).rejects.toMatchObject({ code: 'INVALID_ARGUMENT', outcome: 'not-applied' });
   }
 });
+
+test.each([
+  ['thé', Buffer.from('thé')],
+  ['\0\uDCFF', Uint8Array.of(1, 0, 0xff, 1).subarray(1, 3)],
+])('takes the key %j as bytes', async (text, key) => {
+  const table = await new World(new ModelLog()).load();
+  await table.set(key, '1');
+  expect([table.get(text), table.get(key), table.has(key), table.mayBeOutdated(key)]).toEqual(['1', '1', true, false]);
+  await table.delete(key);
+  expect(table.size).toBe(0);
+});
+
+test('has no value for a record without a key', async () => {
+  const table = await new World(new ModelLog().put('undefined=1', '=2')).load();
+  expect([table.get(undefined), table.has(undefined)]).toEqual([undefined, false]);
+  await expect(table.set(undefined as never, '1')).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
+});
