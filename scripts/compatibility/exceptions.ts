@@ -14,6 +14,7 @@ export const onlyWeImplement: readonly string[] = [
   'Reading',
   'Table',
   'TestCluster',
+  'TestServer',
   // Results.
   'ActionResults',
   'AppendResult',

@@ -119,6 +119,12 @@ export async function createTestCluster({
       throw new Error(`node ${node} did not start within ${timeoutMs} ms: ${why}`);
     }
     agents.set(node, agent);
+    // A test may stop the agent itself. `leader` must not wait for it then.
+    const stopAgent = agent.stop.bind(agent);
+    agent.stop = async () => {
+      await stopAgent();
+      if (agents.get(node) === agent) agents.delete(node);
+    };
     return agent;
   };
   const stopNode = async (node: string): Promise<void> => {

@@ -6,6 +6,8 @@ export interface TestServer {
   readonly address: string;
   /** `host:port` of health checks and metrics. */
   readonly adminAddress: string;
+  /** Stops this server, as {@link TestCluster.stopNode} does. */
+  stop(): Promise<void>;
 }
 
 export interface TestClusterInit {

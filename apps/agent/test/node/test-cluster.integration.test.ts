@@ -309,6 +309,12 @@ it('a single node stops without a word about other nodes', async () => {
   expect(messages.filter((message) => message.includes('leadership'))).toEqual([]);
 });
 
+it('a test cluster no longer lists an agent that the test has stopped', async () => {
+  await using cluster = await createTestCluster({ nodes: 1 });
+  await (await cluster.leader()).stop();
+  expect(cluster.addresses).toEqual([]);
+});
+
 describe('a data directory', () => {
   it('a node refuses to start if its log is missing, because it has lost its promises', async () => {
     const dir = await mkdtemp(join(tmpdir(), 'commitlog-lost-'));
