@@ -111,7 +111,18 @@ const noReleaseBreaks = ({ releases }) =>
   releases.every((/** @type {{ breaks: string[] }} */ each) => each.breaks.length === 0);
 
 /** Without the slow ones: `npxGit`, `packages`, `commands` and `testRunners`. */
-const installChecks = ['tarballNpm', 'tarballPnpm', 'gitNpm', 'esbuild', 'vite', 'typesStrict', 'commonjs', 'links'];
+const installChecks = [
+  'tarballNpm',
+  'tarballPnpm',
+  'gitNpm',
+  'esbuild',
+  'vite',
+  'typesStrict',
+  'commonjs',
+  'jest',
+  'links',
+  'examples',
+];
 
 /** @type {Verdict} */
 const everyWayWorked = (report) => installChecks.every((name) => report[name]?.ok === true);

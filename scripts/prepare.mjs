@@ -35,18 +35,20 @@ const files = {
   'policies/policy': 'packages/auth/policies/policy.csv',
 };
 
-/** Statements for the bundle. They explain why an unsupported Node.js cannot load it. */
-const refuseNode = `throw new Error('commitlog: expected Node.js ${engines.node}, found ' + process.versions.node + ': upgrade Node.js');`;
-const requireNode = `if (!process.getBuiltinModule) ${refuseNode}`;
-const refuseLoader = `throw new Error('commitlog: this loader cannot require an ES module: use import, and run Jest with NODE_OPTIONS=--experimental-vm-modules. Otherwise use Node.js ${engines.node}');`;
+/** A statement for the bundle. It explains why an unsupported Node.js cannot load it. */
+const requireNode = `if (!process.getBuiltinModule) throw new Error('commitlog: expected Node.js ${engines.node}, found ' + process.versions.node + ': upgrade Node.js');`;
 
-/** Node.js can require an ES module that has no top-level `await`. Jest turns that feature off. */
-const commonJsOf = (/** @type {string} */ name) => `try {
+/**
+ * The file that `require` loads. Node.js and bundlers can require the ES module, so a program that
+ * also imports it has one copy of each class. Jest cannot, and gets the copy in CommonJS.
+ */
+const requireEntryOf = (/** @type {string} */ name) => `try {
   module.exports = require('./${name}.js');
 } catch (error) {
-  if (error.code !== 'ERR_REQUIRE_ESM' || process.features.require_module) throw error;
-  if (process.features.require_module === false) ${refuseLoader}
-  ${refuseNode}
+  // Older versions of Jest parse the file as CommonJS.
+  if (error.code !== 'ERR_REQUIRE_ESM' && error.name !== 'SyntaxError') throw error;
+  // Bundlers would follow a plain call, and include both copies.
+  module.exports = Reflect.get(module, 'require').call(module, '../commonjs/${name}.cjs');
 }
 `;
 
@@ -55,9 +57,6 @@ const commonJsOf = (/** @type {string} */ name) => `try {
  * sources import is bundled, except for peer dependencies.
  */
 async function buildPrograms() {
-  for (const name of Object.keys(modules)) {
-    writeFileSync(join(root, `dist/lib/${name}.cjs`), commonJsOf(name));
-  }
   const { metafile } = await build({
     absWorkingDir: root,
     entryPoints: {
@@ -131,6 +130,35 @@ async function buildPrograms() {
     if (!Object.hasOwn(metafile.outputs, `dist/chunks/${name}`)) rmSync(join(root, 'dist/chunks', name));
   }
   writeFileSync(join(root, 'dist/third-party-licenses.txt'), licensesOf(Object.keys(metafile.inputs)));
+}
+
+/** Converts each built module, with its chunks, to one file of CommonJS. */
+async function buildCommonJs() {
+  const names = Object.keys(modules);
+  for (const name of names) writeFileSync(join(root, `dist/lib/${name}.cjs`), requireEntryOf(name));
+  await build({
+    absWorkingDir: root,
+    entryPoints: names.map((name) => `dist/lib/${name}.js`),
+    outdir: 'dist/commonjs',
+    outExtension: { '.js': '.cjs' },
+    bundle: true,
+    packages: 'external',
+    // `sideEffects` of the package is not true of its chunks.
+    ignoreAnnotations: true,
+    minifyWhitespace: true,
+    lineLimit: 200,
+    format: 'cjs',
+    platform: 'node',
+    target: 'node20',
+    // Jest needs a flag for `import()`.
+    supported: { 'dynamic-import': false },
+    define: { 'import.meta.url': 'importMetaUrl' },
+    banner: { js: "'use strict'; const importMetaUrl = require('node:url').pathToFileURL(__filename).href;" },
+    // `jest.spyOn` cannot replace the getters that esbuild exports.
+    footer: { js: "module.exports = Object.defineProperty({ ...module.exports }, '__esModule', { value: true });" },
+    // The first build has reported the warnings that concern our sources.
+    logLevel: 'error',
+  });
 }
 
 /**
@@ -227,5 +255,5 @@ const inLib = (/** @type {Record<string, string>} */ entries) =>
 mkdirSync(join(root, 'dist/lib'), { recursive: true });
 const needsPrograms = !isUpToDate(manifest);
 const needsTypes = !process.argv.includes('--no-types') && !isUpToDate(join(root, 'dist/lib/testing.d.cts'));
-await Promise.all([needsPrograms && buildPrograms(), needsTypes && buildTypes()]);
+await Promise.all([needsPrograms && buildPrograms().then(buildCommonJs), needsTypes && buildTypes()]);
 if (needsPrograms) writeFileSync(manifest, `${JSON.stringify({ type: 'module', version })}\n`);

@@ -1,8 +1,8 @@
 /**
  * `pnpm test:install [--json] [NAME …]`: installs the package `commitlog` outside of this
  * repository, as the README describes, and uses it: most checks append a record to a cluster of
- * three servers and read it back. `links`, `commands` and `testRunners` check the installed manual,
- * and `packages` installs single packages. Files that are not committed count, too.
+ * three servers and read it back. `links`, `examples`, `commands` and `testRunners` check the
+ * installed manual, and `packages` installs single packages. Uncommitted files count, too.
  *
  * With --json the last line of standard output has `{ ok, seconds, megabytes }` for each check: how
  * long it took to install, bundle, compile or check, and the size of the installed packages with
@@ -14,10 +14,10 @@ import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { build as esbuild } from 'esbuild';
 import { build as vite } from 'vite';
-import { checkCommands, checkLinks } from './install/manual.mjs';
+import { checkCommands, checkExamples, checkLinks } from './install/manual.mjs';
 import { makeFolder, once, run, tarball, top } from './install/projects.mjs';
 import { checkSinglePackages } from './install/single-packages.mjs';
-import { checkTestRunners } from './install/test-runners.mjs';
+import { checkJest, checkTestRunners } from './install/test-runners.mjs';
 import { root } from './workspace.mjs';
 
 /** The limit for the package with its dependencies, as `du` counts it. */
@@ -70,8 +70,10 @@ import { connect, text } from 'commitlog';
 import { createTestCluster } from 'commitlog/testing';
 ${program}`;
 const required = `
-const { connect, text } = require('commitlog');
+const assert = require('node:assert/strict');
+const { CommitlogError, connect, text } = require('commitlog');
 const { createTestCluster } = require('commitlog/testing');
+import('commitlog').then((imported) => assert.equal(imported.CommitlogError, CommitlogError));
 ${program}`;
 
 /** A program to bundle: it gets the addresses of a cluster as its arguments. */
@@ -205,11 +207,13 @@ const checks = {
     await compiles('commonjs', 'commonjs', { module: 'Node16' });
     return compiles('commonjs', 'commonjs', { module: 'NodeNext' });
   },
+  jest: () => uses(checkJest),
   links: () =>
     uses((installed) => {
       checkLinks(installed);
       return installed;
     }),
+  examples: () => uses(checkExamples),
   commands: () => uses(checkCommands),
   testRunners: () => uses(checkTestRunners),
   packages: () => uses(checkSinglePackages),

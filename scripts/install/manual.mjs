@@ -1,21 +1,65 @@
-/** Checks the manual in the installed package: its links, and the commands of its first pages. */
+/** Checks the manual in the installed package: its links, examples and first commands. */
 import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { brokenLinksOf, codeBlocksOf } from '../markdown.mjs';
-import { environment, makeFolder, tarball } from './projects.mjs';
+import { root } from '../workspace.mjs';
+import { environment, makeFolder, run, tarball } from './projects.mjs';
 import { Terminal } from './terminal.mjs';
+
+const pagesOf = (/** @type {string} */ installed) =>
+  readdirSync(installed, { recursive: true, encoding: 'utf8' }).filter((path) => path.endsWith('.md'));
 
 /** @param {string} installed the folder of the package */
 export function checkLinks(installed) {
-  const pages = readdirSync(installed, { recursive: true, encoding: 'utf8' }).filter((path) => path.endsWith('.md'));
-  const broken = pages.flatMap((page) => brokenLinksOf(join(installed, page)).map((link) => `${page}: ${link}`));
+  const broken = pagesOf(installed).flatMap((page) =>
+    brokenLinksOf(join(installed, page)).map((link) => `${page}: ${link}`),
+  );
   if (broken.length === 0) return;
   throw new Error(
     `expected links to installed files, found:\n${broken.join('\n')}\n` +
       'Name sources and tests by their paths, without a link. Add files for users to "files" in package.json.',
   );
+}
+
+/** A complete example makes its own client or cluster. The others continue an earlier one. */
+const complete = /\b(connect|createTestCluster)\b[^;]* from 'commitlog['/]/;
+
+/**
+ * Checks the types of the SDK's example files, and of the manual's complete examples. An error in
+ * `docs-http.md-2.mts` is in the second block of TypeScript in docs/http.md.
+ *
+ * @param {string} installed the folder of the package
+ * @returns {string} the folder with the examples
+ */
+export function checkExamples(installed) {
+  /** @type {Record<string, string>} */
+  const examples = {};
+  for (const page of pagesOf(installed)) {
+    for (const [at, block] of codeBlocksOf(join(installed, page), 'ts').entries()) {
+      if (complete.test(block)) examples[`${page.replaceAll('/', '-')}-${at + 1}.mts`] = block;
+    }
+  }
+  const compilerOptions = {
+    strict: true,
+    noEmit: true,
+    // The check `typesStrict` covers the declarations themselves.
+    skipLibCheck: true,
+    module: 'NodeNext',
+    target: 'ESNext',
+    lib: ['ESNext'],
+    types: ['node'],
+    paths: {
+      '@commitlog/client': [join(installed, 'dist/lib/index.d.ts')],
+      '@commitlog/agent': [join(installed, 'dist/lib/testing.d.ts')],
+    },
+  };
+  const config = { compilerOptions, files: Object.keys(examples), include: [join(installed, 'apps/client/examples')] };
+  if (config.files.length === 0) throw new Error('expected complete examples in the manual, found none');
+  const folder = makeFolder('project/examples', { ...examples, 'tsconfig.json': JSON.stringify(config) });
+  run(folder, join(root, 'node_modules/.bin/tsc'));
+  return folder;
 }
 
 /** These commands are for a clone. CI runs each as a step of its own. */

@@ -1,10 +1,63 @@
-/** Runs the first example of docs/kafka.md with Vitest and with Jest. */
+/** Uses the installed package in the test runners Vitest and Jest. */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { makeFolder, run, tarball } from './projects.mjs';
 
+const jest = 'jest@30.5.2';
+
+const mockingTest = `
+jest.mock('commitlog');
+const { connect } = require('commitlog');
+
+test('mocks the SDK', async () => {
+  connect.mockResolvedValue('a client');
+  expect(await connect()).toBe('a client');
+});
+`;
+
+const clusterTest = `
+const sdk = require('commitlog');
+const { createTestCluster } = require('commitlog/testing');
+
+test('runs a worker', async () => {
+  const connect = jest.spyOn(sdk, 'connect');
+  // The server loads its code for Kafka on demand.
+  const cluster = await createTestCluster({ nodes: 1, kafka: true });
+  const log = await sdk.connect({ servers: cluster.addresses, insecure: true, codec: sdk.text() });
+  try {
+    expect(connect).toHaveBeenCalled();
+    await expect(log.get(7)).rejects.toBeInstanceOf(sdk.CommitlogError);
+    await log.append('tea');
+    const handler = jest.fn().mockRejectedValueOnce(sdk.retryLater({ afterMs: 1 })).mockRejectedValue(sdk.giveUp('cold'));
+    await new Promise((deadLetter, reject) => {
+      log.consumer({ group: 'kitchen', logs: 'default', on: { deadLetter } }).run(handler).catch(reject);
+    });
+    expect(handler.mock.calls.map(([{ value }]) => value)).toEqual(['tea', 'tea']);
+  } finally {
+    await log.close();
+    await cluster.stop();
+  }
+}, 120_000);
+`;
+
 /**
+ * Requires the package in Jest with default settings.
+ *
+ * @param {string} installed the folder of the installed package
+ * @returns {string} that folder
+ */
+export function checkJest(installed) {
+  const tests = { 'mocking.test.js': mockingTest, 'cluster.test.js': clusterTest };
+  const folder = makeFolder('jest', { 'package.json': '{}', ...tests });
+  run(folder, 'npm', 'install', '--no-audit', tarball(), jest);
+  run(folder, 'npx', 'jest', '--cacheDirectory', makeFolder('jestCache'));
+  return installed;
+}
+
+/**
+ * Runs the first example of docs/kafka.md, an ES module, with Vitest and with Jest.
+ *
  * @param {string} installed the folder of the installed package
  * @returns {string} that folder
  */
@@ -12,13 +65,10 @@ export function checkTestRunners(installed) {
   const [, example] = /```js\n(.*?)```/s.exec(readFileSync(join(installed, 'docs/kafka.md'), 'utf8')) ?? [];
   assert(example !== undefined, 'expected an example in docs/kafka.md');
   const folder = makeFolder('testRunners', { 'package.json': '{}', 'orders.test.mjs': example });
-  run(folder, 'npm', 'install', tarball(), 'kafkajs@2.2.4', 'vitest@4.1.12', 'jest@30.5.2');
+  run(folder, 'npm', 'install', tarball(), 'kafkajs@2.2.4', 'vitest@4.1.12', jest);
   run(folder, 'npx', 'vitest', 'run');
 
   writeFileSync(join(folder, 'orders.test.mjs'), example.replace("'vitest'", "'@jest/globals'"));
   run(folder, 'env', 'NODE_OPTIONS=--experimental-vm-modules', 'npx', 'jest');
-
-  writeFileSync(join(folder, 'required.test.js'), "require('commitlog/testing');");
-  assert.throws(() => run(folder, 'npx', 'jest', 'required'), /use import, and run Jest with NODE_OPTIONS/);
   return installed;
 }
