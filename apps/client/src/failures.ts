@@ -172,7 +172,11 @@ export function describeThrown(thrown: unknown): string {
   } catch {
     // An object without a prototype has no `toString`.
   }
-  return inspect(thrown, { depth: 0, breakLength: Number.POSITIVE_INFINITY });
+  try {
+    return inspect(thrown, { depth: 0, breakLength: Number.POSITIVE_INFINITY });
+  } catch {
+    return 'a value that cannot be printed';
+  }
 }
 
 /** As {@link describeThrown}, but without the name of an `Error`. */

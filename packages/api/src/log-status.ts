@@ -10,6 +10,7 @@ export type WaitReason =
   | 'dead-letter'
   | 'letter-search'
   | 'crash-search'
+  | 'last-attempts'
   | 'ancestor';
 
 const explanations: Readonly<Record<WaitReason, string>> = {
@@ -22,6 +23,7 @@ const explanations: Readonly<Record<WaitReason, string>> = {
   'max-handlers': 'other logs use all handlers of the consumer (maxHandlers)',
   'dead-letter': 'a dead letter cannot be written',
   'letter-search': 'the consumer must first read its last dead letters',
+  'last-attempts': 'many records have just become dead letters, so further last attempts are slowed down',
   'crash-search': 'a record that may have ended a process runs alone',
   ancestor: 'the group must first process earlier records of its keys',
 };

@@ -108,10 +108,15 @@ export class Attempts {
     if (verdict === 'give up' || attempts >= this.#init.maxAttempts) return { log, offset, error, attempts };
     const delayMs = this.#delayMsAfter(attempts);
     retries.set(offset, { attempts, isPostponed: false }, delayMs);
-    const failed = { log, offset: worker.originOf(offset), error, attempts };
-    worker.status.failed(failed, { retryOffset: offset });
-    events.retry(failed, delayMs);
+    this.reportRetry(worker, { log, offset, error, attempts }, delayMs);
     return undefined;
+  }
+
+  /** Tells the program and `group describe` of a failure after which the record runs again. */
+  reportRetry(worker: LogWorker, failure: FailedRecord, delayMs: number): void {
+    const failed = { ...failure, offset: worker.originOf(failure.offset) };
+    worker.status.failed(failed, { retryOffset: failure.offset });
+    this.#with.events.retry(failed, delayMs);
   }
 
   /**
@@ -302,5 +307,10 @@ function withLess(origin: readonly RecordHeader[]): RecordHeader[] {
 }
 
 function wordsOf(error: unknown): string {
-  return error instanceof Error ? `${error.name}: ${error.message}` : describeThrown(error);
+  try {
+    if (error instanceof Error) return `${error.name}: ${error.message}`;
+  } catch {
+    // A program may have copied the JSON of a response into its error.
+  }
+  return describeThrown(error);
 }

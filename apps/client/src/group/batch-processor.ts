@@ -32,6 +32,9 @@ export interface BatchProcessorComponents {
 
 type Call<T> = readonly QueuedRecord<T>[];
 
+/** A size at which merged calls have failed twice is tried again after this many successes. */
+const cappedCalls = 1000;
+
 /**
  * Merges stored batches into calls of a handler. Failures narrow the calls down: to one stored
  * batch, and after its last attempt to single records. Only those become dead letters.
@@ -43,13 +46,19 @@ export class BatchProcessor<T> implements Processor {
   readonly #queue: BatchQueue<T>;
   /** The records before this offset get a call each. */
   #singleUntilOffset = 0;
+  /** The size of the last merged call that failed, unless a smaller failure has explained that. */
+  #failedRecords: number | undefined;
+  /** The handler seems to refuse larger calls. */
+  #cap = { records: 0, callsLeft: 0 };
 
   constructor(init: BatchProcessorInit<T>, worker: LogWorker, components: BatchProcessorComponents) {
     this.#init = init;
     this.#worker = worker;
     this.#with = components;
     const { settings } = init;
-    const hasFailed = worker.saves.restored?.lanes.some(({ retry }) => (retry?.attempts ?? 0) > 0);
+    const { offset = 0, retry } = worker.saves.restored?.lanes[0] ?? {};
+    const hasFailed = retry !== undefined && (retry.attempts > 0 || !retry.isPostponed);
+    if (retry?.isSingle) this.#singleUntilOffset = offset + 1;
     this.#queue = new BatchQueue(settings, hasFailed || settings.quickMs !== undefined ? 1 : settings.maxRecords);
   }
 
@@ -137,23 +146,33 @@ export class BatchProcessor<T> implements Processor {
     const { attempts } = this.#with;
     const [first, last] = [call[0]!, call.at(-1)!];
     const final = attempts.failed(worker, failure);
+    const isMerged = first.stored !== last.stored;
+    const count = final?.attempts ?? worker.retries.get(failure.offset)!.attempts;
     // `retryLater` and an interruption use no attempt, and say nothing about the size of a call.
-    if (final !== undefined || worker.retries.get(failure.offset)!.attempts > 0) this.#queue.window = 1;
+    if (count > 0) this.#shrink(isMerged ? call.length : undefined);
     if (final === undefined) {
-      await worker.beforeRetry(failure.offset);
-      if (worker.isStopping) return false;
-    }
-    if (first.stored !== last.stored) {
       // The cause may be in any stored batch, so the first one keeps all its attempts.
-      worker.retries.clear();
-    } else if (final !== undefined && call.length > 1) {
-      worker.retries.clear();
-      this.#singleUntilOffset = last.view.offset + 1;
-    } else if (final !== undefined) {
-      if (!(await attempts.giveUp(worker, first.view, final))) return false;
-      this.#finish(call);
+      worker.retries.amend(failure.offset, { attempts: isMerged ? 0 : count, isSingle: call.length === 1 });
+      await worker.beforeRetry(failure.offset);
+      return !worker.isStopping;
     }
+    if (call.length > 1) {
+      attempts.reportRetry(worker, final, 0);
+      worker.retries.clear();
+      if (!isMerged) this.#singleUntilOffset = last.view.offset + 1;
+      return true;
+    }
+    if (!(await attempts.giveUp(worker, first.view, final))) return false;
+    this.#finish(call);
     return true;
+  }
+
+  /** After a failure. @param mergedRecords the size of the call, if it was a merged one */
+  #shrink(mergedRecords: number | undefined): void {
+    const isTooLarge = mergedRecords !== undefined && mergedRecords === this.#failedRecords;
+    this.#cap = { records: Math.floor((mergedRecords ?? 0) / 2), callsLeft: isTooLarge ? cappedCalls : 0 };
+    this.#failedRecords = mergedRecords;
+    this.#queue.window = 1;
   }
 
   /** After a success: doubles the next call if this one was quick, and halves it if very slow. */
@@ -162,6 +181,10 @@ export class BatchProcessor<T> implements Processor {
     const { quickMs = Number.POSITIVE_INFINITY } = this.#init.settings;
     if (tookMs < quickMs) queue.window = Math.max(queue.window, 2 * records);
     else queue.window = tookMs < 2 * quickMs ? records : Math.ceil(records / 2);
+    if (records >= (this.#failedRecords ?? 0)) this.#failedRecords = undefined;
+    if (this.#cap.callsLeft === 0) return;
+    this.#cap.callsLeft -= 1;
+    queue.window = Math.min(queue.window, this.#cap.records);
   }
 
   #finish(call: Call<T>): void {

@@ -3,7 +3,7 @@ import type { Timer } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { isPassing, toCommitlogError } from '../failures.js';
 import { Changes } from '../waiting/changes.js';
-import type { CallRoom } from './progress-saves.js';
+import { type CallRoom, mostCrowdedFirst } from './progress-saves.js';
 import type { GroupSyncs, SyncedMember } from './syncs.js';
 import type { GroupWorld } from './world.js';
 
@@ -123,11 +123,14 @@ export class Member implements SyncedMember {
     return this.#leaseEndMs;
   }
 
+  get crowdedReports(): number {
+    return [...this.#held.values()].reduce((most, { work }) => Math.max(most, work.crowdedReports ?? 0), 0);
+  }
+
   /** The state of this member for the next call. */
   request(room: CallRoom): groupsV1.GroupMember {
     const { id: memberId, group, logs, from, matchesDeadLetters, outputLog, takesReplays } = this.#init;
-    const waitOf = ({ work }: Holding): number => work.crowdedReports ?? 0;
-    const holdings = [...this.#held.values()].sort((one, other) => waitOf(other) - waitOf(one));
+    const holdings = mostCrowdedFirst(this.#held.values(), ({ work }) => work);
     const held = holdings.map((holding) => {
       const { assigned, work, phase, next, savedCursor } = holding;
       const report = next === undefined ? work.report?.(room) : undefined;

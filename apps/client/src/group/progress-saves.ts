@@ -150,6 +150,11 @@ export class ProgressSaves {
   }
 }
 
+/** The order in which members and logs get the room of a call, so that each has its turn. */
+export function mostCrowdedFirst<T>(items: Iterable<T>, of: (item: T) => { readonly crowdedReports?: number }): T[] {
+  return [...items].sort((one, other) => (of(other).crowdedReports ?? 0) - (of(one).crowdedReports ?? 0));
+}
+
 export function unsavedWarning(log: string, reason: UnsavedReason): CommitlogError {
   const effect = `only the cursor of ${log} is saved, so a handover repeats records, and the log waits ${unsavedMax} records after an unfinished one`;
   if (reason === 'earlier release') {

@@ -30,6 +30,8 @@ export interface Retry {
   readonly dueAtMs: number;
   /** Whether the handler has chosen that time. */
   readonly isPostponed: boolean;
+  /** Whether `runBatches` gives this record to the handler alone. Default: false. */
+  readonly isSingle?: boolean | undefined;
 }
 
 /** Maximum number of lanes. */
@@ -37,11 +39,11 @@ export const lanesMax = 1000;
 
 /*
  * The bytes are little-endian: the front (f64), and for each lane its hash (u48), its distance from
- * the front (u48), its due time (u48), and four times its attempts plus two flags (u24).
+ * the front (u48), its due time (u48), and eight times its attempts plus the flags (u24).
  */
 const frontBytes = 8;
 const laneBytes = 21;
-const flags = { isPostponed: 1, isExcused: 2 } as const;
+const flags = { isPostponed: 1, isExcused: 2, isSingle: 4 } as const;
 
 /** The cluster passes progress on only between owners with the same format. */
 export function progressFormatOf(by: LaneKind): string {
@@ -52,11 +54,14 @@ export function encodeProgress({ front, lanes }: Progress): Buffer {
   const bytes = Buffer.alloc(frontBytes + lanes.length * laneBytes);
   let at = bytes.writeDoubleLE(front);
   for (const { hash, offset, retry, isExcused } of lanes) {
-    const set = (retry?.isPostponed ? flags.isPostponed : 0) | (isExcused ? flags.isExcused : 0);
+    const set =
+      (retry?.isPostponed ? flags.isPostponed : 0) |
+      (isExcused ? flags.isExcused : 0) |
+      (retry?.isSingle ? flags.isSingle : 0);
     at = bytes.writeUIntLE(hash, at, 6);
     at = bytes.writeUIntLE(front - offset, at, 6);
     at = bytes.writeUIntLE(retry === undefined ? 0 : Math.max(1, retry.dueAtMs), at, 6);
-    at = bytes.writeUIntLE(4 * (retry?.attempts ?? 0) + set, at, 3);
+    at = bytes.writeUIntLE(8 * (retry?.attempts ?? 0) + set, at, 3);
   }
   return bytes;
 }
@@ -71,10 +76,11 @@ export function decodeProgress(data: Uint8Array): Progress | undefined {
     const dueAtMs = bytes.readUIntLE(at + 12, 6);
     const last = bytes.readUIntLE(at + 18, 3);
     const isPostponed = (last & flags.isPostponed) !== 0;
+    const isSingle = (last & flags.isSingle) !== 0;
     lanes.push({
       hash: bytes.readUIntLE(at, 6),
       offset: front - bytes.readUIntLE(at + 6, 6),
-      retry: dueAtMs === 0 ? undefined : { attempts: last >>> 2, dueAtMs, isPostponed },
+      retry: dueAtMs === 0 ? undefined : { attempts: last >>> 3, dueAtMs, isPostponed, isSingle },
       isExcused: (last & flags.isExcused) !== 0,
     });
   }

@@ -22,9 +22,14 @@ export class Retries {
     return this.#all.get(offset);
   }
 
-  set(offset: number, { attempts, isPostponed }: Omit<Retry, 'dueAtMs'>, delayMs: number): void {
+  set(offset: number, { attempts, isPostponed, isSingle }: Omit<Retry, 'dueAtMs'>, delayMs: number): void {
     const dueAtMs = Math.ceil(this.#clock.wallMs() + delayMs);
-    this.#all.set(offset, { attempts, isPostponed, dueAtMs, dueMs: this.#clock.monotonicMs() + delayMs });
+    this.#all.set(offset, { attempts, isPostponed, isSingle, dueAtMs, dueMs: this.#clock.monotonicMs() + delayMs });
+  }
+
+  /** Changes a known retry, but not its time. */
+  amend(offset: number, changes: Pick<Retry, 'attempts' | 'isSingle'>): void {
+    this.#all.set(offset, { ...this.#all.get(offset)!, ...changes });
   }
 
   /** @param delayMsMax `retryMs.max`, which a deployment may have lowered */

@@ -3,7 +3,7 @@ import type { Timer } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { Backoff } from '../waiting/backoff.js';
 import { limitErrorTexts } from './log-status.js';
-import type { CallRoom } from './progress-saves.js';
+import { type CallRoom, mostCrowdedFirst } from './progress-saves.js';
 import type { GroupWorld } from './world.js';
 
 /** Interval between calls until the cluster has named one, in ms. */
@@ -19,6 +19,8 @@ const slowTimeoutMs = 3000;
 
 /** What a call says for one member, and what happens with its answer. */
 export interface SyncedMember {
+  /** The highest `LogWork.crowdedReports` of its logs. Default: 0. */
+  readonly crowdedReports?: number;
   request(room: CallRoom): groupsV1.GroupMember;
   /** @param sentMs when the request was sent: the lease begins then */
   answered(state: groupsV1.MemberState, sentMs: number): void;
@@ -88,7 +90,7 @@ export class GroupSyncs {
   /** Never rejects. Returns the delay before the next call, in ms. */
   async #call(): Promise<number> {
     const { clock } = this.#world;
-    const members = [...this.#members];
+    const members = mostCrowdedFirst(this.#members, (member) => member);
     const sentMs = clock.monotonicMs();
     const limitMs = this.#lateCalls > 1 ? slowTimeoutMs : timeoutMs;
     try {

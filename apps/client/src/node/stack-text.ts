@@ -20,9 +20,19 @@ export function stackText(thrown: unknown): string {
 }
 
 function linesOf(thrown: unknown, depth: number): string[] {
-  const { stack, cause } = Object(thrown) as Partial<Error>;
+  const { stack, cause } = partsOf(thrown);
   const text = typeof stack === 'string' ? stack : describeThrown(thrown);
   const lines = (depth === 0 ? text : `caused by ${text}`).split('\n');
   if (lines.length > 2 * endLines) lines.splice(endLines, lines.length - 2 * endLines, '…');
   return cause === undefined || depth === causesMax ? lines : [...lines, ...linesOf(cause, depth + 1)];
+}
+
+function partsOf(thrown: unknown): { readonly stack?: unknown; readonly cause?: unknown } {
+  try {
+    const { stack, cause } = Object(thrown) as Partial<Error>;
+    return { stack, cause };
+  } catch {
+    // A getter has thrown.
+    return {};
+  }
 }

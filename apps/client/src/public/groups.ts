@@ -44,7 +44,8 @@ export interface RecordFailure {
 export interface LogWait {
   /**
    * `retry`, `postponed`, `delay`, `paused`, `unfinished`, `unsaved-progress`, `max-handlers`,
-   * `dead-letter`, `letter-search`, `crash-search` or `ancestor`. Later releases may add others.
+   * `dead-letter`, `letter-search`, `crash-search`, `last-attempts` or `ancestor`. Later releases
+   * may add others.
    */
   readonly reason: string;
   /** With `retry` and `postponed`: when the first record is due, in ms since 1970. */

@@ -223,3 +223,45 @@ describe('a call that fails', () => {
     expect(seen).toEqual(['5 at 0, attempt 1', '1 at 1000, attempt 1', '1 at 2000, attempt 2']);
   });
 });
+
+test('calls stay below a size that the handler has refused twice', async () => {
+  const world = new BatchWorld().store(200);
+  world.start({}, {}, ({ records }) => records.length > 10 && Promise.reject(new Error('too many')));
+  await world.pass(5000);
+  expect([world.sizes.filter((size) => size > 10), world.done]).toEqual([[16, 16], offsets(200)]);
+});
+
+test('reports a failed call that is split at once', async () => {
+  const world = new BatchWorld().store(1, 3);
+  const delays: number[] = [];
+  world.start({}, { maxAttempts: 1, on: { retry: (_, delayMs) => delays.push(delayMs) } }, failAt(2));
+  await world.pass(100);
+  expect(delays).toEqual([0]);
+});
+
+describe('frequent handovers', () => {
+  const settings = { maxAttempts: 5, retryMs: { first: 1000, max: 1000 } };
+  async function handOver(world: BatchWorld, handler: Handler): Promise<void> {
+    for (let owners = 0; owners < 20; owners += 1) {
+      const consumer = world.start({ maxRecords: 10 }, settings, handler);
+      await world.pass(600);
+      await Promise.all([consumer.close(), world.pass(10)]);
+    }
+  }
+
+  test('do not keep a bad record of a stored batch from becoming a dead letter', async () => {
+    const world = new BatchWorld().store(1, 5);
+    await handOver(world, failAt(0));
+    expect([world.done, world.valuesOf('jobs.dead')]).toEqual([[1, 2, 3, 4], ['   0']]);
+  });
+
+  test('do not charge the failure of a merged call to its first record', async () => {
+    const world = new BatchWorld().store(2);
+    const attempts: number[] = [];
+    await handOver(world, (batch, context) => {
+      if (batch.nextOffset === 1) attempts.push(context.attempt);
+      return failAt(1)(batch, context);
+    });
+    expect(attempts).toEqual([1]);
+  });
+});

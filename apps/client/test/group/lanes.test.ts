@@ -164,6 +164,7 @@ test('an outage that spares some records makes no more dead letters than the slo
   let isDown = true;
   start({ concurrency: 4, maxAttempts: 2, retryMs: { first: 5000, max: 5000 } }, (record) => isDown && failBad(record));
   await world.pass(12_000);
+  expect(world.requests.at(-1)!.held[0]!.wait).toEqual({ reason: 'last-attempts' });
   isDown = false;
   await world.pass(5000);
   expect([world.valuesOf('jobs.dead').length, done.length]).toEqual([8, 192]);
@@ -258,4 +259,42 @@ test.each([5000, {}, { afterMs: Number.NaN }, { afterMs: 1, atMs: 1 }])('retryLa
 
 test('the hash of a key stays as stored progress has it', () => {
   expect(laneHashOf('key', { offset: 0, key: Buffer.from('customer-7') })).toMatchInlineSnapshot(`239891377008369`);
+});
+
+test('an error that cannot be printed still makes a dead letter', async () => {
+  const { world, work } = backlog(1);
+  await work(1000, { concurrency: 'key', maxAttempts: 2 }, async () => {
+    throw Object.assign(new Error(), { message: { toString: 1 }, stack: undefined });
+  });
+  expect(world.valuesOf('jobs.dead')).toEqual(['0:0']);
+});
+
+test('logs whose progress does not fit into one call are released in later ones', async () => {
+  const { world } = backlog(0);
+  const retry = { attempts: 1, dueAtMs: 2 ** 45, isPostponed: false };
+  const lanes = offsets(1000).map((offset) => ({ hash: offset, offset, retry, isExcused: true }));
+  const data = encodeProgress({ front: 1000, lanes });
+  world.read = () => ({ endOffset: 1000, [Symbol.asyncIterator]: () => ({ next: () => new Promise(() => {}) }) });
+  for (const log of offsets(210).map(String)) {
+    world.assign(log);
+    world.progress!.set(log, { sequence: 0, data });
+  }
+  // Its shorter delays change the progress of all logs.
+  const consumer = world.consumer({ concurrency: 2 });
+  void consumer.run(() => {});
+  await world.pass(0);
+  await Promise.all([consumer.close(), world.pass(2500)]);
+  expect([...world.progress!.values()].filter(({ sequence }) => sequence === 1)).toHaveLength(210);
+});
+
+test('keys that always fail do not take all last attempts', async () => {
+  const { world, done, start } = backlog(2880, (offset) => (offset % 2 === 0 ? `bad${offset % 48}` : `${offset}`));
+  const settings = { maxAttempts: 2, retryMs: { first: 1000, max: 1000 } };
+  start({ ...settings, concurrency: { by: 'key', running: 8 } }, ({ value }, { attempt }) => {
+    if (value.startsWith('bad') || (value === 'flaky' && attempt === 1)) throw new Error('refused');
+  });
+  await world.pass(2300);
+  world.put('jobs', 'flaky');
+  await world.pass(6000);
+  expect(done).toContain(2880);
 });

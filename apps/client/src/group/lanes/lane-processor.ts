@@ -63,6 +63,7 @@ export class LaneProcessor implements Processor {
   obstacle(): WaitReason | undefined {
     if (this.#running === this.#settings.running) return undefined;
     if (this.#lanes.ready.length > 0) return this.#awaitsSave ? 'unsaved-progress' : undefined;
+    if (this.#running === 0 && this.#lanes.holdsLastAttempts) return 'last-attempts';
     return this.#input?.next !== undefined && this.#lanes.isFull ? 'unfinished' : undefined;
   }
 
@@ -196,7 +197,11 @@ export class LaneProcessor implements Processor {
         this.#ended(lane, start, late);
         this.#advance();
       };
-      outcome.then(ended).catch(this.#with.onDefect);
+      const failed = (defect: unknown): void => {
+        this.#with.onDefect(defect);
+        ended('unfinished');
+      };
+      outcome.then(ended, failed).catch(this.#with.onDefect);
     }
     return true;
   }

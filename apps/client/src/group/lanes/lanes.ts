@@ -55,8 +55,15 @@ export class Lanes {
     this.#settings = settings;
     this.#with = components;
     this.#memory = new LaneMemory(components.memories);
-    const { schedule, clock } = components;
-    this.#lastAttempts = new LastAttempts({ count: settings.running, durationMs: schedule.durationMs }, clock);
+    const { schedule, clock, onDue } = components;
+    const onAdmitted = (lanes: readonly Lane[]): void => {
+      for (const lane of lanes) this.#schedule(lane);
+      onDue();
+    };
+    this.#lastAttempts = new LastAttempts(
+      { count: settings.running, durationMs: schedule.durationMs },
+      { clock, onAdmitted },
+    );
   }
 
   /** In the order of their offsets, as {@link ready}. */
@@ -126,21 +133,24 @@ export class Lanes {
 
   /** Delays a ready lane if {@link LastAttempts} has no room for it. @returns whether it did */
   holdsBack(lane: Lane): boolean {
-    const waitMs = this.#isLastAttempt(lane) ? this.#lastAttempts.waitMs() : 0;
-    if (waitMs > 0) this.#delay(lane, waitMs);
-    return waitMs > 0;
+    if (!this.#isLastAttempt(lane) || this.#lastAttempts.admits(lane)) return false;
+    this.#enter(lane, 'delayed');
+    return true;
+  }
+
+  get holdsLastAttempts(): boolean {
+    return this.#lastAttempts.hasWaiting;
   }
 
   /** The first record of a ready lane starts. @returns a number for {@link ended} */
   started(lane: Lane): number {
     this.#enter(lane, 'running');
-    if (this.#isLastAttempt(lane)) this.#lastAttempts.started(lane);
     return this.#guard.started();
   }
 
   ended(lane: Lane, start: number, outcome: AttemptOutcome): void {
     if (this.#isClosed) return;
-    if (lane.hasRetry && outcome !== 'dead letter') this.#lastAttempts.passed(lane);
+    this.#lastAttempts.release(lane, outcome === 'dead letter');
     lane.hasRetry ||= outcome === 'unfinished';
     lane.isFailing = outcome !== 'handled';
     if (outcome === 'handled') this.#guard.succeeded(lane, start);
@@ -191,6 +201,7 @@ export class Lanes {
   /** Frees records and timers. The progress stays as it is. */
   close(): void {
     this.#isClosed = true;
+    this.#lastAttempts.close();
     for (const lane of this.all) {
       lane.timer?.cancel();
       this.#memory.drop(lane, 0);
@@ -262,6 +273,7 @@ export class Lanes {
       if (lane.hasRetry) retries.delete(lane.offset);
       lane.hasRetry = false;
       this.#sorted.delete(lane);
+      this.#lastAttempts.release(lane);
       if (offset === undefined) {
         this.#remove(lane);
         return;

@@ -1,8 +1,12 @@
-import type { Clock } from '@commitlog/runtime';
+import type { Clock, Timer } from '@commitlog/runtime';
+import { timerMsOf } from '../retries.js';
 import type { Lane } from './lane.js';
 
-/** A last attempt that is running may succeed, so a lane asks again after this time at most. */
-const askAgainMs = 1000;
+export interface LastAttemptsComponents {
+  readonly clock: Clock;
+  /** These lanes have waited, and are admitted now. */
+  readonly onAdmitted: (lanes: readonly Lane[]) => void;
+}
 
 /**
  * Limits the last attempts that fail to what the running handlers alone could reach. Otherwise an
@@ -10,29 +14,63 @@ const askAgainMs = 1000;
  */
 export class LastAttempts {
   readonly #limit: { readonly count: number; readonly durationMs: number };
-  readonly #clock: Clock;
-  /** Those that run or have failed, oldest first. */
-  #recent: { readonly offset: number; readonly untilMs: number }[] = [];
+  readonly #with: LastAttemptsComponents;
+  /** In the order in which they have asked. */
+  readonly #waiting = new Set<Lane>();
+  readonly #admitted = new Set<Lane>();
+  /** Until when each recent dead letter counts, oldest first. */
+  #lettersUntilMs: number[] = [];
+  #timer: Timer | undefined;
 
-  constructor(limit: { readonly count: number; readonly durationMs: number }, clock: Clock) {
+  constructor(limit: { readonly count: number; readonly durationMs: number }, components: LastAttemptsComponents) {
     this.#limit = limit;
-    this.#clock = clock;
+    this.#with = components;
   }
 
-  /** How long a further one must wait; 0 if it may start. */
-  waitMs(): number {
-    const nowMs = this.#clock.monotonicMs();
-    this.#recent = this.#recent.filter(({ untilMs }) => untilMs > nowMs);
-    if (this.#recent.length < this.#limit.count) return 0;
-    return Math.min(askAgainMs, Math.ceil(this.#recent[0]!.untilMs - nowMs));
+  get hasWaiting(): boolean {
+    return this.#waiting.size > 0;
   }
 
-  started({ offset }: Lane): void {
-    this.#recent.push({ offset, untilMs: this.#clock.monotonicMs() + this.#limit.durationMs });
+  /** Whether a lane may make its last attempt. If not, it waits for `onAdmitted`. */
+  admits(lane: Lane): boolean {
+    if (!this.hasWaiting && this.#countFree() > 0) this.#admitted.add(lane);
+    if (this.#admitted.has(lane)) return true;
+    this.#waiting.add(lane);
+    this.#admitLater();
+    return false;
   }
 
-  /** The attempt has made no dead letter. */
-  passed(lane: Lane): void {
-    this.#recent = this.#recent.filter(({ offset }) => offset !== lane.offset);
+  /** An attempt of the lane has ended, or its record was removed. */
+  release(lane: Lane, isDeadLetter = false): void {
+    this.#waiting.delete(lane);
+    if (!this.#admitted.delete(lane)) return;
+    if (isDeadLetter) this.#lettersUntilMs.push(this.#with.clock.monotonicMs() + this.#limit.durationMs);
+    this.#admitLater();
+  }
+
+  close(): void {
+    this.#timer?.cancel();
+  }
+
+  #countFree(): number {
+    const nowMs = this.#with.clock.monotonicMs();
+    this.#lettersUntilMs = this.#lettersUntilMs.filter((untilMs) => untilMs > nowMs);
+    return this.#limit.count - this.#admitted.size - this.#lettersUntilMs.length;
+  }
+
+  #admitLater(): void {
+    const { clock, onAdmitted } = this.#with;
+    this.#timer?.cancel();
+    const atMs = this.#countFree() > 0 ? clock.monotonicMs() : this.#lettersUntilMs[0];
+    if (!this.hasWaiting || atMs === undefined) return;
+    this.#timer = clock.after(timerMsOf(atMs - clock.monotonicMs()), () => {
+      const lanes = [...this.#waiting].slice(0, this.#countFree());
+      for (const lane of lanes) {
+        this.#waiting.delete(lane);
+        this.#admitted.add(lane);
+      }
+      this.#admitLater();
+      onAdmitted(lanes);
+    });
   }
 }
