@@ -180,6 +180,92 @@ test('keys that fail slowly leave half of the slots to the others', async () => 
   expect(done).toHaveLength(90);
 });
 
+describe('keys that are retried without a pause', () => {
+  /** The first ten records are never finished. The next ten have one key. */
+  async function finishedWith(settings: Partial<ConsumerSettings<string>>, failsOnce?: number): Promise<number[]> {
+    const { world, done, start } = backlog(20, (offset) => `${Math.min(offset, 10)}`);
+    start(settings, async ({ offset }, { attempt }) => {
+      await sleep(500, world.clock);
+      if (offset < 10) throw retryLater({ afterMs: 1 });
+      if (offset === failsOnce && attempt === 1) throw new Error('refused');
+    });
+    await world.pass(30_000);
+    return done;
+  }
+
+  test.each([{ concurrency: { by: 'key', running: 1 } }, { concurrency: 'key', maxHandlers: 2 }] as const)(
+    'leave turns to a healthy key with %j',
+    async (settings) => {
+      expect(await finishedWith(settings)).toEqual(offsets(20).slice(10));
+    },
+  );
+
+  test('leave turns to a later record that has failed once', async () => {
+    expect(await finishedWith({ concurrency: { by: 'key', running: 2 } }, 10)).toEqual(offsets(20).slice(10));
+  });
+
+  test('do not prolong the search for a crash', async () => {
+    const { world } = backlog(1);
+    world.assign('jobs');
+    world.assigned[0]!.losses = 3;
+    const sync = world.sync.bind(world);
+    world.sync = (request) => sleep(10, world.clock).then(() => sync(request));
+    void world.consumer({ concurrency: 'key' }).run(async () => {
+      await sleep(100, world.clock);
+      throw retryLater({ afterMs: 1 });
+    });
+    await world.pass(3000);
+    expect(world.requests.at(-1)!.held[0]!.recovery?.isOver).toBe(true);
+  });
+
+  test('leave turns to new records during the search for a crash', async () => {
+    const { world, done, start } = backlog(12);
+    start({ concurrency: 2 }, async ({ offset }) => {
+      await sleep(100, world.clock);
+      if (offset < 10) throw retryLater({ afterMs: 1 });
+    });
+    world.assigned[0]!.losses = 3;
+    await world.pass(20_000);
+    expect(done).toEqual([10, 11]);
+  });
+
+  test('let a healthy key read its dropped records again', async () => {
+    const { world, done, start } = backlog(220, (offset) => `${Math.min(offset, 20)}`);
+    start({ concurrency: { by: 'key', running: 4 }, prefetchBytes: 40_000 }, async ({ offset }) => {
+      await sleep(offset === 20 ? 3000 : 50, world.clock);
+      if (offset < 20) throw retryLater({ afterMs: 1 });
+    });
+    await world.pass(30_000);
+    expect(done).toHaveLength(200);
+  });
+});
+
+test('at most 10,000 records finish beyond the saved progress', async () => {
+  const { world, done, start } = backlog(10_500);
+  start({ concurrency: 'key' }, ({ offset }) => {
+    if (offset > 0) return;
+    world.trouble = new CommitlogError('UNAVAILABLE', 'no server');
+    throw retryLater({ afterMs: 60_000 });
+  });
+  await world.pass(500);
+  expect(done).toHaveLength(10_000);
+  world.trouble = undefined;
+  await world.pass(2000);
+  expect(done).toHaveLength(10_499);
+});
+
+test('a record that waits for a retry or for its key does not hold its batch', async () => {
+  const { world, start } = backlog(2000, (offset) => (offset < 2 ? 'bad' : `${offset}`));
+  const buffers: ArrayBufferLike[] = [];
+  start({ concurrency: 'key' }, (record, { attempt }) => {
+    if (record.offset < 3) buffers.push(record.key!.buffer);
+    if (record.offset === 0 && attempt === 1) failBad(record);
+  });
+  await world.pass(500);
+  // The order is 0, 2, 0, 1.
+  expect(buffers.map((buffer) => buffer === buffers[0])).toEqual([true, true, false, false]);
+});
+
 test('a burst of one key does not hold up the others when the memory is full', async () => {
   const { world, done, start } = backlog(501, (offset) => (offset < 500 ? 'busy' : 'other'));
   start({ concurrency: 'key', prefetchBytes: 1 }, () => sleep(500, world.clock));

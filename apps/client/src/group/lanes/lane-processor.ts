@@ -27,7 +27,8 @@ interface Input {
 /**
  * Runs the handlers of several lanes of a log at the same time. The ready lane with the lowest
  * offset goes first, and the main read advances only when no lane can use a free slot. Failing
- * lanes get at most half of the slots while others have work, because their handlers may be slow.
+ * lanes take turns with each other. While others have work, they get at most every second start
+ * and about half of the running handlers, because their handlers may be slow.
  */
 export class LaneProcessor implements Processor {
   readonly #settings: LaneSettings;
@@ -42,6 +43,7 @@ export class LaneProcessor implements Processor {
   /** Includes the records whose dead letters are being written. */
   #running = 0;
   #runningFailing = 0;
+  #wasLastStartFailing = false;
   #awaitsOpening = false;
   #awaitsSave = false;
 
@@ -141,11 +143,8 @@ export class LaneProcessor implements Processor {
       this.#with.onDefect(error);
     }
     this.#lanes.makeRoom();
-    const { all, ready } = this.#lanes;
-    // Ready lanes may be too far ahead to start before the first lane has moved the cursor.
-    const needsRecords = ready.length < this.#settings.running || all[0]!.state === 'empty';
     if (worker.isStopping) this.#changes.notify();
-    else if (needsRecords) this.#secondRead.check();
+    else this.#secondRead.check();
   };
 
   /** Starts a handler, or takes a record from the main read. @returns false if it must wait */
@@ -154,18 +153,19 @@ export class LaneProcessor implements Processor {
     const free = this.#settings.running - this.#running;
     if (free === 0 || this.#search?.isBusy) return false;
     if (ready.length === 0) return this.#takeInput();
-    if (this.#search?.isNarrow) return (ready.length < free && this.#takeInput()) || this.#startInTurn();
-    if (ready[0]!.isFailing && 2 * this.#runningFailing >= this.#settings.running) {
+    if (this.#search?.isNarrow) return (!this.#lanes.hasReady(free) && this.#takeInput()) || this.#startInTurn();
+    if (!ready[0]!.isFailing) return this.#start(ready[0]!);
+    if (this.#wasLastStartFailing || 2 * this.#runningFailing > this.#running) {
       const healthy = ready.find(({ isFailing }) => !isFailing);
       if (healthy === undefined ? this.#takeInput() : this.#start(healthy)) return true;
     }
-    return this.#start(ready[0]!);
+    // The lane whose turn it is may be too far from the cursor.
+    return this.#start(longestReadyOf(ready)) || (!this.#search?.isBusy && this.#start(ready[0]!));
   }
 
   #startInTurn(): boolean {
     const { ready } = this.#lanes;
-    const longestReady = ready.reduce((longest, lane) => (lane.sinceMs < longest.sinceMs ? lane : longest));
-    return this.#start(this.#worker.saves.isStored ? longestReady : ready[0]!);
+    return this.#start(this.#worker.saves.isStored ? longestReadyOf(ready) : ready[0]!);
   }
 
   #takeInput(): boolean {
@@ -190,6 +190,7 @@ export class LaneProcessor implements Processor {
     const start = this.#lanes.started(lane);
     this.#running += 1;
     if (lane.isFailing) this.#runningFailing += 1;
+    this.#wasLastStartFailing = lane.isFailing;
     const outcome = this.#search?.run(lane, () => attempt(view, place)) ?? attempt(view, place);
     if (typeof outcome === 'string') this.#ended(lane, start, outcome);
     else {
@@ -235,4 +236,8 @@ export class LaneProcessor implements Processor {
     this.#lanes.ended(lane, start, outcome);
     worker.processed(this.#lanes.cursor);
   }
+}
+
+function longestReadyOf(ready: readonly Lane[]): Lane {
+  return ready.reduce((longest, lane) => (lane.sinceMs < longest.sinceMs ? lane : longest));
 }

@@ -50,7 +50,7 @@ export class LaneSearch {
     if (all.length === 0 || !this.#suspects(offset)) return false;
     // Without stored progress, the next owner searches from the cursor.
     if (!this.#worker.saves.isStored) return offset - cursor >= this.#recovery.stage.step;
-    return this.isNarrow && empty.size > 0;
+    return this.isNarrow && [...empty].some(({ wasDelayed }) => !wasDelayed);
   }
 
   /** Saves the progress if a step is complete. @returns whether the next record must wait */
@@ -72,8 +72,14 @@ export class LaneSearch {
     const outcome = await (isAlone ? this.#exclusively(() => this.#runAlone(lane, attempt)) : attempt());
     if (outcome !== 'unfinished') this.#started.delete(offset);
     // If its next attempt ends the process, the next owner begins with that attempt.
-    else if (this.#worker.saves.isStored && this.#worker.retries.waitMs(offset) > 0) this.#started.set(offset, false);
+    else if (this.#worker.saves.isStored && this.#isDelayed(offset)) this.#started.set(offset, false);
     return outcome;
+  }
+
+  /** A short `retryLater` ends while the attempt is withdrawn, and may be repeated without end. */
+  #isDelayed(offset: number): boolean {
+    const { retries } = this.#worker;
+    return retries.waitMs(offset) > 0 || retries.get(offset)?.isPostponed === true;
   }
 
   async #runAlone(lane: Lane, attempt: () => AttemptOutcome | Promise<AttemptOutcome>): Promise<AttemptOutcome> {

@@ -14,6 +14,8 @@ export class Lane {
   state: 'ready' | 'running' | 'delayed' | 'empty' = 'empty';
   /** When it has entered that state, by the monotonic clock. */
   sinceMs = 0;
+  /** Whether a delay has led to that state. */
+  wasDelayed = false;
   /** Ends the state `delayed`. */
   timer: Timer | undefined;
   /** Its first unfinished records. */

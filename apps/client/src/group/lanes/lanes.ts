@@ -95,6 +95,18 @@ export class Lanes {
     return this.#memory.fillOf('lagging') < 0.5;
   }
 
+  /** Whether to fetch the records of empty lanes. That can wait while enough lanes are ready. */
+  get needsSecondRead(): boolean {
+    if (this.empty.size === 0) return false;
+    // Ready lanes may be too far ahead to start before the first lane has moved the cursor.
+    return this.all[0]!.state === 'empty' || !this.hasReady(this.#settings.running);
+  }
+
+  /** Whether this many lanes are ready. Retries do not count, because they may never run out. */
+  hasReady(count: number): boolean {
+    return this.ready.filter(({ wasDelayed }) => !wasDelayed).length >= count;
+  }
+
   /** Continues the work of a former owner. The cursor may be newer than its progress. */
   restore({ front, lanes }: Progress, cursor: number): void {
     this.front = front;
@@ -303,6 +315,7 @@ export class Lanes {
 
   #enter(lane: Lane, state: Lane['state']): void {
     this.#leaveState(lane);
+    lane.wasDelayed = lane.state === 'delayed';
     lane.state = state;
     lane.sinceMs = this.#with.clock.monotonicMs();
     if (state === 'ready') this.#ready.add(lane);

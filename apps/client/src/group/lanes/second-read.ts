@@ -36,10 +36,10 @@ export class SecondRead {
     this.#with = components;
   }
 
-  /** Call this when lanes have changed, unless enough of them are ready. */
+  /** Call this when lanes have changed. */
   check(): void {
     const { clock, lanes } = this.#with;
-    if (lanes.empty.size === 0) return;
+    if (!lanes.needsSecondRead) return;
     // The delay also lets the batches of a response arrive together.
     this.#nextStep ??= clock.after(0, () => {
       this.#nextStep = undefined;
