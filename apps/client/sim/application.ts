@@ -1,14 +1,18 @@
 import type { Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
 import { GroupConsumer } from '../src/group/group-consumer.js';
+import type { LaneSettings } from '../src/group/lanes/lanes.js';
 import { ReadTurns } from '../src/group/read-turns.js';
-import { checkedSettings } from '../src/group/settings.js';
+import { type CheckedSettings, checkedSettings } from '../src/group/settings.js';
 import { GroupSyncs } from '../src/group/syncs.js';
 import { text } from '../src/public/codec.js';
 import type { HandlerContext } from '../src/public/handler.js';
+import type { LogRecord } from '../src/public/record.js';
+import { giveUp, retryLater } from '../src/public/verdicts.js';
 import { ClientWorld, type ClientWorldComponents } from './client-world.js';
 import type { History } from './history.js';
-import { letterTerm, placeOf } from './log-model.js';
+import { leastMsOf, type Outcome, outcomeOf } from './lanes/workload.js';
+import { type LogModel, letterTerm, placeOf } from './log-model.js';
 import { outputName, resultsOf } from './output.js';
 import type { Plan } from './plan.js';
 import { SimulatedProcess } from './process.js';
@@ -29,10 +33,13 @@ export class Application {
   readonly process: SimulatedProcess;
   /** The logs in which a handler hangs that the consumer has reported. */
   readonly reported: Set<string> = new Set();
+  readonly lanes: LaneSettings | undefined;
   readonly #world: World<Plan>;
   readonly #history: History;
   readonly #sometimes: Sometimes;
   readonly #consumers: readonly GroupConsumer<string>[];
+  /** The contexts of the handlers that run in lanes. */
+  readonly #calls: Set<{ readonly member: string; readonly context: HandlerContext }> = new Set();
   #running = 0;
 
   constructor(name: string, components: ClientWorldComponents) {
@@ -44,23 +51,13 @@ export class Application {
     const client = new ClientWorld(this.process, components);
     this.process.isForwarded = world.random.chance(0.35);
     const shared = { world: client, syncs: new GroupSyncs(client), turns: new ReadTurns(client.clock) };
-    const settings = checkedSettings(
-      {
-        ...{ group: groupName, logs: [`${inputPrefix}*`, growingInput], concurrency: world.plan.concurrency },
-        ...{ maxAttempts: world.plan.maxAttempts, retryMs: { first: 20, max: 200 }, closeTimeoutMs: limitMs },
-        ...(world.plan.hasHandlerTimeout ? { handlerTimeoutMs: limitMs } : { slowHandlerMs: limitMs }),
-        on: {
-          skipped: () => sometimes.reached('records were skipped'),
-          error: ({ message, offset }) => {
-            const log = / of (\S+) has been running/.exec(message)?.[1];
-            if (log !== undefined && offset === world.plan.hangOffset) this.reported.add(log);
-            this.#noteDoubts(message);
-          },
-        },
-      },
-      text(),
-    );
-    this.#consumers = Array.from({ length: world.plan.membersPerProcess }, () => new GroupConsumer(settings, shared));
+    const { random, plan, isHealed } = world;
+    const differs = (): boolean => plan.otherFormatRate > 0 && !isHealed && random.chance(plan.otherFormatRate);
+    this.process.isEarlierRelease = differs();
+    const concurrency = differs() ? random.pick([1, 5, 'key'] as const) : plan.concurrency;
+    const settings = Array.from({ length: plan.membersPerProcess }, (_, at) => this.#settingsOf(at, concurrency));
+    this.lanes = settings[0]!.lanes;
+    this.#consumers = settings.map((each) => new GroupConsumer(each, shared));
     for (const consumer of this.#consumers) this.#run(consumer);
   }
 
@@ -75,12 +72,45 @@ export class Application {
     this.process.kill();
   }
 
+  /** Lets the member that has a log continue at another offset. */
+  seek({ id, name }: LogModel, offset: number): void {
+    if (this.process.isDead || this.process.isPaused) return;
+    for (const consumer of this.#consumers.filter(({ logs }) => logs.some(({ log }) => log === name))) {
+      this.#history.sought(consumer.memberId, id, offset);
+      consumer.seek(name, offset);
+    }
+  }
+
+  #settingsOf(memberIndex: number, concurrency: Plan['concurrency']): CheckedSettings<string> {
+    const { limits, maxAttempts, retryMs, hasHandlerTimeout, hangOffset } = this.#world.plan;
+    return checkedSettings(
+      {
+        group: groupName,
+        logs: [`${inputPrefix}*`, growingInput],
+        concurrency,
+        maxAttempts,
+        retryMs,
+        closeTimeoutMs: limitMs,
+        ...limits,
+        ...(hasHandlerTimeout ? { handlerTimeoutMs: limitMs } : { slowHandlerMs: limitMs }),
+        on: {
+          assigned: (_log, logId) =>
+            this.#history.lanesOf(logId)?.begun(this.members[memberIndex]!, this.lanes?.by ?? 'log'),
+          skipped: () => this.#sometimes.reached('records were skipped'),
+          error: ({ message, offset }) => {
+            const log = / of (\S+) has been running/.exec(message)?.[1];
+            if (log !== undefined && offset === hangOffset) this.reported.add(log);
+            this.#noteDoubts(message);
+          },
+        },
+      },
+      text(),
+    );
+  }
+
   #run(consumer: GroupConsumer<string>): void {
-    const handle = (
-      { value, term }: { readonly value: string; readonly term: number },
-      context: HandlerContext,
-    ): Promise<void> =>
-      term === letterTerm ? this.#handleLetter(value) : this.#handle(consumer.memberId, value, context);
+    const handle = (record: LogRecord<string>, context: HandlerContext): Promise<void> =>
+      record.term === letterTerm ? this.#handleLetter(record.value) : this.#handle(consumer.memberId, record, context);
     const running =
       this.#world.plan.use === 'run'
         ? consumer.run(handle)
@@ -93,12 +123,13 @@ export class Application {
     );
   }
 
-  async #handle(member: string, value: string, context: HandlerContext): Promise<void> {
+  async #handle(member: string, { key, value }: LogRecord<string>, context: HandlerContext): Promise<void> {
     // A killed process still runs the promises of its last moment.
     if (this.process.isDead) return await never();
     const { random, plan, isHealed } = this.#world;
     const { logId, offset } = placeOf(value);
     this.#history.started(member, logId, offset);
+    const endInLane = this.#startInLane(member, value, context);
     this.#history.blame.started(value, this.members, this.#running);
     this.#running += 1;
     const ended = (): void => {
@@ -111,20 +142,49 @@ export class Application {
       this.process.pause(random.pick([2000, 5000, 5000, 17_000]));
     }
     const isSlow = !isHealed && random.chance(0.005);
-    await this.process.work(isSlow ? slowMs : plan.handlerMsMax);
-    if (offset === plan.crashOffset && context.log === `${inputPrefix}${plan.logs - 1}`) {
+    // With a fraction of a ms, no answer aborts the signal just as the handler returns.
+    const fractionMs = endInLane === undefined ? 0 : random.below(2 ** 20) / 2 ** 20;
+    await this.process.work(isSlow ? slowMs : plan.handlerMsMax, leastMsOf(`${key}`) + fractionMs);
+    let outcome = outcomeOf(`${key}`, context.attempt, this.#world);
+    if (outcome === 'crashed' || (offset === plan.crashOffset && context.log === `${inputPrefix}${plan.logs - 1}`)) {
       this.#sometimes.reached('a handler ended its process');
       this.process.kill();
       return await never();
     }
     ended();
     const isPoison = plan.poisonEvery > 0 && offset % plan.poisonEvery === 1;
-    if (isPoison || (!isHealed && random.chance(plan.failureRate))) {
+    if (isPoison || (!isHealed && random.chance(plan.failureRate))) outcome = 'failed';
+    this.#world.trace('ended', { record: value, key: `${key}`, outcome });
+    endInLane?.(outcome);
+    if (typeof outcome === 'object') throw retryLater(outcome);
+    if (outcome === 'given up') {
+      this.#history.blame.gaveUp(value);
+      throw giveUp('no attempt can succeed');
+    }
+    if (outcome === 'failed') {
       this.#sometimes.reached('a handler failed');
       this.#history.blame.failed(value);
       throw new Error('this attempt has failed');
     }
     this.#history.succeeded(logId, offset);
+  }
+
+  /** The further checks with `concurrency`. @returns the function for the handler's outcome */
+  #startInLane(member: string, record: string, context: HandlerContext): ((outcome: Outcome) => void) | undefined {
+    const { logId, offset } = placeOf(record);
+    const ended = this.#history.lanesOf(logId)?.started(member, offset, context.attempt);
+    if (ended === undefined) return undefined;
+    this.#history.blame.attempted(record, context.attempt);
+    const call = { member, context };
+    const running = [...this.#calls.add(call)].filter((each) => each.member === member && !each.context.signal.aborted);
+    const inLog = running.filter((each) => each.context.logId === logId);
+    const { maxHandlers = Number.POSITIVE_INFINITY } = this.#world.plan.limits;
+    if (running.length > maxHandlers || inLog.length > (this.lanes?.running ?? 1))
+      this.#world.violated('handlers stay within their limits', `${running.length} run with ${record}`);
+    return (outcome) => {
+      this.#calls.delete(call);
+      if (!context.signal.aborted) ended(outcome);
+    };
   }
 
   /** The cause of the failure is gone, at the latest when the faults end. */

@@ -12,6 +12,7 @@ export class Blame {
   readonly #failures: Map<string, number> = new Map();
   /** Owners that were lost while the store had an attempt of the record. */
   readonly #deaths: Map<string, number> = new Map();
+  readonly #givenUp: Set<string> = new Set();
 
   constructor(world: World<Plan>, sometimes: Sometimes) {
     this.#world = world;
@@ -48,10 +49,26 @@ export class Blame {
     count(this.#failures, record);
   }
 
+  hasFailed(record: string): boolean {
+    return this.#failures.has(record);
+  }
+
+  /** A handler has asked for a dead letter. */
+  gaveUp(record: string): void {
+    this.#givenUp.add(record);
+  }
+
+  /** A handler is told the number of its attempt. */
+  attempted(record: string, attempt: number): void {
+    const earlier = (this.#failures.get(record) ?? 0) + (this.#deaths.get(record) ?? 0);
+    if (attempt > earlier + 1)
+      this.#world.violated('only its own failures count against a record', `${record} has attempt ${attempt}`);
+  }
+
   /** A record has become a dead letter. */
   buried(record: string): void {
     const [failures = 0, deaths = 0] = [this.#failures.get(record), this.#deaths.get(record)];
-    if (failures >= this.#world.plan.maxAttempts) return;
+    if (failures >= this.#world.plan.maxAttempts || this.#givenUp.has(record)) return;
     if (deaths >= Math.max(2, this.#world.plan.maxAttempts)) this.#sometimes.reached('deaths made a dead letter');
     else {
       const what = `${record} is one after ${failures} failures and ${deaths} deaths`;

@@ -50,7 +50,19 @@ export class ClientWorld implements GroupWorld {
   async sync(request: groupsV1.SyncRequest, timeoutMs: number): Promise<groupsV1.SyncResponse> {
     const { world, history, coordinators } = this.#with;
     const sentMs = world.nowMs;
+    for (const member of request.members) {
+      if (this.#process.isEarlierRelease) member.progressFormat = undefined;
+      history.sent(member);
+    }
     const connection = this.#process.isForwarded ? undefined : this.#process.connection;
+    const hasProgress = request.members.some(({ held }) => held.some(({ progress }) => progress !== undefined));
+    if (hasProgress && world.plan.hasSeeks && !world.isHealed && world.random.chance(0.5)) {
+      // A second copy, which may arrive after a seek. No caller waits for its answer.
+      world.clock.after(
+        world.random.below(lateMsMax / 2),
+        () => void coordinators.sync(request, connection).catch(() => {}),
+      );
+    }
     const response = await this.#call(timeoutMs, () => coordinators.sync(request, connection)).catch((error) => {
       this.#process.reconnect();
       throw error;
@@ -60,6 +72,7 @@ export class ClientWorld implements GroupWorld {
       if (missingPartition !== undefined && !this.#with.logs.deleted.has(missingPartition))
         world.violated('only a deleted partition is missing', missingPartition);
       if (error === undefined) history.leased(memberId, sentMs, leaseMs, [...held, ...logs]);
+      for (const assigned of logs) history.lanesOf(assigned.logId)?.assigned(memberId, assigned);
     }
     return response;
   }

@@ -144,6 +144,7 @@ export class Coordinators {
       },
       security: 'insecure',
       isUpgraded: () => world.nowMs >= world.plan.upgradedMs,
+      storesProgress: () => world.nowMs >= world.plan.storesProgressMs,
       clock: process.clock,
       logger: {
         debug() {},

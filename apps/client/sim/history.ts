@@ -4,7 +4,9 @@ import type { Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
 import { Blame } from './blame.js';
 import { KeyOrder } from './key-order.js';
+import { LaneHistory } from './lanes/lane-history.js';
 import { LetterHistory } from './letter-history.js';
+import type { LogModel } from './log-model.js';
 import type { Plan } from './plan.js';
 
 export interface HistoryComponents {
@@ -17,6 +19,8 @@ interface LogHistory {
   stored: StoredCursor | undefined;
   /** Records that were processed, and those that a reset or retention has removed. */
   readonly settled: Set<number>;
+  /** Records that compaction has removed. */
+  readonly removed: Set<number>;
   /** Number of running handlers of each member. */
   readonly running: Map<string, number>;
   /** When the lease of each member ends, by the member's own count. */
@@ -48,12 +52,37 @@ export class History {
   readonly #logs: Map<string, LogHistory> = new Map();
   /** When each member sent its last answered request. */
   readonly #askedMs: Map<string, number> = new Map();
+  readonly #lanes: Map<string, LaneHistory> = new Map();
+  readonly #formats: Map<string, string | undefined> = new Map();
 
   constructor(components: HistoryComponents) {
     this.#with = components;
     this.blame = new Blame(components.world, components.sometimes);
     this.letters = new LetterHistory(components);
     this.keys = new KeyOrder(components);
+  }
+
+  created(log: LogModel): void {
+    if (this.#with.world.plan.concurrency === 1 || log.deadLettersOf !== undefined) return;
+    this.#lanes.set(log.id, new LaneHistory(log, { ...this.#with, letters: this.letters, formats: this.#formats }));
+  }
+
+  /** Absent without `concurrency`, and for dead letters. */
+  lanesOf(logId: string): LaneHistory | undefined {
+    return this.#lanes.get(logId);
+  }
+
+  /** A member sends a sync. */
+  sent({ memberId, progressFormat, held }: groupsV1.GroupMember): void {
+    this.#formats.set(memberId, progressFormat);
+    for (const log of held) this.lanesOf(log.logId)?.reported(memberId, log);
+  }
+
+  /** A member continues at an offset, and so skips the records before it. */
+  sought(member: string, logId: string, offset: number): void {
+    this.#with.world.trace('seek', { member, logId, offset });
+    for (let skipped = 0; skipped < offset; skipped += 1) this.#logOf(logId).settled.add(skipped);
+    this.lanesOf(logId)?.sought(member, offset);
   }
 
   /** A member's sync has arrived at a coordinator. */
@@ -86,6 +115,7 @@ export class History {
     const { stored: before, reported } = log;
     log.stored = now;
     this.keys.stored(logId, now.cursor);
+    this.lanesOf(logId)?.stored(now);
     const hasLease = this.#with.world.nowMs < (log.leasesMs.get(before?.owner ?? '') ?? 0);
     this.blame.stored(logId, now, hasLease);
     const what = `${logId}: ${text(before)}, then ${text(now)}`;
@@ -118,11 +148,11 @@ export class History {
   }
 
   /** The group processes everything from here on, also again, and nothing before. */
-  #reset({ settled, starts }: LogHistory, cursor: number): void {
+  #reset({ settled, removed, starts }: LogHistory, cursor: number): void {
     this.#with.sometimes.reached('a group was reset');
     // Retention may have removed more since the new cursor was chosen.
     const first = Math.max(cursor, ...starts);
-    for (const offset of settled) if (offset >= first) settled.delete(offset);
+    for (const offset of settled) if (offset >= first && !removed.has(offset)) settled.delete(offset);
     for (let offset = 0; offset < first; offset += 1) settled.add(offset);
   }
 
@@ -183,6 +213,7 @@ export class History {
   /** Compaction has removed a record. */
   removed(logId: string, offset: number): void {
     this.#logOf(logId).settled.add(offset);
+    this.#logOf(logId).removed.add(offset);
   }
 
   /** The member that has a log; empty if none has. */
@@ -215,6 +246,7 @@ export class History {
       ...{ stored: undefined, started: undefined },
       ...{
         settled: new Set(),
+        removed: new Set(),
         running: new Map(),
         leasesMs: new Map(),
         reported: new Set(),

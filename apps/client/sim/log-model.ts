@@ -35,6 +35,8 @@ export class LogModel {
   readonly deadLettersOf: string | undefined;
   /** The offsets that compaction has removed. */
   readonly removed: Set<number> = new Set();
+  /** The key of the record at each offset. */
+  readonly keys: string[] = [];
   /** Only for a partition: as in its entry in the catalog. */
   place: Place | undefined;
   isDeleted = false;
@@ -60,6 +62,10 @@ export class LogModel {
     return this.#batches.flatMap(({ bytes }) => [...records(bytes)]);
   }
 
+  offsetsOf(key: string): readonly number[] {
+    return [...this.keys.keys()].filter((offset) => this.keys[offset] === key);
+  }
+
   append(inputs: readonly RecordInput[]): number {
     const bytes = encodeBatch(inputs);
     admitBatch(bytes);
@@ -67,6 +73,7 @@ export class LogModel {
     const timeMs = this.#world.clock.wallMs();
     const term = this.deadLettersOf === undefined ? 1 : letterTerm;
     stampBatch(bytes, { index: this.#batches.length + 1, term, baseOffset: end, appendTime: timeMs });
+    for (const { key } of records(bytes)) this.keys.push(`${key}`);
     this.#batches.push({ bytes, firstOffset: end, nextOffset: nextOffsetOf(bytes), term, timeMs });
     this.#wake();
     return this.end - 1;

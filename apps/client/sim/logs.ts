@@ -43,6 +43,7 @@ export class Logs {
     const log = new LogModel({ id: `id${this.#created}`, name, deadLettersOf }, this.#with.world);
     this.#byName.set(name, log);
     log.place = place;
+    this.#with.history.created(log);
     this.describe(log);
     return log;
   }
@@ -56,9 +57,9 @@ export class Logs {
     for (const letters of this.all) if (letters.deadLettersOf === log.id) this.delete(letters);
   }
 
-  /** Appends a record that says where it is. */
-  write(log: LogModel, key: Uint8Array = Buffer.from(`${log.end % 3}`)): void {
-    log.append([{ value: Buffer.from(`${log.id}#${log.end}`), key }]);
+  /** Appends a batch of records that say where they are. */
+  write(log: LogModel, keys: readonly string[] = [`${log.end % 3}`]): void {
+    log.append(keys.map((key, at) => ({ value: Buffer.from(`${log.id}#${log.end + at}`), key: Buffer.from(key) })));
   }
 
   trim(log: LogModel, start: number): void {

@@ -1,4 +1,5 @@
 import { SeededRandom } from '@commitlog/simulation';
+import type { ConsumerSettings } from '../src/public/consumer.js';
 import type { StoreViewPlan } from './store-model.js';
 
 /** The random choices of one seed: the group, its logs, and the faults. */
@@ -19,7 +20,15 @@ export interface Plan extends StoreViewPlan {
   readonly growthRounds: readonly number[];
   /** The input has grown once before the group starts. */
   readonly startsLate: boolean;
-  readonly concurrency: number | 'key';
+  readonly concurrency: NonNullable<ConsumerSettings<string>['concurrency']>;
+  /** Whether some keys are busy, fail or are postponed. */
+  readonly hasHardKeys: boolean;
+  readonly hasSeeks: boolean;
+  readonly isCompacted: boolean;
+  /** Probability that a process has another `concurrency`, and that it stores no progress. */
+  readonly otherFormatRate: number;
+  readonly limits: Pick<ConsumerSettings<string>, 'prefetchBytes' | 'maxHandlers'>;
+  readonly retryMs: { readonly first: number; readonly max: number };
   /** Maximum time that a handler takes, in ms. */
   readonly handlerMsMax: number;
   /** Probability that a handler fails. */
@@ -39,6 +48,8 @@ export interface Plan extends StoreViewPlan {
   readonly faultRate: number;
   /** When the coordinators begin to store cursors together, in ms. */
   readonly upgradedMs: number;
+  /** When they begin to store progress, in ms. */
+  readonly storesProgressMs: number;
 }
 
 /** The generator of a seed, from which those of each purpose are forked. */
@@ -64,6 +75,13 @@ export function drawPlan(seed: string): Plan {
         : [],
     // Results are written in order.
     concurrency: use === 'run' ? random.pick([1, 1, 5, 'key'] as const) : 1,
+    hasHardKeys: false,
+    hasSeeks: false,
+    isCompacted: false,
+    otherFormatRate: 0,
+    limits: {},
+    retryMs: { first: 20, max: 200 },
+    storesProgressMs: 0,
     processes: random.pick([2, 3, 4]),
     membersPerProcess: random.pick([1, 1, 2]),
     logs: random.pick(inputCounts.length > 0 ? [1, 1, 1] : [1, 3, 6]),
@@ -93,5 +111,40 @@ export function drawPlan(seed: string): Plan {
     faultRate: random.pick([0.3, 1, 2]),
     // Drawn from its own generator, so that the other choices of each seed stay the same.
     upgradedMs: randomOf(seed).fork('upgrade').pick([0, 0, 10_000]),
+  };
+}
+
+/** The plan of a seed's second run: few logs with many keys, which are processed in lanes. */
+export function drawLanePlan(seed: string): Plan {
+  const random = randomOf(seed).fork('lanes');
+  const hasSeeks = random.chance(0.35);
+  return {
+    ...drawPlan(seed),
+    use: 'run',
+    inputCounts: [],
+    outputCounts: [],
+    logs: random.pick([1, 2]),
+    processes: 2,
+    membersPerProcess: 1,
+    concurrency: random.pick<Plan['concurrency']>([
+      'key',
+      { by: 'key', running: 3 },
+      { by: 'key', running: 2, unfinished: 4 },
+      { by: 'key', running: 1, unfinished: 20 },
+      { by: 'record', running: 3, unfinished: 8 },
+      4,
+    ]),
+    hasHardKeys: true,
+    hasSeeks,
+    isCompacted: random.chance(0.25),
+    otherFormatRate: random.pick([0, 0, 0.25]),
+    limits: { prefetchBytes: random.pick([1, 4000, 1_000_000]), ...(random.chance(0.3) && { maxHandlers: 2 }) },
+    retryMs: { first: random.pick([20, 1500]), max: 4000 },
+    handlerMsMax: random.pick([0, 50, 200]),
+    // Runs with seeks have no dead letters, because a sought record may get several.
+    maxAttempts: hasSeeks ? 1000 : random.pick([2, 4]),
+    poisonEvery: 0,
+    ...((hasSeeks || random.chance(0.5)) && { crashOffset: undefined, hangOffset: undefined }),
+    storesProgressMs: random.pick([0, 0, 6000]),
   };
 }

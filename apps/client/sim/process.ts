@@ -13,6 +13,8 @@ export class SimulatedProcess {
   isDead = false;
   /** Whether another node passes its calls on to the coordinator. */
   isForwarded = false;
+  /** Whether its members name no format of progress, as those of earlier releases. */
+  isEarlierRelease = false;
   /** Its connection to the coordinator, as the coordinator sees it. */
   connection: { closedMs: number | undefined } = { closedMs: undefined };
   readonly #world: World;
@@ -54,9 +56,9 @@ export class SimulatedProcess {
     });
   }
 
-  /** What the process does for up to `msMax`, in whole milliseconds. */
-  work(msMax: number): Promise<void> {
-    return new Promise((resolve) => void this.clock.after(this.#world.random.below(msMax + 1), resolve));
+  /** What the process does for `leastMs`, and for up to `msMax` further whole milliseconds. */
+  work(msMax: number, leastMs = 0): Promise<void> {
+    return new Promise((resolve) => void this.clock.after(leastMs + this.#world.random.below(msMax + 1), resolve));
   }
 
   pause(ms: number): void {

@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { decodeGroup, groupKeys } from '@commitlog/agent/components';
 import { Sometimes } from '@commitlog/simulation';
 import { type RunComponents, runWorld, World } from '@commitlog/simulation/cluster';
@@ -7,10 +8,12 @@ import { Coordinators } from './coordinators.js';
 import { CursorView } from './cursor-view.js';
 import { GrowingLog } from './growing-log.js';
 import { History } from './history.js';
-import { placeOf } from './log-model.js';
+import { checkStuckKey } from './lanes/stuck-key.js';
+import { drawKey } from './lanes/workload.js';
+import { type LogModel, placeOf } from './log-model.js';
 import { Logs } from './logs.js';
 import { checkOutput, outputName } from './output.js';
-import { drawPlan, type Plan, randomOf } from './plan.js';
+import { drawLanePlan, drawPlan, type Plan, randomOf } from './plan.js';
 import { states } from './states.js';
 import { StoreModel } from './store-model.js';
 
@@ -36,24 +39,43 @@ const handoverMsMax = 5000;
 const vanishedMsMax = 17_000;
 /** Time for which a process is blocked at the end, in ms. It must keep its logs. */
 const blockedMs = 8000;
+/** Time within which consumers without slow handlers close, in ms: below `closeTimeoutMs`. */
+const restartMsMax = 6000;
 
-/** One run of a group. `seed` determines everything that happens in it. */
+/** Two runs of a group, the second one with hard keys. `seed` determines all that happens. */
 export async function runSeed(seed: string, components: RunComponents): Promise<RunResult> {
+  const sometimes = new Sometimes(states);
+  const first = await runPlan(seed, drawPlan(seed), sometimes, components);
+  if (first.violation !== null) return first;
+  const second = await runPlan(seed, drawLanePlan(seed), sometimes, components);
+  return {
+    ...second,
+    vacuous: first.vacuous ?? second.vacuous,
+    processed: first.processed + second.processed,
+    handovers: first.handovers + second.handovers,
+    simulatedMs: first.simulatedMs + second.simulatedMs,
+    traceHash: first.traceHash
+      ? createHash('sha256').update(`${first.traceHash}${second.traceHash}`).digest('hex')
+      : null,
+  };
+}
+
+async function runPlan(seed: string, plan: Plan, sometimes: Sometimes, components: RunComponents): Promise<RunResult> {
   const { run, ...result } = await runWorld((others) => {
-    const world = new World(drawPlan(seed), { random: randomOf(seed).fork('world'), ...others });
-    return { world, run: new GroupRun(world) };
+    const world = new World(plan, { random: randomOf(seed).fork('world'), ...others });
+    return { world, run: new GroupRun(world, sometimes) };
   }, components);
   const { processed, handovers } = run.history;
   return {
     ...{ seed, ...result, processed, handovers },
     vacuous: processed < processedMin ? `only ${processed} records were processed` : null,
-    sometimes: run.sometimes.counts(),
+    sometimes: sometimes.counts(),
   };
 }
 
 /** The cluster, the processes of the group, and what happens to them. */
 class GroupRun {
-  readonly sometimes: Sometimes = new Sometimes(states);
+  readonly sometimes: Sometimes;
   readonly history: History;
   readonly #world: World<Plan>;
   readonly #logs: Logs;
@@ -63,8 +85,8 @@ class GroupRun {
   #output: GrowingLog | undefined;
   #started = 0;
 
-  constructor(world: World<Plan>) {
-    const { sometimes } = this;
+  constructor(world: World<Plan>, sometimes: Sometimes) {
+    this.sometimes = sometimes;
     const store = new StoreModel();
     this.#world = world;
     this.history = new History({ world, sometimes });
@@ -107,11 +129,31 @@ class GroupRun {
     }
     for (const log of growing) log.finish();
     await this.#heal();
-    await this.#handOver();
+    if (!plan.hasHardKeys) await this.#handOver();
     for (const log of this.#inputs) this.history.requireAll(log.id, log.end);
     const { history, sometimes } = this;
     if (plan.use === 'transform') checkOutput(this.#inputs, outputs, { world: this.#world, history, sometimes });
+    if (plan.hasHardKeys) await this.#checkStuckKey();
     await this.#stop();
+  }
+
+  async #checkStuckKey(): Promise<void> {
+    const restart = async (): Promise<void> => {
+      await this.#stop(restartMsMax);
+      this.#supervise();
+    };
+    // Afterwards all members have the same settings.
+    await restart();
+    const { history, sometimes } = this;
+    const components = {
+      world: this.#world,
+      logs: this.#logs,
+      history,
+      sometimes,
+      restart,
+      supervise: () => this.#supervise(),
+    };
+    await checkStuckKey(this.#inputs[0]!, this.#applications[0]!.lanes!, components);
   }
 
   get #inputs() {
@@ -126,16 +168,25 @@ class GroupRun {
   }
 
   #write(): void {
-    const { random } = this.#world;
+    const { random, plan } = this.#world;
     for (const log of this.#inputs.filter(({ place }) => place === undefined)) {
-      for (let count = random.below(3); count > 0; count -= 1) this.#logs.write(log);
+      if (plan.hasHardKeys) this.#writeHardKeys(log);
+      else for (let count = random.below(3); count > 0; count -= 1) this.#logs.write(log);
     }
     if (this.#input === undefined) return;
     const key = Buffer.from(`key ${random.below(8)}`);
     const log = this.#input.homeOf(key);
     if (log === undefined) return;
     this.history.keys.appended(`${key}`, { logId: log.id, offset: log.end });
-    this.#logs.write(log, key);
+    this.#logs.write(log, [`${key}`]);
+  }
+
+  #writeHardKeys(log: LogModel): void {
+    const { random, plan } = this.#world;
+    const keys = Array.from({ length: random.pick([0, 1, 1, 5]) }, () => drawKey(random));
+    // The model compacts only whole batches.
+    if (plan.isCompacted) for (const key of keys) this.#logs.write(log, [key]);
+    else if (keys.length > 0) this.#logs.write(log, keys);
   }
 
   #growBeforeStart(input: GrowingLog): void {
@@ -176,7 +227,7 @@ class GroupRun {
       application.process.vanish();
       this.sometimes.reached('a machine was lost');
     }
-    if (happens(0.03) && !application.process.isDead) {
+    if (happens(plan.hasHardKeys ? 0.08 : 0.03) && !application.process.isDead) {
       void application.close();
       this.sometimes.reached('a process was stopped and started');
       this.#replace(application);
@@ -186,6 +237,11 @@ class GroupRun {
     // After a reset, results are written again.
     if (happens(0.02) && plan.use === 'run') this.#reset();
     if (happens(0.1) && this.#output !== undefined) this.#logs.compact(random.pick(this.#inputs));
+    if (plan.isCompacted && happens(0.03)) this.#logs.compact(random.pick(this.#inputs));
+    if (plan.hasSeeks && random.chance(0.15)) {
+      const log = random.pick(this.#inputs);
+      application.seek(log, Math.max(0, log.end - random.below(40)));
+    }
     if (random.chance(0.1)) this.#replay();
     if (plan.use === 'run' && plan.hangOffset === undefined) this.#repeatLetter();
   }
@@ -253,7 +309,7 @@ class GroupRun {
   #changeLogs(): void {
     const { random } = this.#world;
     const log = random.pick(this.#inputs);
-    if (random.chance(0.4)) {
+    if (random.chance(0.4) || this.#world.plan.hasHardKeys) {
       this.#logs.trim(log, random.below(log.end + 1));
       return;
     }
@@ -327,12 +383,12 @@ class GroupRun {
     this.sometimes.reached('a blocked process kept its logs');
   }
 
-  async #stop(): Promise<void> {
+  async #stop(withinMs = 10_000): Promise<void> {
     let isClosed = false;
     void Promise.all(this.#applications.map((application) => application.close())).then(() => {
       isClosed = true;
     });
-    if (!(await this.#world.until(() => isClosed, 10_000))) this.#world.violated('consumers close', 'one does not');
+    if (!(await this.#world.until(() => isClosed, withinMs))) this.#world.violated('consumers close', 'one does not');
     await this.#world.pass(0);
   }
 }

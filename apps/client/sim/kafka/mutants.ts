@@ -172,9 +172,7 @@ export const mutants: readonly Mutant[] = [
   {
     name: 'metadata-not-stored',
     trap: 'the metadata of a commit is lost if the offset rises',
-    patches: [
-      { file: 'state/group.ts', find: '} else if (metadata !== stored.metadata) {', replace: '} else if (false) {' },
-    ],
+    patches: [{ file: 'state/group.ts', find: 'metadata !== stored.metadata || ', replace: '' }],
   },
   {
     name: 'offsets-not-confirmed',

@@ -1,5 +1,6 @@
 import type { Mutant } from '@commitlog/simulation/mutants';
 import { growthMutants } from './growth-mutants.js';
+import { laneMutants } from './lane-mutants.js';
 
 /** Planted bugs in the coordinator and in the consumer. Their patches name files below `apps`. */
 export const mutants: readonly Mutant[] = [
@@ -41,9 +42,9 @@ export const mutants: readonly Mutant[] = [
     trap: 'with several handlers at a time, the cursor moves to the newest record that is processed',
     patches: [
       {
-        file: 'apps/client/src/group/record-processor.ts',
-        find: 'this.#worker.processed(oldest);',
-        replace: 'this.#worker.processed(Math.max(oldest, view.offset + 1));',
+        file: 'apps/client/src/group/lanes/lanes.ts',
+        find: 'this.all[0]?.offset ?? this.front',
+        replace: 'this.all.at(-1)?.offset ?? this.front',
       },
     ],
   },
@@ -383,4 +384,5 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   ...growthMutants,
+  ...laneMutants,
 ];

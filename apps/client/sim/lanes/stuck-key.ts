@@ -1,0 +1,87 @@
+import type { Sometimes } from '@commitlog/simulation';
+import type { World } from '@commitlog/simulation/cluster';
+import type { LaneSettings } from '../../src/group/lanes/lanes.js';
+import { laneHashOf, lanesMax } from '../../src/group/progress.js';
+import type { History } from '../history.js';
+import type { LogModel } from '../log-model.js';
+import type { Logs } from '../logs.js';
+import type { Plan } from '../plan.js';
+import { collidingKeys } from './workload.js';
+
+export interface StuckKeyComponents {
+  readonly world: World<Plan>;
+  readonly history: History;
+  readonly sometimes: Sometimes;
+  readonly logs: Logs;
+  /** Closes all processes, and starts others. */
+  readonly restart: () => Promise<void>;
+  /** Replaces the processes that have died. */
+  readonly supervise: () => void;
+}
+
+/** Time within which a few healthy records are finished and saved, in ms. */
+const healthyMsMax = 60_000;
+/** The same if one of them ends each process that handles it. */
+const searchMsMax = 180_000;
+const outageMs = 4000;
+
+/**
+ * Follows the faults. One key waits for an hour, while the other keys must get through a
+ * deployment, past a record that ends its process, and past keys that are retried without a pause.
+ * At last all records fail.
+ */
+export async function checkStuckKey(log: LogModel, lanes: LaneSettings, components: StuckKeyComponents): Promise<void> {
+  const { world, history, sometimes, logs, restart } = components;
+  const hashes = new Set(collidingKeys.map((key) => laneHashOf('key', { offset: 0, key: Buffer.from(key) })));
+  if (hashes.size === 1) sometimes.reached('two keys had the same hash');
+  const healthy = ['busy', 'busy', 'busy', 'key 0', 'key 1', ...collidingKeys];
+  // Without an order, each stuck record would take a lane.
+  const mixed = lanes.by === 'key' ? healthy.flatMap((key) => ['stuck', 'stuck', key]) : healthy;
+  logs.write(log, ['stuck']);
+  await finish(log, mixed, healthyMsMax, components);
+  await restart();
+  await finish(log, mixed, healthyMsMax, components);
+  if (!world.plan.hasSeeks) {
+    await finish(log, [...mixed, 'fatal', ...mixed], searchMsMax, components);
+    sometimes.reached('a crash was found behind a stuck key');
+  }
+  // The stuck key has one lane, and the healthy ones need another.
+  const restlessCount = Math.min(7, (lanes.unfinished ?? lanesMax) - 2);
+  logs.write(
+    log,
+    Array.from({ length: restlessCount }, (_, at) => `restless ${at}`),
+  );
+  await finish(log, ['flaky', 'flaky', ...mixed], healthyMsMax, components);
+  if (!(await world.until(() => !history.lanesOf(log.id)!.isSearching, healthyMsMax)))
+    world.violated('the search for a crash ends', `it continues in ${log.id}`);
+  await checkOutage(log, lanes, components);
+}
+
+/** Appends records, and waits until the store calls all but the stuck ones finished. */
+async function finish(
+  log: LogModel,
+  keys: readonly string[],
+  withinMs: number,
+  { world, history, logs, supervise }: StuckKeyComponents,
+): Promise<void> {
+  let open = keys.flatMap((key, at) => (key === 'stuck' ? [] : log.end + at));
+  logs.write(log, keys);
+  for (const endMs = world.nowMs + withinMs; open.length > 0; await world.pass(500)) {
+    if (world.nowMs > endMs) world.violated('healthy keys continue', `${log.id} does not finish ${open.join(', ')}`);
+    supervise();
+    open = open.filter((offset) => !history.lanesOf(log.id)!.isSaved(offset));
+  }
+}
+
+async function checkOutage(
+  log: LogModel,
+  { running, unfinished = running }: LaneSettings,
+  { world, history, logs }: StuckKeyComponents,
+): Promise<void> {
+  const keys = Array.from({ length: 12 }, (_, at) => `down ${at}`);
+  const records = keys.map((_, at) => `${log.id}#${log.end + at}`);
+  const isFailing = (record: string): boolean => history.blame.hasFailed(record) && !history.letters.has(record);
+  logs.write(log, keys);
+  if (await world.until(() => records.filter(isFailing).length > unfinished, outageMs))
+    world.violated('an outage begins few records', `more than ${unfinished} of ${log.id} fail at once`);
+}
