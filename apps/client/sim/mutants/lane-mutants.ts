@@ -52,7 +52,7 @@ export const laneMutants: readonly Mutant[] = [
   {
     name: 'lanes-attempts-begin-again',
     trap: 'the next owner does not know the failed attempts',
-    patches: [{ file: 'apps/client/src/group/progress.ts', find: 'attempts: last >>> 2', replace: 'attempts: 0' }],
+    patches: [{ file: 'apps/client/src/group/progress.ts', find: 'attempts: last', replace: 'attempts: 0' }],
   },
   {
     name: 'lanes-delay-ends-with-a-handover',
