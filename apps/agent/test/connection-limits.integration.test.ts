@@ -1,6 +1,8 @@
 import { once } from 'node:events';
+import fs from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { get } from 'node:http';
+import { syncBuiltinESMExports } from 'node:module';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,7 +10,20 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { descriptorSharesOf, sharedLimitsOf } from '../src/connection-limits.js';
 import { createAgent } from '../src/index.js';
 
-vi.mock('../src/node/descriptors.js', () => ({ descriptorsMax: () => 256 }));
+/** Test files share their modules, so this replaces the file with the limits instead. */
+function limitDescriptors(count: number): void {
+  const { readFileSync } = fs;
+  const read = vi
+    .spyOn(fs, 'readFileSync')
+    .mockImplementation((path, options) =>
+      path === '/proc/self/limits' ? `Max open files ${count}` : readFileSync(path, options),
+    );
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    read.mockRestore();
+    syncBuiltinESMExports();
+  });
+}
 
 const listeners = ['admin-addr', 'external.listen', 'http.addr', 'kafka.listen', 'listen'];
 
@@ -18,6 +33,7 @@ async function startAgent() {
   const addresses = Object.fromEntries(listeners.map((listener) => [listener, '127.0.0.1:0']));
   const warnings: string[] = [];
   const warn = (_: object, message: string): void => void warnings.push(message);
+  limitDescriptors(256);
   const agent = createAgent(
     { 'node-id': 'n1', 'data-dir': dir, insecure: true, bootstrap: true, 'target-voters': 1, ...addresses },
     { logger: { debug() {}, info() {}, warn, error() {} } },

@@ -102,12 +102,16 @@ test.each(['one tick', 'many ticks'])('new leaders of many logs in %s do not len
   });
   const directories = Array.from({ length: 40 }, (_, at) => first.of(`log-${at}`).directory);
   const tick = () => new Promise((resolve) => process.nextTick(resolve));
-  using timers = vi.spyOn(globalThis, 'setTimeout');
+  // With a spy, `restoreAllMocks` in a later file would bring the fake timers back.
+  const fake = setTimeout;
+  const timers = vi.fn<(work: () => void, delayMs?: number) => unknown>(fake);
+  Object.assign(globalThis, { setTimeout: timers });
   for (const directory of directories) {
     directory.hinted({ id: 'n1', address });
     if (when === 'many ticks') await tick();
   }
   await tick();
+  Object.assign(globalThis, { setTimeout: fake });
   expect(timers).toHaveBeenCalled();
   expect(Math.max(...timers.mock.calls.map(([, delayMs = 0]) => delayMs))).toBeLessThan(60_000);
 });

@@ -11,7 +11,7 @@ import type { StoredCursor, StoredProgress } from './group-records.js';
 export type ProgressReport = Omit<StoredProgress, 'epoch' | 'format'>;
 
 /** The progress of a cursor's last owner, unless it is outdated. */
-export function progressOf({ progress, epoch }: StoredCursor): StoredProgress | undefined {
+function progressOf({ progress, epoch }: StoredCursor): StoredProgress | undefined {
   return progress?.epoch === epoch ? progress : undefined;
 }
 
