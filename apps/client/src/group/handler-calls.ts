@@ -140,7 +140,7 @@ export class HandlerCalls {
 
 /** A handler that returns `retryLater()` instead of throwing it must not lose its record. */
 function checked<R>(result: R): R {
-  if (verdictOf(result) !== undefined) throw result;
+  if (verdictOf(result) !== undefined) throw result as Error;
   return result;
 }
 
