@@ -1,5 +1,5 @@
 import { SeededRandom } from '@commitlog/simulation';
-import type { ConsumerSettings } from '../src/public/consumer.js';
+import type { WorkerSettings } from '../src/public/consumer.js';
 import type { StoreViewPlan } from './store-model.js';
 
 /** The random choices of one seed: the group, its logs, and the faults. */
@@ -20,14 +20,14 @@ export interface Plan extends StoreViewPlan {
   readonly growthRounds: readonly number[];
   /** The input has grown once before the group starts. */
   readonly startsLate: boolean;
-  readonly concurrency: NonNullable<ConsumerSettings<string>['concurrency']>;
+  readonly concurrency: NonNullable<WorkerSettings<string>['concurrency']>;
   /** Whether some keys are busy, fail or are postponed. */
   readonly hasHardKeys: boolean;
   readonly hasSeeks: boolean;
   readonly isCompacted: boolean;
   /** Probability that a process has another `concurrency`, and that it stores no progress. */
   readonly otherFormatRate: number;
-  readonly limits: Pick<ConsumerSettings<string>, 'prefetchBytes' | 'maxHandlers'>;
+  readonly limits: Pick<WorkerSettings<string>, 'prefetchBytes' | 'maxHandlers'>;
   readonly retryMs: { readonly first: number; readonly max: number };
   /** Maximum time that a handler takes, in ms. */
   readonly handlerMsMax: number;

@@ -35,6 +35,7 @@ export type {
   ConsumerSettings,
   FailedRecord,
   TransformTarget,
+  WorkerSettings,
 } from './public/consumer.js';
 export type { Duration } from './public/duration.js';
 export type {

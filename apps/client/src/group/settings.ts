@@ -6,8 +6,8 @@ import type {
   BatchOptions,
   ConsumeFrom,
   ConsumerCallbacks,
-  ConsumerSettings,
   TransformTarget,
+  WorkerSettings,
 } from '../public/consumer.js';
 import { optionsCheck, requireWithin } from '../public/options.js';
 import { requireSettings } from '../public/settings.js';
@@ -48,7 +48,7 @@ const runningDefault = 64;
 const mergedDefault = { maxRecords: 1000, maxBytes: 256 * 1024 };
 /** The other limit, if a program sets only one. */
 const limitsDefault = { maxRecords: 100_000, maxBytes: 16 * mebibyte };
-const requireConsumerSettings = optionsCheck<ConsumerSettings<unknown>>(
+const requireConsumerSettings = optionsCheck<WorkerSettings<unknown>>(
   'from',
   'maxAttempts',
   'handlerTimeoutMs',
@@ -58,7 +58,7 @@ const requireConsumerSettings = optionsCheck<ConsumerSettings<unknown>>(
 );
 
 /** @throws CommitlogError `INVALID_ARGUMENT` */
-export function checkedSettings<T>(settings: ConsumerSettings<T>, defaultCodec: Codec<T>): CheckedSettings<T> {
+export function checkedSettings<T>(settings: WorkerSettings<T>, defaultCodec: Codec<T>): CheckedSettings<T> {
   requireSettings(settings, "{ group: 'billing', logs: 'orders/*' }");
   requireConsumerSettings(settings);
   const { group, from = 'start', concurrency = 1, deadLetterLog, on = {}, codec = defaultCodec } = settings;
@@ -98,7 +98,7 @@ export function checkedSettings<T>(settings: ConsumerSettings<T>, defaultCodec: 
   };
 }
 
-function lanesOf(concurrency: NonNullable<ConsumerSettings<unknown>['concurrency']>): LaneSettings | undefined {
+function lanesOf(concurrency: NonNullable<WorkerSettings<unknown>['concurrency']>): LaneSettings | undefined {
   if (concurrency === 'key') return lanesOf({ by: 'key' });
   if (typeof concurrency !== 'object' || concurrency === null) {
     requireWithin('concurrency', concurrency, 1, lanesMax);

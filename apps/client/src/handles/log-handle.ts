@@ -21,7 +21,7 @@ import type {
   LookupOptions,
   PartitionedLog,
 } from '../public/commitlog.js';
-import type { Consumer, ConsumerSettings } from '../public/consumer.js';
+import type { Consumer, WorkerSettings } from '../public/consumer.js';
 import type { Groups } from '../public/groups.js';
 import type { Logs, PartitionedLogSettings } from '../public/logs.js';
 import { optionsCheck, requireSignal } from '../public/options.js';
@@ -142,7 +142,7 @@ export class LogHandle<T> implements Commitlog<T> {
     return options.cursor === undefined ? this.#read(options) : this.#readWithCursor(options.cursor, options);
   }
 
-  consumer<U = T>(settings: ConsumerSettings<U>): Consumer<U> {
+  consumer<U = T>(settings: WorkerSettings<U>): Consumer<U> {
     this.#scope.components.unknownOptions?.check('consumer', settings);
     // Without a codec of its own, the consumer has values of this log's type.
     return consumersOf(this.#scope).open(settings, this.#codec as unknown as Codec<U>);

@@ -27,9 +27,9 @@ export interface ConsumerSettings<T> {
   /**
    * How many records of one log {@link Consumer.run} processes at the same time. Default 1: in
    * order. `'key'` is short for `{ by: 'key' }`, and a higher number for
-   * `{ by: 'record', running }`.
+   * `{ by: 'record', running }`: see {@link WorkerSettings}.
    */
-  readonly concurrency?: number | 'key' | Concurrency;
+  readonly concurrency?: number | 'key';
   /** Maximum number of running handlers in all logs of this consumer. Default: no limit. */
   readonly maxHandlers?: number;
   /**
@@ -84,6 +84,12 @@ export interface ConsumerSettings<T> {
    * consumer has ended becomes a process warning.
    */
   readonly on?: ConsumerCallbacks;
+}
+
+/** {@link ConsumerSettings} with the long form of `concurrency`. */
+export interface WorkerSettings<T> extends Omit<ConsumerSettings<T>, 'concurrency'> {
+  /** As {@link ConsumerSettings.concurrency}, or with explicit limits. */
+  readonly concurrency?: number | 'key' | Concurrency;
 }
 
 /** How the records of one log are processed at the same time. */

@@ -4,13 +4,13 @@ import { GroupConsumer } from '../../src/group/group-consumer.js';
 import { ReadTurns } from '../../src/group/read-turns.js';
 import { checkedSettings } from '../../src/group/settings.js';
 import { GroupSyncs } from '../../src/group/syncs.js';
-import { CommitlogError, type Consumer, type ConsumerSettings, json, retryLater, text } from '../../src/index.js';
+import { CommitlogError, type Consumer, json, retryLater, text, type WorkerSettings } from '../../src/index.js';
 import { ConsumerObservation } from '../../src/node/consumer-observation.js';
 import { ModelWorld } from './model.js';
 
 afterEach(() => void vi.restoreAllMocks());
 
-type Settings = Partial<ConsumerSettings<string>>;
+type Settings = Partial<WorkerSettings<string>>;
 type Handler = Parameters<Consumer<string>['run']>[0];
 
 const retryMs = { first: 60_000, max: 60_000 };

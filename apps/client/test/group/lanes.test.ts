@@ -1,7 +1,7 @@
 import { sleep } from '@commitlog/runtime';
 import { describe, expect, test } from 'vitest';
 import { encodeProgress, laneHashOf } from '../../src/group/progress.js';
-import { CommitlogError, type Consumer, type ConsumerSettings, giveUp, retryLater } from '../../src/index.js';
+import { CommitlogError, type Consumer, giveUp, retryLater, type WorkerSettings } from '../../src/index.js';
 import { ModelWorld } from './model.js';
 
 const minute = { first: 60_000, max: 60_000 };
@@ -13,7 +13,7 @@ function backlog(count: number, keyOf: (offset: number) => string = String) {
   world.put('jobs', ...Array.from({ length: count }, (_, at) => `${keyOf(at)}:${at}`));
   const done: number[] = [];
   const errors: string[] = [];
-  const start = (settings: Partial<ConsumerSettings<string>>, handler: Parameters<Consumer<string>['run']>[0]) => {
+  const start = (settings: Partial<WorkerSettings<string>>, handler: Parameters<Consumer<string>['run']>[0]) => {
     world.assign('jobs', { cursor: world.cursors.get('jobs') ?? 0 });
     const consumer = world.consumer({
       ...settings,
@@ -182,7 +182,7 @@ test('keys that fail slowly leave half of the slots to the others', async () => 
 
 describe('keys that are retried without a pause', () => {
   /** The first ten records are never finished. The next ten have one key. */
-  async function finishedWith(settings: Partial<ConsumerSettings<string>>, failsOnce?: number): Promise<number[]> {
+  async function finishedWith(settings: Partial<WorkerSettings<string>>, failsOnce?: number): Promise<number[]> {
     const { world, done, start } = backlog(20, (offset) => `${Math.min(offset, 10)}`);
     start(settings, async ({ offset }, { attempt }) => {
       await sleep(500, world.clock);

@@ -6,7 +6,7 @@ import { ReadTurns } from '../../src/group/read-turns.js';
 import { checkedSettings } from '../../src/group/settings.js';
 import { GroupSyncs } from '../../src/group/syncs.js';
 import type { BatchSource, GroupProducer, GroupWorld, OutputLogs, ProducerOwner } from '../../src/group/world.js';
-import { CommitlogError, type ConsumerSettings, text } from '../../src/index.js';
+import { CommitlogError, text, type WorkerSettings } from '../../src/index.js';
 
 export const leaseMs = 3000;
 
@@ -189,7 +189,7 @@ export class ModelWorld implements GroupWorld {
     return view!;
   }
 
-  consumer(settings: Partial<ConsumerSettings<string>> = {}): GroupConsumer<string> {
+  consumer(settings: Partial<WorkerSettings<string>> = {}): GroupConsumer<string> {
     const checked = checkedSettings({ group: 'billing', logs: '*', ...settings }, text());
     return new GroupConsumer(checked, { world: this, syncs: new GroupSyncs(this), turns: new ReadTurns(this.clock) });
   }
