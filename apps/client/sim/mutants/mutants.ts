@@ -22,7 +22,7 @@ export const mutants: readonly Mutant[] = [
       {
         file: 'apps/client/src/group/log-worker.ts',
         find: 'return this.#checkedMs < this.#with.member.leaseEndMs;',
-        replace: 'return !this.#abort.signal.aborted;',
+        replace: 'return !this.contexts.signal.aborted;',
       },
     ],
   },

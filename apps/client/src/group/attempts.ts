@@ -11,7 +11,6 @@ import {
 import { CommitlogError } from '../errors.js';
 import { describeThrown, isFinal, unencodable } from '../failures.js';
 import type { FailedRecord } from '../public/consumer.js';
-import type { HandlerContext } from '../public/handler.js';
 import { verdictOf } from '../public/verdicts.js';
 import { Backoff } from '../waiting/backoff.js';
 import type { ConsumerEvents } from './consumer-events.js';
@@ -53,7 +52,7 @@ const rewriteMs = { first: 20, max: 5000 };
 /** Number of attempts to find the pending letters of records that are handled again. */
 const repeatedAttemptsMax = 5;
 
-/** Calls handlers again after a failure, and writes dead letters. */
+/** Decides when a failed record is due again, and writes dead letters. */
 export class Attempts {
   readonly #init: AttemptsInit;
   readonly #with: AttemptsComponents;
@@ -117,33 +116,6 @@ export class Attempts {
     const failed = { ...failure, offset: worker.originOf(failure.offset) };
     worker.status.failed(failed, { retryOffset: failure.offset });
     this.#with.events.retry(failed, delayMs);
-  }
-
-  /**
-   * Calls a handler until it succeeds, after a first failure.
-   *
-   * @returns its result; `stopped` if no handler may start any more; otherwise the last failure
-   */
-  async again<R>(
-    worker: LogWorker,
-    first: Failure,
-    call: (context: HandlerContext) => R | Promise<R>,
-  ): Promise<{ readonly value: R } | FailedRecord | 'stopped'> {
-    const { offset } = first;
-    let last = this.failed(worker, first);
-    while (last === undefined) {
-      await worker.beforeRetry(offset);
-      while (!worker.isOpen) if (!(await worker.opened())) return 'stopped';
-      const { signal } = worker;
-      try {
-        const value = await worker.call(offset, call);
-        if (worker.hasInterrupted(signal)) signal.throwIfAborted();
-        return { value };
-      } catch (error) {
-        last = this.failed(worker, { offset, error, signal });
-      }
-    }
-    return last;
   }
 
   /** Doubles with each attempt. Jitter takes off up to half, but never goes below `first`. */

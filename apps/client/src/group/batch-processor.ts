@@ -91,7 +91,7 @@ export class BatchProcessor<T> implements Processor {
     if (first === undefined) return;
     // Replayed letters are not merged, because their offsets are in no order.
     const mayMerge = this.#worker.assigned.replay === undefined;
-    if (mayMerge && (await this.#worker.hasNextBatchBy(first.queuedMs + this.#init.settings.maxWaitMs))) return;
+    if (mayMerge && (await this.#worker.feed.hasNextBatchBy(first.queuedMs + this.#init.settings.maxWaitMs))) return;
     await this.#flush();
   }
 
@@ -127,11 +127,11 @@ export class BatchProcessor<T> implements Processor {
     const batch = batchOf(call);
     while (!worker.isOpen) if (!(await worker.opened())) return false;
     const { handler } = this.#init;
-    const { signal } = worker;
+    const { signal } = worker.contexts;
     const startMs = clock.monotonicMs();
     try {
       await worker.call(offset, (context) => handler(batch, context));
-      if (worker.hasInterrupted(signal)) signal.throwIfAborted();
+      if (worker.contexts.hasInterrupted(signal)) signal.throwIfAborted();
     } catch (error) {
       return await this.#failed(call, { offset, error, signal });
     }

@@ -146,6 +146,7 @@ export class GroupConsumer<T> implements Consumer<T> {
   ): Promise<void> {
     const { codec } = this.#settings;
     const { clock } = this.#with.world;
+    this.#with.unknownOptions?.check('runBatches', options);
     let init: BatchProcessorInit<T>;
     const check = (): void => {
       requireHandler(handler);

@@ -157,7 +157,7 @@ class IterationProcessor<T> implements Processor {
     this.#owner = {
       log: worker.assigned.log,
       get signal() {
-        return worker.signal;
+        return worker.contexts.signal;
       },
       acknowledged: (record, nextOffset) => this.#acknowledged(record, nextOffset),
     };

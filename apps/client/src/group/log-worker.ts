@@ -5,7 +5,9 @@ import { CommitlogError } from '../errors.js';
 import type { HandlerContext } from '../public/handler.js';
 import type { StoredBatch } from '../read/stream.js';
 import { Changes } from '../waiting/changes.js';
+import { BatchFeed } from './batch-feed.js';
 import { type HandlerCall, HandlerCalls, type HandlerLimits } from './handler-calls.js';
+import { HandlerContexts } from './handler-contexts.js';
 import { gateOf, type HandlerGate } from './handler-gate.js';
 import type { HandlerLimit } from './handler-limit.js';
 import { LettersAhead } from './letters-ahead.js';
@@ -17,7 +19,7 @@ import { type CallRoom, ProgressSaves, type ProgressSavesComponents } from './pr
 import { ReadAhead, type ReadAheadComponents } from './read-ahead.js';
 import type { ReplayReading } from './replay-reading.js';
 import { ReplayTurns } from './replay-turns.js';
-import { Retries, timerMsOf } from './retries.js';
+import { Retries } from './retries.js';
 import type { GroupWorld } from './world.js';
 
 /** How many records are suspected of ending a process, and after how many their owner saves. */
@@ -69,9 +71,11 @@ export interface LogWorkerComponents extends ProgressSavesComponents {
  */
 export const sliceMs = 50;
 
-/** Processes a log from its cursor on, while a member has it. */
+/** Owns a log while a member has it: decides when its handlers may start, and reports its state. */
 export class LogWorker implements LogWork {
   readonly assigned: groupsV1.AssignedLog;
+  readonly contexts: HandlerContexts;
+  readonly feed: BatchFeed;
   readonly letters: LettersAhead;
   readonly position: LogCursor;
   readonly retries: Retries;
@@ -81,25 +85,16 @@ export class LogWorker implements LogWork {
   /** Only if owners of the log were lost. */
   readonly recovery: Recovery | undefined;
   readonly #with: LogWorkerComponents;
-  readonly #ahead: ReadAhead;
   readonly #changes = new Changes();
   readonly #running: Promise<void>;
   readonly #gate: HandlerGate;
   readonly #calls: HandlerCalls;
   readonly #processor: Processor;
   readonly #abandoned = new Changes();
-  #hasBatch = false;
-  /** The batch that waits until it is due. */
-  #earlyBatch: StoredBatch | undefined;
   #abandonment: { readonly atMs: number; readonly timer: Timer } | undefined;
   #isOver = false;
   /** When the lease was last checked. That is the start of a handler, and saves a clock reading. */
   #checkedMs = 0;
-  #abort = new AbortController();
-  #context: HandlerContext | undefined;
-  /** Whether a handler has read the signal of its context. */
-  #isSignalUsed = false;
-  #hasPassedGap: boolean;
   #sliceEndMs = 0;
   #isPaused: boolean;
   #isEnding = false;
@@ -113,14 +108,11 @@ export class LogWorker implements LogWork {
     this.letters = new LettersAhead(assigned);
     this.#with = components;
     this.#isPaused = isPaused;
-    this.#hasPassedGap = assigned.skipped > 0n;
+    this.contexts = new HandlerContexts(assigned);
     const { world, reading, replay, limits, handlerLimit, processorOf } = components;
     this.position = new LogCursor(assigned, {
       owesWarning: (offset) => this.#processor.owesWarning?.(offset) === true,
-      onPassedGap: () => {
-        this.#hasPassedGap = true;
-        this.#changes.notify();
-      },
+      onPassedGap: () => this.feed.passedGap(),
       onSkipped: (count) => {
         // The next owner reports them.
         if (!this.#isLost) components.onSkipped(count);
@@ -130,7 +122,7 @@ export class LogWorker implements LogWork {
     this.saves = new ProgressSaves(assigned.progress, components);
     this.retries = new Retries(world.clock);
     this.status = new LogStatus(world.clock, this.retries);
-    const { front = 0, lanes = [] } = this.saves.restored ?? {};
+    const { lanes = [] } = this.saves.restored ?? {};
     for (const { offset, retry } of lanes) if (retry) this.retries.restore(offset, retry, limits.retryMs.max);
     const gate = gateOf(world.clock);
     this.#gate = gate;
@@ -148,13 +140,13 @@ export class LogWorker implements LogWork {
     gate.add(this);
     const processor = processorOf(this);
     this.#processor = processor;
-    this.#ahead = this.openRead(Math.max(this.cursor, this.#hasLanes ? front : 0), {
+    this.feed = new BatchFeed({ delayMs: replay === undefined ? limits.delayMs : 0, hasLanes: this.#hasLanes }, this, {
+      clock: world.clock,
       budget: reading.budget,
-      onArrived: () => this.#changes.notify(),
-      onSkipped: (gap) => {
-        this.position.addGap(gap);
-        this.processed(this.cursor);
-      },
+      processor,
+      replay,
+      // A batch arrives by an event of the process, so other events have had their turn.
+      onWoken: () => this.#beginSlice(),
     });
     const abandoned = this.#abandoned.next().then(() => this.#leaveBehind(processor));
     this.#running = Promise.race([this.#run(processor), abandoned])
@@ -198,12 +190,12 @@ export class LogWorker implements LogWork {
 
   /** The end of the log, by the last response. */
   get endOffset(): number | undefined {
-    return this.#ahead.endOffset;
+    return this.feed.ahead.endOffset;
   }
 
   /** Number of records after the cursor, by the last response; `undefined` before the first. */
   get lag(): number | undefined {
-    const { endOffset } = this.#ahead;
+    const { endOffset } = this.feed.ahead;
     return endOffset === undefined ? undefined : Math.max(0, endOffset - this.cursor);
   }
 
@@ -216,11 +208,6 @@ export class LogWorker implements LogWork {
     return this.#calls.slow;
   }
 
-  /** The signal for handlers that start now. */
-  get signal(): AbortSignal {
-    return this.#abort.signal;
-  }
-
   /**
    * Calls a handler, right after {@link isOpen}.
    *
@@ -229,11 +216,9 @@ export class LogWorker implements LogWork {
   call<R>(offset: number, handler: (context: HandlerContext) => R | PromiseLike<R>): R | Promise<R> {
     const total = 1 + (this.retries.get(offset)?.attempts ?? 0) + (this.recovery?.deathsAt(offset) ?? 0);
     this.#with.handlerLimit?.started(this);
-    return this.#calls.run(this.originOf(offset), this.#checkedMs, (timeout) => {
-      if (total > 1 || timeout !== undefined) return handler(this.#contextOf(total, timeout));
-      this.#context ??= this.#contextOf(1, undefined);
-      return handler(this.#context);
-    });
+    return this.#calls.run(this.originOf(offset), this.#checkedMs, (timeout) =>
+      handler(this.contexts.of(total, timeout)),
+    );
   }
 
   /** A loop gets a record, right after {@link isReady}. It counts as a running handler. */
@@ -259,42 +244,14 @@ export class LogWorker implements LogWork {
   }
 
   get hasDueRecords(): boolean {
-    return this.#hasBatch && this.retries.waitMsIn(this.cursor, Number.POSITIVE_INFINITY) === 0;
+    return this.feed.hasBatch && this.retries.waitMsIn(this.cursor, Number.POSITIVE_INFINITY) === 0;
   }
 
   /** Waits until a record is due again. After crashes, it also waits until the record is alone. */
   async beforeRetry(offset: number): Promise<void> {
     this.turns.touchPartners();
-    await this.#waitWhile(() => this.retries.waitMs(offset));
+    await this.waitWhile(() => this.retries.waitMs(offset));
     await this.recovery?.isolate();
-  }
-
-  #contextOf(attempt: number, timeout: AbortSignal | undefined): HandlerContext {
-    const { log, replay } = this.assigned;
-    const logId = replay?.sourceId ?? this.assigned.logId;
-    const { signal } = this;
-    let combined: AbortSignal | undefined;
-    const useSignal = (): AbortSignal => {
-      this.#isSignalUsed = true;
-      combined ??= timeout === undefined ? signal : AbortSignal.any([signal, timeout]);
-      return combined;
-    };
-    return {
-      log,
-      logId,
-      attempt,
-      get signal() {
-        return useSignal();
-      },
-    };
-  }
-
-  /**
-   * Whether a handler may have returned early because this signal was aborted. Handlers that never
-   * read their signal are excluded: they have finished their work.
-   */
-  hasInterrupted(signal: AbortSignal): boolean {
-    return this.#isSignalUsed && signal.aborted;
   }
 
   get isPaused(): boolean {
@@ -370,22 +327,9 @@ export class LogWorker implements LogWork {
     timer.cancel();
   }
 
-  /** Waits until the processor can get another batch, but not beyond a monotonic time. */
-  async hasNextBatchBy(untilMs: number): Promise<boolean> {
-    const { clock } = this.#with.world;
-    for (let hasWaited = false; !this.isStopping; hasWaited = true) {
-      const { first, nextOffset, endOffset = 0 } = this.#ahead;
-      const dueInMs = first === undefined ? Number.POSITIVE_INFINITY : this.#waitMsFor(first);
-      if (first !== undefined && dueInMs === 0) return this.letters.prepare(this.cursor, first.nextOffset);
-      const leftMs = untilMs - clock.monotonicMs();
-      // The batches of one response arrive one by one, before any timer fires.
-      const isArriving = !hasWaited && first === undefined && nextOffset < endOffset;
-      if (leftMs <= 0 && !isArriving) break;
-      const timer = clock.after(timerMsOf(Math.min(leftMs, dueInMs)), () => this.#changes.notify());
-      await this.#changes.next();
-      timer.cancel();
-    }
-    return false;
+  /** Pauses until no time is left. Timers may fire early, and cannot wait for a month. */
+  async waitWhile(leftMs: () => number): Promise<void> {
+    while (leftMs() > 0 && !this.isStopping) await this.pause(leftMs());
   }
 
   /** All records before `offset` are processed. */
@@ -401,29 +345,26 @@ export class LogWorker implements LogWork {
 
   async end(): Promise<void> {
     this.#isEnding = true;
-    this.#ahead.close();
+    this.feed.ahead.close();
     this.#changes.notify();
     await this.#running;
   }
 
   lapsed(): void {
-    this.#abort.abort(new Error('the lease of the consumer has ended'));
+    this.contexts.abort(new Error('the lease of the consumer has ended'));
     this.#changes.notify();
   }
 
   renewed(): void {
-    if (this.#abort.signal.aborted && !this.#isLost) {
-      this.#abort = new AbortController();
-      this.#context = undefined;
-    }
-    this.#ahead.confirmed();
+    if (!this.#isLost) this.contexts.renew();
+    this.feed.ahead.confirmed();
     this.#processor.renewed?.();
     this.#changes.notify();
   }
 
   lost(): void {
     this.#isLost = true;
-    this.#abort.abort(new Error('the group has given the log to another consumer, or was reset'));
+    this.contexts.abort(new Error('the group has given the log to another consumer, or was reset'));
     this.recovery?.release();
     this.#changes.notify();
   }
@@ -432,7 +373,7 @@ export class LogWorker implements LogWork {
     const { clock } = this.#with.world;
     const atMs = clock.monotonicMs() + afterMs;
     if (this.#isOver || (this.#abandonment !== undefined && this.#abandonment.atMs <= atMs)) return;
-    this.#abort.abort(new Error('the consumer was closed'));
+    this.contexts.abort(new Error('the consumer was closed'));
     this.lost();
     this.#abandonment?.timer.cancel();
     this.#abandonment = { atMs, timer: clock.after(afterMs, () => this.#abandoned.notify()) };
@@ -468,7 +409,7 @@ export class LogWorker implements LogWork {
     if (this.saves.isDiscarding) return 'unsaved-progress';
     if (!this.#gate.admits(this)) return 'crash-search';
     if (this.#with.handlerLimit?.holdsUp(this)) return 'max-handlers';
-    if (this.#earlyBatch !== undefined && this.#delayMsFor(this.#earlyBatch) > 0) return 'delay';
+    if (this.feed.isDelaying) return 'delay';
     return this.#processor.obstacle?.();
   }
 
@@ -501,55 +442,8 @@ export class LogWorker implements LogWork {
         if (this.#isEnding) return;
       }
       this.#reachSought();
-      const batch = this.letters.isKnown ? this.#ahead.take() : undefined;
-      // Only after work: idle partners would wake each other without end.
-      if (this.#hasBatch) this.turns.touchPartners();
-      this.#hasBatch = batch !== undefined;
-      this.#with.replay?.processed(this.cursor);
-      if (batch !== undefined) await this.#process(batch, processor);
-      else if (this.#hasPassedGap) {
-        this.#hasPassedGap = false;
-        await processor.passedGap?.();
-      } else {
-        await this.#changes.next();
-        // A batch arrives by an event of the process, so other events have had their turn.
-        if (this.#ahead.first !== undefined) this.#sliceEndMs = this.#with.world.clock.monotonicMs() + sliceMs;
-      }
+      await this.feed.next();
     }
-  }
-
-  async #process(batch: StoredBatch, processor: Processor): Promise<void> {
-    if (this.#waitMsFor(batch) > 0) {
-      this.#earlyBatch = batch;
-      await this.#waitWhile(() => this.#waitMsFor(batch));
-      this.#earlyBatch = undefined;
-      if (this.isStopping) return;
-    }
-    while (!this.letters.prepare(this.cursor, batch.nextOffset)) {
-      if (this.isStopping) return;
-      await this.#changes.next();
-    }
-    const recovery = this.#hasLanes ? undefined : this.recovery;
-    await (recovery?.process(batch, processor) ?? processor.process(batch));
-    if (processor.beforeNextBatch !== undefined) await processor.beforeNextBatch();
-  }
-
-  /** The rest of `delayMs`, or of a delay that a former owner has begun. Lanes keep their own. */
-  #waitMsFor(batch: StoredBatch): number {
-    const { firstOffset, nextOffset } = batch;
-    const delayMs = this.#delayMsFor(batch);
-    return this.#hasLanes ? delayMs : Math.max(delayMs, this.retries.waitMsIn(firstOffset, nextOffset));
-  }
-
-  #delayMsFor({ timeMs }: StoredBatch): number {
-    const { limits, replay, world } = this.#with;
-    const isDelayed = limits.delayMs > 0 && replay === undefined;
-    return isDelayed ? timerMsOf(timeMs + limits.delayMs - world.clock.wallMs()) : 0;
-  }
-
-  /** Timers may fire early, and cannot wait for a month. */
-  async #waitWhile(leftMs: () => number): Promise<void> {
-    while (leftMs() > 0 && !this.isStopping) await this.pause(leftMs());
   }
 
   #applySeek(): void {
@@ -564,13 +458,13 @@ export class LogWorker implements LogWork {
     this.#processor.sought?.();
     this.retries.clear();
     this.saves.discard();
-    this.#ahead.seek(offset);
+    this.feed.ahead.seek(offset);
   }
 
   /** An offset after the end must not become the cursor: the group would skip the next records. */
   #reachSought(): void {
     const offset = this.#unreachedOffset;
-    if (offset === undefined || this.#isLost || offset > Math.max(this.cursor, this.#ahead.endOffset ?? 0)) return;
+    if (offset === undefined || this.#isLost || offset > Math.max(this.cursor, this.feed.ahead.endOffset ?? 0)) return;
     this.letters.sought(this.cursor, offset);
     this.position.offset = offset;
     this.#unreachedOffset = undefined;
@@ -578,8 +472,11 @@ export class LogWorker implements LogWork {
 
   /** Lets timers and other events of the process run. */
   async #rest(): Promise<void> {
-    const { clock } = this.#with.world;
-    await sleep(0, clock);
-    this.#sliceEndMs = clock.monotonicMs() + sliceMs;
+    await sleep(0, this.#with.world.clock);
+    this.#beginSlice();
+  }
+
+  #beginSlice(): void {
+    this.#sliceEndMs = this.#with.world.clock.monotonicMs() + sliceMs;
   }
 }

@@ -4,10 +4,12 @@ import type { BatchPlace } from '../public/record.js';
 import type { Attempts } from './attempts.js';
 import type { LogWorker } from './log-worker.js';
 
-/** The handler of `Consumer.run`. */
-export interface RecordHandler<R> {
+/** The handler of `Consumer.run` or `Consumer.transform`. */
+export interface RecordHandler<R, V = unknown> {
   readonly decode: (view: RecordView, place: BatchPlace) => R;
-  readonly handler: (record: R, context: HandlerContext) => unknown;
+  readonly handler: (record: R, context: HandlerContext) => V | PromiseLike<V>;
+  /** Gets the result of a success, but never that of a call that timed out or was interrupted. */
+  readonly onResult?: (result: V) => void;
 }
 
 /** After `unfinished`, the worker's `retries` say when the record is due again. */
@@ -17,8 +19,8 @@ export type AttemptOutcome = 'handled' | 'dead letter' | 'unfinished';
 export type RecordAttempt = (view: RecordView, place: BatchPlace) => AttemptOutcome | Promise<AttemptOutcome>;
 
 /** Makes single attempts. They return no promise if the handler returns none, which is faster. */
-export function recordAttemptOf<R>(
-  { decode, handler }: RecordHandler<R>,
+export function recordAttemptOf<R, V>(
+  { decode, handler, onResult }: RecordHandler<R, V>,
   worker: LogWorker,
   attempts: Attempts,
 ): RecordAttempt {
@@ -28,16 +30,20 @@ export function recordAttemptOf<R>(
     const last = attempts.failed(worker, { offset: view.offset, error, signal });
     return last === undefined ? 'unfinished' : giveUp(worker, view, last);
   };
+  const handled = (result: V): AttemptOutcome => {
+    onResult?.(result);
+    return 'handled';
+  };
   return (view, place) => {
     if (worker.letters.has(view)) return 'dead letter';
-    const { signal } = worker;
+    const { signal } = worker.contexts;
     let record: R | undefined;
     try {
       record = decode(view, place);
       const result = worker.call(view.offset, (context) => handler(record!, context));
-      if (!(result instanceof Promise)) return 'handled';
+      if (!(result instanceof Promise)) return handled(result);
       return result.then(
-        () => (worker.hasInterrupted(signal) ? failed(view, signal.reason, signal) : 'handled'),
+        (value) => (worker.contexts.hasInterrupted(signal) ? failed(view, signal.reason, signal) : handled(value)),
         (error) => failed(view, error, signal),
       );
     } catch (error) {
@@ -45,5 +51,29 @@ export function recordAttemptOf<R>(
       // The codec would refuse the value each time.
       return giveUp(worker, view, { log: worker.assigned.log, offset: view.offset, error, attempts: 1 });
     }
+  };
+}
+
+/**
+ * Repeats an attempt until its record is finished, while the later records of the log wait. The
+ * outcome is `unfinished` only if no handler may start any more.
+ */
+export function untilFinished(attempt: RecordAttempt, worker: LogWorker): RecordAttempt {
+  const repeat = async (
+    view: RecordView,
+    place: BatchPlace,
+    first: ReturnType<RecordAttempt>,
+  ): Promise<AttemptOutcome> => {
+    let outcome = await first;
+    while (outcome === 'unfinished') {
+      await worker.beforeRetry(view.offset);
+      while (!worker.isOpen) if (!(await worker.opened())) return 'unfinished';
+      outcome = await attempt(view, place);
+    }
+    return outcome;
+  };
+  return (view, place) => {
+    const first = attempt(view, place);
+    return first === 'handled' ? first : repeat(view, place, first);
   };
 }

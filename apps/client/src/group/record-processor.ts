@@ -2,27 +2,24 @@ import { wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
 import type { LogWorker } from './log-worker.js';
 import type { Processor } from './processor.js';
-import type { RecordAttempt } from './record-attempt.js';
+import { type RecordAttempt, untilFinished } from './record-attempt.js';
 
 /** Gives the records of a log to a handler one by one, in order. */
 export class RecordProcessor implements Processor {
   readonly #worker: LogWorker;
-  readonly #attempt: RecordAttempt;
+  readonly #finish: RecordAttempt;
 
   constructor(worker: LogWorker, attempt: RecordAttempt) {
     this.#worker = worker;
-    this.#attempt = attempt;
+    this.#finish = untilFinished(attempt, worker);
   }
 
   async process(batch: StoredBatch): Promise<void> {
     const worker = this.#worker;
     for (const view of wantedOf(batch)) {
-      for (;;) {
-        while (!worker.isOpen) if (!(await worker.opened())) return;
-        const outcome = this.#attempt(view, batch);
-        if (outcome === 'handled' || (await outcome) !== 'unfinished') break;
-        await worker.beforeRetry(view.offset);
-      }
+      while (!worker.isOpen) if (!(await worker.opened())) return;
+      const outcome = this.#finish(view, batch);
+      if (outcome !== 'handled' && (await outcome) === 'unfinished') return;
       worker.processed(view.offset + 1);
     }
   }

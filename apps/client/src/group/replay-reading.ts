@@ -5,17 +5,16 @@ import {
   batchBytesMaxLargest,
   batches,
   deadLetterHeaders,
-  encodeBatch,
   isDeadLetterOf,
   originalHeaders,
   type RecordView,
   records,
-  stampBatch,
   termOf,
 } from '@commitlog/record';
 import { sleep, untilAborted } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import type { StoredBatch } from '../read/stream.js';
+import { singleBatchOf } from './single-batch.js';
 import type { BatchSource, GroupWorld } from './world.js';
 
 /** Interval at which a finished replay asks whether it was extended, in ms. */
@@ -121,8 +120,6 @@ export class ReplayReading {
 /** A batch with one letter, which has the headers that it had as a record. */
 function asRecord({ offset, key, value, time, headers }: RecordView, batch: Buffer): StoredBatch {
   const [term, timeMs] = [termOf(batch), appendTimeOf(batch)];
-  const limits = { batchBytesMax: batchBytesMaxLargest };
-  const bytes = encodeBatch([{ key, value, time, headers: originalHeaders(headers) }], limits);
-  stampBatch(bytes, { index: 1, term, baseOffset: offset, appendTime: timeMs });
+  const bytes = singleBatchOf({ key, value, time, headers: originalHeaders(headers) }, offset, { term, timeMs });
   return { bytes, term, timeMs, firstOffset: offset, nextOffset: offset + 1 };
 }

@@ -104,8 +104,8 @@ function lanesOf(concurrency: NonNullable<WorkerSettings<unknown>['concurrency']
     requireWithin('concurrency', concurrency, 1, lanesMax);
     return concurrency === 1 ? undefined : lanesOf({ by: 'record', running: concurrency });
   }
-  const { by, unfinished, running = Math.min(runningDefault, unfinished ?? lanesMax), ...others } = concurrency;
-  if ((by !== 'key' && by !== 'record') || Object.keys(others).length > 0) {
+  const { by, unfinished, running = Math.min(runningDefault, unfinished ?? lanesMax) } = concurrency;
+  if (by !== 'key' && by !== 'record') {
     throw invalid(`concurrency: expected { by: 'key' or 'record', running, unfinished }, got ${inspect(concurrency)}`);
   }
   if (unfinished !== undefined) requireWithin('concurrency.unfinished', unfinished, 1, lanesMax);
@@ -115,9 +115,8 @@ function lanesOf(concurrency: NonNullable<WorkerSettings<unknown>['concurrency']
 
 /** @throws CommitlogError `INVALID_ARGUMENT` */
 export function batchSettingsOf(options: BatchOptions, limits: HandlerLimits): BatchSettings {
-  const names = ['maxRecords', 'maxBytes', 'maxWaitMs'];
-  if (typeof options !== 'object' || options === null || Object.keys(options).some((key) => !names.includes(key))) {
-    throw invalid(`options: expected { ${names.join(', ')} }, got ${inspect(options)}`);
+  if (typeof options !== 'object' || options === null) {
+    throw invalid(`options: expected { maxRecords, maxBytes, maxWaitMs }, got ${inspect(options)}`);
   }
   const splitsStored = options.maxRecords !== undefined || options.maxBytes !== undefined;
   const defaults = splitsStored ? limitsDefault : mergedDefault;

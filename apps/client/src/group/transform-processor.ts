@@ -13,6 +13,7 @@ import { Changes } from '../waiting/changes.js';
 import type { Attempts } from './attempts.js';
 import type { LogWorker } from './log-worker.js';
 import type { Processor } from './processor.js';
+import { type RecordHandler, recordAttemptOf, untilFinished } from './record-attempt.js';
 import type { Step, StepWriter } from './step-writer.js';
 import type { Result } from './written-results.js';
 
@@ -152,30 +153,19 @@ export class TransformProcessor<T, U> implements Processor {
 
   /** @returns `undefined` if the record is still to be processed */
   async #resultsOf(view: RecordView, batch: StoredBatch): Promise<readonly RecordInput[] | 'dead letter' | undefined> {
-    const { attempts } = this.#with;
+    const { codec, handler } = this.#init;
     const worker = this.#worker;
-    while (!worker.isOpen) if (!(await worker.opened())) return undefined;
-    if (worker.letters.has(view)) return 'dead letter';
-    let record: LogRecord<T> | undefined;
-    const call = async (context: HandlerContext): Promise<readonly RecordInput[]> => {
-      record = decode(view, batch, this.#init.codec);
-      return this.#encoded(await this.#init.handler(record, context), view, record.value);
+    let results: readonly RecordInput[] | undefined;
+    const transformer: RecordHandler<LogRecord<T>, readonly RecordInput[]> = {
+      decode: () => decode(view, batch, codec),
+      handler: async (record, context) => this.#encoded(await handler(record, context), view, record.value),
+      onResult: (encoded) => {
+        results = encoded;
+      },
     };
-    const { signal } = worker;
-    try {
-      const results = await worker.call(view.offset, call);
-      if (worker.hasInterrupted(signal)) signal.throwIfAborted();
-      return results;
-    } catch (error) {
-      const { offset } = view;
-      const isUndecodable = record === undefined;
-      const outcome = isUndecodable
-        ? { log: worker.assigned.log, offset, error, attempts: 1 }
-        : await attempts.again(worker, { offset, error, signal }, call);
-      if (outcome === 'stopped') return undefined;
-      if ('value' in outcome) return outcome.value;
-      return (await attempts.giveUp(worker, view, outcome)) ? 'dead letter' : undefined;
-    }
+    const finish = untilFinished(recordAttemptOf(transformer, worker, this.#with.attempts), worker);
+    while (!worker.isOpen) if (!(await worker.opened())) return undefined;
+    return (await finish(view, batch)) === 'dead letter' ? 'dead letter' : results;
   }
 
   #encoded(output: TransformOutput<U>, input: RecordView, inputValue: T): readonly RecordInput[] {

@@ -1,6 +1,6 @@
 import { inspect } from 'node:util';
 import type { DeleteOptions, GetOptions, LookupOptions } from './commitlog.js';
-import type { ConsumerCallbacks, ConsumerSettings, TransformTarget } from './consumer.js';
+import type { BatchOptions, ConsumerCallbacks, ConsumerSettings, TransformTarget, WorkerSettings } from './consumer.js';
 import type { Groups, ReplayOptions, ResetOptions } from './groups.js';
 import type {
   AdoptOptions,
@@ -30,6 +30,7 @@ interface OptionsOf {
   readonly get: GetOptions;
   readonly lookup: LookupOptions<unknown>;
   readonly consumer: ConsumerSettings<unknown>;
+  readonly runBatches: BatchOptions;
   readonly transform: TransformTarget<unknown>;
   readonly partitioned: PartitionedLogSettings;
   readonly table: TableOptions<unknown>;
@@ -48,6 +49,7 @@ interface OptionsOf {
   readonly 'groups.reset': ResetOptions;
   readonly 'groups.replay': ReplayOptions;
   readonly retention: LogSettings['retention'];
+  readonly concurrency: Extract<WorkerSettings<unknown>['concurrency'], object>;
   readonly retryMs: ConsumerSettings<unknown>['retryMs'];
   readonly on: ConsumerCallbacks;
   readonly tls: ConnectSettings['tls'];
@@ -107,6 +109,7 @@ const known: { readonly [Call in keyof OptionsOf]: Record<keyof NonNullable<Opti
     readsDeadLetters: true,
     on: true,
   },
+  runBatches: { maxRecords: true, maxBytes: true, maxWaitMs: true },
   transform: { to: true, toId: true, codec: true },
   partitioned: { replicas: true, retention: true, compact: true, contentType: true, hash: true, force: true },
   table: { codec: true, maxBytes: true, signal: true },
@@ -134,6 +137,7 @@ const known: { readonly [Call in keyof OptionsOf]: Record<keyof NonNullable<Opti
   'groups.reset': { to: true, logs: true, dryRun: true },
   'groups.replay': { logs: true, toSource: true, onWaiting: true },
   retention: { maxAge: true, maxAgeMs: true, maxBytes: true },
+  concurrency: { by: true, running: true, unfinished: true },
   retryMs: { first: true, max: true },
   on: { assigned: true, revoked: true, skipped: true, progress: true, retry: true, deadLetter: true, error: true },
   tls: { ca: true, cert: true, key: true },
@@ -158,7 +162,7 @@ export class UnknownOptions {
       // `withStubs` is internal, so the warning does not offer it.
       if (value === undefined || name === 'withStubs') continue;
       if (!Object.hasOwn(known[call], name)) this.#report(call, name.slice(0, 64));
-      else if (name === 'retention' || name === 'retryMs' || name === 'on' || name === 'tls') this.check(name, value);
+      else if (hasNestedOptions(name)) this.check(name, value);
     }
   }
 
@@ -168,6 +172,10 @@ export class UnknownOptions {
     this.#reported.add(key);
     this.#warn(`${call} has no option ${inspect(name)}: expected one of ${Object.keys(known[call]).join(', ')}`);
   }
+}
+
+function hasNestedOptions(name: string): name is 'retention' | 'concurrency' | 'retryMs' | 'on' | 'tls' {
+  return name === 'retention' || name === 'concurrency' || name === 'retryMs' || name === 'on' || name === 'tls';
 }
 
 /** Programs pass a record, with or without its value, to copy its key and its other fields. */

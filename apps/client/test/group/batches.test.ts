@@ -130,13 +130,10 @@ describe('the size of a call', () => {
     expect(world.calls).toEqual([[0, 2], [], [4, 5]]);
   });
 
-  test.each([null, 5, { maxRecords: 0 }, { maxBytes: 1.5 }, { maxWaitMs: -1 }, { size: 5 }])(
-    'is not %j',
-    async (bad) => {
-      const running = new BatchWorld().consumer().runBatches(() => {}, bad as BatchOptions);
-      await expect(running).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
-    },
-  );
+  test.each([null, 5, { maxRecords: 0 }, { maxBytes: 1.5 }, { maxWaitMs: -1 }])('is not %j', async (bad) => {
+    const running = new BatchWorld().consumer().runBatches(() => {}, bad as BatchOptions);
+    await expect(running).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
+  });
 });
 
 describe('waiting for more records', () => {

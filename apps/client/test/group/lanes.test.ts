@@ -331,7 +331,6 @@ test('close() waits for a cluster that is only slow', async () => {
 
 test.each([
   { concurrency: { by: 'partition' } },
-  { concurrency: { by: 'key', runing: 5 } },
   { concurrency: { by: 'key', running: 20, unfinished: 10 } },
   { maxHandlers: 0 },
   { delayMs: '1h' },

@@ -17,6 +17,10 @@ const calls = {
   read: (log, options) => log.read(options),
   get: (log, options) => log.get(0, options),
   consumer: (log, options) => log.consumer({ group: 'a', logs: 'a', ...(options as object) }),
+  runBatches: (log, options) => {
+    const group = log.consumer({ group: 'a', logs: 'a' });
+    return Promise.all([group.runBatches(() => {}, options), group.close()]);
+  },
   transform: (log, options) => {
     const group = log.consumer({ group: 'a', logs: 'a' });
     return Promise.all([group.transform({ to: 'b', codec: text(), ...(options as object) }, () => []), group.close()]);
@@ -119,6 +123,7 @@ test('warns of an unknown limit of retention', async () => {
 test.each<[Call, object, string]>([
   ['consumer', { on: { failed() {} } }, "on has no option 'failed'"],
   ['consumer', { retryMs: { first: 1, max: 2, factor: 3 } }, "retryMs has no option 'factor'"],
+  ['consumer', { concurrency: { by: 'key', runing: 5 } }, "concurrency has no option 'runing'"],
   ['connect', { tls: { passphrase: 'a' } }, "tls has no option 'passphrase'"],
 ])('%s warns of the nested option in %o', async (name, options, warning) => {
   expect(await warningsOf(name, options)).toEqual([expect.stringContaining(warning)]);

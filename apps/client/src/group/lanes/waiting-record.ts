@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer';
-import { batchBytesMaxLargest, encodeBatch, type RecordView, records, stampBatch } from '@commitlog/record';
+import { type RecordView, records } from '@commitlog/record';
 import type { BatchPlace } from '../../public/record.js';
+import { singleBatchOf } from '../single-batch.js';
 
 /** What a waiting record takes besides its bytes. */
 const overheadBytes = 128;
@@ -34,8 +35,7 @@ export class WaitingRecord {
     const view = this.#content;
     if (typeof view === 'string') return this;
     const { term, timeMs, originOffset } = this.place;
-    const batch = encodeBatch([view], { batchBytesMax: batchBytesMaxLargest });
-    stampBatch(batch, { index: 1, term, baseOffset: this.offset, appendTime: timeMs });
+    const batch = singleBatchOf(view, this.offset, this.place);
     this.#content = batch.toString('latin1');
     this.place = originOffset === undefined ? { term, timeMs } : { term, timeMs, originOffset };
     this.bytes = overheadBytes + batch.length;

@@ -1,0 +1,132 @@
+import type { Clock } from '@commitlog/runtime';
+import type { StoredBatch } from '../read/stream.js';
+import type { LogWorker } from './log-worker.js';
+import type { Processor } from './processor.js';
+import type { ReadAhead, ReadBudget } from './read-ahead.js';
+import type { ReplayReading } from './replay-reading.js';
+import { timerMsOf } from './retries.js';
+
+export interface BatchFeedInit {
+  /** How long after its append a batch is due. */
+  readonly delayMs: number;
+  readonly hasLanes: boolean;
+}
+
+export interface BatchFeedComponents {
+  readonly clock: Clock;
+  readonly budget: ReadBudget;
+  readonly processor: Processor;
+  readonly replay: ReplayReading | undefined;
+  /** A batch has arrived while the feed was idle. */
+  readonly onWoken: () => void;
+}
+
+/** Reads a worker's log, and gives each batch to the processor once it is due. */
+export class BatchFeed {
+  readonly ahead: ReadAhead;
+  /** Whether a batch is in process, or waits for that. */
+  hasBatch = false;
+  readonly #init: BatchFeedInit;
+  readonly #worker: LogWorker;
+  readonly #with: BatchFeedComponents;
+  /** The batch that waits until it is due. */
+  #earlyBatch: StoredBatch | undefined;
+  #hasPassedGap: boolean;
+
+  constructor(init: BatchFeedInit, worker: LogWorker, components: BatchFeedComponents) {
+    this.#init = init;
+    this.#worker = worker;
+    this.#with = components;
+    this.#hasPassedGap = worker.assigned.skipped > 0n;
+    const { front = 0 } = worker.saves.restored ?? {};
+    this.ahead = worker.openRead(Math.max(worker.cursor, init.hasLanes ? front : 0), {
+      budget: components.budget,
+      onArrived: () => worker.touch(),
+      onSkipped: (gap) => {
+        worker.position.addGap(gap);
+        worker.processed(worker.cursor);
+      },
+    });
+  }
+
+  /** Whether the next batch waits because of `delayMs`. */
+  get isDelaying(): boolean {
+    return this.#earlyBatch !== undefined && this.#delayMsFor(this.#earlyBatch) > 0;
+  }
+
+  /** The cursor has passed removed records. The processor hears of it when no batch is left. */
+  passedGap(): void {
+    this.#hasPassedGap = true;
+    this.#worker.touch();
+  }
+
+  /** Processes the next batch. If there is none, waits until something has changed. */
+  next(): Promise<void> {
+    const worker = this.#worker;
+    const batch = worker.letters.isKnown ? this.ahead.take() : undefined;
+    // Only after work: idle partners would wake each other without end.
+    if (this.hasBatch) worker.turns.touchPartners();
+    this.hasBatch = batch !== undefined;
+    this.#with.replay?.processed(worker.cursor);
+    return batch === undefined ? this.#idle() : this.#process(batch);
+  }
+
+  /** Waits until the processor can get another batch, but not beyond a monotonic time. */
+  async hasNextBatchBy(untilMs: number): Promise<boolean> {
+    const { clock } = this.#with;
+    const worker = this.#worker;
+    for (let hasWaited = false; !worker.isStopping; hasWaited = true) {
+      const { first, nextOffset, endOffset = 0 } = this.ahead;
+      const dueInMs = first === undefined ? Number.POSITIVE_INFINITY : this.#waitMsFor(first);
+      if (first !== undefined && dueInMs === 0) return worker.letters.prepare(worker.cursor, first.nextOffset);
+      const leftMs = untilMs - clock.monotonicMs();
+      // The batches of one response arrive one by one, before any timer fires.
+      const isArriving = !hasWaited && first === undefined && nextOffset < endOffset;
+      if (leftMs <= 0 && !isArriving) break;
+      const timer = clock.after(timerMsOf(Math.min(leftMs, dueInMs)), () => worker.touch());
+      await worker.changed();
+      timer.cancel();
+    }
+    return false;
+  }
+
+  async #idle(): Promise<void> {
+    if (this.#hasPassedGap) {
+      this.#hasPassedGap = false;
+      await this.#with.processor.passedGap?.();
+    } else {
+      await this.#worker.changed();
+      if (this.ahead.first !== undefined) this.#with.onWoken();
+    }
+  }
+
+  async #process(batch: StoredBatch): Promise<void> {
+    const { processor } = this.#with;
+    const worker = this.#worker;
+    if (this.#waitMsFor(batch) > 0) {
+      this.#earlyBatch = batch;
+      await worker.waitWhile(() => this.#waitMsFor(batch));
+      this.#earlyBatch = undefined;
+      if (worker.isStopping) return;
+    }
+    while (!worker.letters.prepare(worker.cursor, batch.nextOffset)) {
+      if (worker.isStopping) return;
+      await worker.changed();
+    }
+    const recovery = this.#init.hasLanes ? undefined : worker.recovery;
+    await (recovery?.process(batch, processor) ?? processor.process(batch));
+    if (processor.beforeNextBatch !== undefined) await processor.beforeNextBatch();
+  }
+
+  /** The rest of `delayMs`, or of a delay that a former owner has begun. Lanes keep their own. */
+  #waitMsFor(batch: StoredBatch): number {
+    const { firstOffset, nextOffset } = batch;
+    const delayMs = this.#delayMsFor(batch);
+    return this.#init.hasLanes ? delayMs : Math.max(delayMs, this.#worker.retries.waitMsIn(firstOffset, nextOffset));
+  }
+
+  #delayMsFor({ timeMs }: StoredBatch): number {
+    const { delayMs } = this.#init;
+    return delayMs > 0 ? timerMsOf(timeMs + delayMs - this.#with.clock.wallMs()) : 0;
+  }
+}
