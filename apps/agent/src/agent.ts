@@ -64,6 +64,8 @@ export interface AgentComponents {
    * Called when the node's disk or the protocol has failed permanently. The process should exit.
    */
   readonly onFailed?: (error: unknown) => void;
+  /** Called when `stop` has closed everything. */
+  readonly onStopped?: () => void;
 }
 
 type Phase = 'starting' | 'serving' | 'stopping' | 'failed';
@@ -395,6 +397,7 @@ export class Agent {
     } else if (wasServing) await this.#node!.handOver();
     await this.#closing.closeAll();
     logger.info({}, 'stopped');
+    this.#with.onStopped?.();
   }
 
   #failed(error: unknown): void {

@@ -22,6 +22,8 @@ export interface CreateAgentOptions {
   readonly logger?: Logger;
   /** Called when this node has failed permanently. The process should exit. */
   readonly onFailed?: (error: unknown) => void;
+  /** Called when `stop` has closed everything. */
+  readonly onStopped?: () => void;
 }
 
 /**
@@ -43,7 +45,7 @@ export function createAgent(settings: AgentSettings, options: CreateAgentOptions
 
 /** Creates an agent with a complete configuration. */
 export function agentOf(configuration: Configuration, options: CreateAgentOptions = {}): Agent {
-  const { logger = openLogOutput({ level: configuration['log-level'] }).logger, onFailed } = options;
+  const { logger = openLogOutput({ level: configuration['log-level'] }).logger, onFailed, onStopped } = options;
   useFastCrc32(logger);
   return new Agent(configuration, {
     files: patientFiles(nodeFiles, nodeClock),
@@ -58,6 +60,7 @@ export function agentOf(configuration: Configuration, options: CreateAgentOption
     descriptorsMax: descriptorsMax(),
     logger,
     ...(onFailed && { onFailed }),
+    ...(onStopped && { onStopped }),
   });
 }
 

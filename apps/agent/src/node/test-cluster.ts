@@ -105,7 +105,13 @@ export async function createTestCluster({
         ...settings,
         ...own,
       },
-      { logger: noting(logger, (problem) => problems.set(node, problem)) },
+      {
+        logger: noting(logger, (problem) => problems.set(node, problem)),
+        // A test may stop the agent itself. `leader` must not wait for it then.
+        onStopped: () => {
+          if (agents.get(node) === agent) agents.delete(node);
+        },
+      },
     );
     const starting = agent.start();
     const late = new AbortController();
@@ -119,12 +125,6 @@ export async function createTestCluster({
       throw new Error(`node ${node} did not start within ${timeoutMs} ms: ${why}`);
     }
     agents.set(node, agent);
-    // A test may stop the agent itself. `leader` must not wait for it then.
-    const stopAgent = agent.stop.bind(agent);
-    agent.stop = async () => {
-      await stopAgent();
-      if (agents.get(node) === agent) agents.delete(node);
-    };
     return agent;
   };
   const stopNode = async (node: string): Promise<void> => {
