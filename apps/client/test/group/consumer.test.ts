@@ -635,6 +635,24 @@ test('members wait longer for a slow cluster', async () => {
   expect(limitsMs.at(-1)).toBe(1000);
 });
 
+test('members take turns when their progress does not fit into one call', async () => {
+  const world = new ModelWorld();
+  const syncs = new GroupSyncs(world);
+  const served: string[] = [];
+  for (const name of 'abc') {
+    const request: SyncedMember['request'] = (room) => {
+      if (room.bytes > 0) served.push(name);
+      member.crowdedReports = room.bytes > 0 ? 0 : member.crowdedReports + 1;
+      room.bytes = 0;
+      return { held: [] } as never;
+    };
+    const member = { crowdedReports: 0, request, answered: () => {}, unanswered: () => {} };
+    syncs.add(member);
+  }
+  await world.pass(6000);
+  expect(served.slice(0, 6).join('')).toBe('abcabc');
+});
+
 test('more members than a server accepts in a call take several', async () => {
   const world = new ModelWorld();
   const calls: number[] = [];
