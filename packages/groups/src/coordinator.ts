@@ -317,7 +317,7 @@ export class GroupCoordinator {
       if (source === undefined) continue;
       logs.push({
         ...assignedOf(source.name, replayIdOf(lettersId), stored),
-        replay: { sourceId: source.id, lettersId },
+        replay: { sourceId: source.id, lettersId, lettersLog: this.#index.get(lettersId)!.name },
       });
     }
     const syncEveryMs = isWaiting ? waitingSyncEveryMs : until(Math.min(dueMs, group?.endingMs ?? dueMs));

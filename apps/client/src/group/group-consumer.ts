@@ -334,6 +334,8 @@ export class GroupConsumer<T> implements Consumer<T> {
     const { world, turns, syncs } = this.#with;
     const owner = { group: this.#settings.group, memberId: this.memberId, logId, epoch };
     const replay = assigned.replay && new ReplayReading(owner, world);
+    const readLog = assigned.replay === undefined ? log : (assigned.replay.lettersLog ?? `${log}.dead`);
+    const onSkipped = (count: number): void => this.#events.skipped(readLog, count);
     const worker = new LogWorker(assigned, this.#pauses.has(log), {
       ...{ world, processorOf, member: this.#member! },
       reading: { turns, budget: this.#budget, onError: (error) => this.#events.readFailed(error) },
@@ -348,9 +350,7 @@ export class GroupConsumer<T> implements Consumer<T> {
       recoveryOf: (of, gate) => new CrashRecovery(of, { world, gate, attempts, syncSoon: () => syncs.soon() }),
       onError: (error) => this.#events.error(error),
       replay,
-      onSkipped: (count) => {
-        if (replay === undefined) this.#events.skipped(log, count);
-      },
+      onSkipped,
       onEnded: () => {
         this.#workers.delete(worker);
         this.#replayWorkers.delete(worker);
@@ -366,13 +366,11 @@ export class GroupConsumer<T> implements Consumer<T> {
       if ((other.assigned.replay?.sourceId ?? other.assigned.logId) === sourceId) worker.turns.join(other.turns);
     }
     this.#workers.add(worker);
-    if (replay !== undefined) {
-      this.#replayWorkers.add(worker);
-      return worker;
-    }
-    this.#events.tell('assigned', log, assigned.logId);
-    this.#events.delayed(assigned, 'delayMs', this.#settings.delayMs);
-    if (assigned.skipped > 0n) this.#events.skipped(log, Number(assigned.skipped));
+    if (replay === undefined) {
+      this.#events.tell('assigned', log, assigned.logId);
+      this.#events.delayed(assigned, 'delayMs', this.#settings.delayMs);
+    } else this.#replayWorkers.add(worker);
+    if (assigned.skipped > 0n) onSkipped(Number(assigned.skipped));
     return worker;
   }
 

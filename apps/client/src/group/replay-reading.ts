@@ -20,12 +20,19 @@ import type { BatchSource, GroupWorld } from './world.js';
 /** Interval at which a finished replay asks whether it was extended, in ms. */
 const askAgainMs = 1000;
 
+/** What is left of the last response. */
+interface Page {
+  readonly letters: StoredBatch[];
+  readonly nextOffset: number;
+  /** Retention or a trim has removed the letters before `nextOffset`. */
+  readonly isTrimmed: boolean;
+}
+
 /** Reads the dead letters that a group gets again, in place of a log's records. */
 export class ReplayReading {
   readonly #owner: Omit<groupsV1.ReadDeadLettersRequest, 'offset'>;
   readonly #world: Pick<GroupWorld, 'clock' | 'readDeadLetters'>;
-  /** The letters of the last response that were not read yet, and the offset after them. */
-  #page: { readonly letters: StoredBatch[]; readonly nextOffset: number } = { letters: [], nextOffset: 0 };
+  #page: Page = { letters: [], nextOffset: 0, isTrimmed: false };
   #endOffset: number | undefined;
   /** The wait and the request outlast a read, which ends when other logs need their turn. */
   #askAtMs = Number.NEGATIVE_INFINITY;
@@ -41,7 +48,7 @@ export class ReplayReading {
     this.#world = world;
   }
 
-  /** As `GroupWorld.read`. The letters of other groups are gaps, like trimmed records. */
+  /** As `GroupWorld.read`. The letters of other groups are gaps, as in a compacted log. */
   read(offset: number, signal: AbortSignal): BatchSource {
     const endOffset = (): number | undefined => this.#endOffset;
     return {
@@ -67,14 +74,16 @@ export class ReplayReading {
 
   async *#letters(from: number, signal: AbortSignal): AsyncGenerator<StoredBatch, void, undefined> {
     for (let offset = from; !signal.aborted; ) {
-      const { letters, nextOffset } = this.#page;
+      const { letters, nextOffset, isTrimmed } = this.#page;
       const start = letters[0]?.firstOffset ?? nextOffset;
-      if (start > offset) throw new CommitlogError('OFFSET_OUT_OF_RANGE', 'the group has no letter here', { start });
-      const letter = letters.shift();
-      if (letter === undefined) await this.#fetch(offset, signal);
+      if (start > offset && isTrimmed) {
+        throw new CommitlogError('OFFSET_OUT_OF_RANGE', 'these dead letters were removed', { start });
+      }
+      const batch = start > offset ? gapBefore(start) : letters.shift();
+      if (batch === undefined) await this.#fetch(offset, signal);
       else {
-        offset = letter.nextOffset;
-        yield letter;
+        offset = batch.nextOffset;
+        yield batch;
       }
     }
   }
@@ -96,7 +105,8 @@ export class ReplayReading {
       const nextOffset = Number(response.nextOffset);
       if (nextOffset === offset || nextOffset >= this.#endOffset)
         this.#askAtMs = world.clock.monotonicMs() + askAgainMs;
-      this.#page = { letters: [...this.#lettersIn(Buffer.from(response.batches), offset, nextOffset)], nextOffset };
+      const letters = [...this.#lettersIn(Buffer.from(response.batches), offset, nextOffset)];
+      this.#page = { letters, nextOffset, isTrimmed: response.isTrimmed === true };
     } catch (error) {
       if (signal.aborted) return;
       this.#asked = undefined;
@@ -115,6 +125,11 @@ export class ReplayReading {
       }
     }
   }
+}
+
+/** An empty batch moves a read on, and counts no record as skipped. */
+function gapBefore(nextOffset: number): StoredBatch {
+  return { bytes: Buffer.alloc(0), term: 0, timeMs: 0, firstOffset: nextOffset, nextOffset };
 }
 
 /** A batch with one letter, which has the headers that it had as a record. */

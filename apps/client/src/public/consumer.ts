@@ -134,7 +134,10 @@ export interface ConsumerCallbacks {
   readonly assigned?: (log: string, logId: string) => void;
   /** The consumer has given up a log, which it has processed up to `cursor`. No handler runs. */
   readonly revoked?: (log: string, cursor: number) => void;
-  /** Retention or a trim has removed unprocessed records. Default: a process warning. */
+  /**
+   * Retention or a trim has removed unprocessed records. In a replay, `log` is the dead-letter log.
+   * Default: a process warning.
+   */
   readonly skipped?: (log: string, count: number) => void;
   /** All logs of this consumer, about once a second. */
   readonly progress?: (logs: readonly ConsumedLog[]) => void;

@@ -88,6 +88,27 @@ test.concurrent.each(Object.keys(ways))('only the group gets its records again, 
   expect(await valuesOf(name)).toHaveLength(6);
 });
 
+test.concurrent.each([
+  ['first-trimmed', { isReset: false, before: 3, handled: ['bad 3'] }],
+  ['all-trimmed', { isReset: false, before: 4, handled: [] }],
+  ['later-trimmed', { isReset: true, before: 3, handled: ['bad 3'] }],
+])('a worker hears of queued letters that are removed: %s', async (name, { isReset, before, handled }) => {
+  const letters = `${name}.dead`;
+  await fail(name, [name, `${name}-other`], 'bad 0', 'bad 1', 'bad 2', 'bad 3');
+  await client.logs.trim(letters, { before: 1 });
+  expect(await replay(name)).toMatchObject([{ replayed: 3, skipped: 1 }]);
+  // After a reset, the coordinator does not look up the log's start, so the read finds the gap.
+  if (isReset) await client.groups.reset(`${name}.replay`, { to: 'start', logs: [letters] });
+  await client.logs.trim(letters, { before });
+  const skipped = vi.fn<(log: string, count: number) => void>();
+  const seen: string[] = [];
+  await using consumer = client.consumer({ group: name, logs: name, on: { skipped } });
+  void consumer.run(({ value }) => seen.push(value));
+  await vi.waitUntil(async () => (await client.groups.describe(`${name}.replay`)).logs[0]?.cursor === 8, patience);
+  expect(seen).toEqual(handled);
+  expect(skipped.mock.calls).toEqual([[letters, before - 1]]);
+});
+
 test.concurrent('transform writes the result of a letter once, although its cursor is lost', async () => {
   await fail('sales', ['tax'], 'bad');
   await client.logs.create('taxes');

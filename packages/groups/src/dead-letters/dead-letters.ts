@@ -135,11 +135,14 @@ export class DeadLetters {
     }
     const stored = rounds.current(request.group)?.cursors.get(source.id);
     const end = stored?.replayEnds?.[letters.id] ?? 0;
-    const { bytes, next } = await this.#inSession(caller, (session) => readLetters(session, letters, { first, end }));
+    const { bytes, next, isTrimmed } = await this.#inSession(caller, (session) =>
+      readLetters(session, letters, { first, end }),
+    );
     return {
       batches: batchesOf(request.group, bytes, supersededIn(letters, stored?.superseded)),
       nextOffset: BigInt(next),
       endOffset: BigInt(Math.max(end, next)),
+      ...(isTrimmed && { isTrimmed }),
     };
   }
 

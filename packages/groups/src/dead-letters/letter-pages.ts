@@ -10,6 +10,8 @@ export interface LetterPage {
   readonly records: readonly RecordView[];
   /** Where the next page begins. It is the requested offset if no record follows. */
   readonly next: number;
+  /** Retention or a trim has removed the records before `next`. */
+  readonly isTrimmed?: boolean;
 }
 
 /** A single batch may be larger. */
@@ -42,7 +44,7 @@ export async function readLetters(
     return empty;
   } catch (error) {
     const start = error instanceof ApiError && error.code === 'OFFSET_OUT_OF_RANGE' ? Number(error.metadata.start) : 0;
-    if (start > first) return { ...empty, next: Math.min(start, end) };
+    if (start > first) return { ...empty, next: Math.min(start, end), isTrimmed: true };
     throw error;
   }
 }

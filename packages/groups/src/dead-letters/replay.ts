@@ -7,6 +7,7 @@ import { cursorsIn } from '../administration/group-cursors.js';
 import type { GroupAccess } from '../logs/group-access.js';
 import type { LogIndex } from '../logs/log-index.js';
 import { invalid, requireGroupName } from '../requests.js';
+import { cursorGrowth } from '../state/key-limits.js';
 import { droppedUntilIn, type LetterRange, supersededIn } from '../state/superseded-letters.js';
 import type { EarlierCoordinator } from './earlier-coordinator.js';
 import type { LetterCounts } from './letter-counts.js';
@@ -124,7 +125,7 @@ export class Replay {
 
   /** Stores up to where the owner of the source gets the letters: see `ReplayMembers`. */
   async #toGroup(of: GroupLetters, before: Progress, start: number, end: number): Promise<Response> {
-    const { counts, rounds, session } = this.#with;
+    const { counts, session } = this.#with;
     // A replay to the source may have died between an append and the save of its cursor.
     const isUnsure = before.wasToSource && before.givenEnd === before.cursor;
     if (isUnsure) await new SourceReplay(of, this.#with).run(0, this.#timeMs);
@@ -132,9 +133,8 @@ export class Replay {
     const countFrom = (offset: number): Promise<number> =>
       counts.count(of.group, of.letters, { first: Math.max(offset, start), end, superseded }, session);
     const [pending, replayed] = [await countFrom(cursor), await countFrom(givenEnd)];
-    // If the store has no room for this group, the caller gets the error, and not the members.
-    const name = replayGroupOf(of.group);
-    await rounds.run({ groups: [name], isCreating: true, change: (find) => () => find(name) });
+    // This call reports the letters that were trimmed so far, and the member reports queued ones.
+    await this.#storeCursor(of, givenEnd === cursor ? start : cursor);
     await this.#setEnd(of, Math.max(end, givenEnd));
     return { ...nothing, replayed: BigInt(replayed), waiting: BigInt(Math.max(pending - replayed, 0)) };
   }
@@ -171,6 +171,23 @@ export class Replay {
           superseded: supersededIn(letters, stored.superseded),
           droppedUntil: droppedUntilIn(letters, stored.superseded),
         };
+      },
+    });
+  }
+
+  /** If the store has no room for `<group>.replay`, the caller gets the error, and not a member. */
+  #storeCursor({ group, letters }: GroupLetters, cursor: number): Promise<void> {
+    const name = replayGroupOf(group);
+    return this.#with.rounds.run({
+      groups: [name],
+      isCreating: true,
+      growth: (find) => {
+        const replay = requireGroup(find, name);
+        return replay.cursors.has(letters.id) ? undefined : cursorGrowth(replay, [1]);
+      },
+      change: (find) => {
+        requireGroup(find, name).advance(letters.id, cursor);
+        return () => undefined;
       },
     });
   }

@@ -45,7 +45,7 @@ export class ReplayMembers {
     const replay = find(replayGroupOf(group.name));
     const held = report.held.flatMap((each): HeldReport[] => {
       const log = lettersIdOf(each.log);
-      // A member skips the letters of other groups, which are no loss.
+      // Members of earlier releases count the letters of other groups, which are no loss.
       return log === undefined ? [] : [{ ...each, log, skipped: 0, progress: undefined }];
     });
     const bySource = new Map(held.map((each) => [this.#with.index.get(each.log)?.deadLettersOf, each]));

@@ -350,6 +350,14 @@ export class Group {
     this.#keep();
   }
 
+  /** @internal Moves or creates the cursor of a log without an owner. Counts nothing as skipped. */
+  advance(log: string, cursor: number): void {
+    const stored = this.cursors.get(log);
+    if (stored !== undefined && (stored.owner !== '' || stored.cursor >= cursor)) return;
+    this.#cursors.change(log, { ...(stored ?? firstCursor(this.record)), cursor });
+    this.#starts.delete(log);
+  }
+
   /** Makes the superseded letters of a dead-letter log pending again, from an offset on. */
   reviveLetters(lettersId: string, offset: number): void {
     for (const [log, stored] of this.cursors) {

@@ -363,6 +363,8 @@ export interface AssignedReplay {
   sourceId: string;
   /** Id of the dead-letter log. */
   lettersId: string;
+  /** Its name. Absent from a server of an earlier release. */
+  lettersLog?: string | undefined;
 }
 
 export interface SyncStreamRequest {
@@ -484,6 +486,8 @@ export interface ReadDeadLettersResponse {
   nextOffset: bigint;
   /** Where the replay ends. Another ReplayDeadLetters may raise it. */
   endOffset: bigint;
+  /** Retention or a trim has removed the records from `offset` to before `next_offset`. */
+  isTrimmed?: boolean | undefined;
 }
 
 export interface ReplayDeadLettersRequest {
@@ -2775,7 +2779,7 @@ export const ResultShare: MessageFns<ResultShare> = {
 };
 
 function createBaseAssignedReplay(): AssignedReplay {
-  return { sourceId: "", lettersId: "" };
+  return { sourceId: "", lettersId: "", lettersLog: undefined };
 }
 
 export const AssignedReplay: MessageFns<AssignedReplay> = {
@@ -2785,6 +2789,9 @@ export const AssignedReplay: MessageFns<AssignedReplay> = {
     }
     if (message.lettersId !== "") {
       writer.uint32(90).string(message.lettersId);
+    }
+    if (message.lettersLog !== undefined) {
+      writer.uint32(98).string(message.lettersLog);
     }
     return writer;
   },
@@ -2818,6 +2825,14 @@ export const AssignedReplay: MessageFns<AssignedReplay> = {
             message.lettersId = reader.string();
             continue;
           }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.lettersLog = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2837,6 +2852,7 @@ export const AssignedReplay: MessageFns<AssignedReplay> = {
     const message = createBaseAssignedReplay();
     message.sourceId = object.sourceId ?? "";
     message.lettersId = object.lettersId ?? "";
+    message.lettersLog = object.lettersLog ?? undefined;
     return message;
   },
 };
@@ -3748,7 +3764,7 @@ export const ReadDeadLettersRequest: MessageFns<ReadDeadLettersRequest> = {
 };
 
 function createBaseReadDeadLettersResponse(): ReadDeadLettersResponse {
-  return { batches: new Uint8Array(0), nextOffset: 0n, endOffset: 0n };
+  return { batches: new Uint8Array(0), nextOffset: 0n, endOffset: 0n, isTrimmed: undefined };
 }
 
 export const ReadDeadLettersResponse: MessageFns<ReadDeadLettersResponse> = {
@@ -3767,6 +3783,9 @@ export const ReadDeadLettersResponse: MessageFns<ReadDeadLettersResponse> = {
         throw new globalThis.Error("value provided for field message.endOffset of type uint64 too large");
       }
       writer.uint32(96).uint64(message.endOffset);
+    }
+    if (message.isTrimmed !== undefined) {
+      writer.uint32(104).bool(message.isTrimmed);
     }
     return writer;
   },
@@ -3808,6 +3827,14 @@ export const ReadDeadLettersResponse: MessageFns<ReadDeadLettersResponse> = {
             message.endOffset = reader.uint64() as bigint;
             continue;
           }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.isTrimmed = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3830,6 +3857,7 @@ export const ReadDeadLettersResponse: MessageFns<ReadDeadLettersResponse> = {
       ? BigInt(object.nextOffset)
       : 0n;
     message.endOffset = (object.endOffset !== undefined && object.endOffset !== null) ? BigInt(object.endOffset) : 0n;
+    message.isTrimmed = object.isTrimmed ?? undefined;
     return message;
   },
 };
