@@ -90,17 +90,17 @@ export class Attempts {
     const { log } = worker.assigned;
     const before = retries.get(offset);
     const earlier = before?.attempts ?? 0;
-    // An attempt that was interrupted says nothing about the record.
-    if (signal.aborted) {
-      if (before !== undefined && !worker.isStopping) events.error(interrupted(log, offset));
-      retries.set(offset, { attempts: earlier, isPostponed: false }, 0);
-      return undefined;
-    }
     const verdict = verdictOf(error);
     if (typeof verdict === 'object') {
       const delayMs = 'atMs' in verdict ? verdict.atMs - world.clock.wallMs() : verdict.afterMs;
       retries.set(offset, { attempts: earlier, isPostponed: true }, Math.max(1, delayMs));
       events.delayed(worker.assigned, 'retryLater', delayMs);
+      return undefined;
+    }
+    // An attempt that was interrupted says nothing about the record.
+    if (signal.aborted) {
+      if (before !== undefined && !worker.isStopping) events.error(interrupted(log, offset));
+      retries.set(offset, { attempts: earlier, isPostponed: false }, 0);
       return undefined;
     }
     const attempts = earlier + 1;
@@ -207,7 +207,7 @@ export class Attempts {
     if (worker.assigned.replay) headers.push({ key: earlierLetterHeader, value: encoder.encode(`${view.offset}`) });
     let origin = headers;
     const backoff = new Backoff(this.#with.world.random, rewriteMs);
-    while (await worker.opened()) {
+    while (await worker.mayWriteLetter()) {
       const letter = { key, value, time, headers: [...originalHeaders(view.headers), ...origin] };
       try {
         if (deadLetterLog === undefined) await this.#append(worker, view.offset, letter);
@@ -226,6 +226,7 @@ export class Attempts {
         if (isFinal(refusal) && !hasWarned) events.warn(waiting);
         else events.callFailed(waiting, refusedSinceMs);
         hasWarned ||= isFinal(refusal);
+        if (worker.isStopping) return false;
         // The limit may be raised meanwhile.
         origin = headers;
         await worker.pause(backoff.nextMs());

@@ -56,9 +56,8 @@ export class BatchProcessor<T> implements Processor {
     this.#worker = worker;
     this.#with = components;
     const { settings } = init;
-    const { offset = 0, retry } = worker.saves.restored?.lanes[0] ?? {};
+    const { retry } = worker.saves.restored?.lanes[0] ?? {};
     const hasFailed = retry !== undefined && (retry.attempts > 0 || !retry.isPostponed);
-    if (retry?.isSingle) this.#singleUntilOffset = offset + 1;
     this.#queue = new BatchQueue(settings, hasFailed || settings.quickMs !== undefined ? 1 : settings.maxRecords);
   }
 
@@ -79,7 +78,7 @@ export class BatchProcessor<T> implements Processor {
         error = undecodable;
       }
       const failed = { log: worker.assigned.log, offset: view.offset, error, attempts: 1 };
-      if (!(await this.#flush())) return;
+      if (!(await this.#flush()) || worker.isStopping) return;
       if (!(await this.#with.attempts.giveUp(worker, view, failed))) return;
       worker.processed(view.offset + 1);
     }
@@ -123,6 +122,8 @@ export class BatchProcessor<T> implements Processor {
     const { clock } = this.#with;
     const first = this.#queue.first!;
     const { offset } = first.view;
+    // A former owner has split this call.
+    if (offset >= this.#singleUntilOffset && worker.retries.get(offset)?.isSingle) this.#split(this.#queue.nextCall());
     const call = offset < this.#singleUntilOffset ? [first] : this.#queue.nextCall();
     const batch = batchOf(call);
     while (!worker.isOpen) if (!(await worker.opened())) return false;
@@ -151,15 +152,16 @@ export class BatchProcessor<T> implements Processor {
     // `retryLater` and an interruption use no attempt, and say nothing about the size of a call.
     if (count > 0) this.#shrink(isMerged ? call.length : undefined);
     if (final === undefined) {
+      const isSingle = failure.offset < this.#singleUntilOffset;
       // The cause may be in any stored batch, so the first one keeps all its attempts.
-      worker.retries.amend(failure.offset, { attempts: isMerged ? 0 : count, isSingle: call.length === 1 });
+      worker.retries.amend(failure.offset, { attempts: isMerged ? 0 : count, isSingle });
       await worker.beforeRetry(failure.offset);
       return !worker.isStopping;
     }
     if (call.length > 1) {
       attempts.reportRetry(worker, final, 0);
       worker.retries.clear();
-      if (!isMerged) this.#singleUntilOffset = last.view.offset + 1;
+      if (!isMerged) this.#split(call);
       return true;
     }
     if (!(await attempts.giveUp(worker, first.view, final))) return false;
@@ -187,8 +189,23 @@ export class BatchProcessor<T> implements Processor {
     queue.window = Math.min(queue.window, this.#cap.records);
   }
 
+  #split(call: Call<T>): void {
+    this.#singleUntilOffset = call.at(-1)!.view.offset + 1;
+    this.#noteSplit();
+  }
+
+  /** Lets the next owner continue with single records, instead of repeating all attempts. */
+  #noteSplit(): void {
+    const { retries } = this.#worker;
+    const offset = this.#queue.first?.view.offset;
+    if (offset === undefined || offset >= this.#singleUntilOffset || retries.get(offset) !== undefined) return;
+    retries.clear();
+    retries.set(offset, { attempts: 0, isPostponed: false, isSingle: true }, 0);
+  }
+
   #finish(call: Call<T>): void {
     this.#queue.remove(call.length);
+    this.#noteSplit();
     this.#worker.processed(call.at(-1)!.view.offset + 1);
   }
 }

@@ -287,6 +287,17 @@ export class LogWorker implements LogWork {
     return false;
   }
 
+  /**
+   * As {@link opened}, but a dead letter needs no free handler. It is also written while the log is
+   * given up, because the next owner would repeat the last attempt.
+   */
+  async mayWriteLetter(): Promise<boolean> {
+    while (!this.isReady && !this.isStopping) await this.#changes.next();
+    if (!this.isStopping) return true;
+    const { world, member } = this.#with;
+    return !this.#isLost && this.#soughtOffset === undefined && world.clock.monotonicMs() < member.leaseEndMs;
+  }
+
   /** Whether the log can still be changed for this worker. Waits while the lease is not sure. */
   async owned(): Promise<boolean> {
     const { world, member } = this.#with;

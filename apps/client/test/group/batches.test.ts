@@ -252,6 +252,18 @@ describe('frequent handovers', () => {
     expect([world.done, world.valuesOf('jobs.dead')]).toEqual([[1, 2, 3, 4], ['   0']]);
   });
 
+  test('do not merge the records of a batch that was split', async () => {
+    const world = new BatchWorld().store(1, 5);
+    for (let owners = 0; owners < 5; owners += 1) {
+      const consumer = world.start({}, { maxAttempts: 1 }, ({ records }) =>
+        records.length > 1 ? Promise.reject(new Error('refused')) : sleep(100, world.clock),
+      );
+      await world.pass(50);
+      await Promise.all([consumer.close(), world.pass(100)]);
+    }
+    expect(world.sizes).toEqual([5, 1, 1, 1, 1, 1]);
+  });
+
   test('do not charge the failure of a merged call to its first record', async () => {
     const world = new BatchWorld().store(2);
     const attempts: number[] = [];

@@ -383,3 +383,47 @@ test('keys that always fail do not take all last attempts', async () => {
   await world.pass(6000);
   expect(done).toContain(2880);
 });
+
+test('a dead letter does not wait for a free handler', async () => {
+  const world = new ModelWorld();
+  for (const log of ['a', 'b']) {
+    world.assign(log);
+    world.put(log, 'job');
+  }
+  void world.consumer({ concurrency: 'key', maxHandlers: 1, on: { deadLetter() {} } }).run(async (_, { log }) => {
+    await sleep(log === 'a' ? 100 : 10_000, world.clock);
+    throw giveUp('gone');
+  });
+  await world.pass(1000);
+  expect(world.valuesOf('a.dead')).toEqual(['job']);
+});
+
+test.each([
+  [1000, ['0:0']],
+  [0, []],
+])('a last attempt during close() gets one try at a letter of up to %i bytes', async (bytesMax, letters) => {
+  const { world, work } = backlog(1);
+  world.letterBytesMax = bytesMax;
+  await work(100, {}, () => sleep(150, world.clock).then(() => Promise.reject(giveUp('gone'))));
+  expect([world.valuesOf('jobs.dead'), world.cursors.get('jobs') ?? 0]).toEqual([letters, letters.length]);
+});
+
+test('one failing key does not stop a log with one handler', async () => {
+  const { done, work } = backlog(3, badOrOwn);
+  await work(100, { concurrency: { by: 'key', running: 1 }, retryMs: minute }, failBad);
+  expect(done).toEqual([1, 2]);
+});
+
+test('retryLater keeps its delay if the lease has lapsed meanwhile', async () => {
+  const { world, start } = backlog(1);
+  const lapses: boolean[] = [];
+  start({}, async (_, { signal }) => {
+    world.trouble = new CommitlogError('UNAVAILABLE', 'no server', { retryable: true });
+    await sleep(20_000, world.clock);
+    world.trouble = undefined;
+    lapses.push(signal.aborted);
+    throw retryLater({ afterMs: 3_600_000 });
+  });
+  await world.pass(60_000);
+  expect(lapses).toEqual([true]);
+});

@@ -222,7 +222,9 @@ export class Lanes {
 
   /** Whether the number of lanes is at its limit. */
   get isFull(): boolean {
-    const { running, unfinished = Math.min(lanesMax, running + this.#guard.excusedCount) } = this.#settings;
+    // Only a success in another lane can excuse a failing one.
+    const running = Math.max(2, this.#settings.running);
+    const { unfinished = Math.min(lanesMax, running + this.#guard.excusedCount) } = this.#settings;
     return this.all.length >= unfinished;
   }
 
