@@ -83,6 +83,7 @@ class ManyLogs {
           isLeader: at === 0,
           isDiskFull: false,
           isDataLost: !this.isWell && at === 2,
+          isOutOfSync: !this.isWell && at > 0,
         };
       });
       const timeline = 'http://127.0.0.1:7655/timeline';
@@ -240,6 +241,8 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     const problem = page.getByRole('alert').getByRole('link', { name: sentence });
     await problem.press('Enter');
     await page.getByRole('row', { name: 'n3' }).getByText('data lost').waitFor();
+    expect(await page.getByRole('row', { name: 'n1' }).textContent()).toContain('alive');
+    expect(await page.getByRole('row', { name: 'n2' }).textContent()).toContain('not in sync');
     await page.getByText('Logs at risk: chat/42 and 7 more').waitFor();
     await page.getByRole('link', { name: 'chat/42' }).press('Enter');
     await page.getByText('This log cannot take appends: most of its nodes are down or not in sync.').waitFor();
