@@ -33,6 +33,8 @@ const waitDefault = '60s';
 const askAgainMs = 200;
 /** Minimum time for the answers to a repeated request, also at the end of `--wait`. */
 const answerMsMin = 5000;
+/** Maximum time for which the list of members waits for the reports of the leaders. */
+const syncMsMax = 8000;
 /** Maximum number of logs that a warning names. */
 const namesMax = 5;
 /** Interval at which the progress of a drained node is checked. */
@@ -316,16 +318,23 @@ function named(nodes: readonly { readonly nodeId: string }[]): string {
 
 async function members(admin: Admin, { print }: Invocation): Promise<void> {
   // The leader knows the progress of each node. Without a leader, any server can list the nodes.
-  const list = (client: AdminClient, timeoutMs: number) => client.listMembers({}, { timeoutMs });
+  const list = (client: AdminClient, timeoutMs: number) =>
+    Promise.all([
+      client.listMembers({}, { timeoutMs }),
+      client.getLogsHealth({}, { timeoutMs: Math.min(timeoutMs, syncMsMax) }).catch(() => undefined),
+    ]);
   const { leaderId } = await admin.informed((client, timeoutMs) => client.getClusterStatus({}, { timeoutMs }));
-  const answer = leaderId === '' ? await admin.anyone(list) : await admin.leader(list);
-  const nodes = answer.members.map(shownMember);
+  const [answer, logs] = leaderId === '' ? await admin.anyone(list) : await admin.leader(list);
+  const nodes = answer.members.map((member) => ({
+    ...shownMember(member),
+    isOutOfSync: logs?.outOfSync?.nodeIds.includes(member.nodeId) ?? null,
+  }));
   const hasZones = nodes.some(({ zone }) => zone !== null);
-  const rows = nodes.map(({ nodeId, address, role, health, isLeader, isDataLost, matchIndex, zone }) => [
+  const rows = nodes.map(({ nodeId, address, role, health, isLeader, isDataLost, isOutOfSync, matchIndex, zone }) => [
     nodeId,
     address || '-',
     isLeader ? 'leader' : role,
-    isDataLost ? 'data lost' : health,
+    isDataLost ? 'data lost' : isOutOfSync ? 'not in sync' : health,
     matchIndex === null ? '-' : count(matchIndex),
     ...(hasZones ? [zone ?? '-'] : []),
   ]);

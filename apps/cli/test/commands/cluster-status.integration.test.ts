@@ -66,7 +66,7 @@ it('names a replica that is not in sync, and keeps the nodes that its log needs'
   const leader = members.find(({ isLeader }) => isLeader) as unknown as RaftLeader;
   const behind = leader.sync.findIndex(({ member }) => member !== leader.self);
   const sync = leader.sync.with(behind, { ...leader.sync[behind]!, state: 'out-of-sync' });
-  vi.spyOn(leader, 'sync', 'get').mockReturnValue(sync);
+  const reported = vi.spyOn(leader, 'sync', 'get').mockReturnValue(sync);
   const nodes = sync.map(({ member }) => member.split('@')[0]!);
   const inSync = nodes.toSpliced(behind, 1).sort();
 
@@ -78,6 +78,11 @@ it('names a replica that is not in sync, and keeps the nodes that its log needs'
   });
   expect(JSON.parse((await run('log describe orders --json')).out)).toMatchObject({ inSync });
   expect((await run(`cluster remove ${inSync[0]}`)).err).toMatch(/some\slogs\swould\sstop/);
+  expect((await run('cluster members')).out.match(/n\d(?=.*not in sync)/g)).toEqual([nodes[behind]]);
+
+  // A new leader reports nothing until it can judge all voters.
+  reported.mockReturnValue(sync.with(behind, { ...sync[behind]!, state: 'unknown' }));
+  expect((await run(`cluster remove ${inSync[0]}`)).err).toMatch(/no\sleader\shas\sconfirmed/);
 });
 
 it('--wait ends with the state of an unhealthy cluster whose servers are slow', async () => {

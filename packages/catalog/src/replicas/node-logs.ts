@@ -8,7 +8,16 @@ import { SystemCatalog } from '../catalog.js';
 import { TaskSweeper } from '../partitioned/task-sweeper.js';
 import { checkedHealthOf } from '../placement/checked-health.js';
 import { type DrainProgress, drainProgress } from '../placement/drain-progress.js';
-import { healthOf, type LogRisk, type LogsHealth, onlyCopiesOn, riskOf } from '../placement/logs-health.js';
+import {
+  groupOf,
+  healthOf,
+  isUnconfirmed,
+  isVoting,
+  type LogRisk,
+  type LogsHealth,
+  onlyCopiesOn,
+  riskOf,
+} from '../placement/logs-health.js';
 import { NodeRecords } from '../placement/node-records.js';
 import { NodeStates } from '../placement/node-states.js';
 import type { Nodes } from '../placement/placement.js';
@@ -282,6 +291,18 @@ export class NodeLogs {
       if (replicas.some((replica) => replica.node === node)) return true;
     }
     return false;
+  }
+
+  /** The groups in which a node votes, and whose leaders have not reported. */
+  async unconfirmedOn(node: string, sync: SyncReport): Promise<ReadonlySet<string>> {
+    const groups = new Set<string>();
+    if (!this.#hasCatalog()) return groups;
+    const nodes = this.#nodes();
+    for await (const entry of this.catalog.entries()) {
+      const isVoter = entry.replicas.some((replica) => replica.node === node && isVoting(replica));
+      if (isVoter && isUnconfirmed(entry, nodes, sync)) groups.add(groupOf(entry));
+    }
+    return groups;
   }
 
   /** How far a drained node is, as this node sees it. */

@@ -2,17 +2,22 @@ import { ApiError } from '@commitlog/api';
 import { sleep } from '@commitlog/runtime';
 import { type SyncReport, SyncSurvey, type SyncSurveyComponents } from './sync-survey.js';
 
+interface InSyncReplicasComponents extends SyncSurveyComponents {
+  /** The groups in which a node votes, and which a leader should have reported but has not. */
+  readonly unconfirmedOn: (node: string, report: SyncReport) => Promise<ReadonlySet<string>>;
+}
+
 const timeoutMsDefault = 2000;
 /** A shared report is renewed after `renewMs`, and used until `ageMsMax`. */
 const shared = { renewMs: 2000, ageMsMax: 5000, waitMsMax: 300, timeoutMs: 4000 };
 
 /** Which replicas of the cluster are in sync. It asks the leaders only on demand. */
 export class InSyncReplicas {
-  readonly #with: SyncSurveyComponents;
+  readonly #with: InSyncReplicasComponents;
   #latest: { readonly report: SyncReport; readonly atMs: number } | undefined;
   #renewal: Promise<SyncReport> | undefined;
 
-  constructor(components: SyncSurveyComponents) {
+  constructor(components: InSyncReplicasComponents) {
     this.#with = components;
   }
 
@@ -35,12 +40,31 @@ export class InSyncReplicas {
     return latest !== undefined && ageMs < shared.ageMsMax ? latest.report : await this.#renewal;
   }
 
-  /** @throws ApiError `FAILED_PRECONDITION` if a group needs this node because another is behind */
+  /**
+   * @throws ApiError `FAILED_PRECONDITION` if a group needs this node because another is behind, or
+   * if no leader says whether it does
+   */
   async requireDispensable(node: string): Promise<void> {
-    const { groups } = await this.current();
+    const survey = await this.current();
+    await this.#requireReports(node, survey);
+    const { groups } = survey;
     const behind = new Set(groups.flatMap(({ needed, outOfSync }) => (needed.includes(node) ? outOfSync : [])));
     if (behind.size === 0) return;
     const message = `without "${node}", some logs would stop, because their replicas on ${[...behind].join(' and ')} are not in sync: \`commitlog cluster status\` names the cause. Repair that first, or use \`commitlog cluster remove --force\``;
+    throw new ApiError('FAILED_PRECONDITION', message, { metadata: { node } });
+  }
+
+  async #requireReports(node: string, report: SyncReport): Promise<void> {
+    const { nodes, unconfirmedOn } = this.#with;
+    // No group can count on a node that is down.
+    if (!nodes().includes(node)) return;
+    const awaited = await unconfirmedOn(node, report);
+    if (awaited.size === 0) return;
+    await report.waitFor(awaited);
+    // Logs may have been created or deleted meanwhile.
+    const left = await unconfirmedOn(node, report);
+    if (![...awaited].some((group) => left.has(group))) return;
+    const message = `some logs may stop without "${node}", because no leader has confirmed that their other replicas are in sync. Try again when \`commitlog cluster status\` has confirmed them, or use \`commitlog cluster remove --force\``;
     throw new ApiError('FAILED_PRECONDITION', message, { metadata: { node } });
   }
 

@@ -1,9 +1,10 @@
 import { ApiError, defaultLog, type Handlers } from '@commitlog/api';
 import { inspectionV1, type membershipV1, protocolNumbers } from '@commitlog/api/peer';
-import type { RaftGroup } from '@commitlog/raft';
+import { nodeOf, type RaftGroup } from '@commitlog/raft';
 import { Alarms } from '../alarms.js';
 import { Followers } from '../health/followers.js';
 import { InSyncReplicas } from '../health/in-sync-replicas.js';
+import type { SyncReport } from '../health/sync-survey.js';
 import type { Identity } from '../identity/data-directory.js';
 import { openRepaired } from '../identity/member-repair.js';
 import { clockAlarms, type NamedLog } from '../members/clock-alarms.js';
@@ -29,6 +30,7 @@ type NamedLogs = DepartureComponents['logs'] & {
   readonly nodeRecords: { readonly zones: ReadonlyMap<string, string> };
   readonly replicas: { open(sinceMs?: number): Iterable<NamedLog>; groups(): Iterable<readonly [unknown, Group]> };
   hasReplicas(node: string): Promise<boolean>;
+  unconfirmedOn(node: string, report: SyncReport): Promise<ReadonlySet<string>>;
   start(): void;
   close(): Promise<void>;
 };
@@ -94,6 +96,7 @@ export class LocalNode<Logs extends NamedLogs> {
       canReport: (node) =>
         parts.features.has('syncReports') || protocolHintOf(gossip.member(node)) >= protocolNumbers.syncReports,
       ask: (node, timeoutMs) => this.#groupsLedBy(node, timeoutMs),
+      unconfirmedOn: (node, report) => this.#unconfirmedOn(node, report),
       clock,
     });
     this.alarms.watch(() => this.followers.alarms());
@@ -197,6 +200,15 @@ export class LocalNode<Logs extends NamedLogs> {
     const { channel, release } = forwarding.open(node, ofThisNode);
     const client = channel.client(inspectionV1.InspectionServiceDefinition);
     return (await client.listLedGroups({}, { timeoutMs }).finally(release)).groups;
+  }
+
+  /** Leaves out `default`, whose leader checks its quorum when it removes the node. */
+  async #unconfirmedOn(node: string, report: SyncReport): Promise<ReadonlySet<string>> {
+    const groups = new Set(await this.logs.unconfirmedOn(node, report));
+    const voters = this.parts.host.groupOf(systemId)?.status.configuration.configuration.voters ?? [];
+    const isExpected = report.unchecked.length === 0 && voters.some((voter) => nodeOf(voter) === node);
+    if (isExpected && report.of(systemId) === undefined) groups.add(systemId);
+    return groups;
   }
 
   async #requireDispensable(node: string): Promise<void> {

@@ -19,6 +19,7 @@ function given(answers: Record<string, Answer>) {
       if (typeof answer === 'string') throw new Error(answer);
       return [{ ...inspectionV1.LedGroup.fromPartial({ group: 'g' }), ...answer }];
     },
+    unconfirmedOn: async (_, report) => new Set(report.of('g') ? [] : ['g']),
     clock,
   });
   return { replicas, asked, clock };
@@ -56,6 +57,22 @@ it('does not let a silent node hold up a recent report', async () => {
   await nextTurn();
   clock.advance(300);
   expect((await report).of('g')?.inSync).toEqual(['a']);
+});
+
+it('keeps a running node while no leader reports its group', async () => {
+  const { replicas } = given({ a: 'failed', b: { group: 'other' } });
+  await expect(replicas.requireDispensable('b')).rejects.toThrow('no leader has confirmed');
+  await expect(replicas.requireDispensable('down')).resolves.toBeUndefined();
+});
+
+it('waits for an election before it judges a removal', async () => {
+  const answers = { a: { group: 'other' } };
+  const { replicas, clock } = given(answers);
+  const checked = replicas.requireDispensable('a');
+  await nextTurn();
+  answers.a = { group: 'g' };
+  clock.advance(50);
+  await expect(checked).resolves.toBeUndefined();
 });
 
 it('refuses to do without a node that is needed because another is behind', async () => {
