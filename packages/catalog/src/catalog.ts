@@ -73,6 +73,10 @@ export interface SystemCatalogComponents
   readonly isPartitioning?: () => boolean;
   /** Whether all nodes know logs that grow. Default: true. */
   readonly hasGrowth?: () => boolean;
+  /** Whether all nodes can delete large partitioned logs on full disks. Default: true. */
+  readonly hasDeletionReserves?: () => boolean;
+  /** Whether the store accepts only essential writes, because disks are full. Default: false. */
+  readonly isFull?: () => boolean;
 }
 
 type ListOptions = Parameters<Catalog['list']>[0];

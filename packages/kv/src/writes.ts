@@ -212,7 +212,7 @@ export class Writes {
         continue;
       }
       this.#release([call]);
-      call.reject(noSpace());
+      call.reject(call.isEssential ? noReserve() : noSpace());
     }
   }
 
@@ -311,6 +311,12 @@ function isEssentialCommand(command: Command<Uint8Array>, prefixes: readonly str
 
 function noSpace(): KvError {
   return unavailable('the disk of the leader, or those of a quorum, are full: free some space');
+}
+
+function noReserve(): KvError {
+  return unavailable(
+    'the disks are full, and too little of their reserve is usable: trim a log, remove other files, or enlarge the disks',
+  );
 }
 
 function unavailable(reason: string): KvError {

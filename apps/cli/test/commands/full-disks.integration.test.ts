@@ -85,6 +85,28 @@ it('trims, deletes and purges a log on full disks, also after a restart of all n
   }
 });
 
+it('deletes and purges a log whose creation the full disk has stopped', async () => {
+  const limitDisks = givenDisks();
+  await using cluster = await createTestCluster({ nodes: 1, settings: { 'target-voters': 1 } });
+  const environment = { COMMITLOG_INSECURE: 'true', COMMITLOG_SERVERS: cluster.addresses.join(',') };
+  const run = (line: string) => typed(line.split(' '), { environment });
+  expect(await run('cluster status --wait 5min')).toMatchObject({ status: 0 });
+  const { system, logs } = (await cluster.leader()).node;
+  const transact = system.store.transact.bind(system.store);
+  const stopping = vi.spyOn(system.store, 'transact').mockImplementation(async (transaction, options) => {
+    if (transaction.do?.some((each) => each.kind === 'put' && each.key.endsWith('orders/16'))) throw new Error('stop');
+    return await transact(transaction, options);
+  });
+  await expect(logs.catalog.partitioned.open('orders', { count: 1024 })).rejects.toThrow('stop');
+  limitDisks(0);
+  await expect.poll(() => system.opened?.member.status.isStorageRefusing).toBe(true);
+  stopping.mockRestore();
+
+  expect(await run('log delete orders --yes')).toMatchObject({ status: 0, err: '' });
+  expect(await run('log purge orders --yes')).toMatchObject({ status: 0, err: '' });
+  expect(await logs.catalog.find('orders/0')).toBeUndefined();
+});
+
 it('a follower with a full disk neither serves a deleted log nor prevents a drain', async () => {
   const disks = vi.spyOn(nodeFiles, 'freeBytes');
   onTestFinished(() => disks.mockRestore());

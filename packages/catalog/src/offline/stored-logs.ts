@@ -38,7 +38,7 @@ export function settled(stored: readonly CatalogLog[], records: readonly Partiti
   const partitioned = new Map<string, PartitionedLog>();
   // A tentative task has changed no partition yet, and may still fail.
   for (const record of records.filter(({ task }) => !task?.isTentative)) {
-    const { deletedMs, ...live } = record.log;
+    const { deletedMs, missingFrom: _, ...live } = record.log;
     if (deletedMs === undefined || record.task?.kind === 'undelete')
       partitioned.set(live.id, record.task?.next ? targetOf(live, record.task) : live);
     for (const log of remainingChanges(record, stored)) logs.set(log.id, log);

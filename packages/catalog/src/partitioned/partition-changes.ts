@@ -18,7 +18,7 @@ import {
   readEntry,
   type StoredEntry,
 } from '../records/catalog-records.js';
-import type { CatalogLog, PartitionedLog } from '../records/catalog-types.js';
+import type { CatalogLog, LogPartition, PartitionedLog } from '../records/catalog-types.js';
 import { endedAt, findPartitioned, partitionedPrefixes, placeIn, type Task } from '../records/partitioned-records.js';
 import { joined, nothing, type Part } from '../records/transact.js';
 
@@ -90,7 +90,8 @@ export class PartitionChanges {
     if (owner !== undefined || (await findPartitioned(store, name, known)) !== undefined) {
       throw new CatalogError('exists', `there is another log "${name}": use another name than "${all.name}"`);
     }
-    const id = isCreatedBy(task, all, index) ? '' : (await this.#deleted(all, task, index))?.log.id;
+    const isNew = isCreatedBy(task, all, index) || index >= (all.missingFrom ?? all.count);
+    const id = isNew ? '' : (await this.#deleted(all, task, index))?.log.id;
     if (id !== undefined) await names.vacancy({ id, name }, task);
     const free = [keys.name(name), `${partitionedPrefixes.names}${name}`];
     return { conditions: free.map((key) => ({ key, modRevision: 0 })), operations: [] };
@@ -115,15 +116,14 @@ export class PartitionChanges {
       }
       case 'grow': {
         const found = await this.live(all, index);
-        if (found === undefined) return nothing;
-        const place = placeIn(all, index, found.log.partition);
-        // An empty partition needs no fence: its first append reads this record.
-        return rewriting(found, { ...found.log, partition: found.log.state === 'created' ? endedAt(place, 0) : place });
+        return found ? rewriting(found, { ...found.log, partition: grownPlace(all, index, found.log) }) : nothing;
       }
       case 'delete': {
         const found = await this.live(all, index);
-        const partition = { ...placeIn(all, index, found?.log.partition), isDeletedWithAll: true };
-        return found ? await deletion({ ...found, log: { ...found.log, partition } }, this.#with) : nothing;
+        if (found === undefined) return nothing;
+        // The deletion may have taken the place of a growth.
+        const partition = { ...grownPlace(all, index, found.log), isDeletedWithAll: true };
+        return await deletion({ ...found, log: { ...found.log, partition } }, this.#with);
       }
       case 'undelete': {
         const found = await this.#deleted(all, task, index);
@@ -175,6 +175,12 @@ export class PartitionChanges {
       await names.reservedNaming(log, task),
     ]);
   }
+}
+
+function grownPlace(all: PartitionedLog, index: number, { partition, state }: CatalogLog): LogPartition {
+  const place = placeIn(all, index, partition);
+  // An empty partition needs no fence: its first append reads this record.
+  return state === 'created' ? endedAt(place, 0) : place;
 }
 
 function isCreatedBy({ kind }: Task, all: PartitionedLog, index: number): boolean {

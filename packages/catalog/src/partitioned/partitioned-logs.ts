@@ -17,6 +17,7 @@ import type {
 } from '../records/catalog-types.js';
 import {
   decodePartitioned,
+  deletedOf,
   findPartitioned,
   isUndeletable,
   isUsable,
@@ -57,7 +58,7 @@ export class PartitionedLogs implements PartitionedCatalog {
     this.#creation = new PartitionedCreation({
       ...components,
       tasks: this.#tasks,
-      resolve: (name, options) => this.resolve(name, options),
+      resolve: (name, options) => this.#resolve(name, options),
     });
   }
 
@@ -83,17 +84,20 @@ export class PartitionedLogs implements PartitionedCatalog {
     return stored !== undefined && isUsable(stored) ? publishedOf(stored) : undefined;
   }
 
+  /** Clients describe a log before they delete it, so this must work on full disks too. */
+  resolve(name: string, options: Cancellation = {}): Promise<Resolved | undefined> {
+    return this.#resolve(name, { ...options, isForDeletion: this.#with.isFull?.() === true });
+  }
+
   /** Completes an open task first, so that the caller never sees half of a change. */
-  async resolve(name: string, options: Cancellation = {}): Promise<Resolved | undefined> {
+  async #resolve(name: string, options: FinishOptions): Promise<Resolved | undefined> {
     const { store, clock } = this.#with;
     for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
       const stored = await findPartitioned(store, name, { isCurrent: true });
       if (stored === undefined) return undefined;
-      const { log: partitioned, task, revision } = stored;
-      if (task !== undefined) {
-        await this.#tasks.finish(partitioned.id, options);
-        continue;
-      }
+      const { log, task, revision } = stored;
+      if (task !== undefined && (await this.#tasks.finish(log.id, options))?.revision !== revision) continue;
+      const partitioned = publishedOf(stored);
       const logs = await mapPartitions(
         partitioned,
         clock,
@@ -165,7 +169,7 @@ export class PartitionedLogs implements PartitionedCatalog {
     const deleted = await this.#run(id, { ...options, isForDeletion: true }, (stored) => {
       const log = requireLive(stored);
       if (isChanged(stored, options)) throw conflict(log.name, options);
-      return { log: { ...log, deletedMs: latestMs?.() ?? clock.wallMs() }, task: { kind: 'delete' } };
+      return { log: deletedOf(stored, latestMs?.() ?? clock.wallMs()), task: { kind: 'delete' } };
     });
     // The deletion is recorded, so an error means only that the leader must complete the seals.
     return (await this.#seal(deleted).catch(() => false)) ? deleted : { ...deleted, isSealPending: true };
@@ -215,7 +219,7 @@ export class PartitionedLogs implements PartitionedCatalog {
     }
   }
 
-  /** Decides a task after the previous one is complete, and completes it too. */
+  /** Finishes the previous task as `options` say. Then decides the next one, and completes it. */
   async #run(
     id: string,
     options: FinishOptions,

@@ -5,6 +5,7 @@ import { CatalogError } from '../records/catalog-error.js';
 import { logsPerTurn, prefixes } from '../records/catalog-records.js';
 import type { Cancellation, PartitionedLog } from '../records/catalog-types.js';
 import {
+  addsPartitions,
   type PartitionedRecord,
   partitionAt,
   partitionedPrefixes,
@@ -14,13 +15,14 @@ import {
   type Task,
   targetOf,
 } from '../records/partitioned-records.js';
-import { joined, type Part, transact, transactionOf } from '../records/transact.js';
+import { joined, nothing, type Part, transact, transactionOf } from '../records/transact.js';
 import type { PartitionChanges } from './partition-changes.js';
 
 interface TasksComponents {
   readonly store: SystemStore;
   readonly clock: Clock;
   readonly changes: PartitionChanges;
+  readonly hasDeletionReserves?: () => boolean;
 }
 
 /** Partitions per step. Even the smallest reserve of a full disk can delete and purge this many. */
@@ -38,7 +40,10 @@ const essentialMark: Part = { conditions: [], operations: [{ kind: 'delete', key
 const seriesMark: Part = { conditions: [], operations: [{ kind: 'delete', key: partitionedPrefixes.deleted }] };
 
 export interface FinishOptions extends Cancellation {
-  /** A deletion waits for the task, which may therefore use the reserve of full disks. */
+  /**
+   * Does only what a deletion needs, from the reserve if the disks are full. A task that adds
+   * partitions stays open, because the reserve covers only the existing ones.
+   */
   readonly isForDeletion?: boolean;
 }
 
@@ -55,27 +60,28 @@ export class Tasks {
 
   /**
    * Plans the transaction that decides a task. If one step is enough, it does the whole task.
-   * Otherwise it writes only the record. A full disk refuses that, unless the task is essential and
-   * the reserve suffices for all its steps.
+   * Otherwise it writes only the record. Full disks accept that for a purge, because each step
+   * frees space, and for another essential task if the reserve suffices for all its steps.
    *
    * @throws CatalogError if the task cannot be done
    */
   async begin(before: StoredPartitioned | undefined, log: PartitionedLog, wanted: Omit<Task, 'next'>): Promise<Part> {
     const task = { ...wanted, next: 0 };
     const checks = await this.#check(log, task);
-    if (targetOf(log, task).count <= stepPartitions) {
+    if (lengthOf(log, task) <= stepPartitions) {
       const { part, after } = await this.#step(log, task);
       if (after?.task === undefined) return joined([checks, part, recordChange(before, after)]);
     }
-    return recordChange(before, { log, task });
+    return joined([recordChange(before, { log, task }), task.kind === 'purge' ? essentialMark : nothing]);
   }
 
   /** Does the remaining steps of a log's task, if it has one. @returns the current record */
   async finish(id: string, options: FinishOptions = {}): Promise<StoredPartitioned | undefined> {
-    const { store } = this.#with;
+    const { store, hasDeletionReserves } = this.#with;
+    const isForDeletion = options.isForDeletion && hasDeletionReserves?.() !== false;
     for (;;) {
       const stored = await readPartitioned(store, id, { isCurrent: true });
-      if (stored?.task === undefined) return stored;
+      if (stored?.task === undefined || (isForDeletion && addsPartitions(stored.task))) return stored;
       const { task, revision } = stored;
       let attempts = 0;
       const plan = async () => {
@@ -83,7 +89,7 @@ export class Tasks {
         const current = attempts === 1 ? stored : await readPartitioned(store, id, { isCurrent: true });
         // Another node has done this step.
         if (current?.revision !== revision) return { result: undefined };
-        const marks = options.isForDeletion && fitsReserve(stored.log, task) ? [seriesMark] : [];
+        const marks = isForDeletion ? [seriesMark] : [];
         return { result: undefined, transaction: transactionOf(joined([await this.#next(stored, task), ...marks])) };
       };
       await transact(store, plan, options);
@@ -114,7 +120,8 @@ export class Tasks {
     task: Task,
   ): Promise<{ readonly part: Part; readonly after: PartitionedRecord | undefined }> {
     const all = targetOf(log, task);
-    const end = Math.min(task.next + stepPartitions, all.count);
+    const length = lengthOf(log, task);
+    const end = Math.min(task.next + stepPartitions, length);
     const parts: Part[] = essentialKinds.includes(task.kind) ? [essentialMark] : [];
     let { next } = task;
     for (let operations = 0; next < end && operations < stepOperationsMax; next += 1) {
@@ -123,19 +130,20 @@ export class Tasks {
       if (change.hasMore) break;
       operations += change.operations.length;
     }
-    return { part: joined(parts), after: next < all.count ? { log, task: { ...task, next } } : finished(all, task) };
+    return { part: joined(parts), after: next < length ? { log, task: { ...task, next } } : finished(all, task) };
   }
 }
 
-/** The reserve follows the existing partitions. Many new ones would leave none for other logs. */
-function fitsReserve(log: PartitionedLog, task: Task): boolean {
-  return targetOf(log, task).count <= 2 * (task.kind === 'create' ? task.next : log.count);
+/** The number of partitions that a task changes. */
+function lengthOf(log: PartitionedLog, task: Task): number {
+  return log.missingFrom ?? targetOf(log, task).count;
 }
 
-function finished(log: PartitionedLog, { kind }: Task): PartitionedRecord | undefined {
+function finished(log: PartitionedLog, { kind, isForced = false }: Task): PartitionedRecord | undefined {
   if (kind === 'purge') return undefined;
-  const { deletedMs: _, ...live } = log;
-  return { log: kind === 'undelete' ? live : log };
+  if (kind !== 'undelete') return { log };
+  const { deletedMs: _, missingFrom, ...live } = log;
+  return { log: live, task: missingFrom === undefined ? undefined : { kind: 'create', next: missingFrom, isForced } };
 }
 
 /** The error of a later step says that nothing was written, which is not true of the whole call. */

@@ -225,12 +225,14 @@ export interface PartitionedLog extends Partitioning {
   readonly contentType?: string;
   readonly createdMs: number;
   readonly deletedMs?: number;
+  /** The log was deleted before the partitions from this number on were created. */
+  readonly missingFrom?: number;
 }
 
 /** A partitioned log together with its partitions. */
 export interface PartitionedEntry {
   readonly partitioned: PartitionedLog;
-  /** By their numbers. `undefined` for a partition that was deleted by its own name. */
+  /** By their numbers. `undefined` if deleted by its own name, or not created for lack of space. */
   readonly logs: readonly (CatalogLog | undefined)[];
 }
 

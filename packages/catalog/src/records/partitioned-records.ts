@@ -52,6 +52,7 @@ const parse = parserOf(
     contentType: z.string().exactOptional(),
     createdMs: z.number(),
     deletedMs: z.number().exactOptional(),
+    missingFrom: z.number().exactOptional(),
     task: z
       .looseObject({
         kind: z.enum(['create', 'adopt', 'change', 'grow', 'delete', 'undelete', 'purge']),
@@ -186,6 +187,19 @@ export function targetOf(log: PartitionedLog, { count }: Pick<Task, 'count'>): P
 /** The log as clients see it. It has a new count once those partitions exist, before keys move. */
 export function publishedOf({ log, task }: PartitionedRecord): PartitionedLog {
   return task?.count !== undefined && log.count + task.next >= task.count ? targetOf(log, task) : log;
+}
+
+/** Whether a task creates partitions. */
+export function addsPartitions({ kind }: Task): boolean {
+  return kind === 'create' || kind === 'grow';
+}
+
+/** The log after a deletion, which takes the place of an open task that adds partitions. */
+export function deletedOf({ log, task }: PartitionedRecord, deletedMs: number): PartitionedLog {
+  const deleted = { ...targetOf(log, task ?? {}), deletedMs };
+  if (task === undefined) return deleted;
+  const missingFrom = task.kind === 'grow' ? log.count + task.next : task.next;
+  return missingFrom < deleted.count ? { ...deleted, missingFrom } : deleted;
 }
 
 /** The partition that a task does next. New ones come first, so that each moved key has one. */

@@ -164,6 +164,12 @@ export class NodeLogs {
       isPartitioning: () => features.has('partitionedLogs'),
       hasHyphenParts: () => features.has('hyphenParts'),
       hasGrowth: () => features.has('growth'),
+      hasDeletionReserves: () => features.has('deletionReserves'),
+      isFull() {
+        const member = system.opened?.member;
+        if (!member?.leader) return false;
+        return member.status.isStorageRefusing || isFull(nodeOf(member.leader));
+      },
       hasMoreLogs: () => features.has('moreLogs'),
       hasTopics: () => features.has('kafka'),
       hasLaterCompaction: () => features.has('laterCompaction'),

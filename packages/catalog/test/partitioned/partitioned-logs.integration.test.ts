@@ -300,36 +300,83 @@ describe('on a full disk', () => {
     expect((await system.result(catalog.findById(logs.at(-1)!.id)))?.log.state).toBe('purged');
   });
 
-  test('deletes a log whose growth was interrupted', async () => {
+  /** Stops a task after its first step, fills the disk, and deletes the log as a client does. */
+  async function deleteDuring(kind: 'create' | 'grow' | 'change', count: number) {
     const system = await TestSystem.open('interrupted', settings);
-    const { id } = await system.result(createPlaced(system, 'orders', 64));
-    const stopping = interrupted(system, (at) => at === 2 && Promise.reject(new Error('stopped')));
-    await expect(system.result(stopping.partitioned.grow(id, { count: 128 }))).rejects.toThrow('stopped');
-    await system.result(sleep(2000, system.clock));
+    const { store, clock, random, nodes } = system;
+    const id = kind === 'create' ? '' : (await system.result(createPlaced(system, 'orders', 32))).id;
+    const stopping = interrupted(system, (at) => at === 2 && Promise.reject(new Error('stopped'))).partitioned;
+    const calls = {
+      create: () => stopping.open('orders', { count }),
+      grow: () => stopping.grow(id, { count }),
+      change: () => stopping.change(id, { replicas: 5 }),
+    };
+    await expect(system.result<unknown>(calls[kind]())).rejects.toThrow('stopped');
+    await system.result(sleep(2000, clock));
+    await fillDisk(system);
+    const { partitioned } = new SystemCatalog({ store, clock, random, nodes: () => nodes, isFull: () => true });
+    const found = await system.result(partitioned.resolve('orders'));
+    return { system, id: (await system.result(partitioned.delete(found!.partitioned.id))).id };
+  }
+
+  test.each(['create', 'grow', 'change'] as const)('deletes and purges a log during the task %s', async (kind) => {
+    const { system, id } = await deleteDuring(kind, 1024);
+    await system.result(system.catalog.partitioned.purge(id));
+    expect(await system.result(stateOf(system))).toEqual({});
+  });
+
+  test.each(['create', 'grow'] as const)('completes the task %s when the log is undeleted', async (kind) => {
+    const { system, id } = await deleteDuring(kind, 96);
+    const { partitioned } = system.catalog;
+    system.disk.capacityBytes = Number.POSITIVE_INFINITY;
+    await system.until('space', () => !system.member.member.status.isStorageRefusing);
+    expect(await system.result(partitioned.undelete(id, 'old'))).not.toHaveProperty('missingFrom');
+    const { logs } = (await system.result(partitioned.resolve('old')))!;
+    expect(logs.map((log) => log?.partition?.count)).toEqual(Array(96).fill(96));
+    expect(logs.filter((log) => log?.state === 'active')).toHaveLength(kind === 'grow' ? 32 : 0);
+  });
+
+  test('deletes a large log that was created on an almost full disk', async () => {
+    const system = await TestSystem.open('tight', settings);
+    const { catalog, disk, clock } = system;
+    disk.capacityBytes = disk.usedBytes + 2.75 * 2 ** 20;
+    const id = await system.result(create(catalog, 256));
+    await system.result(sleep(2000, clock));
     await fillDisk(system);
 
-    await system.result(system.catalog.partitioned.delete(id));
-    await system.result(system.catalog.partitioned.purge(id));
+    await system.result(catalog.partitioned.delete(id));
+    await system.result(catalog.partitioned.purge(id));
 
     expect(await system.result(stateOf(system))).toEqual({});
   });
 
-  test('leaves a large log whole if there was never space for the reserve', async () => {
-    const system = await TestSystem.open('tight', settings);
-    const { catalog, disk } = system;
-    disk.capacityBytes = disk.usedBytes + 2.75 * 2 ** 20;
-    const large = await system.result(createPlaced(system, 'orders', 128));
-    const before = await system.result(stateOf(system));
-    const small = await system.result(createPlaced(system, 'old', 16));
+  test('names the remedy when the reserve is spent, and still purges', async () => {
+    const system = await TestSystem.open('spent', settings);
+    const { partitioned } = system.catalog;
+    const old = await system.result(createPlaced(system, 'old', many));
+    const { id } = await system.result(createPlaced(system, 'orders', many));
+    await system.result(partitioned.delete(old.id));
+    await system.result(sleep(2000, system.clock));
     await fillDisk(system);
+    const spend = async (): Promise<void> => {
+      for (let round = 0; round < 50; round += 1) await partitioned.undelete((await partitioned.delete(id)).id);
+    };
 
-    await expect(system.result(catalog.partitioned.delete(large.id))).rejects.toThrow('are full');
-    await system.result(catalog.partitioned.delete(small.id));
-    await system.result(catalog.partitioned.purge(small.id));
-
-    expect(await system.result(stateOf(system))).toEqual(before);
+    await expect(system.result(spend())).rejects.toThrow(/^nothing was written.*trim a log/);
+    await expect(system.result(partitioned.purge(old.id))).resolves.toMatchObject({ name: 'old' });
   });
 });
+
+test('completes a growth before a deletion while a node runs an earlier release', () =>
+  run(async (catalog, system) => {
+    const { store, clock, random, nodes } = system;
+    const id = await create(catalog, many);
+    const stopping = interrupted(system, (at) => at === 2 && Promise.reject(new Error('stopped')));
+    await expect(stopping.partitioned.grow(id, { count: 2 * many })).rejects.toThrow('stopped');
+    const mixed = new SystemCatalog({ store, clock, random, nodes: () => nodes, hasDeletionReserves: () => false });
+    await mixed.partitioned.delete(id);
+    expect(await stateOf(system)).toEqual({ logs: 1, deleted: 1, 'orders deleted 3': 2 * many });
+  }));
 
 test('creates nothing during an upgrade for a caller that refuses ordinary logs', () =>
   run(async (_, { store, clock, random, nodes }) => {

@@ -161,9 +161,9 @@ export class KvStorage implements RaftStorage {
     const hasRoom = await this.#room.check(this.#stateBytes(), this.#writtenBytes);
     if (this.#reservesForSeries) {
       const wantedBytes = seriesReserveBytes(this.#stateBytes());
-      // The reserve must not be what fills the disk.
-      const mayGrow = this.#room.canSpare(wantedBytes - this.#reservedBytes);
-      this.#reservedBytes = await this.#log.reserveSurplus(mayGrow ? wantedBytes : 0);
+      // The reserve comes before data, which could otherwise become too large to delete.
+      const fittingBytes = this.#reservedBytes + this.#room.bytes;
+      this.#reservedBytes = await this.#log.reserveSurplus(Math.min(wantedBytes, fittingBytes));
     }
     return (await this.#log.hasSpace()) && hasRoom;
   }

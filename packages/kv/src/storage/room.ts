@@ -39,9 +39,9 @@ export class Room {
     return this.#bytes >= this.#bytesMin;
   }
 
-  /** Whether there would still be room for data with this much less space. */
-  canSpare(bytes: number): boolean {
-    return this.#bytes - bytes >= this.#bytesMin;
+  /** The free space that the next state does not need. */
+  get bytes(): number {
+    return Math.max(0, this.#bytes);
   }
 
   /** @throws LogError `no-space` if the operation has more data than there is room for */
