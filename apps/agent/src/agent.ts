@@ -28,6 +28,7 @@ import { Metrics } from './observability/metrics.js';
 import { TraceStreams } from './observability/trace-streams.js';
 import { ExpiryWatch } from './security/expiry-watch.js';
 import { HttpAccess } from './security/http-access.js';
+import { kafkaSecurity } from './security/kafka-security.js';
 import { type NodeSecurity, openSecurity } from './security/node-security.js';
 
 /** A listening server. */
@@ -373,7 +374,8 @@ export class Agent {
     // One after the other: Jest cannot load two modules at once that import the same third one.
     const { KafkaListener } = await import('./kafka/listener.js');
     const sockets = await loadKafkaSockets();
-    const { security, tokens, tls } = this.#security!;
+    const { tokens, tls } = this.#security!;
+    const security = kafkaSecurity(this.#configuration, this.#security!.security);
     const connectionsMax = this.#shares.kafkaConnectionsMax;
     const components = { sockets, security, tokens, tls, clock, random, logger, connectionsMax };
     return (node, metrics) => new KafkaListener(this.#configuration, { ...components, node, metrics });

@@ -24,6 +24,11 @@ export interface AuthenticatorSettings {
    * clusters are refused.
    */
   readonly cluster: string;
+  /**
+   * Whether a client's certificate may have no extended key usage, which allows every use by RFC
+   * 5280 §4.2.1.12. A node's certificate always needs it. Default: false.
+   */
+  readonly allowsMissingUsage?: boolean;
 }
 
 /** Number of cached certificates, far more than a server has connections. */
@@ -34,13 +39,13 @@ const rememberedMax = 10_000;
  * client's from its common name. It does not check validity dates and signatures, which TLS does.
  */
 export class Authenticator {
-  readonly #cluster: string;
+  readonly #settings: Required<AuthenticatorSettings>;
   readonly #remembered: Recent<Authentication> = new Recent(rememberedMax);
 
   /** @throws AuthError `settings` when the cluster's name cannot be a SPIFFE trust domain */
-  constructor({ cluster }: AuthenticatorSettings) {
+  constructor({ cluster, allowsMissingUsage = false }: AuthenticatorSettings) {
     requireClusterName(cluster);
-    this.#cluster = cluster;
+    this.#settings = { cluster, allowsMissingUsage };
   }
 
   authenticate({ raw }: PresentedCertificate): Authentication {
@@ -48,7 +53,7 @@ export class Authenticator {
     const key = createHash('sha256').update(raw).digest('base64');
     const remembered = this.#remembered.get(key);
     if (remembered !== undefined) return remembered;
-    const answer = authenticate(raw, this.#cluster);
+    const answer = authenticate(raw, this.#settings);
     this.#remembered.set(key, answer);
     return answer;
   }
@@ -63,7 +68,10 @@ function requireClusterName(cluster: string): void {
   );
 }
 
-function authenticate(der: Uint8Array, cluster: string): Authentication {
+function authenticate(
+  der: Uint8Array,
+  { cluster, allowsMissingUsage }: Required<AuthenticatorSettings>,
+): Authentication {
   let holder: Holder;
   try {
     holder = readHolder(der);
@@ -71,7 +79,8 @@ function authenticate(der: Uint8Array, cluster: string): Authentication {
     return { refused: wordsOf(error) };
   }
   if (holder.isAuthority) return { refused: 'it is a CA certificate, which identifies no node or client' };
-  if (!holder.extendedKeyUsages.includes(clientAuth)) {
+  const isExempt = allowsMissingUsage && holder.extendedKeyUsages.length === 0;
+  if (!isExempt && !holder.extendedKeyUsages.includes(clientAuth)) {
     return { refused: 'its extended key usage lacks clientAuth: issue it for clients' };
   }
   return holder.uris.some((uri) => /^spiffe:/i.test(uri)) ? asNode(holder, cluster) : asClient(holder);

@@ -98,6 +98,25 @@ const refusals: ReadonlyArray<readonly [what: string, forgery: Forgery, why: Reg
   ),
 ];
 
+describe('with allowsMissingUsage', () => {
+  const authenticator = new Authenticator({ cluster: 'prod', allowsMissingUsage: true });
+  const answerTo = async (forgery: Forgery) =>
+    authenticator.authenticate({ raw: await forge({ commonNames: ['alice'], usages: [], ...forgery }) });
+
+  it('accepts a client without extended key usage', async () => {
+    expect(await answerTo({})).toEqual({ principal: { kind: 'client', subject: 'alice' } });
+  });
+
+  it.each<[string, Forgery, RegExp]>([
+    ['a node', { uris: [node] }, /a node needs serverAuth and clientAuth/],
+    ['a common name like a SPIFFE id', { commonNames: [node] }, /spiffe:/],
+    ['a CA', { isAuthority: true }, /CA certificate/],
+    ['the usage of servers only', { usages: [serverAuth] }, /lacks clientAuth/],
+  ])('still refuses %s', async (_, forgery, why) => {
+    expect(await answerTo(forgery)).toEqual({ refused: expect.stringMatching(why) });
+  });
+});
+
 describe('refuses a certificate with', () => {
   it.each(refusals)('%s', async (_, forgery, why) => {
     expect(await authenticate(forgery)).toEqual({ refused: expect.stringMatching(why) });

@@ -48,6 +48,8 @@ interface Settings {
   readonly 'kafka.external-advertise': Setting<Address>;
   readonly 'kafka.auto-create': Defaulted<boolean>;
   readonly 'kafka.partitions': Defaulted<number>;
+  readonly 'kafka.allow-missing-eku': Defaulted<boolean>;
+  readonly 'kafka.allow-tls12': Defaulted<boolean>;
   readonly bootstrap: Defaulted<boolean>;
   readonly join: Defaulted<readonly Address[]>;
   readonly insecure: Defaulted<boolean>;
@@ -160,6 +162,16 @@ export const settings: Settings = {
     kind: wholeNumber(1, partitionsMax),
     what: "number of partitions of a new topic, unless Kafka's client chooses it; the same on all nodes",
     default: '1',
+  },
+  'kafka.allow-missing-eku': {
+    kind: boolean,
+    what: "accept client certificates without extended key usage, only from Kafka's clients; the same on all nodes",
+    default: 'false',
+  },
+  'kafka.allow-tls12': {
+    kind: boolean,
+    what: "accept TLS 1.2 besides 1.3, from Kafka's clients; the same on all nodes",
+    default: 'false',
   },
   bootstrap: {
     kind: boolean,

@@ -97,6 +97,7 @@ export class KafkaListener {
       const brokers = new Brokers(side, node);
       const server = await sockets.listen({
         ...{ tls, at: this.#configuration[kafkaSides[side].listen]! },
+        allowsTls12: this.#configuration['kafka.allow-tls12'],
         connectionsMax,
         onConnectionLimit: connectionLimitWarning(kafkaSides[side].listen, this.#with),
         onSocket: (socket) => this.#serve(socket, brokers),

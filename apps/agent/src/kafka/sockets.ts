@@ -20,6 +20,8 @@ export interface KafkaServerInit {
   readonly onConnectionLimit?: (limit: number) => void;
   /** Absent for a node without TLS. */
   readonly tls: ServerTls | undefined;
+  /** Whether clients may use TLS 1.2 besides 1.3. Default: false. */
+  readonly allowsTls12?: boolean;
   readonly onSocket: (socket: KafkaSocket) => void;
   /** Called for a client whose handshake or certificate is refused. */
   readonly onRefused: (from: Address, why: string) => void;

@@ -1,6 +1,7 @@
+import { constants } from 'node:crypto';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
-import { createServer as createTlsServer } from 'node:tls';
+import { createServer as createTlsServer, type SecureContextOptions } from 'node:tls';
 import type { ServerTls } from '@commitlog/auth/server';
 import { useCrc32c } from '@commitlog/kafka';
 import type { Address } from '@commitlog/runtime';
@@ -11,6 +12,9 @@ import { fastChecksums } from './fast-crc.js';
 const options = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 };
 /** A JVM that starts on a busy machine needs over 5 s for its first handshake. */
 const handshakeTimeout = 15_000;
+/** Those of TLS 1.3, and those of 1.2 with forward secrecy and AEAD (RFC 9325 §4.2). */
+const ciphers =
+  'TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256:TLS_AES_128_GCM_SHA256:ECDHE+AESGCM:ECDHE+CHACHA20';
 
 /** The sockets of this machine. Also makes Kafka's checksums fast, if that is possible here. */
 export function kafkaSockets(): KafkaSockets {
@@ -46,11 +50,12 @@ export function kafkaSockets(): KafkaSockets {
 /** Asks for a certificate, and accepts clients without one: they can still present a token. */
 function secureServer(
   tls: ServerTls,
-  { onSocket, onRefused }: KafkaServerInit,
+  { allowsTls12 = false, onSocket, onRefused }: KafkaServerInit,
   handshakes: Map<string, Socket>,
 ): Server {
   const keyOf = (socket: Socket): string => `${socket.remoteAddress} ${socket.remotePort}`;
-  const secure = { ...options, ...tls.contextOptions, handshakeTimeout, requestCert: true, rejectUnauthorized: false };
+  const context = (): SecureContextOptions => (allowsTls12 ? withTls12(tls.contextOptions) : tls.contextOptions);
+  const secure = { ...options, ...context(), handshakeTimeout, requestCert: true, rejectUnauthorized: false };
   const server = createTlsServer(secure, (stream) => {
     handshakes.delete(keyOf(stream));
     const from = addressOf(stream);
@@ -69,17 +74,27 @@ function secureServer(
   });
   server.on('tlsClientError', (error: NodeJS.ErrnoException, socket) => {
     // Probes of a port connect and leave.
-    if (error.code !== 'ECONNRESET') {
-      onRefused(addressOf(socket), `expected TLS 1.3, and the handshake has failed: ${error.code ?? error.message}`);
-    }
+    if (error.code !== 'ECONNRESET') onRefused(addressOf(socket), handshakeProblem(error, allowsTls12));
     socket.destroy();
   });
   server.once('listening', () => {
-    const renew = (): void => server.setSecureContext(tls.contextOptions);
+    const renew = (): void => server.setSecureContext(context());
     server.once('close', tls.onChange(renew));
     renew();
   });
   return server;
+}
+
+function withTls12(context: SecureContextOptions): SecureContextOptions {
+  // In a renegotiation, a client could replace the certificate that was checked.
+  const secureOptions = (context.secureOptions ?? 0) | constants.SSL_OP_NO_RENEGOTIATION;
+  return { ...context, minVersion: 'TLSv1.2', ciphers, secureOptions };
+}
+
+function handshakeProblem({ code, message }: NodeJS.ErrnoException, allowsTls12: boolean): string {
+  const problem = `expected TLS ${allowsTls12 ? '1.2 or 1.3' : '1.3'}, and the handshake has failed: ${code ?? message}`;
+  const maySettingHelp = !allowsTls12 && code === 'ERR_SSL_UNSUPPORTED_PROTOCOL';
+  return maySettingHelp ? `${problem}. For a client with TLS 1.2, set kafka.allow-tls12` : problem;
 }
 
 function addressOf({ remoteAddress: host = '', remotePort: port = 0 }: Socket): Address {
