@@ -1,5 +1,5 @@
 import type { Security } from '@commitlog/api';
-import { type Authentication, Authenticator, type PresentedCertificate } from '@commitlog/auth/server';
+import { Authenticator } from '@commitlog/auth/server';
 import type { Configuration } from '../configuration/settings.js';
 
 /**
@@ -11,7 +11,7 @@ export function kafkaSecurity(configuration: Configuration, security: Security):
   const lenient = new Authenticator({ cluster: configuration['cluster-name'], allowsMissingUsage: true });
   if (configuration['kafka.allow-missing-eku']) return { ...security, authenticator: lenient };
 
-  const authenticate = (certificate: PresentedCertificate): Authentication => {
+  const authenticate: typeof security.authenticator.authenticate = (certificate) => {
     const answer = security.authenticator.authenticate(certificate);
     const wouldSettingHelp = 'refused' in answer && 'principal' in lenient.authenticate(certificate);
     return wouldSettingHelp
