@@ -115,8 +115,10 @@ export class CrashRecovery implements Recovery {
   /** Gives a batch to the processor, in steps while its records are suspected. */
   async process(batch: StoredBatch, processor: Processor): Promise<void> {
     let { firstOffset } = batch;
+    // `transform` moves the cursor past the results of former owners. The search begins there.
+    if (!this.#isOver && this.#search === undefined) await processor.process({ ...batch, nextOffset: firstOffset });
     for (const view of this.#isOver ? [] : wantedOf(batch)) {
-      if (view.offset < firstOffset) continue;
+      if (view.offset < Math.max(firstOffset, this.#worker.cursor)) continue;
       const step = this.#stepAt(view.offset);
       if (step === undefined || this.#worker.isStopping) break;
       const nextOffset = step === 1 ? view.offset + 1 : await this.#stepEnd(view.offset, step, processor);
@@ -214,11 +216,10 @@ export class CrashRecovery implements Recovery {
 
   async #processAlone(view: RecordView, part: StoredBatch, processor: Processor): Promise<void> {
     const worker = this.#worker;
-    // An empty part waits until the processor can start a handler: `transform` opens its output.
+    // An empty part waits until the processor can start a handler, as when a loop is busy.
     // A death during that wait must not count against the record.
     await processor.process({ ...part, nextOffset: part.firstOffset });
-    // The last owner may have died after it had written the results.
-    if (worker.isStopping || worker.cursor > view.offset) return;
+    if (worker.isStopping) return;
     if (this.isFatal(view.offset)) {
       const isGivenUp = await this.giveUp(view);
       if (isGivenUp) processor.gaveUp?.(view.offset);

@@ -92,6 +92,15 @@ test('a record with some results is reported if crashes make it a dead letter', 
   expect(errors).toEqual([expect.stringContaining('offset 1 of in became a dead letter')]);
 });
 
+test('the search for a crash begins after the written results, however old the cursor is', async () => {
+  const world = new World();
+  world.put('in', ...Array(40).fill('a0'));
+  await world.own();
+  world.put('in', 'b0');
+  await world.own({ losses: 3 });
+  expect(world.requests.map(({ held }) => held[0]?.recovery?.aloneOffset)).toContain(40n);
+});
+
 test('a dead letter before an interrupted step gets no results', async () => {
   const world = new World();
   world.put('in', 'a0', 'b1', 'c01');
