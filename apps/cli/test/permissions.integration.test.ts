@@ -41,6 +41,33 @@ it('log info and log trim need admin only for their log', async () => {
   expect(await runAsTeam('log', 'trim', 'secret', '--before', '1')).toMatchObject(refused);
 });
 
+it('describe shows the logs and groups that its rules name, in the SDK and in commands', async () => {
+  const { root, team, create, runAsTeam } = await nodeWith(
+    'orders, describe',
+    'keys/*, describe',
+    'group:billing, describe',
+  );
+  await create('orders', 'secret');
+  await root.partitioned('keys', 2, { compact: true });
+  for (const group of ['billing', 'secret']) await root.groups.reset(group, { to: 'start', logs: ['orders'] });
+  expect((await team.groups.describe('billing')).logs).toMatchObject([{ log: 'orders', end: 1, lag: 1 }]);
+  const ofLogs = ['orders', 'keys'].flatMap((log) => [`log describe ${log}`, `log info ${log}`]);
+  for (const command of [...ofLogs, 'log list', 'group list', 'group describe billing']) {
+    const { status, out, err } = await runAsTeam(...command.split(' '));
+    expect({ command, status, err }).toEqual({ command, status: 0, err: '' });
+    expect(out).toMatch(/orders|keys|billing/);
+    expect(out).not.toContain('secret');
+  }
+  for (const command of [
+    'log info secret',
+    'group describe secret',
+    'consume --log orders',
+    'log trim orders --before 1',
+  ]) {
+    expect(await runAsTeam(...command.split(' '))).toMatchObject({ status: 4 });
+  }
+});
+
 it('log recover and cluster verify need admin for all logs', async () => {
   const { create, runAsTeam } = await nodeWith('orders, admin');
   await create('orders');

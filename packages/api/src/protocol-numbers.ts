@@ -94,6 +94,8 @@ export const protocolNumbers = {
   deletionReserves: 16,
   /** Leaders that tell other nodes which replicas are in sync. */
   syncReports: 16,
+  /** Tokens with the action `describe`. */
+  describeTokens: 16,
   /** The progress of a group's members, which is stored with their cursors. */
   groupProgress: 16,
 } as const;

@@ -14,7 +14,7 @@ export {
 } from '@commitlog/catalog/internal';
 export { toStoreError, withCatalog } from './calls/catalog-errors.js';
 export { traitsOf } from './calls/log-traits.js';
-export { anyAction, groupPermissionsText, partitionPermissionsText } from './calls/permissions.js';
+export { anyAction, groupActions, groupPermissionsText, partitionPermissionsText } from './calls/permissions.js';
 export { isSourceDenied } from './calls/source-denials.js';
 export { localSession, type RecordSession } from './local-session.js';
 export { StallWatch } from './reads/stall-watch.js';

@@ -1,9 +1,17 @@
 import { type ApiError, defaultLog, requireLogName } from '@commitlog/api';
+import { appendTimeOf, baseOffsetOf } from '@commitlog/record';
 import type { RequestResult } from '@commitlog/replicated-log';
 import type { AppendCall, Appended, AppendOptions, ProducerAnswer, ProducerRequest } from './calls/append-types.js';
 import type { Call, Caller } from './calls/call.js';
 import type { FeedOptions, FeedPage } from './calls/feed-types.js';
-import { type Action, type LogName, namesIn, Permissions, type SessionOptions } from './calls/permissions.js';
+import {
+  type Action,
+  type LogName,
+  locatingActions,
+  namesIn,
+  Permissions,
+  type SessionOptions,
+} from './calls/permissions.js';
 import type {
   FoundKey,
   FoundStrayKeys,
@@ -107,7 +115,7 @@ export class Session {
    * @param termMin waits for a leader of this term or a later one, for a second at most
    */
   async leaderOf(log?: string, termMin?: number): Promise<LogLocation> {
-    if (log !== undefined && !this.#caller.mayUse(requireLogName(log))) {
+    if (log !== undefined && !this.#caller.mayUse(requireLogName(log), locatingActions)) {
       await refusePartitioned(log, this.#caller, () => this.#with.logs()?.catalog);
     }
     const name = log === undefined ? defaultLog : this.permissions.requireUser(log);
@@ -149,7 +157,7 @@ export class Session {
 
   /** The bounds of a log, as its leader confirms them. Waits while a leader is elected. */
   async bounds(call: Call): Promise<LogBounds> {
-    return await this.#with.reader.bounds(this.permissions.require('consume', call.log), this.#caller, call);
+    return await this.#with.reader.bounds(this.permissions.requireOffsets(call.log), this.#caller, call);
   }
 
   /** The first offset of a log, without waiting; `undefined` if only a read can tell it. */
@@ -186,8 +194,18 @@ export class Session {
    * large log is slow. If the caller gives up, the node continues it, so that a later call is fast.
    */
   async findTime(call: Call, time: WantedTime): Promise<TimedOffset | undefined> {
-    const log = this.permissions.require('consume', call.log);
+    const log = this.permissions.requireOffsets(call.log);
     return await this.#with.times.find({ ...call, log }, time, this.#caller);
+  }
+
+  /** The offset and the append time of the first stored batch that a read would return. */
+  async findBatch(call: Call, from: ReadOptions['from']): Promise<TimedOffset | undefined> {
+    const log = this.permissions.requireOffsets(call.log);
+    const options: ReadOptions = { from, linearizable: true, scope: 'stored', maxBytes: 1 };
+    for await (const { bytes } of this.#with.reader.read({ ...call, log }, options, this.#caller)) {
+      if (bytes.length > 0) return { offset: baseOffsetOf(bytes), time: appendTimeOf(bytes) };
+    }
+    return undefined;
   }
 
   /**

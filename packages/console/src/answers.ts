@@ -45,9 +45,9 @@ export interface ShownLog {
 export interface LogAnswer extends ShownLog {
   /** The consumer groups that read it, as far as the visitor may use them. */
   readonly groups: readonly { readonly name: string; readonly lag?: number }[];
-  /** Absent if the visitor may not administer the log. */
+  /** Absent if the visitor may neither administer nor describe the log. */
   readonly settings?: ShownSettings;
-  /** Only for an administrator of a compacted log. */
+  /** Only for a compacted log, together with `settings`. */
   readonly compaction?: ShownCompaction;
   /** As `log-id` of an append, it protects a new log with the same name. */
   readonly logId?: string;
@@ -59,6 +59,8 @@ export interface LogAnswer extends ShownLog {
   readonly forks?: { readonly names: readonly string[]; readonly hasMore: boolean };
   readonly mayAppend?: boolean;
   readonly mayRead?: boolean;
+  /** The visitor sees the settings, but is not an administrator of the log. */
+  readonly hasReadOnlySettings?: boolean;
 }
 
 /** Quantities have the form that the command line takes, such as `30d`. */

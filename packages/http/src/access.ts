@@ -7,6 +7,8 @@ export interface Visitor {
   readonly subject: string;
   /** Asked at the start of each request, and before each event of a live read. */
   may(action: StreamAction, stream: string): boolean;
+  /** Whether it may send `HEAD` even without `consume`. Default: false. */
+  mayDescribe?(stream: string): boolean;
   /** When the token expires, in ms since 1970. A live read ends then. Absent without a token. */
   readonly expiresAtMs?: number;
   /** Called once, when the request has ended or its client is gone. */

@@ -110,7 +110,7 @@ export class StreamRoutes {
     const partitions = key && (await this.#store.partitionsOf?.(name, { isCurrent: true }, caller));
     const [partition, former = []] = [partitions?.of(key!), partitions?.formerOf?.(key!)];
     const call = { name, partition, former, request, reply, visitor, caller, atEnd };
-    if (!visitor.may(actions[method]!, partition ?? name)) throw await this.#denial(call, key !== undefined);
+    if (!maySend(visitor, method, partition ?? name)) throw await this.#denial(call, key !== undefined);
     if (name.startsWith('__ds/')) throw new HttpError(501, 'this server has no subscriptions: read the stream instead');
     return call;
   }
@@ -123,7 +123,7 @@ export class StreamRoutes {
     if (hasKey)
       return new HttpError(401, `${denial.message}. A partitioned log needs it for "${name}/*"`, denial.headers);
     const partitions = await this.#knownPartitions(call);
-    return partitions && visitor.may(action, partitions.first) ? needsPartition(name, partitions) : denial;
+    return partitions && maySend(visitor, request.method, partitions.first) ? needsPartition(name, partitions) : denial;
   }
 
   /** Only improves an error, so it never fails itself. */
@@ -297,6 +297,10 @@ const actions: Readonly<Record<string, StreamAction>> = {
   PUT: 'admin',
   DELETE: 'admin',
 };
+
+function maySend(visitor: Visitor, method: string, name: string): boolean {
+  return (method === 'HEAD' && visitor.mayDescribe?.(name) === true) || visitor.may(actions[method]!, name);
+}
 
 /** Always 401: producers of the protocol take 403 for a newer epoch, and repeat the request. */
 function requirePermission(visitor: Visitor, action: StreamAction, name: string): void {

@@ -54,8 +54,9 @@ function checkedIds(logs: readonly Pick<groupsV1.GroupLog, 'log' | 'logId'>[], r
 
 /** @throws ApiError `PERMISSION_DENIED` */
 function requireLog(log: string, { session: { permissions }, parameters: { group = '' } }: ConsoleRequest): void {
-  // With `admin` for a name without `group:`, any permission for the log is enough.
-  if (!permissions.may('admin', group) || !permissions.may('any', log)) permissions.require('consume', log);
+  // With `admin` for a name without `group:`, every permission but `describe` is enough.
+  const mayWrite = permissions.may('produce', log) || permissions.may('admin', log);
+  if (!permissions.may('admin', group) || !mayWrite) permissions.require('consume', log);
 }
 
 function placeOf(parameters: Parameters): groupsV1.ResetGroupRequest['to'] {

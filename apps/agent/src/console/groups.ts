@@ -20,7 +20,7 @@ export async function groupsOf(request: ConsoleRequest): Promise<GroupsAnswer> {
     context.signal.throwIfAborted();
     const { groups, next } = await services.groupsService.listGroups({ prefix, after, limit: pageGroups }, context);
     // The service knows what the subject may do. The visitor's token may allow less.
-    const usable = groups.filter(({ group }) => session.permissions.mayUseGroup('any', group));
+    const usable = groups.filter(({ group }) => session.permissions.mayUseGroup('describe', group));
     const room = pageGroups - found.length;
     for (const { group: name, members, logs } of usable.slice(0, room)) found.push({ name, members, logs });
     after = usable.length > room ? usable[room - 1]!.group : next;
@@ -39,7 +39,7 @@ export async function groupsOf(request: ConsoleRequest): Promise<GroupsAnswer> {
 export async function groupOf(request: ConsoleRequest): Promise<GroupAnswer> {
   const { parameters, session } = request;
   const { group: name = '', after = '' } = parameters;
-  session.permissions.requireGroup('any', name);
+  session.permissions.requireGroup('describe', name);
   const { logs, members, next } = await pageOf(name, after, request);
   const wholes = await inTurns(logs, request, ({ log }) => partitionedOf(log, request));
   const hosts = new Map(members.map(({ memberId, host }) => [memberId, host]));

@@ -114,7 +114,7 @@ async function cursorsOf(
   const found = new Map(ids.map((id): [string, GroupCursor[]] => [id, []]));
   // This node may have no copy of the store yet.
   for (const cursor of await cursorsIn(new Set(ids)).catch(() => [])) {
-    if (session.permissions.mayUseGroup('any', cursor.group)) found.get(cursor.log)!.push(cursor);
+    if (session.permissions.mayUseGroup('describe', cursor.group)) found.get(cursor.log)!.push(cursor);
   }
   return found;
 }

@@ -103,7 +103,7 @@ async function lettersRowOf(name: string, request: ConsoleRequest): Promise<LogR
 }
 
 /**
- * A log with the groups that read it. Administrators also see its settings.
+ * A log with the groups that read it. `admin` and `describe` also show its settings.
  *
  * @throws ApiError `PERMISSION_DENIED`, `LOG_NOT_FOUND`
  */
@@ -118,6 +118,7 @@ export async function logOf(request: ConsoleRequest): Promise<LogAnswer> {
   const named = await names.find(name);
   if (named !== undefined) permissions.requireKnown(name, named);
   const may = (action: Action): boolean => permissions.may(action, named ?? name);
+  const showsSettings = may('admin') || permissions.may('describe', named ?? name);
   // The description fails for a log that is missing or denied.
   const row: LogRow = named
     ? await rowOf(named, request)
@@ -128,7 +129,7 @@ export async function logOf(request: ConsoleRequest): Promise<LogAnswer> {
     partitioned ? undefined : descriptionOf(name, entries[0], request),
     figuresOf([row], request),
     logs.forksOf(entries.map(({ log }) => log)),
-    may('admin') && compactionOf((named ?? entries[0]!.log).settings, row, request),
+    showsSettings && compactionOf((named ?? entries[0]!.log).settings, row, request),
   ]);
   const settings = partitioned
     ? {
@@ -145,7 +146,8 @@ export async function logOf(request: ConsoleRequest): Promise<LogAnswer> {
     ...compaction,
     ...(!settings.isFixed && { logId: settings.logId }),
     ...(partitionOf !== undefined && { partitionOf }),
-    ...(may('admin') && { settings }),
+    ...(showsSettings && { settings }),
+    ...(showsSettings && !may('admin') && { hasReadOnlySettings: true }),
   };
 }
 

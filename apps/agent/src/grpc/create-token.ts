@@ -1,14 +1,18 @@
 import { ApiError, type CallContext, type logsV1 } from '@commitlog/api';
+import type { Features } from '@commitlog/api/peer';
 import { AuthError, subjectOf, type Tokens } from '@commitlog/auth/server';
 import type { Action, Broker, Session } from '@commitlog/broker';
-import { groupPermissionsText } from '@commitlog/broker/internal';
+import { groupPermissionsText, needsUpgrade } from '@commitlog/broker/internal';
 import { type Clock, untilAborted } from '@commitlog/runtime';
 
 export interface CreateTokenComponents {
   readonly broker: Pick<Broker, 'session'>;
   readonly tokens: Pick<Tokens, 'create'>;
+  readonly features: Features;
   readonly clock: Clock;
 }
+
+type TokenAction = Action | 'describe';
 
 /** What a token names for a log. */
 interface Scope {
@@ -23,13 +27,17 @@ const lookupMsMax = 500;
 /**
  * Creates a token for the caller's subject, which allows some of what the policy allows to it.
  *
- * @throws ApiError `INVALID_REQUEST`, `PERMISSION_DENIED`; `FAILED_PRECONDITION` without keys
+ * @throws ApiError `INVALID_REQUEST`, `PERMISSION_DENIED`; `FAILED_PRECONDITION` without keys, or
+ *   for an action that an older node would refuse
  */
 export async function createToken(
   { logs: names, actions, groups = [], adminGroups = [], ttlMs }: logsV1.CreateTokenRequest,
   context: CallContext,
   components: CreateTokenComponents,
 ): Promise<logsV1.DecodedCreateTokenResponse> {
+  if (actions.includes('describe') && !components.features.has('describeTokens')) {
+    throw needsUpgrade('tokens with the action describe');
+  }
   const session = components.broker.session(context);
   const { permissions } = session;
   const subject = subjectOf(context.principal);
@@ -44,9 +52,14 @@ export async function createToken(
   const logs = scopes.map(({ pattern }) => pattern);
   // The policy decides again about each use of the token.
   for (const { pattern: log, partitions } of scopes) {
-    const isGranted = (action: Action): boolean =>
-      permissions.may(action, log) && (partitions === undefined || permissions.filter(action, partitions).length > 0);
-    const action = (actions as Action[]).find((each) => !isGranted(each));
+    const isGranted = (action: TokenAction): boolean => {
+      // For this action, a name also stands for a consumer group.
+      if (action === 'describe' && permissions.mayUseGroup(action, log)) return true;
+      return (
+        permissions.may(action, log) && (partitions === undefined || permissions.filter(action, partitions).length > 0)
+      );
+    };
+    const action = (actions as TokenAction[]).find((each) => !isGranted(each));
     if (action === undefined) continue;
     const message = `"${subject}" may not ${action} on log "${log}", so its tokens cannot allow it`;
     throw new ApiError('PERMISSION_DENIED', message, { metadata: { action, log } });

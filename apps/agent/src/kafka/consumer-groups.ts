@@ -82,7 +82,7 @@ export function consumerGroupHandlers(
     async ConsumerGroupDescribe({ groupIds, includeAuthorizedOperations }) {
       const described = Array.from(new Set(groupIds), async (groupId) => ({
         groupId,
-        ...(await calls.run(groupId, 'any', async ({ kafka }) => {
+        ...(await calls.run(groupId, 'describe', async ({ kafka }) => {
           const roster = await kafka.describe(groupId);
           // Clients then ask with DescribeGroups.
           if (roster?.assignor === undefined)

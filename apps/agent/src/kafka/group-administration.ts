@@ -38,7 +38,7 @@ export function groupAdministrationHandlers(client: KafkaClient, components: Gro
         }
         const rosters = await calls
           .coordinator()
-          .administration.rosters((name) => permissions.mayUseGroup('any', name));
+          .administration.rosters((name) => permissions.mayUseGroup('describe', name));
         const groups = Array.from(rosters, ([groupId, roster]) => ({
           ...{ groupId, protocolType: roster.protocolType, groupState: stateOf(roster) },
           groupType: roster.assignor === undefined ? 'classic' : 'consumer',
@@ -54,7 +54,7 @@ export function groupAdministrationHandlers(client: KafkaClient, components: Gro
     async DescribeGroups({ groups, includeAuthorizedOperations }) {
       const described = Array.from(new Set(groups), async (groupId) => ({
         groupId,
-        ...(await calls.run(groupId, 'any', async ({ kafka }) => {
+        ...(await calls.run(groupId, 'describe', async ({ kafka }) => {
           const roster = await kafka.describe(groupId);
           if (roster?.assignor !== undefined) await requireKnown(topicsRevealedBy(roster), client);
           return {

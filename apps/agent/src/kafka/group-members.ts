@@ -28,7 +28,7 @@ export function groupMemberHandlers(
     FindCoordinator: ({ coordinatorKeys }) => ({
       coordinators: [...new Set(coordinatorKeys)].map((key) => {
         try {
-          calls.requireAccess(key, 'any');
+          calls.requireAccess(key, 'describe');
           return { key, ...calls.findCoordinator() };
         } catch (error) {
           return { key, nodeId: -1, port: -1, ...calls.errorOf(error, key).fields };

@@ -14,6 +14,9 @@ type Located<Partition> = Partition & {
   readonly error?: KafkaErrorCode | undefined;
 };
 
+/** Only a consumer of a log changes a cursor in it. A monitor may look at it. */
+type Need = 'consume' | 'describe';
+
 interface Indexed {
   readonly partitionIndex: number;
 }
@@ -24,13 +27,18 @@ type CommitPartition = RequestOf<'OffsetCommit'>['topics'][number]['partitions']
 export function groupOffsetHandlers(client: KafkaClient, components: GroupComponents): Handlers {
   const calls = new GroupCalls(client, components);
   const pace = new Pace({ clock: components.clock, signal: client.caller.signal });
-  const locate = <Partition extends Indexed>(topics: readonly { name: string; partitions: readonly Partition[] }[]) =>
-    locatePartitions(topics, client, { pace, isCurrent: !calls.isCoordinator });
+  const locate = <Partition extends Indexed>(
+    topics: readonly { name: string; partitions: readonly Partition[] }[],
+    need: Need,
+  ) => locatePartitions(topics, client, { need, pace, isCurrent: !calls.isCoordinator });
   return {
     async OffsetCommit({ groupId, generationIdOrMemberEpoch: generation, memberId, groupInstanceId, topics }) {
       // Kafka's tools reset a group by commits without a generation.
       const result = await calls.run(groupId, generation < 0 ? 'any' : 'join', async ({ kafka }) => {
-        const located = (await locate(topics)).map((each) => ({ ...each, error: each.error ?? problemOf(each) }));
+        const located = (await locate(topics, 'consume')).map((each) => ({
+          ...each,
+          error: each.error ?? problemOf(each),
+        }));
         const claim = { memberId, instanceId: groupInstanceId || undefined, generation };
         const results = await commitEach(located, (commits) => kafka.commit(groupId, claim, commits));
         return { topics: byTopic(results, () => ({})) };
@@ -49,12 +57,12 @@ export function groupOffsetHandlers(client: KafkaClient, components: GroupCompon
       const answers = Array.from(
         new Map(groups.map((group) => [group.groupId, group])).values(),
         async ({ groupId, topics, memberId, memberEpoch: generation }) => {
-          const answer = await calls.run(groupId, 'any', async ({ kafka }) => {
+          const answer = await calls.run(groupId, 'describe', async ({ kafka }) => {
             const wanted = topics?.map(({ name, partitionIndexes }) => ({
               name,
               partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex })),
             }));
-            const named = wanted && (await locate(wanted));
+            const named = wanted && (await locate(wanted, 'describe'));
             const committed = await kafka.committed(
               groupId,
               memberId && generation >= 0 ? { memberId, generation } : undefined,
@@ -78,7 +86,7 @@ export function groupOffsetHandlers(client: KafkaClient, components: GroupCompon
 
     OffsetDelete: ({ groupId, topics }) =>
       calls.run(groupId, 'admin', async ({ kafka }) => {
-        const located = await locate(topics);
+        const located = await locate(topics, 'consume');
         const inUse = await kafka.deleteOffsets(
           groupId,
           located.filter(({ error }) => error === undefined),
@@ -92,7 +100,7 @@ export function groupOffsetHandlers(client: KafkaClient, components: GroupCompon
 }
 
 /**
- * Finds the logs of partitions that the client may consume.
+ * Finds the logs of partitions for which the client has the permission.
  *
  * @param options `isCurrent` is for a node that does not lead the catalog. Otherwise it could find
  *   the offsets of a deleted topic under the name of a new one
@@ -101,13 +109,14 @@ export function groupOffsetHandlers(client: KafkaClient, components: GroupCompon
 async function locatePartitions<Partition extends Indexed>(
   wanted: readonly { readonly name: string; readonly partitions: readonly Partition[] }[],
   { session, topics }: KafkaClient,
-  { pace, isCurrent }: { readonly pace: Pace; readonly isCurrent: boolean },
+  { need, pace, isCurrent }: { readonly need: Need; readonly pace: Pace; readonly isCurrent: boolean },
 ): Promise<readonly Located<Partition>[]> {
   const found = new Map<string, Promise<Topic>>();
   const idOf = async (topic: string, partition: number): Promise<string> => {
     if (!found.has(topic)) found.set(topic, topics.find(topic, { isCurrent }));
     const name = logOf(await found.get(topic)!, partition);
-    const id = await session.names.readableIdOf(name).catch(throwDenial);
+    const lookup = need === 'consume' ? session.names.readableIdOf(name) : session.names.describableIdOf(name);
+    const id = await lookup.catch(throwDenial);
     if (id === undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `there is no log "${name}"`);
     return id;
   };
@@ -124,13 +133,13 @@ async function locatePartitions<Partition extends Indexed>(
   return await Promise.all(located);
 }
 
-/** The logs with a cursor that are partitions of topics, and that the client may consume. */
+/** The logs with a cursor that are partitions of topics, and whose offsets the client may see. */
 function partitionsIn(
   committed: ReadonlyMap<string, Committed>,
   { session }: KafkaClient,
 ): readonly Located<Indexed>[] {
   return [...committed.values()].flatMap(({ log, indexed }) => {
-    if (indexed === undefined || !session.permissions.may('consume', indexed.name)) return [];
+    if (indexed === undefined || !session.permissions.maySeeOffsets(indexed.name)) return [];
     const { name, partitioned } = indexed;
     const topic = partitioned ?? name;
     const partitionIndex = partitioned === undefined ? 0 : Number(name.slice(partitioned.length + 1));

@@ -45,7 +45,7 @@ export function epochHandlers(
   const endOf = async (topic: Topic | KafkaError, request: EpochRequest): Promise<number> => {
     if (topic instanceof KafkaError) throw topic;
     const name = logOf(topic, request.partition);
-    client.session.require('consume', name);
+    client.session.permissions.requireOffsets(name);
     requireEpoch(request.currentLeaderEpoch, await leaderEpochOf(components));
     const log = await client.session.names.resolve(name, 'known');
     if (log === undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `there is no log "${name}"`);

@@ -1,7 +1,6 @@
 import { ApiError } from '@commitlog/api';
-import type { ReadOptions, Session } from '@commitlog/broker';
+import type { Session } from '@commitlog/broker';
 import { errorCodes, type Handlers, KafkaError } from '@commitlog/kafka';
-import { appendTimeOf, baseOffsetOf } from '@commitlog/record';
 import type { KafkaClient } from './client.js';
 import { readErrorOf } from './errors.js';
 import { type EpochComponents, leaderEpochOf } from './leader-epochs.js';
@@ -68,18 +67,11 @@ async function positionOf(topic: Topic | KafkaError, index: number, time: number
     throw new ApiError('INVALID_REQUEST', `expected a time, ${latest}, ${earliest} or ${highest}, found ${time}`);
   }
   if (recordRulesOf(topic.settings).usesLogAppendTime) {
-    const appendTime = time === highest ? (await firstBatchOf(log, { last: 1 }, session)).timestamp : time;
-    return appendTime === undefined ? {} : await firstBatchOf(log, { time: appendTime }, session);
+    const appendTime = time === highest ? (await session.findBatch({ log }, { last: 1 }))?.time : time;
+    const batch = appendTime === undefined ? undefined : await session.findBatch({ log }, { time: appendTime });
+    return batch === undefined ? {} : { offset: batch.offset, timestamp: batch.time };
   }
   const found = await session.findTime({ log }, time === highest ? 'highest' : time);
   // In Kafka, a record without a time has −1, and no search finds it.
   return found === undefined || found.time < 0 ? {} : { offset: found.offset, timestamp: found.time };
-}
-
-/** The offset and the append time of the first batch that a read returns. */
-async function firstBatchOf(log: string, from: ReadOptions['from'], session: Session): Promise<Position> {
-  for await (const { bytes } of session.read({ log }, { from, linearizable: true, scope: 'stored', maxBytes: 1 })) {
-    if (bytes.length > 0) return { offset: baseOffsetOf(bytes), timestamp: appendTimeOf(bytes) };
-  }
-  return {};
 }

@@ -129,6 +129,7 @@ export class HttpAccess {
     return {
       subject,
       may: (action, log) => mayUse(log, [action], true),
+      mayDescribe: (log) => mayUse(log, ['describe']),
       mayUse,
       ...(token !== undefined && { expiresAtMs: token.expiresAtMs }),
       done,

@@ -18,12 +18,16 @@ function contextOf(mayUse: CallContext['mayUse'] = () => true): CallContext {
   return { principal, mayUse, timesForwarded: 0, signal: new AbortController().signal } as unknown as CallContext;
 }
 
-function serviceWith(catalog: Catalog | undefined = new MemoryCatalog(['n1'])) {
+function serviceWith(
+  catalog: Catalog | undefined = new MemoryCatalog(['n1']),
+  protocol: number = protocolNumbers.requests,
+) {
+  const features = featuresOf(() => protocol);
   const broker = brokerWith({
     logs: () => catalog && { catalog },
-    features: featuresOf(() => protocolNumbers.requests),
+    features,
   });
-  return logsService({ broker, tokens, addressOf, clock });
+  return logsService({ broker, features, tokens, addressOf, clock });
 }
 
 const listed = { prefix: '', after: '', limit: 0, deleted: false };
@@ -129,6 +133,7 @@ describe('the service that manages logs', () => {
   it('explains why a cluster with older nodes has one log', async () => {
     const service = logsService({
       broker: brokerWith({ features: featuresOf(() => 1) }),
+      features: featuresOf(() => 1),
       tokens,
       addressOf,
       clock,
@@ -137,6 +142,19 @@ describe('the service that manages logs', () => {
       code: 'FAILED_PRECONDITION',
       message: expect.stringContaining('cluster status'),
     });
+  });
+
+  it('creates a token that describes a log or group once all nodes would accept it', async () => {
+    const request = { logs: ['billing'], actions: ['describe'], ttlMs: 60_000n };
+    const create = (protocol: number, allowed: string) =>
+      serviceWith(undefined, protocol).createToken(
+        request,
+        contextOf((_name, _actions, _isRequired, kind = 'log') => kind === allowed),
+      );
+    const { describeTokens } = protocolNumbers;
+    for (const kind of ['log', 'group']) expect(await create(describeTokens, kind)).toHaveProperty('token');
+    await expect(create(describeTokens, 'nothing')).rejects.toMatchObject({ code: 'PERMISSION_DENIED' });
+    await expect(create(describeTokens - 1, 'log')).rejects.toMatchObject({ code: 'FAILED_PRECONDITION' });
   });
 
   it('creates a token for the partitions of a log, also while the catalog has no leader', async () => {

@@ -11,6 +11,7 @@ import { type Agent, createAgent } from '../../src/index.js';
 import { wireTo } from '../kafka/wire.js';
 
 export type SecureCluster = Awaited<ReturnType<typeof secureCluster>>;
+type Subject = 'app' | 'root' | 'monitor';
 
 const world = { files: nodeFiles, clock: nodeClock, random: nodeRandom, crypto };
 const logger = { debug() {}, info() {}, warn() {}, error() {} };
@@ -21,6 +22,8 @@ p, app, denied, *, deny
 p, anonymous, *, *, allow
 p, anonymous, forbidden, *, deny
 p, anonymous, denied, *, deny
+p, monitor, *, describe, allow
+p, monitor, forbidden, *, deny
 `;
 
 export const until = (isDone: () => boolean | Promise<boolean>) => vi.waitUntil(isDone, { timeout: 120_000 });
@@ -63,17 +66,25 @@ export async function secureCluster() {
     await saveIssued(await authority.issue({ kind: 'client', subject }), { certificate, key }, world);
     return ChannelCredentials.createSsl(ca, await readFile(key), await readFile(certificate));
   };
-  const credentials = { app: await credentialsOf('app'), root: await credentialsOf('root') };
-  const tls = { ca, cert: await readFile(path('app.crt')), key: await readFile(path('app.key')) };
+  const credentials = {
+    app: await credentialsOf('app'),
+    root: await credentialsOf('root'),
+    monitor: await credentialsOf('monitor'),
+  };
+  const tlsOf = async (subject: Subject) => ({
+    ca,
+    cert: await readFile(path(`${subject}.crt`)),
+    key: await readFile(path(`${subject}.key`)),
+  });
   const channels = new Map<string, ApiChannel>();
   const agent = new HttpsAgent({ ca, keepAlive: true });
 
   return {
     agents,
     /** Of the subject `app`. */
-    tls,
+    tls: await tlsOf('app'),
     addRule: (rule: string) => appendFile(path('policy.csv'), `${rule}\n`),
-    client<S extends ServiceDefinition>(target: string, service: S, subject: 'app' | 'root' = 'app') {
+    client<S extends ServiceDefinition>(target: string, service: S, subject: Subject = 'app') {
       const key = `${subject} ${target}`;
       if (!channels.has(key)) {
         channels.set(key, new ApiChannel({ target, deadlineMs: 60_000 }, { credentials: credentials[subject] }));
@@ -84,7 +95,8 @@ export async function secureCluster() {
       new Promise<IncomingMessage>((resolve, reject) => {
         request(`${httpUrl}${url}`, { method, headers, agent }, resolve).on('error', reject).end(body);
       }),
-    kafka: ({ kafkaAddress }: Agent) => wireTo(kafkaAddress!, { tls }),
+    kafka: async ({ kafkaAddress }: Agent, subject: Subject = 'app') =>
+      wireTo(kafkaAddress!, { tls: await tlsOf(subject) }),
     async stop() {
       agent.destroy();
       for (const channel of channels.values()) channel.close();

@@ -6,10 +6,20 @@
 
 import { text } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
-import { ApiError, logsV1, logV1 } from '@commitlog/api';
+import { ApiError, adminV1, groupsV1, logsV1, logV1, manyLogsV1 } from '@commitlog/api';
 import { caller } from '@commitlog/broker/test/test-broker.js';
+import { errorCodes } from '@commitlog/kafka';
 import { encodeBatch, nullHeader } from '@commitlog/record';
 import { CompactionSpace } from '@commitlog/replicated-log';
+import {
+  deleteGroupsV2,
+  describeGroupsV5,
+  findCoordinatorV4,
+  leaveGroupV4,
+  listGroupsV4,
+  offsetCommitV8,
+  offsetFetchV8,
+} from '@platformatic/kafka';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Agent } from '../../src/index.js';
 import { sessionOn } from '../kafka/clients.js';
@@ -248,6 +258,141 @@ it('denies a client in its session, also without the checks of the gRPC server a
   const client = { subject: 'ann', signal: caller.signal, visitor };
   await expect(streams.read(log, { from: 0, bytesMax: 100 }, client)).rejects.toMatchObject({ code: 'forbidden' });
   await expect(streams.delete(log, client)).rejects.toMatchObject({ code: 'forbidden' });
+});
+
+describe('a client with only describe', () => {
+  const [log, group] = ['watched', 'watchers'];
+  const reset = groupsV1.ResetGroupRequest.fromPartial({ group, logs: [log], to: { $case: 'offset', value: 1n } });
+  let monitor: SecureCluster;
+  const targetOn = (agent: Agent): Target => ({ ...targetOf(log, agent), cluster: monitor });
+  const shown = async (agent: Agent, url: string) =>
+    JSON.parse(await text(await accepted(monitor.http(agent, 'GET', `/console/${url}`))));
+
+  beforeAll(async () => {
+    await create(log);
+    for (const value of two) await send('POST', log, {}, value);
+    await cluster.client(founder.address, groupsV1.GroupsDefinition, 'root').resetGroup(reset);
+    // Over HTTP only the token limits it, and elsewhere only the policy.
+    const { token } = await asRoot().createToken({ logs: ['*'], actions: ['describe'], ttlMs: 3_600_000n });
+    monitor = {
+      ...cluster,
+      client: (target, service) => cluster.client(target, service, 'monitor'),
+      kafka: (agent) => cluster.kafka(agent, 'monitor'),
+      http: (agent, method, url, headers, body) =>
+        cluster.http(agent, method, url, { ...headers, authorization: `Bearer ${token}` }, body),
+    };
+  });
+
+  it('sees names, settings, offsets and lags by gRPC', async () => {
+    for (const { address } of cluster.agents) {
+      const logs = monitor.client(address, logsV1.LogsDefinition);
+      const groups = monitor.client(address, groupsV1.GroupsDefinition);
+      const page = { prefix: 'watch', after: '', limit: 0, deleted: false };
+      expect((await logs.listLogs(page)).logs).toMatchObject([{ log }]);
+      expect((await logs.describeLog({ log })).log).toMatchObject({ replicas: 3 });
+      expect((await logs.describePartitionedLog({ name: 'partitioned' })).logs).toHaveLength(1);
+      expect((await monitor.client(address, logV1.LogDefinition).getServers({ log })).servers).not.toEqual([]);
+      await expect
+        .poll(() => monitor.client(address, adminV1.AdminServiceDefinition).getLogInfo({ log }))
+        .toMatchObject({ endOffset: 2n });
+      expect((await groups.listGroups(page)).groups).toMatchObject([{ group }]);
+      expect((await groups.describeGroup({ ...page, group })).logs).toMatchObject([{ cursor: 1n, lag: 1n }]);
+      expect(await resultOf(() => logs.describeLog({ log: 'forbidden' }))).toBe('PERMISSION_DENIED');
+    }
+  });
+
+  it('sees them by HTTP and in the console', async () => {
+    for (const agent of cluster.agents) {
+      const { headers } = (await accepted(monitor.http(agent, 'HEAD', `/streams/${log}`))).resume();
+      expect(headers['stream-next-offset']).toMatch(/^0+2_/);
+      await expect.poll(() => shown(agent, 'logs?contains=watch')).toMatchObject({ logs: [{ name: log, lag: 1 }] });
+      expect(await shown(agent, `log?log=${log}`)).toMatchObject({
+        settings: { replicas: 3 },
+        hasReadOnlySettings: true,
+      });
+      expect(await shown(agent, 'groups?prefix=watch')).toMatchObject({ groups: [{ name: group, lag: 1 }] });
+      expect(await shown(agent, `group?group=${group}`)).toMatchObject({ logs: [{ cursor: 1 }], isAdmin: false });
+    }
+  });
+
+  it("sees them by Kafka's protocol", async () => {
+    for (const agent of cluster.agents) {
+      const wire = await monitor.kafka(agent);
+      expect((await wire.metadata([log])).topics).toMatchObject([{ errorCode: 0 }]);
+      expect(await wire.offsetAt(log, -1)).toMatchObject({ errorCode: 0, offset: 2 });
+      expect(await wire.offsetAt(log, 0)).toMatchObject({ errorCode: 0, offset: 0 });
+    }
+    const { connection } = await monitor.kafka(cluster.agents.find(({ node }) => node.system.opened?.member.isLeader)!);
+    expect((await findCoordinatorV4.api.async(connection, 0, [group])).coordinators).toMatchObject([{ errorCode: 0 }]);
+    expect((await listGroupsV4.api.async(connection, [], [])).groups.map(({ groupId }) => groupId)).toContain(group);
+    expect((await describeGroupsV5.api.async(connection, [group], false)).groups).toMatchObject([
+      { groupState: 'Empty' },
+    ]);
+    for (const topics of [null, [{ name: log, partitionIndexes: [0] }]]) {
+      const { groups } = await offsetFetchV8.api.async(
+        connection,
+        [{ groupId: group, memberEpoch: -1, topics }],
+        false,
+      );
+      expect(groups[0]!.topics).toMatchObject([{ name: log, partitions: [{ committedOffset: 1n }] }]);
+    }
+  });
+
+  it.each(keysOf(reads))('cannot read by %s', async (way) => {
+    for (const agent of cluster.agents)
+      expect(await resultOf(() => reads[way](targetOn(agent), 1))).toBe('PERMISSION_DENIED');
+  });
+
+  it.each(keysOf(appends))('cannot append by %s', async (way) => {
+    for (const agent of cluster.agents) {
+      expect(await resultOf<unknown>(() => appends[way](targetOn(agent), '10002'))).toBe('PERMISSION_DENIED');
+    }
+  });
+
+  it('cannot search for records, or change logs and groups', async () => {
+    for (const agent of cluster.agents) {
+      const logs = monitor.client(agent.address, logsV1.LogsDefinition);
+      const groups = monitor.client(agent.address, groupsV1.GroupsDefinition);
+      const query = `log=${log}&group=${group}&to=end`;
+      for (const call of [
+        () => logs.findKey({ name: 'compacted', key: Buffer.from(two[0]!) }),
+        () => logs.createPartitionedLog({ name: 'unwanted', partitions: 1, retention: undefined }),
+        () => logs.deletePartitionedLog({ name: 'partitioned' }),
+        () => logs.deleteLog({ log }),
+        () => groups.resetGroup(reset),
+        () => groups.deleteGroup({ group }),
+        () => accepted(monitor.http(agent, 'DELETE', `/streams/${log}`)),
+        ...['search', 'download', 'values'].map((what) => () => shown(agent, `${what}?log=compacted`)),
+        ...['reset-group', 'delete-group', 'replay-group', 'delete-log'].map(
+          (what) => () => accepted(monitor.http(agent, 'POST', `/console/${what}?${query}`)),
+        ),
+      ]) {
+        expect(await resultOf<unknown>(call)).toBe('PERMISSION_DENIED');
+      }
+    }
+  });
+
+  it("cannot change groups by Kafka's protocol", async () => {
+    const { connection } = await monitor.kafka(founder);
+    const partitions = [{ partitionIndex: 0, committedOffset: 2n, committedLeaderEpoch: -1 }];
+    for (const call of [
+      () => offsetCommitV8.api.async(connection, group, -1, '', null, [{ name: log, partitions }]),
+      () => leaveGroupV4.api.async(connection, group, [{ memberId: '', groupInstanceId: 'static' }]),
+      () => deleteGroupsV2.api.async(connection, [group]),
+    ]) {
+      await expect(call()).rejects.toMatchObject({ errors: [{ apiCode: errorCodes.GROUP_AUTHORIZATION_FAILED }] });
+    }
+  });
+
+  it('does not place an empty log', async () => {
+    const logs = [await create('unplaced')];
+    await (await monitor.kafka(founder)).metadata(logs, true);
+    const located = await monitor
+      .client(founder.address, manyLogsV1.ManyLogsDefinition)
+      .locateLogs({ logs, forAppend: true });
+    expect(located.logs[0]!.error).toBeUndefined();
+    expect(await find('unplaced')).toMatchObject({ state: 'created' });
+  });
 });
 
 describe('a compacted log', () => {

@@ -9,8 +9,8 @@ import { readText, writeNew } from '../small-file.js';
 /** Loaded on demand: it takes longer to load than the rest of the program. */
 const auth = () => import('@commitlog/auth');
 
-const actions = ['produce', 'consume', 'join', 'admin'];
-const groupActions = ['join', 'admin'];
+const actions = ['produce', 'consume', 'join', 'admin', 'describe'];
+const groupActions = ['join', 'admin', 'describe'];
 const policyBytesMax = 1024 * 1024;
 
 interface AclOptions {
@@ -137,7 +137,7 @@ async function ask({ subject, action, log, options }: Question, invocation: Invo
   return { ...answer, coversLogAndGroup: true };
 }
 
-/** Only `admin` is an action of both, and a line that decides about the log has no `group:`. */
+/** Only `admin` can change both, and a line that decides about the log has no `group:`. */
 function lineForBoth(access: AccessControl, subject: string, name: string): Decision['line'] {
   if (name === '*') return undefined;
   const log = access.explain(subject, 'admin', name, 'log');

@@ -14,7 +14,7 @@ interface CreateOptions extends ConnectionOptions {
   readonly ttl: number;
 }
 
-const actions: readonly TokenAction[] = ['consume', 'produce', 'admin'];
+const actions: readonly TokenAction[] = ['consume', 'produce', 'admin', 'describe'];
 
 /** Commands for the tokens of HTTP requests and Kafka's clients. */
 export function tokenCommands(parent: Command, invocation: Invocation): void {
@@ -51,6 +51,7 @@ A token never allows more than you may do: if the access-control policy takes a 
 Examples:
   commitlog token create --log 'chat/*' --allow consume --ttl 1h
   commitlog token create --log orders --allow consume --group billing --ttl 30d
+  commitlog token create --log '*' --allow describe --ttl 30d
   curl --cacert ca/ca.crt -H "Authorization: Bearer $(commitlog token create --log chat/42 --allow consume)" https://localhost:7656/streams/chat/42`,
     )
     .action(({ log, allow, group = [], adminGroup = [], ttl, ...options }: CreateOptions) =>

@@ -56,7 +56,7 @@ it('refuses an unknown action, a missing policy and an invalid policy', async ()
   const { dir, run } = await policy();
   expect(await run('acl', 'check', 'a', 'write')).toMatchObject({
     status: 2,
-    err: 'commitlog: unknown action "write": expected one of produce, consume, join, admin\n',
+    err: 'commitlog: unknown action "write": expected one of produce, consume, join, admin, describe\n',
   });
   expect(await typed(['acl', 'check', 'a', 'produce'])).toMatchObject({
     status: 2,

@@ -4,7 +4,7 @@ import type { LogScope } from '../connection/log-scope.js';
 
 /**
  * The log that has this name now, if the client may use it. `DescribeLog` would need the permission
- * `admin`.
+ * `describe` or `admin`.
  */
 export async function findLog(
   scope: LogScope,

@@ -199,10 +199,10 @@ export interface MovedCursor {
  * `CommitlogError`.
  */
 export interface Groups {
-  /** The groups that this client may join or administer, ordered by name. */
+  /** The groups that this client has any permission for, ordered by name. */
   list(options?: { readonly prefix?: string }): AsyncIterable<GroupSummary>;
   /**
-   * Needs the permission `join` or `admin` for `group:NAME`.
+   * Needs the permission `describe`, `join` or `admin` for `group:NAME`.
    *
    * @param options `lag: false` lets the server omit `end`, `lag`, `lagMs` and `deadLetters`, for
    * which it must read each log

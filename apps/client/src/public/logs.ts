@@ -242,8 +242,8 @@ export interface ListOptions {
 }
 
 /**
- * The management of a cluster's logs. All calls but `list` and
- * `createToken` need the permission `admin` for the log.
+ * The management of a cluster's logs. All calls but `list` and `createToken` need the permission
+ * `admin` for the log. For `describe`, the permission of that name is enough.
  * Each call settles within `deadlineMs` and fails only with a `CommitlogError`.
  *
  * With the name of a partitioned log, a call affects all partitions or none, and needs the

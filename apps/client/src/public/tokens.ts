@@ -1,7 +1,10 @@
 import type { Duration } from './duration.js';
 
-/** What a token allows: to read, to append, or to create and delete logs. */
-export type TokenAction = 'consume' | 'produce' | 'admin';
+/**
+ * What a token allows: to read, to append, to create and delete logs, or to see their settings and
+ * offsets. `describe` also shows the consumer groups whose names match `logs`.
+ */
+export type TokenAction = 'consume' | 'produce' | 'admin' | 'describe';
 
 /** Settings of a new token. */
 export interface TokenSettings {

@@ -149,10 +149,13 @@ export class Guard {
     const principal = this.#principal;
     if (this.#isForwarded) return;
     if (this.#security === 'insecure' || requirement.kind !== 'granted' || principal === undefined) return;
-    if (this.#security.authorizer.isAllowed(principal, requirement.action, log)) return;
+    if (requirement.action === 'describe' && this.mayUse(log, ['describe'])) return;
+    // Administrators describe a log before each change, so `admin` is enough. A denial names it.
+    const action = requirement.action === 'describe' ? 'admin' : requirement.action;
+    if (this.#security.authorizer.isAllowed(principal, action, log)) return;
     const where = log === '*' ? 'this cluster' : `log "${log}"`;
-    throw new ApiError('PERMISSION_DENIED', `${nameOf(principal)} may not ${requirement.action} on ${where}`, {
-      metadata: { action: requirement.action, log },
+    throw new ApiError('PERMISSION_DENIED', `${nameOf(principal)} may not ${action} on ${where}`, {
+      metadata: { action, log },
     });
   }
 

@@ -16,8 +16,8 @@ export interface AccessControlSettings {
   /** Path of the Casbin policy. */
   readonly policy: string;
   /**
-   * Actions that requests and rules may name. Default: `produce`, `consume`, `join` and
-   * `admin`.
+   * Actions that requests and rules may name. Default: `produce`, `consume`, `join`, `admin` and
+   * `describe`.
    */
   readonly actions?: readonly string[];
   /**
@@ -38,6 +38,7 @@ export interface AccessControlComponents {
   readonly audit: Audit;
 }
 
+const defaultActions: readonly string[] = ['produce', 'consume', 'join', 'admin', 'describe'];
 const fileBytesMax = 1024 * 1024;
 
 /**
@@ -226,7 +227,7 @@ function endsWithLineFeed(content: Buffer): boolean {
 }
 
 function resolve(settings: AccessControlSettings): Required<AccessControlSettings> {
-  const { actions = ['produce', 'consume', 'join', 'admin'], pollMs = 1000, decisionsMax = 50_000 } = settings;
+  const { actions = defaultActions, pollMs = 1000, decisionsMax = 50_000 } = settings;
   for (const [name, value, min, max] of [
     ['pollMs', pollMs, 10, 60_000],
     ['decisionsMax', decisionsMax, 1, 1_000_000],

@@ -60,6 +60,17 @@ export interface AccessModel {
 
 const sections = ['request_definition', 'policy_definition', 'role_definition', 'policy_effect', 'matchers'];
 
+/** The same model, except that a request always needs a rule that allows it. */
+export function denyingByDefault(model: AccessModel): AccessModel {
+  if (!model.allowsByDefault) return model;
+  const makeModel = (): Model => {
+    const made = model.makeModel();
+    made.model.get('e')!.get('e')!.value = effects[2]!;
+    return made;
+  };
+  return { ...model, makeModel, allowsByDefault: false };
+}
+
 /**
  * Reads a model file. Casbin ignores what it does not know, and a matcher that was cut short allows
  * too much. So the matcher must use every field of request and policy, and nothing else.

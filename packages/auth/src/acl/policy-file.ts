@@ -210,7 +210,7 @@ function requireKnownObject(object: string, isGroup: boolean, { isLiteral, hasPr
 
 function requireGroupAction(action: string): void {
   if (action !== 'produce' && action !== 'consume') return;
-  throw new Error(`expected join or admin for a group, found "${action}": a rule for its logs allows that`);
+  throw new Error(`expected join, admin or describe for a group, found "${action}": a rule for its logs allows that`);
 }
 
 function requireKnownAction(

@@ -3,7 +3,7 @@ import { AuthError, wordsOf } from '../errors.js';
 import type { GiveWay } from '../give-way.js';
 import { anonymous } from '../principal.js';
 import { Recent } from '../recent.js';
-import { type AccessModel, readModel } from './model-file.js';
+import { type AccessModel, denyingByDefault, readModel } from './model-file.js';
 import { type NameKind, partitionedLogOf } from './names.js';
 import { linesMax, type PolicyLine, readPolicy } from './policy-file.js';
 import { Roles } from './roles.js';
@@ -32,6 +32,8 @@ interface Rules {
   readonly ofAnonymous: Enforcer;
 }
 
+type RulesByKind = Readonly<Record<NameKind, Rules>>;
+
 interface Request {
   readonly subject: string;
   readonly action: string;
@@ -41,7 +43,8 @@ interface Request {
 /** A checked model with its policy. Immutable. */
 export class Policy {
   readonly lineCount: number;
-  readonly #rules: Readonly<Record<NameKind, Rules>>;
+  readonly #rules: RulesByKind;
+  readonly #describeRules: RulesByKind;
   /** Lines by the identity of their values: Casbin returns the array that it was given. */
   readonly #lines: ReadonlyMap<readonly string[], PolicyLine>;
   /** The place of each rule in the order of priorities, by the number of its line. */
@@ -50,12 +53,14 @@ export class Policy {
   readonly #model: AccessModel;
 
   private constructor(
-    rules: Readonly<Record<NameKind, Rules>>,
+    rules: RulesByKind,
+    describeRules: RulesByKind,
     lines: readonly PolicyLine[],
     path: string,
     model: AccessModel,
   ) {
     this.#rules = rules;
+    this.#describeRules = describeRules;
     this.#lines = new Map(lines.map((line) => [line.values, line]));
     this.#ranks = new Map(rulesIn(rules.group.ofAll).policy.map((values, at) => [this.#lines.get(values)!.number, at]));
     this.#path = path;
@@ -75,26 +80,45 @@ export class Policy {
   ): Promise<Policy> {
     const checked = readModel(model.text, model.path);
     const lines = await readPolicy(policy.text, policy.path, checked, actions, giveWay);
-    // A name without `group:` stands for both the log and the group, so groups have all lines.
-    const ofLogs = lines.filter(({ isGroupOnly }) => !isGroupOnly);
-    let group: Rules;
-    let log: Rules;
+    let rules: RulesByKind;
+    let describeRules: RulesByKind;
     try {
-      group = await rulesOf(lines, checked);
-      log = ofLogs.length === lines.length ? group : await rulesOf(ofLogs, checked);
+      rules = await rulesByKind(lines, checked);
+      await giveWay();
+      describeRules = await rulesByKind(linesForDescribe(lines, checked), denyingByDefault(checked));
     } catch (error) {
       throw new AuthError('policy', `${model.path}: Casbin cannot use it: ${wordsOf(error)}`, { path: model.path });
     }
-    await tryEach(group.ofAll, lines, checked, { model: model.path, policy: policy.path }, giveWay);
-    return new Policy({ log, group }, lines, policy.path, checked);
+    await tryEach(rules.group.ofAll, lines, checked, { model: model.path, policy: policy.path }, giveWay);
+    return new Policy(rules, describeRules, lines, policy.path, checked);
+  }
+
+  /** `join` is always about a group. */
+  decide(subject: string, action: string, name: string, kind: NameKind = 'log'): Decision {
+    const request: Request = { subject, action, kind: action === 'join' ? 'group' : kind };
+    const decision = this.#decideByRules(request, name);
+    return action === 'describe' && decision.line === undefined ? this.#impliedDescribe(request, name) : decision;
+  }
+
+  /**
+   * Without a rule for `describe`, a subject has it if its other permissions show as much. It gains
+   * no knowledge, but can create tokens for monitors.
+   */
+  #impliedDescribe({ subject, kind }: Request, name: string): Decision {
+    const may = (action: string): boolean => this.decide(subject, action, name, kind).isAllowed;
+    const isAllowed = kind === 'group' ? may('join') || may('admin') : may('consume') && may('admin');
+    const others = kind === 'group' ? 'join or admin' : 'both consume and admin';
+    const reason = isAllowed
+      ? `the subject has ${others}, which includes it`
+      : `no line allows describe by name, and the subject does not have ${others}`;
+    return { isAllowed, reason };
   }
 
   /**
    * A denial of a partitioned log's name covers its partitions and their dead letters. A rule that
-   * allows the name does not. `join` is always about a group.
+   * allows the name does not.
    */
-  decide(subject: string, action: string, name: string, kind: NameKind = 'log'): Decision {
-    const request: Request = { subject, action, kind: action === 'join' ? 'group' : kind };
+  #decideByRules(request: Request, name: string): Decision {
     const own = this.#decideByName(request, name);
     const partitioned = request.kind === 'log' && !isDeniedExpressly(own) ? partitionedLogOf(name) : undefined;
     if (partitioned === undefined) return own;
@@ -122,7 +146,8 @@ export class Policy {
 
   #ask({ subject, action, kind }: Request, object: string): Decision {
     const isAnonymous = subject === anonymous;
-    const enforcer = this.#rules[kind][isAnonymous ? 'ofAnonymous' : 'ofAll'];
+    const rules = action === 'describe' ? this.#describeRules : this.#rules;
+    const enforcer = rules[kind][isAnonymous ? 'ofAnonymous' : 'ofAll'];
     let answer: [boolean, string[]] = [this.#model.allowsByDefault, []];
     try {
       // Without rules, Casbin runs the matcher with empty values, which as patterns match all.
@@ -141,6 +166,24 @@ export class Policy {
     const { number, text } = line;
     return { isAllowed, line: { number, text }, reason: `line ${number} of ${this.#path} ${verb} it: ${text}` };
   }
+}
+
+/** A name without `group:` stands for both the log and the group, so groups have all lines. */
+async function rulesByKind(lines: readonly PolicyLine[], model: AccessModel): Promise<RulesByKind> {
+  const ofLogs = lines.filter(({ isGroupOnly }) => !isGroupOnly);
+  const group = await rulesOf(lines, model);
+  return { group, log: ofLogs.length === lines.length ? group : await rulesOf(ofLogs, model) };
+}
+
+/**
+ * Returns all denials, and the permissions that name `describe`. A policy that is older than this
+ * action may allow `*` and then deny each action for one log. That log must stay hidden.
+ */
+function linesForDescribe(lines: readonly PolicyLine[], { fields, actionAt }: AccessModel): readonly PolicyLine[] {
+  const effectAt = fields.indexOf('eft');
+  return lines.filter(
+    ({ kind, values }) => kind !== 'p' || values[effectAt] === 'deny' || values[actionAt]!.includes('describe'),
+  );
 }
 
 async function rulesOf(lines: readonly PolicyLine[], model: AccessModel): Promise<Rules> {

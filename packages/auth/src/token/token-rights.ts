@@ -8,7 +8,10 @@ import type { NameKind } from '../acl/names.js';
 export interface TokenRights {
   /** Names of logs, and prefixes followed by `*`. Absent: all logs. */
   readonly logs?: readonly string[] | undefined;
-  /** Actions of the policy, such as `consume`. Absent: all actions. */
+  /**
+   * Actions of the policy, such as `consume`. Absent: all actions. `describe` also covers the
+   * groups that `logs` names.
+   */
   readonly allow?: readonly string[] | undefined;
   /**
    * The consumer groups that its holder may join, as names and prefixes. Absent: those that `logs`
@@ -29,6 +32,10 @@ const valuesMax = 32;
 export function hasRight(rights: TokenRights, action: string, log: string, kind: NameKind = 'log'): boolean {
   const { logs, allow, join, adminGroups } = rights;
   if (kind === 'group' && action === 'admin' && adminGroups?.some((pattern) => includesLog(pattern, log))) return true;
+  // The policy derives `describe` from either action, so the token's limits on both apply to it.
+  if (kind === 'group' && action === 'describe' && allow === undefined) {
+    return hasRight(rights, 'join', log, kind) && hasRight(rights, 'admin', log, kind);
+  }
   if (action === 'join' && join !== undefined) return join.some((pattern) => includesLog(pattern, log));
   return (allow?.includes(action) ?? true) && (logs?.some((pattern) => includesLog(pattern, log)) ?? true);
 }

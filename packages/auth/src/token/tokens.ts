@@ -64,7 +64,7 @@ export interface VerifiedToken {
 /** A token, or the reason why it is refused. The reason may be told to the sender. */
 export type TokenAnswer = { readonly token: VerifiedToken } | { readonly refused: string };
 
-const actions = ['produce', 'consume', 'admin'];
+const actions = ['produce', 'consume', 'admin', 'describe'];
 const ttlDaysMax = 90;
 const ttlMs = { min: 1000, max: ttlDaysMax * 86_400_000 };
 const externalAlgorithms = ['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512', 'ES256', 'ES384', 'ES512', 'EdDSA'];

@@ -18,7 +18,7 @@ const models = {
 };
 
 function read(lines: readonly string[], model = ours): Promise<Policy> {
-  const actions = new Set(['produce', 'consume', 'join', 'admin']);
+  const actions = new Set(['produce', 'consume', 'join', 'admin', 'describe']);
   return Policy.read({ text: model, path: 'model' }, { text: `${lines.join('\n')}\n`, path: 'policy' }, actions);
 }
 
@@ -129,7 +129,7 @@ describe('a rule for a group', () => {
     ['group: billing, join', 'right after "group:"'],
     ['group:a*b, join', 'right after "group:"'],
     ['Group:billing, join', 'nor "group:"'],
-    ['group:billing, consume', 'expected join or admin'],
+    ['group:billing, consume', 'expected join, admin or describe'],
   ])('is refused as "%s"', async (rule, problem) => {
     await expect(read([`p, ops, ${rule}, deny`])).rejects.toThrow(problem);
   });
@@ -140,5 +140,46 @@ describe('a rule for a group', () => {
     expect(hasRight(rights, 'admin', 'billing', 'log')).toBe(false);
     expect(hasRight(rights, 'admin', 'orders', 'group')).toBe(false);
     expect(hasRight(rights, 'join', 'billing', 'group')).toBe(false);
+  });
+});
+
+describe('the action describe', () => {
+  it.each(['ours', 'literal', 'open'] as const)('needs a rule that names it in the model %s', async (model) => {
+    const denials = ['consume', 'join', 'admin'].map((action) => `p, *, secret, ${action}, deny`);
+    const policy = await read(['p, *, *, *, allow', ...denials, 'p, monitor, *, describe, allow'], models[model]);
+    for (const kind of ['log', 'group'] as const) {
+      expect(policy.decide('ann', 'describe', 'secret', kind).isAllowed).toBe(false);
+      expect(policy.decide('anonymous', 'describe', 'secret', kind).isAllowed).toBe(false);
+      expect(policy.decide('monitor', 'describe', 'secret', kind).isAllowed).toBe(true);
+    }
+  });
+
+  it.each([
+    ['log', ['*'], true],
+    ['log', ['consume', 'admin'], true],
+    ['log', ['produce', 'consume', 'join'], false],
+    ['log', ['produce', 'admin'], false],
+    ['group', ['join'], true],
+    ['group', ['admin'], true],
+    ['group', ['consume'], false],
+  ] as const)('follows for a %s from %j: %s', async (kind, actions, isAllowed) => {
+    const policy = await read(actions.map((action) => `p, ann, billing, ${action}, allow`));
+    expect(policy.decide('ann', 'describe', 'billing', kind).isAllowed).toBe(isAllowed);
+  });
+
+  it.each(['*', 'describe'])('is overridden by a denial of %s, also for partitions', async (action) => {
+    const policy = await read(['p, ann, *, describe, allow', `p, ann, secret, ${action}, deny`]);
+    const allowed = ['secret', 'secret/0', 'news'].filter((log) => policy.decide('ann', 'describe', log).isAllowed);
+    expect(allowed).toEqual(['news']);
+  });
+
+  it.each([
+    [{}, true],
+    [{ logs: ['bill*'], allow: ['describe'] }, true],
+    [{ logs: ['orders'], allow: ['describe'] }, false],
+    [{ allow: ['consume'] }, false],
+    [{ join: ['other'] }, false],
+  ])('is in the token %j for a group: %s', (rights, isIncluded) => {
+    expect(hasRight(rights, 'describe', 'billing', 'group')).toBe(isIncluded);
   });
 });

@@ -7,8 +7,9 @@ import { deadLetterSourceOf, isSourceDenied, requireSource } from './source-deni
 
 export type Action = 'produce' | 'consume' | 'admin';
 /** `any` lets a caller know of a log, in lists, descriptions and hints. */
-export type Need = Action | 'any';
-export type GroupNeed = 'join' | 'admin' | 'any';
+export type Need = Action | 'describe' | 'any';
+/** `any` is `join` or `admin`, and allows changes. Every permission is enough for `describe`. */
+export type GroupNeed = 'join' | 'admin' | 'any' | 'describe';
 
 /** A log, or with `count` a partitioned log. That has the permissions of its partitions. */
 export interface LogName {
@@ -21,7 +22,17 @@ export interface SessionOptions {
   readonly isAuthorized?: boolean;
 }
 
-export const anyAction: readonly string[] = ['produce', 'consume', 'admin'];
+export const anyAction: readonly string[] = ['produce', 'consume', 'admin', 'describe'];
+/** Each of these lets a caller ask which nodes store and lead a log. */
+export const locatingActions: readonly string[] = ['produce', 'consume', 'describe'];
+
+/** The actions that meet each need. A denial names the first. */
+export const groupActions: Readonly<Record<GroupNeed, readonly string[]>> = {
+  join: ['join'],
+  admin: ['admin'],
+  any: ['join', 'admin'],
+  describe: ['join', 'admin', 'describe'],
+};
 
 /** The names of the partitions, or that of the log itself. */
 export function namesIn({ name, count }: LogName): readonly string[] {
@@ -86,6 +97,17 @@ export class Permissions {
     throw this.denied(what, { action, log, partitions: String(count) });
   }
 
+  /** Whether the caller may see the offsets of a log, and the cursors in it. Nothing is audited. */
+  maySeeOffsets(log: string): boolean {
+    return this.#caller.mayUse(log, ['consume', 'describe']);
+  }
+
+  /** As {@link maySeeOffsets}, but audits a denial. @returns the name of the log */
+  requireOffsets(name: string): string {
+    const log = requireLogName(name);
+    return this.maySeeOffsets(log) ? log : this.require('consume', log);
+  }
+
   /** For the description of a log. @returns its name */
   requireAny(name: string): string {
     const log = requireLogName(name);
@@ -119,13 +141,13 @@ export class Permissions {
 
   /** Nothing is audited. */
   mayUseGroup(need: GroupNeed, group: string): boolean {
-    return this.#caller.mayUse(group, need === 'any' ? ['join', 'admin'] : [need], false, 'group');
+    return this.#caller.mayUse(group, groupActions[need], false, 'group');
   }
 
   /** Audits a denial. */
   requireGroup(need: GroupNeed, group: string): void {
-    if (need === 'any' && this.mayUseGroup(need, group)) return;
-    const action = need === 'any' ? 'join' : need;
+    if (this.mayUseGroup(need, group)) return;
+    const action = groupActions[need][0]!;
     if (this.#caller.mayUse(group, [action], true, 'group')) return;
     const advice = `${groupPermissionsText(group)}, and a token with ${action === 'join' ? '--group' : '--admin-group'}`;
     throw this.denied(`not ${action} the consumer group "${group}": ${advice}`, { group });
@@ -140,7 +162,7 @@ export class Permissions {
    */
   requireUser(name: string, audited?: Action): string {
     const log = requireLogName(name);
-    if (this.#caller.mayUse(log)) return log;
+    if (this.#caller.mayUse(log, locatingActions)) return log;
     if (audited !== undefined) this.audit(audited, log);
     throw this.denied(`neither append to log "${log}" nor read it`, { log });
   }

@@ -5,7 +5,7 @@ import { nodeOf } from '@commitlog/raft';
 import { type Clock, sleep, type Timer } from '@commitlog/runtime';
 import type { Caller } from '../calls/call.js';
 import { withCatalog } from '../calls/catalog-errors.js';
-import { Permissions } from '../calls/permissions.js';
+import { locatingActions, Permissions } from '../calls/permissions.js';
 import type { LogLocation } from '../calls/read-types.js';
 import type { LogRouter } from './log-router.js';
 import { missingLog, refusePartitioned, reservedName } from './missing-log.js';
@@ -80,7 +80,8 @@ class Search {
   async locate(given: string): Promise<LogLocation> {
     const isForAppend = this.#isForAppend;
     const { mayUse } = this.#caller;
-    if (!mayUse(requireLogName(given))) await refusePartitioned(given, this.#caller, () => this.#logs.catalog);
+    if (!mayUse(requireLogName(given), locatingActions))
+      await refusePartitioned(given, this.#caller, () => this.#logs.catalog);
     const name = new Permissions(this.#caller).requireUser(given, isForAppend ? 'produce' : 'consume');
     const entry = await this.#find(name);
     if (entry !== undefined && entry.log.state !== 'created') return this.#locationOf(entry);

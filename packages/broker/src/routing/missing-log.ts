@@ -2,7 +2,7 @@ import { ApiError, defaultLog, partitionName } from '@commitlog/api';
 import type { Catalog, PartitionedLog } from '@commitlog/catalog';
 import { parsePartition, partitionsText } from '@commitlog/catalog/internal';
 import type { Caller } from '../calls/call.js';
-import { anyAction } from '../calls/permissions.js';
+import { anyAction, locatingActions } from '../calls/permissions.js';
 
 /**
  * Maximum number of names per first letter that are compared with the one that was not found. A
@@ -101,7 +101,7 @@ export async function refusePartitioned(
   { mayUse }: Pick<Caller, 'mayUse'>,
   catalog: () => Pick<Catalog, 'partitioned'> | undefined,
 ): Promise<void> {
-  if (!mayUse(partitionName(name, 0))) return;
+  if (!mayUse(partitionName(name, 0), locatingActions)) return;
   const found = await catalog()
     ?.partitioned.find(name)
     .catch(() => undefined);

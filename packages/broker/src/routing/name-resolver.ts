@@ -95,7 +95,12 @@ export class NameResolver {
 
   /** The id of a log whose records the caller may read, for a cursor in it. Audits a denial. */
   async readableIdOf(log: string): Promise<string | undefined> {
-    this.#permissions.require('consume', log);
+    return await this.describableIdOf(this.#permissions.require('consume', log));
+  }
+
+  /** As {@link readableIdOf}, for a caller that only looks at the cursor. */
+  async describableIdOf(log: string): Promise<string | undefined> {
+    this.#permissions.requireOffsets(log);
     const entry = await lookUp('confirmed', (options) => this.#catalog.find(log, options));
     if (entry !== undefined) await this.#permissions.requireSourceOf(entry.log, this.#catalog);
     return entry?.log.id;

@@ -84,11 +84,13 @@ export class LogFacts {
     this.#with.onAnswer(answer);
   }
 
-  #buttonsFor({ settings, mayAppend, mayRead, partitions, partitionOf, isCompacted }: LogAnswer): Cell[] {
+  #buttonsFor(answer: LogAnswer): Cell[] {
+    const { settings, hasReadOnlySettings, mayAppend, mayRead, partitions, partitionOf, isCompacted } = answer;
     const name = this.#name;
     const offer = (isOffered: boolean | undefined, label: string, action: (log: LogAnswer) => Action): Cell =>
       isOffered ? actionButton(label, () => action(this.#answer!), this.#with) : '';
-    const mayChange = settings?.isFixed === false;
+    const isAdmin = settings !== undefined && !hasReadOnlySettings;
+    const mayChange = isAdmin && !settings.isFixed;
     return [
       offer(mayAppend, 'Append', appendRecord),
       offer(mayRead, 'Download', (log) => downloadRecords(log, this.#with.filter())),
@@ -100,7 +102,7 @@ export class LogFacts {
       offer(mayChange && !isCompacted && partitionOf === undefined, 'Turn on compaction', (log) =>
         enableCompaction(name, log.settings!),
       ),
-      offer(settings && partitions === undefined, 'Delete old records', (log) => trimLog(name, log.settings!)),
+      offer(isAdmin && partitions === undefined, 'Delete old records', (log) => trimLog(name, log.settings!)),
       // Without one of its partitions, a log could not take some keys.
       offer(mayChange && partitionOf === undefined, 'Delete the log', (log) => deleteLog(name, log.settings!)),
     ];

@@ -3,7 +3,7 @@ import { type Address, addressOf } from './address.js';
 import { element, fill } from './dom.js';
 import { LogFacts } from './log-facts.js';
 import { RecordList } from './record-list.js';
-import { RequestError } from './server.js';
+import { AccessError, RequestError } from './server.js';
 import { ValueList } from './value-list.js';
 import type { View } from './view.js';
 
@@ -26,10 +26,11 @@ export class LogView implements View {
     this.#facts = new LogFacts(name, {
       ...components,
       filter: () => records?.filter ?? { text: '', fields: '' },
-      onAnswer: ({ partitions, isCompacted, lettersOf }) => {
-        this.#list.root.hidden = lettersOf !== undefined;
+      onAnswer: ({ partitions, isCompacted, lettersOf, hasReadOnlySettings, mayRead }) => {
+        const isMonitor = hasReadOnlySettings === true && !mayRead;
+        this.#list.root.hidden = lettersOf !== undefined || isMonitor;
         records?.offerOffsets(partitions === undefined);
-        fill(tabs, ...(isCompacted || showsValues ? links : []));
+        fill(tabs, ...(!isMonitor && (isCompacted || showsValues) ? links : []));
       },
     });
     this.root = element('section', {}, this.#facts.root, tabs, this.#list.root);
@@ -55,6 +56,12 @@ export class LogView implements View {
   /** The page for the dead letters of all partitions has no records: it links to their logs. */
   async #runList(signal: AbortSignal): Promise<void> {
     if (this.#mayNameLetters) await this.#facts.refresh(signal);
-    if (!this.#list.root.hidden) await this.#list.run(signal);
+    try {
+      if (!this.#list.root.hidden) await this.#list.run(signal);
+    } catch (error) {
+      // The facts hide the list from a visitor who may only describe the log, and they continue.
+      if (error instanceof AccessError) await this.#facts.refresh(signal).catch(() => Promise.reject(error));
+      if (!this.#list.root.hidden) throw error;
+    }
   }
 }

@@ -529,6 +529,22 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.close();
   });
 
+  test('shows a monitor the settings of a log and its current lag, without records or actions', async () => {
+    const page = await open();
+    const settings = { replicas: 3, nodes: [], retention: '30d', isFixed: false, contentType: 'text/plain' };
+    const groups = [{ name: 'mailer', lag: 7 }];
+    const json: LogAnswer = { name: 'chat/42', groups, settings, hasReadOnlySettings: true };
+    await page.route(/console\/log\?/, (route) => route.fulfill({ json }));
+    await page.route(/console\/records\?/, (route) => route.fulfill({ status: 401, body: 'may not consume' }));
+    await page.getByRole('link', { name: 'chat/42' }).click();
+    await page.getByText('for 30d').waitFor();
+    groups[0]!.lag = 8;
+    await page.getByText('(8 behind)').waitFor();
+    expect(await page.getByRole('button', { name: /Change|Delete|Download/ }).count()).toBe(0);
+    expect(await page.getByText('may not consume').count()).toBe(0);
+    await page.close();
+  });
+
   test('asks again for a token that cannot be sent in a header', async () => {
     const page = await open();
     await enterToken(page, 'sec…');

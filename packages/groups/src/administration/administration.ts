@@ -1,6 +1,6 @@
 import { ApiError, type groupsV1, type Principal } from '@commitlog/api';
 import { groupRuleName } from '@commitlog/auth/server';
-import { anyAction } from '@commitlog/broker/internal';
+import { anyAction, groupActions } from '@commitlog/broker/internal';
 import { ownCopy } from '@commitlog/catalog/internal';
 import type { SystemStore } from '@commitlog/cluster';
 import { pagesOf, revisionOf } from '@commitlog/cluster/internal';
@@ -83,7 +83,7 @@ export class GroupAdministration {
     const groups: groupsV1.GroupSummary[] = [];
     for await (const entry of this.#records(prefix, after)) {
       const { group } = parseGroupKey(entry.key);
-      if (!this.#with.access.has(principal, ['join', 'admin'], group, 'group')) continue;
+      if (!this.#with.access.has(principal, groupActions.describe, group, 'group')) continue;
       groups.push(await this.#summaryOf(group, decodeGroup(entry).createdMs));
       if (groups.length === wanted) return { groups, next: group, revision };
     }
@@ -115,7 +115,7 @@ export class GroupAdministration {
   ): Promise<groupsV1.DecodedDescribeGroupResponse> {
     const group = requireAnyGroupName(name);
     const { access, index, rounds } = this.#with;
-    access.requireOnGroup(principal, ['join', 'admin'], group);
+    access.requireOnGroup(principal, groupActions.describe, group);
     await index.loaded();
     // An administrator of the group also sees these names in the answer to a reset.
     const mayKnow = (log: IndexedLog): boolean =>

@@ -27,7 +27,7 @@ it.each([3000, 10_000])('describes a group with many stopped logs within a deadl
 
 it('cuts error texts, and shows them only to callers that may consume the log', async () => {
   const isAllowed = ({ subject }: Principal & { subject?: string }, action: string) =>
-    subject === 'worker' || action === 'admin';
+    subject === 'worker' || action === (subject === 'monitor' ? 'describe' : 'admin');
   const authenticator = { authenticate: () => ({ refused: 'unused' }) };
   const groups = await TestGroups.open(['orders/0'], {
     authenticator,
@@ -38,7 +38,11 @@ it('cuts error texts, and shows them only to callers that may consume the log', 
   const long = 'x'.repeat(9000);
   const status = { lastFailure: { attempts: 3, error: long }, wait: { reason: 'dead-letter', error: long } };
   await groups.ask({ ...member.request, held: [groupsV1.HeldLog.fromPartial({ logId, epoch, ...status })] });
-  for (const [subject, error] of Object.entries({ worker: `${'x'.repeat(499)}…`, operator: undefined })) {
+  for (const [subject, error] of Object.entries({
+    worker: `${'x'.repeat(499)}…`,
+    operator: undefined,
+    monitor: undefined,
+  })) {
     const { logs } = await groups.result((of) =>
       of.describe({ group: 'billing', after: '', limit: 0 }, { kind: 'client', subject }),
     );

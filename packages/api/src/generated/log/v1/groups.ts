@@ -5860,7 +5860,7 @@ export const GroupsDefinition = {
         },
       },
     },
-    /** Lists the groups that the caller may join or administer, ordered by name. */
+    /** Lists the groups that the caller has any permission for, ordered by name. */
     listGroups: {
       name: "ListGroups",
       requestType: ListGroupsRequest as typeof ListGroupsRequest,
@@ -5873,7 +5873,7 @@ export const GroupsDefinition = {
         },
       },
     },
-    /** Returns the members and logs of a group. Needs `join` or `admin`. */
+    /** Returns the members and logs of a group. Needs `describe`, `join` or `admin`. */
     describeGroup: {
       name: "DescribeGroup",
       requestType: DescribeGroupRequest as typeof DescribeGroupRequest,

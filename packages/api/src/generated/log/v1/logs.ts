@@ -657,7 +657,7 @@ export interface CreateTokenRequest {
    * `orders`, means `orders/*`.
    */
   logs: string[];
-  /** `consume`, `produce` or `admin`; at least one. */
+  /** `consume`, `produce`, `admin` or `describe`; at least one. */
   actions: string[];
   /** How long the token is valid, in milliseconds: 1 second to 90 days. */
   ttlMs: bigint;
@@ -6032,7 +6032,7 @@ export const LogsDefinition = {
       responseStream: false,
       options: { _unknownFields: { 407290: [new Uint8Array([5, 97, 100, 109, 105, 110]) as Uint8Array] } },
     },
-    /** Lists the logs that the caller may append to, read or administer, ordered by name. */
+    /** Lists the logs that the caller has any permission for, ordered by name. */
     listLogs: {
       name: "ListLogs",
       requestType: ListLogsRequest as typeof ListLogsRequest,
@@ -6052,7 +6052,9 @@ export const LogsDefinition = {
       requestStream: false,
       responseType: DescribeLogResponse as typeof DescribeLogResponse,
       responseStream: false,
-      options: { _unknownFields: { 407290: [new Uint8Array([5, 97, 100, 109, 105, 110]) as Uint8Array] } },
+      options: {
+        _unknownFields: { 407290: [new Uint8Array([8, 100, 101, 115, 99, 114, 105, 98, 101]) as Uint8Array] },
+      },
     },
     /** Changes the settings of a log. */
     changeLog: {

@@ -3521,7 +3521,9 @@ export const AdminServiceDefinition = {
       requestStream: false,
       responseType: GetLogInfoResponse as typeof GetLogInfoResponse,
       responseStream: false,
-      options: { _unknownFields: { 407290: [new Uint8Array([5, 97, 100, 109, 105, 110]) as Uint8Array] } },
+      options: {
+        _unknownFields: { 407290: [new Uint8Array([8, 100, 101, 115, 99, 114, 105, 98, 101]) as Uint8Array] },
+      },
     },
     /** Removes the oldest records of a log, on all replicas. Returns when the change is committed. */
     trimLog: {
