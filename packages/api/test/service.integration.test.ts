@@ -60,7 +60,7 @@ describe('permissions', () => {
 
   it('are few and known', () => {
     const permissions = new Set(declared.map(({ permission }) => permission));
-    expect(permissions).toEqual(new Set(['admin', 'authenticated', 'consume', 'node', 'produce']));
+    expect(permissions).toEqual(new Set(['admin', 'authenticated', 'consume', 'describe', 'node', 'produce']));
   });
 
   it('are the same in generated code and in descriptors', () => {
