@@ -12,7 +12,7 @@ export {
 } from './connection/connection.js';
 export type { Handler, HandlerName, Handlers, RequestContext, RequestOf, ResponseOf } from './connection/handlers.js';
 export { MemoryBudget } from './connection/memory-budget.js';
-export type { Credentials, SaslPlain } from './connection/sasl.js';
+export type { BearerCredentials, Credentials, Sasl, SaslPlain } from './connection/sasl.js';
 export { type DuplexStream, type StreamParts, serveStream } from './connection/stream.js';
 export { errorCodes, KafkaError, type KafkaErrorCode } from './errors.js';
 export type { Assignment, Subscription } from './generated/types.js';

@@ -9,6 +9,7 @@ import {
   KafkaError,
   MemoryBudget,
   type RequestContext,
+  type Sasl,
   type SaslPlain,
 } from '../src/index.js';
 import type { ApiName } from '../src/messages/frames.js';
@@ -44,6 +45,9 @@ class Peer {
   readonly closes: string[] = [];
   isReading = true;
   isPaused = false;
+  hasOutputEnded = false;
+  /** Whether it disconnects when the server has ended its output. */
+  isLeaving = true;
 
   constructor(settings: ConnectionSettings = {}, parts: Partial<ConnectionParts> = {}) {
     const handle = (body: object, context: RequestContext): Promise<object> =>
@@ -61,6 +65,10 @@ class Peer {
         },
         resume: () => {
           this.isPaused = false;
+        },
+        endOutput: () => {
+          this.hasOutputEnded = true;
+          if (this.isLeaving) queueMicrotask(() => this.connection.end());
         },
         close: (reason) => this.closes.push((reason as Error | undefined)?.message ?? 'ended'),
       },
@@ -216,6 +224,44 @@ describe('versions and refusals', () => {
   it('closes without an answer if a handler fails', async () => {
     const peer = new Peer({}, { handlers: { Produce: () => Promise.reject(new Error('bug')) } });
     expect(await peer.send(produce(0))).toMatchObject({ frames: [], closes: ['bug'] });
+  });
+});
+
+describe('closing', () => {
+  const stall = ({ connection }: Peer): void => {
+    connection.closeIfStalled();
+    connection.closeIfStalled();
+  };
+
+  it.each<[string, (peer: Peer) => unknown]>([
+    ['revoked', (peer) => peer.connection.drain(new Error('revoked'))],
+    ['at most 16777216 bytes', (peer) => peer.send(hex('ffffffff'))],
+    ['version 10 of Produce', (peer) => peer.send(request('Produce', 10))],
+    ['complete a request', async (peer) => stall(await peer.send(produce(1).subarray(0, 9)))],
+    ['bug', async (peer) => (await peer.send(produce(1))).answer(1, Promise.reject(new Error('bug')))],
+  ])('answers a running append, and starts no other: %s', async (reason, cause) => {
+    const budget = new MemoryBudget(1e6);
+    const peer = await new Peer({}, { budget }).send(produce(0));
+    await cause(peer);
+    const { length } = peer.calls;
+    await peer.send(produce(2));
+    await peer.answer(0);
+    expect(peer).toMatchObject({ calls: { length }, frames: { length: 1 }, closes: [expect.stringContaining(reason)] });
+    expect(budget.usedBytes).toBe(0);
+  });
+
+  it.each<[string, (peer: Peer) => void]>([
+    ['disconnects', (peer) => peer.connection.end()],
+    ['stalls', stall],
+  ])('discards the input of a producer until it %s', async (_, leave) => {
+    const peer = await new Peer({ pendingRequestsMax: 1 }).send(produce(0), produce(1, 1e5));
+    peer.isLeaving = false;
+    peer.connection.drain(new Error('revoked'));
+    await peer.answer(0);
+    await peer.send(produce(2, 1e5));
+    expect(peer).toMatchObject({ calls: { length: 1 }, hasOutputEnded: true, isPaused: false, closes: [] });
+    leave(peer);
+    expect(peer.closes).toEqual(['revoked']);
   });
 });
 
@@ -410,6 +456,52 @@ describe('SASL', () => {
   ])('closes with "%s" after %i answers', async (reason, length, frames) => {
     const peer = await new Peer({}, { sasl }).send(...frames, produce(0));
     expect(peer).toMatchObject({ calls: [], frames: { length }, closes: [expect.stringContaining(reason)] });
+  });
+
+  const bearer: Sasl = { ...sasl, authenticateBearer: (given) => Object.values(given).join(' as ') === 'a.b as x,y' };
+  it.each([
+    ['n,a=x=2Cy,|auth=Bearer a.b||', []],
+    ['n,a=x=2Cy,|host=h|auth=bearer a.b|cluster=1||', []],
+    ['n,,|auth=Bearer guess||', ['not valid']],
+    ['n,,|auth=Basic a.b||', ['RFC 7628']],
+    ['n,,|auth=Bearer a.b', ['RFC 7628']],
+    ['p=tls-unique,,|auth=Bearer a.b||', ['RFC 7628']],
+  ])('reads the OAUTHBEARER message %s', async (text, reasons) => {
+    const peer = new Peer({}, { sasl: bearer });
+    await peer.send(handshake(1, 'OAUTHBEARER'), token(text.replaceAll('|', '\x01')), produce(0));
+    expect(peer.closes).toEqual(reasons.map((reason) => expect.stringContaining(reason)));
+    expect(peer.calls).toHaveLength(1 - reasons.length);
+  });
+
+  const login = [handshake(1), token('\0me\0secret')];
+  it.each([
+    [8000.5, 8000],
+    [0, 1],
+    [90 * 86_400_000, 2 ** 31 - 1],
+  ])('announces a session of %d ms as %d ms', async (leftMs, sessionLifetimeMs) => {
+    const peer = await new Peer({}, { sasl: { ...sasl, sessionLeftMs: () => leftMs } }).send(...login);
+    expect(peer.last('SaslAuthenticate', 2)).toMatchObject({ sessionLifetimeMs });
+  });
+
+  it.each([
+    ['no re-authentication', [], { calls: 1, frames: 3, closes: 1 }],
+    ['only a handshake', [handshake(1)], { calls: 1, frames: 4, closes: 1 }],
+    ['wrong credentials', [handshake(1), token('\0me\0guess')], { calls: 1, frames: 5, closes: 1 }],
+    ['new credentials', login, { calls: 2, frames: 5, closes: 0 }],
+  ])('answers an append that outlives its session, followed by %s', async (_, sent, expected) => {
+    let leftMs = 0;
+    const expiring: Sasl = {
+      authenticate(credentials, signal) {
+        leftMs = 8000;
+        return sasl.authenticate(credentials, signal);
+      },
+      sessionLeftMs: () => leftMs,
+    };
+    const peer = await new Peer({}, { sasl: expiring }).send(...login, produce(0));
+    leftMs = 0;
+    await peer.send(...sent, produce(1));
+    await peer.answer(0);
+    expect({ calls: peer.calls.length, frames: peer.frames.length, closes: peer.closes.length }).toEqual(expected);
   });
 
   it('lets a client skip an optional exchange, but not begin it later', async () => {

@@ -9,7 +9,7 @@ import { FrameQueue } from './frame-queue.js';
 import type { HandlerName, Handlers, RequestContext } from './handlers.js';
 import { MemoryBudget } from './memory-budget.js';
 import type { Reservation } from './reservations.js';
-import { SaslExchange, type SaslPlain } from './sasl.js';
+import { type Sasl, SaslExchange } from './sasl.js';
 
 /** The socket of a connection. */
 export interface Transport {
@@ -18,6 +18,8 @@ export interface Transport {
   /** Stops the calls of `receive`, until `resume`. */
   pause(): void;
   resume(): void;
+  /** Ends the output, and goes on reading. Without it, a producer may miss its last answers. */
+  readonly endOutput?: (() => void) | undefined;
   /** Called once. The reason is a KafkaError, a handler's error, or undefined for a normal end. */
   close(reason: unknown): void;
 }
@@ -34,7 +36,7 @@ export interface ConnectionParts {
   readonly handlers: Handlers;
   readonly transport: Transport;
   /** Default: no authentication. */
-  readonly sasl?: SaslPlain | undefined;
+  readonly sasl?: Sasl | undefined;
   /** Default: only the connection's own limits apply. */
   readonly budget?: MemoryBudget | undefined;
 }
@@ -48,6 +50,8 @@ interface Call {
   requestBytes: number;
   answerBytes: number;
   answer: Answer | undefined;
+  /** It gets no answer. Answers have an order, so later calls get none either. */
+  hasFailed?: true;
 }
 
 /**
@@ -82,12 +86,17 @@ export class KafkaConnection {
   #reservation: Reservation | undefined;
   #pendingBytes = 0;
   #startedCount = 0;
-  #failure: KafkaError | undefined;
+  #hasProduced = false;
+  /** No more requests start. */
+  #isDraining = false;
+  /** Why the connection drains. */
+  #failure: unknown;
+  #isClosed = false;
   #hasInputEnded = false;
   #isPaused = false;
   #isAdvancing = false;
   /** What the client had left unfinished at the last `closeIfStalled`. */
-  #awaited: 'authentication' | Call | number | undefined;
+  #awaited: 'authenticate' | 'disconnect' | Call | number | undefined;
 
   /** @throws RangeError for a limit that is not a positive integer */
   constructor({ pipelined = ['Produce'], ...limits }: ConnectionSettings, parts: ConnectionParts) {
@@ -102,14 +111,14 @@ export class KafkaConnection {
     setMaxListeners(this.#limits.elementsMax, this.signal);
   }
 
-  /** Aborts when the connection closes. */
+  /** Aborts when the connection closes, or has sent its last answer. */
   get signal(): AbortSignal {
     return this.#closing.signal;
   }
 
   /** Takes bytes from the client. They must not change afterwards. */
   receive(bytes: Uint8Array): void {
-    if (this.signal.aborted || this.#failure !== undefined || this.#hasInputEnded) return;
+    if (this.signal.aborted || this.#isDraining || this.#hasInputEnded) return;
     this.#input.push(bytes);
     this.#budget.add(bytes.length);
     this.#advance();
@@ -121,32 +130,42 @@ export class KafkaConnection {
     this.#advance();
   }
 
-  /** Closes at once, and drops unsent answers. Idempotent. */
-  close(reason?: unknown): void {
+  /**
+   * Starts no more requests, answers those that have begun, and closes. It does not wait for a
+   * Fetch, JoinGroup or SyncGroup, which a client can safely repeat. Idempotent.
+   */
+  drain(reason?: unknown): void {
     if (this.signal.aborted) return;
-    this.#closing.abort(reason);
-    this.#budget.add(-this.#input.byteLength);
-    this.#releaseReservation();
-    this.#input.clear();
-    // A running handler keeps its request in memory until it returns.
-    for (const call of [...this.#running.splice(0), ...this.#unsent]) this.#dropAnswer(call);
-    this.#unsent.clear();
-    this.#transport.close(reason);
+    this.#isDraining = true;
+    this.#failure ??= reason;
+    this.#dropInput();
+    this.#advance();
+  }
+
+  /** Closes at once, and drops unsent answers, so a producer may append twice. Idempotent. */
+  close(reason?: unknown): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#failure ??= reason;
+    this.#abortCalls();
+    this.#transport.close(this.#failure);
   }
 
   /**
    * Call this at an interval, such as 30 s. Closes the connection if the client has spent a whole
-   * interval on authenticating, sending one request or reading one answer. Idle connections stay.
+   * interval on authenticating, sending one request, reading one answer, or disconnecting after the
+   * last answer. Idle connections stay.
    */
   closeIfStalled(): void {
     const before = this.#awaited;
     const [unsent] = this.#unsent;
     const isReceiving = this.#input.byteLength > 0 && !this.#input.hasFrame && !this.#isPaused;
-    if (!this.#sasl.allowsRequests) this.#awaited = 'authentication';
+    if (this.signal.aborted) this.#awaited = 'disconnect';
+    else if (!this.#sasl.allowsRequests) this.#awaited = 'authenticate';
     else this.#awaited = unsent ?? (isReceiving ? this.#startedCount : undefined);
     if (before === undefined || before !== this.#awaited) return;
-    const step = before === 'authentication' ? 'authenticate' : unsent ? 'read an answer' : 'complete a request';
-    this.close(new KafkaError('REQUEST_TIMED_OUT', `the client did not ${step} in time`));
+    if (typeof before === 'number') this.drain(stalled('complete a request'));
+    else this.close(stalled(typeof before === 'string' ? before : 'read an answer'));
   }
 
   /** Takes all steps that are possible now. Every event ends here. */
@@ -156,7 +175,7 @@ export class KafkaConnection {
     this.#isAdvancing = true;
     try {
       while (!this.signal.aborted && (this.#writeNext() || this.#startNext() || this.#pauseOrResume()));
-      if (this.#isFinished()) this.close(this.#failure);
+      if (this.#isFinished()) this.#finish();
     } catch (error) {
       this.close(error);
     } finally {
@@ -198,8 +217,9 @@ export class KafkaConnection {
   /** Whether the first frame may be received whole, and started. Asks for its memory if needed. */
   #admitNext(): boolean {
     // The limit for the next frame depends on the result of a running authentication.
-    if (this.#failure !== undefined || (!this.#sasl.allowsRequests && this.#running.length > 0)) return false;
+    if (!this.#sasl.allowsRequests && this.#running.length > 0) return false;
     this.#checkFrameLength();
+    if (this.#isDraining) return false;
     if (this.#reservation?.isGranted) return true;
     if (!this.#input.hasFrame && this.#input.byteLength < readAheadBytes) return false;
     const [name, bytes] = [this.#nextName(), this.#input.frameBytes!];
@@ -243,13 +263,11 @@ export class KafkaConnection {
     if (found <= bytesMax) return;
     let advice = allowsRequests ? 'use a Kafka client, with smaller requests' : 'authenticate first';
     if (found >>> 16 === 0x1603) advice = 'the client uses TLS, and this listener does not';
-    throw new KafkaError(
-      'INVALID_REQUEST',
-      `expected a request of at most ${bytesMax} bytes, found ${found}: ${advice}`,
-    );
+    const message = `expected a request of at most ${bytesMax} bytes, found ${found}: ${advice}`;
+    this.drain(new KafkaError('INVALID_REQUEST', message));
   }
 
-  /** An invalid request closes the connection synchronously, so that no later request starts. */
+  /** An invalid request drains the connection synchronously, so that no later request starts. */
   async #run(call: Call, frame: Buffer): Promise<void> {
     try {
       const answer = await this.#answer(call, frame);
@@ -257,10 +275,13 @@ export class KafkaConnection {
         call.answer = answer;
         call.answerBytes = byteLengthOf(answer.parts);
         this.#count(call.answerBytes);
-        this.#failure ??= answer.failure;
+        if (answer.failure !== undefined) this.drain(answer.failure);
       }
     } catch (error) {
-      this.close(error);
+      call.hasFailed = true;
+      // An earlier reason must not hide a defect.
+      if (!this.signal.aborted) this.#failure = error;
+      this.drain();
     }
     this.#endTask(call);
   }
@@ -273,6 +294,7 @@ export class KafkaConnection {
     if (request.name === 'SaslHandshake') return this.#sasl.handshake(request);
     if (request.name === 'SaslAuthenticate') return this.#sasl.authenticate(request);
     this.#sasl.admit(request.name);
+    this.#hasProduced ||= request.name === 'Produce';
     return dispatch(request, this.#contextOf(call, request), this.#handlers);
   }
 
@@ -344,7 +366,39 @@ export class KafkaConnection {
   }
 
   #isFinished(): boolean {
-    const isLast = this.#failure !== undefined || (this.#hasInputEnded && !this.#input.hasFrame);
-    return isLast && this.#unsent.size === 0 && this.#running.every(({ name }) => longPolls.includes(name));
+    const isLast = this.#isDraining || (this.#hasInputEnded && !this.#input.hasFrame);
+    if (!isLast || this.#unsent.size > 0) return false;
+    return this.#running[0]?.hasFailed ?? this.#running.every(({ name }) => longPolls.includes(name));
   }
+
+  /**
+   * A closed socket answers further bytes with a reset, which destroys the answers that are still
+   * on their way (RFC 9112, section 9.6). A producer would send those batches again, so we wait
+   * until it disconnects.
+   */
+  #finish(): void {
+    if (this.#hasInputEnded || !this.#hasProduced || this.#transport.endOutput === undefined) this.close();
+    else if (!this.signal.aborted) {
+      this.#abortCalls();
+      this.#transport.endOutput();
+    }
+  }
+
+  #abortCalls(): void {
+    this.#closing.abort(this.#failure);
+    this.#dropInput();
+    // A running handler keeps its request in memory until it returns.
+    for (const call of [...this.#running.splice(0), ...this.#unsent]) this.#dropAnswer(call);
+    this.#unsent.clear();
+  }
+
+  #dropInput(): void {
+    this.#budget.add(-this.#input.byteLength);
+    this.#releaseReservation();
+    this.#input.clear();
+  }
+}
+
+function stalled(step: string): KafkaError {
+  return new KafkaError('REQUEST_TIMED_OUT', `the client did not ${step} in time`);
 }

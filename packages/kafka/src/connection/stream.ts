@@ -10,6 +10,7 @@ export interface DuplexStream {
   uncork(): void;
   pause(): unknown;
   resume(): unknown;
+  end?(): unknown;
   destroy(): unknown;
 }
 
@@ -33,6 +34,7 @@ export function serveStream(stream: DuplexStream, settings: ConnectionSettings, 
       },
       pause: () => stream.pause(),
       resume: () => stream.resume(),
+      endOutput: stream.end?.bind(stream),
       close(reason) {
         stream.destroy();
         parts.onClose?.(reason);
