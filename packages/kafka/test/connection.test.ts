@@ -504,6 +504,18 @@ describe('SASL', () => {
     expect({ calls: peer.calls.length, frames: peer.frames.length, closes: peer.closes.length }).toEqual(expected);
   });
 
+  it("delays only the handshake with which Java's client authenticates again", async () => {
+    const ofJava = request('SaslHandshake', 1, { mechanism: 'PLAIN' }, 2 ** 31 - 8);
+    const wakes: ((value?: unknown) => void)[] = [];
+    const sleep = (): Promise<unknown> => new Promise((wake) => wakes.push(wake));
+    const peer = new Peer({}, { sasl: { ...sasl, sessionLeftMs: () => 8000, sleep } });
+    await peer.send(ofJava, login[1]!, ...login, ofJava);
+    expect(peer.frames).toHaveLength(4);
+    wakes[0]!();
+    await settle();
+    expect(peer.frames).toHaveLength(5);
+  });
+
   it('lets a client skip an optional exchange, but not begin it later', async () => {
     const peer = await new Peer({}, { sasl: { ...sasl, isOptional: true } }).send(produce(0), handshake(1));
     await peer.answer(0);

@@ -37,12 +37,21 @@ export interface Sasl extends SaslPlain {
   sessionLeftMs?(): number;
   /** Called when a request comes after the expiry, which closes the connection. */
   onExpired?(): void;
+  /** Resolves after this time. Without it, Java's client can hang in a re-authentication. */
+  sleep?(ms: number, signal: AbortSignal): Promise<unknown>;
 }
 
 /** Clients in JavaScript pass the lifetime to `setTimeout`, which fires at once above this. */
 const lifetimeMsMax = 2 ** 31 - 1;
 /** The token is sought in this many fields of an OAUTHBEARER message. */
 const bearerFieldsMax = 100;
+/**
+ * While Java's client authenticates again, it handles one answer each time its socket is readable.
+ * If it reads the answer to its handshake together with earlier ones, that answer stays in its TLS
+ * buffer until a request times out. So it gets time to read the earlier ones first. We recognise it
+ * by the correlation ids that it reserves for SASL.
+ */
+const javaClient = { correlationIdMin: 2 ** 31 - 8, readMs: 100 };
 
 /** The SASL exchanges of one connection. Every failure closes the connection. */
 export class SaslExchange {
@@ -90,7 +99,7 @@ export class SaslExchange {
     throw refused(`expected re-authentication, found ${name}: the credentials have expired`);
   }
 
-  handshake(request: DecodedRequest<'SaslHandshake'>): Answer {
+  async handshake(request: DecodedRequest<'SaslHandshake'>): Promise<Answer> {
     const { mechanism } = request.body;
     const mechanisms = this.#mechanisms;
     const isBare = request.version === 0;
@@ -101,6 +110,9 @@ export class SaslExchange {
     else {
       const message = `unsupported SASL mechanism: use ${mechanisms.join(' or ')}`;
       failure = new KafkaError('UNSUPPORTED_SASL_MECHANISM', message);
+    }
+    if (this.#state === 'authenticated' && request.correlationId >= javaClient.correlationIdMin) {
+      await this.#sasl?.sleep?.(javaClient.readMs, this.#signal);
     }
     return { parts: encodeResponse(request, { ...failure?.fields, mechanisms }), failure };
   }
