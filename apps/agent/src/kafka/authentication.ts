@@ -1,10 +1,11 @@
-import { ApiError, anonymous, type Security } from '@commitlog/api';
-import { AuthError, type Tokens } from '@commitlog/auth/server';
+import { anonymous, type Security } from '@commitlog/api';
+import type { Tokens, VerifiedToken } from '@commitlog/auth/server';
 import { addressText } from '@commitlog/cluster/internal';
-import { KafkaError, type SaslPlain } from '@commitlog/kafka';
-import { type Clock, Wakeup } from '@commitlog/runtime';
+import { KafkaError, type Sasl } from '@commitlog/kafka';
+import type { Clock } from '@commitlog/runtime';
 import type { Identity } from '../security/grants.js';
 import type { KafkaSocket } from './sockets.js';
+import { TokenSession } from './token-session.js';
 
 export interface AuthenticationComponents {
   readonly security: Security;
@@ -17,29 +18,29 @@ export interface Authentication {
   /** Absent until SASL has succeeded. */
   readonly identity?: Identity;
   /** Absent without TLS, because the token would travel as plain text. */
-  readonly sasl?: SaslPlain;
+  readonly sasl?: Sasl;
 }
 
 export interface AuthenticationListeners {
-  /** Called when a token is accepted. It replaces the identity of a certificate. */
+  /** Called when the first token is accepted. It replaces the identity of a certificate. */
   readonly onToken: (identity: Identity) => void;
-  /** Called when that token has expired, or its key was removed. */
+  /** Called for each later token. It has the same subject, but may include other permissions. */
+  readonly onRenewed: (identity: Identity) => void;
+  /** Called when the token's key was removed, or the client has not replaced an expired token. */
   readonly onEnded: (reason: KafkaError) => void;
 }
 
 /** Names Kafka's protocol in the audit log. */
 export const auditedMethod = 'Kafka';
-/** Interval at which the token of a connection is verified again. */
-const verifyEveryMs = 5000;
 
 /**
- * Identifies a client by its certificate, or by a token as the password of SASL PLAIN.
+ * Identifies a client by its certificate, or by a token in SASL OAUTHBEARER or PLAIN.
  *
  * @returns `undefined` for a certificate that proves no identity, which is audited
  */
 export function authenticationOf(
   { certificate, from }: KafkaSocket,
-  { onToken, onEnded }: AuthenticationListeners,
+  { onToken, onRenewed, onEnded }: AuthenticationListeners,
   { security, tokens, clock }: AuthenticationComponents,
 ): Authentication | undefined {
   const place = { method: auditedMethod, peer: addressText(from) };
@@ -49,33 +50,13 @@ export function authenticationOf(
     return new KafkaError('SASL_AUTHENTICATION_FAILED', reason);
   };
 
-  const watch = async (text: string, expiresAtMs: number, signal: AbortSignal): Promise<void> => {
-    for (let leftMs = expiresAtMs - clock.wallMs(); leftMs > 0; leftMs = expiresAtMs - clock.wallMs()) {
-      await new Wakeup({ clock }).next(Math.min(leftMs, verifyEveryMs), signal);
-      signal.throwIfAborted();
-      // While the issuer is down, the token counts until it expires.
-      const answer = await tokens.verify(text).catch(() => undefined);
-      if (answer !== undefined && 'refused' in answer) throw refusal(`the token is refused now: ${answer.refused}`);
-    }
-    throw refusal('the token is refused now: it has expired');
+  const onAccepted = (token: VerifiedToken, isFirst: boolean): void => {
+    const identity: Identity = { ...place, token, principal: { kind: 'client', subject: token.subject } };
+    if (isFirst) onToken(identity);
+    else onRenewed(identity);
   };
-
-  const sasl: SaslPlain = {
-    isOptional: certificate !== undefined,
-    async authenticate({ password }, signal) {
-      const answer = await tokens.verify(password).catch((error: unknown) => {
-        // Clients give up after a KafkaError, and try again after a closed connection.
-        throw error instanceof AuthError ? new ApiError('UNAVAILABLE', error.message) : error;
-      });
-      if ('refused' in answer) throw refusal(`expected a token as the password, and it is refused: ${answer.refused}`);
-      const { token } = answer;
-      onToken({ ...place, token, principal: { kind: 'client', subject: token.subject } });
-      watch(password, token.expiresAtMs, signal).catch(
-        (error: unknown) => signal.aborted || onEnded(error as KafkaError),
-      );
-      return true;
-    },
-  };
+  const isOptional = certificate !== undefined;
+  const sasl = new TokenSession({ isOptional }, { tokens, clock, refusal, onAccepted, onEnded });
   if (certificate === undefined) return { sasl };
   const found = security.authenticator.authenticate(certificate);
   if ('principal' in found) return { sasl, identity: { ...place, principal: found.principal } };

@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { ApiError } from '@commitlog/api';
 import type { ServerTls } from '@commitlog/auth/server';
+import type { Caller } from '@commitlog/broker';
 import { AgentError } from '@commitlog/cluster';
 import { addressText } from '@commitlog/cluster/internal';
 import { type Handlers, type KafkaConnection, KafkaError, MemoryBudget, serveStream } from '@commitlog/kafka';
@@ -11,7 +12,7 @@ import { kafkaAddressOf, kafkaSides, type Side } from '../configuration/kafka-si
 import type { Configuration } from '../configuration/settings.js';
 import { connectionLimitWarning } from '../connection-limits.js';
 import type { Metrics } from '../observability/metrics.js';
-import { connectedCaller, type Identity } from '../security/grants.js';
+import { connectedCaller, grantsOf, type Identity } from '../security/grants.js';
 import { type AuthenticationComponents, auditedMethod, authenticationOf } from './authentication.js';
 import { Brokers, brokerTags } from './brokers.js';
 import { EndWatches } from './end-watches.js';
@@ -124,7 +125,7 @@ export class KafkaListener {
     this.#stopping.abort();
     this.#stallCheck?.cancel();
     for (const server of this.#servers.splice(0)) server.close();
-    for (const connection of [...this.#connections]) connection.end();
+    for (const connection of [...this.#connections]) connection.drain();
     const endMs = clock.monotonicMs() + stopMsMax;
     while (this.#connections.size > 0 && clock.monotonicMs() < endMs) await this.#wakeup.next(retryMs);
     for (const connection of [...this.#connections]) connection.close();
@@ -179,29 +180,37 @@ export class KafkaListener {
     const { node, security, clock } = this.#with;
     const ended = new AbortController();
     setMaxListeners(0, ended.signal);
-    const close = (reason: unknown): void => connection.close(reason);
+    const drain = (reason: unknown): void => connection.drain(reason);
+    let grants: Caller['mayUse'];
     const handlersFor = (identity: Identity | undefined): Handlers => {
-      const caller = connectedCaller(identity, security, ended.signal);
+      const connected = connectedCaller(identity, security, ended.signal);
+      grants = connected.mayUse;
+      const caller: Caller = { ...connected, mayUse: (...use) => grants(...use) };
       const session = node.broker.session(caller);
       ended.signal.addEventListener('abort', () => session.close());
       const topics = new Topics(session.names, { signal: ended.signal, clusterId: node.identity.clusterId, clock });
       return handlersOf(
         { caller, session, topics, brokers, host: socket.from.host },
-        { ...this.#shared, onDefect: close },
+        { ...this.#shared, onDefect: drain },
       );
     };
     // No handler runs before SASL has succeeded, so the table can still be replaced then.
     const onToken = (identity: Identity): void => void Object.assign(handlers, handlersFor(identity));
-    const authentication = authenticationOf(socket, { onToken, onEnded: close }, this.#with);
+    // The handlers stay, because they keep the order of appends and the positions of reads.
+    const onRenewed = (identity: Identity): void => {
+      grants = grantsOf(identity, security);
+    };
+    const authentication = authenticationOf(socket, { onToken, onRenewed, onEnded: drain }, this.#with);
     const handlers = handlersFor(authentication?.identity);
     const onClose = (reason: unknown): void => {
-      ended.abort(connectionClosed);
       this.#connections.delete(connection);
       if (this.#stopping.signal.aborted) this.#wakeup.ring();
       this.#report(reason, socket.from);
     };
     const budget = this.#budget;
     const connection = serveStream(socket.stream, limits, { handlers, sasl: authentication?.sasl, budget, onClose });
+    connection.signal.addEventListener('abort', () => ended.abort(connectionClosed));
+    socket.distrusted?.addEventListener('abort', () => connection.drain());
     this.#connections.add(connection);
     if (authentication === undefined || this.#stopping.signal.aborted) connection.close();
   }

@@ -10,6 +10,8 @@ export interface KafkaSocket {
   readonly from: Address;
   /** The certificate that TLS has verified. Absent if the client has presented none. */
   readonly certificate: Parameters<Authenticator['authenticate']>[0] | undefined;
+  /** Aborts when that certificate expires or is revoked. The listener then ends the connection. */
+  readonly distrusted?: AbortSignal;
 }
 
 export interface KafkaServerInit {

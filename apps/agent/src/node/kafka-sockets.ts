@@ -61,11 +61,13 @@ function secureServer(
     const from = addressOf(stream);
     const presented = stream.getPeerCertificate();
     const certificate = presented?.raw === undefined ? undefined : presented;
+    const trust = new AbortController();
     if (certificate !== undefined && !stream.authorized) {
       onRefused(from, `its certificate is not trusted: ${String(stream.authorizationError)}`);
-      stream.destroy();
-    } else if (certificate !== undefined) tls.watch(stream);
-    if (!stream.destroyed) onSocket({ stream, from, certificate });
+      trust.abort();
+    } else if (certificate !== undefined) tls.watch(stream, () => trust.abort());
+    if (trust.signal.aborted) stream.destroy();
+    if (!stream.destroyed) onSocket({ stream, from, certificate, distrusted: trust.signal });
   });
   server.on('connection', (socket: Socket) => {
     const key = keyOf(socket);

@@ -1,4 +1,3 @@
-import { once } from 'node:events';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,9 +10,11 @@ import {
   describeGroupsV5,
   joinGroupV7,
   offsetCommitV8,
+  saslAuthenticateV2,
+  saslHandshakeV1,
   syncGroupV5,
 } from '@platformatic/kafka';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { type Agent, createAgent } from '../../src/index.js';
 import { connected, kafkajs, sessionOn } from './clients.js';
 import { wireTo } from './wire.js';
@@ -224,21 +225,46 @@ it('serves no client without a certificate of its CA or a token', async () => {
   expect(audited).toContainEqual(expect.objectContaining({ reason: expect.stringContaining('is not trusted') }));
 });
 
-it('closes a connection when its token expires', async () => {
-  const token = await tokenFor({ logs: ['*'], actions: ['consume'], ttlMs: 3000n });
-  // On a busy machine, the token may expire before the connection opens.
-  const wire = await wireTo(agent.kafkaAddress!, withToken(token)).catch(() => undefined);
-  if (wire !== undefined && !wire.connection.socket.destroyed) await once(wire.connection.socket, 'close');
+/** Authenticates by OAUTHBEARER. Unlike the library, it never does so again by itself. */
+async function present(token: string, { connection }: Awaited<ReturnType<typeof wireTo>>) {
+  await saslHandshakeV1.api.async(connection, 'OAUTHBEARER');
+  await saslAuthenticateV2.api.async(connection, Buffer.from(`n,,\x01auth=Bearer ${token}\x01\x01`));
+}
+
+it('applies the permissions of the newest token of a connection', async () => {
+  await createLogs();
+  const wire = await wireTo(agent.kafkaAddress!, { tls: { ca } });
+  for (const [allowed, other] of Object.entries({ orders: 'secret', secret: 'orders' })) {
+    await present(await tokenFor({ logs: [allowed], actions: ['produce'] }), wire);
+    expect(await wire.produce(allowed, 0, ['x'])).toMatchObject({ errorCode: 0 });
+    expect(await wire.produce(other, 0, ['x'])).toMatchObject(denied);
+  }
+});
+
+it('closes a connection at the first request after its token has expired', async () => {
+  const wire = await wireTo(agent.kafkaAddress!, { tls: { ca } });
+  const token = await tokenFor({ logs: ['*'], actions: ['consume'], ttlMs: 1000n });
+  // On a busy machine, the token may expire before it is presented.
+  await present(token, wire).catch(() => undefined);
+  await expect.poll(() => wire.metadata([]).then(() => 'served', String), { timeout: 60_000 }).toMatch(/connection/i);
   expect(audited).toContainEqual(expect.objectContaining({ reason: expect.stringContaining('it has expired') }));
 });
 
-it('closes a connection when its certificate is revoked', async () => {
+it('answers a running append, and closes, when a certificate is revoked', async () => {
+  await createLogs();
   const certificate = await certificateOf('root');
+  const sessions = vi.spyOn(agent.node.broker, 'session');
+  onTestFinished(() => sessions.mockRestore());
   const wire = await wireTo(agent.kafkaAddress!, certificate);
   await wire.metadata([]);
   const closed = new Promise((resolve) => wire.connection.socket.once('close', resolve));
-  await authority.revoke(certificate.serialNumber);
-  await agent.reload();
+  const session: ReturnType<typeof sessionOn> = sessions.mock.results[0]!.value;
+  vi.spyOn(session, 'append').mockImplementationOnce(async (...append) => {
+    await authority.revoke(certificate.serialNumber);
+    await agent.reload();
+    return await session.append(...append);
+  });
+  expect(await wire.produce('orders', 0, ['x'])).toMatchObject({ errorCode: 0 });
   await closed;
   await expect(wireTo(agent.kafkaAddress!, certificate).then((again) => again.metadata([]))).rejects.toThrow(
     /connection/i,

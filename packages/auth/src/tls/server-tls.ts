@@ -161,9 +161,11 @@ export class ServerTls {
    * certificate is revoked or has expired.
    *
    * @param socket its `authorized` must be true
+   * @param end called instead of destroying the socket, for a server that first sends its answers
    */
-  watch(socket: Parameters<typeof connectionOf>[0]): void {
-    this.#admit(connectionOf(socket));
+  watch(socket: Parameters<typeof connectionOf>[0], end?: () => void): void {
+    const connection = connectionOf(socket);
+    this.#admit(end === undefined ? connection : { ...connection, destroy: end });
   }
 
   /**
