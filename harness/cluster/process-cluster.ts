@@ -55,6 +55,8 @@ export interface ProcessSettings {
   readonly program?: readonly string[];
   /** Additional flags for all nodes. */
   readonly flags?: readonly string[];
+  /** Additional lines for the policy. */
+  readonly rules?: string;
   /** Whether gossip and new voters have the timing of users. Default: a faster one. */
   readonly hasDefaultTiming?: boolean;
   /** The nodes run without TLS and access control. */
@@ -126,7 +128,7 @@ export class ProcessCluster {
     const cluster = new ProcessCluster(dir, settings);
     const world = { files: nodeFiles, clock: nodeClock, random: nodeRandom, crypto };
     cluster.#authority = await createAuthority({ dir: `${dir}/ca`, name: 'faults CA' }, world);
-    await writeFile(`${dir}/policy.csv`, policy);
+    await writeFile(`${dir}/policy.csv`, policy + (settings.rules ?? ''));
     for (const name of ['keyring', 'token-keys']) {
       await writeFile(`${dir}/${name}`, `${Buffer.from(nodeRandom.bytes(32)).toString('hex')}\n`, { mode: 0o600 });
     }

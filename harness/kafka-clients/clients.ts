@@ -1,6 +1,6 @@
 import { toolPath } from '../../deploy/test/tools.js';
 import { type Client, checkClient } from './client.js';
-import { goProgram, javaProgram, pathOf, pythonProgram } from './installers.js';
+import { goProgram, javaProgram, nodeProgram, pathOf, pythonProgram } from './installers.js';
 import type { Installer } from './trial.js';
 
 const codecs = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
@@ -10,11 +10,6 @@ function client(install: () => Promise<string[]>, traits: Omit<Client, 'command'
     const command = await install();
     return { version: [...command, 'version'], check: (trial) => checkClient({ command, ...traits }, trial) };
   };
-}
-
-/** The libraries for Node.js are development dependencies. */
-async function nodeProgram(name: string): Promise<string[]> {
-  return [process.execPath, '--import', import.meta.resolve('tsx'), pathOf(`programs/${name}-main.ts`)];
 }
 
 export const clients: Readonly<Record<string, Installer>> = {

@@ -67,6 +67,11 @@ export async function javaProgram(source: string, classPath?: string): Promise<s
   return javaCommand([classes, jars].join(delimiter), name);
 }
 
+/** The libraries for Node.js are development dependencies. */
+export async function nodeProgram(name: string): Promise<string[]> {
+  return [process.execPath, '--import', import.meta.resolve('tsx'), pathOf(`programs/${name}-main.ts`)];
+}
+
 /** @param requirements the file that lists the packages that the script can import */
 export async function pythonProgram(
   script: string,

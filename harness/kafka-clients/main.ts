@@ -5,7 +5,7 @@
  *     pnpm test:kafka [--json] [NAME…]
  *
  * With --json, the last line of standard output is
- * `{ "clients": { "kcat": { "ok", "version" }, … }, "tools": { "cli": …, … }, "stacks": … }`. A
+ * `{ "clients": { "kcat": { "ok", "version" }, … }, "oauth": …, "tools": …, "stacks": … }`. A
  * program that cannot be installed is not `ok`. The exit status is 0 if all are `ok`. The output of
  * the programs and the nodes is kept in `.results/kafka`.
  *
@@ -24,6 +24,7 @@ import { clients } from './clients.js';
 import { franzGoTests } from './franz-go-tests.js';
 import { pathOf } from './installers.js';
 import { librdkafkaPartitions, librdkafkaTests, librdkafkaTestsOnKafka } from './librdkafka-tests.js';
+import { launchWithIssuer, oauth } from './oauth/oauth.js';
 import { stacks } from './stacks/stacks.js';
 import { launchDev, launchKafka, launchSecureCluster, type Server } from './target.js';
 import { checkCli } from './tools/cli.js';
@@ -47,7 +48,7 @@ const tools = {
 const logDir = pathOf('../.results/kafka');
 
 const suites = { franzGoTests, librdkafkaTests, librdkafkaTestsOnKafka };
-const sections = { clients, tools, stacks, suites };
+const sections = { clients, oauth, tools, stacks, suites };
 const installers = Object.values(sections).flatMap((section) => Object.entries<() => Promise<unknown>>(section));
 const known = installers.map(([name]) => name);
 const { names, json } = readFlags('pnpm test:kafka', { names: operands('[NAME…]', known) });
@@ -69,6 +70,7 @@ exitOnInterrupt();
 await mkdir(logDir, { recursive: true });
 const results = new Map<string, Result>();
 await runAgainst('secure', launchSecureCluster, { ...clients, ...tools, franzGoTests });
+await runAgainst('oauth', launchWithIssuer, oauth);
 await runAgainst('dev', launchDev, stacks);
 await runAgainst('librdkafka', () => launchDev(['--kafka-partitions', `${librdkafkaPartitions}`]), { librdkafkaTests });
 await runAgainst('kafka', () => launchKafka({ 'num.partitions': librdkafkaPartitions }), { librdkafkaTestsOnKafka });

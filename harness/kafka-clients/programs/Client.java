@@ -22,6 +22,7 @@ public class Client {
     for (int i = 2; i < args.length; i++) settings.put(args[i].split("=", 2)[0], args[i].split("=", 2)[1]);
     switch (args[0]) {
       case "produce" -> produce(args[1], settings);
+      case "count" -> count(args[1], settings);
       case "consume" -> consume(args[1], settings);
       case "describe" -> describe(args[1], settings);
       default -> System.out.println(AppInfoParser.getVersion());
@@ -50,10 +51,24 @@ public class Client {
     }
   }
 
+  static void count(String topic, Properties settings) throws Exception {
+    var input = CompletableFuture.runAsync(() -> new Scanner(System.in).hasNext());
+    settings.put("enable.idempotence", "false");
+    try (var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+      var acks = new ArrayList<Future<RecordMetadata>>();
+      while (!input.isDone()) {
+        var record = new ProducerRecord<String, String>(topic, String.valueOf(acks.size()));
+        acks.add(producer.send(record, (ack, error) -> print("ack", ack.partition(), ack.offset())));
+        Thread.sleep(10);
+      }
+      for (var ack : acks) ack.get();
+    }
+  }
+
   static void consume(String topic, Properties settings) {
     var input = CompletableFuture.runAsync(() -> new Scanner(System.in).hasNext());
     settings.put("auto.offset.reset", "earliest");
-    settings.put("auto.commit.interval.ms", "200");
+    settings.putIfAbsent("auto.commit.interval.ms", "200");
     if (!settings.containsKey("group.protocol")) settings.put("heartbeat.interval.ms", "500");
     try (var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
       var listener = new ConsumerRebalanceListener() {

@@ -30,13 +30,22 @@ def produce(topic, settings):
         producer.flush()
 
 
+def count(topic, settings):
+    producer = confluent_kafka.Producer(settings)
+    values = itertools.count()
+    while not select.select([sys.stdin], [], [], 0.01)[0]:
+        producer.produce(topic, value=str(next(values)), on_delivery=acknowledged)
+        producer.poll(0)
+    producer.flush()
+
+
 def consume(topic, settings):
     def announce(event):
         return lambda _, partitions: [say(event, each.partition) for each in partitions]
 
     if "group.protocol" not in settings:
         settings["heartbeat.interval.ms"] = 500
-    consumer = confluent_kafka.Consumer({**settings, "auto.offset.reset": "earliest", "auto.commit.interval.ms": 200})
+    consumer = confluent_kafka.Consumer({"auto.offset.reset": "earliest", "auto.commit.interval.ms": 200, **settings})
     consumer.subscribe([topic], on_assign=announce("assigned"), on_revoke=announce("revoked"))
     while not select.select([sys.stdin], [], [], 0)[0]:
         record = consumer.poll(0.1)
@@ -52,4 +61,4 @@ def consume(topic, settings):
 if sys.argv[1] == "version":
     print(confluent_kafka.__version__)
 else:
-    {"produce": produce, "consume": consume}[sys.argv[1]](sys.argv[2], dict(arg.split("=", 1) for arg in sys.argv[3:]))
+    {"produce": produce, "count": count, "consume": consume}[sys.argv[1]](sys.argv[2], dict(arg.split("=", 1) for arg in sys.argv[3:]))

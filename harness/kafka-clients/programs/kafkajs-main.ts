@@ -3,14 +3,20 @@ import { type Connection, print, printAcks, printAssignment, runCommand } from '
 
 const { CompressionTypes, Kafka, logLevel, Partitioners } = kafkajs;
 
-function connect({ brokers, tls, login }: Connection): kafkajs.Kafka {
+function connect({ brokers, tls, login, tokenUrl }: Connection): kafkajs.Kafka {
   return new Kafka({
     brokers,
     ssl: tls,
     ...(login && { sasl: { mechanism: 'plain', ...login } }),
+    ...(tokenUrl && { sasl: { mechanism: 'oauthbearer', oauthBearerProvider: () => fetchToken(tokenUrl) } }),
     logLevel: logLevel.WARN,
     logCreator: () => (entry) => console.error(JSON.stringify(entry.log)),
   });
+}
+
+async function fetchToken(url: string): Promise<{ value: string }> {
+  const response = await fetch(url, { method: 'POST', body: new URLSearchParams('grant_type=client_credentials') });
+  return { value: ((await response.json()) as { access_token: string }).access_token };
 }
 
 await runCommand({
@@ -27,6 +33,15 @@ await runCommand({
         messages: values.map((value) => ({ key, value, headers: { codec } })),
       });
       printAcks(batch, ack!.partition, Number(ack!.baseOffset));
+    }
+    await producer.disconnect();
+  },
+  async count(connection, topic, values) {
+    const producer = connect(connection).producer({ createPartitioner: Partitioners.DefaultPartitioner });
+    await producer.connect();
+    for await (const value of values) {
+      const [ack] = await producer.send({ topic, messages: [{ value }] });
+      print('ack', ack!.partition, ack!.baseOffset);
     }
     await producer.disconnect();
   },

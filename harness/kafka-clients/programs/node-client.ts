@@ -1,11 +1,14 @@
 /** What the programs for Node.js share. ../client.ts describes their commands. */
 import { readFileSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 export interface Connection {
   readonly brokers: string[];
   readonly tls: { ca: string; cert?: string; key?: string };
   readonly login: { username: string; password: string } | undefined;
+  /** Where it gets tokens for OAUTHBEARER. */
+  readonly tokenUrl: string | undefined;
 }
 
 /** Consecutive records with one codec and key, which therefore go to one partition. */
@@ -19,6 +22,8 @@ interface Library {
   readonly name: string;
   /** Calls {@link printAcks} for each batch. */
   produce(connection: Connection, topic: string, batches: readonly Batch[]): Promise<void>;
+  /** Only for the libraries of ../oauth. */
+  count?(connection: Connection, topic: string, values: AsyncIterable<string>): Promise<void>;
   /** @returns a function that leaves the group */
   consume(connection: Connection, topic: string, groupId: string): Promise<() => Promise<void>>;
 }
@@ -32,13 +37,20 @@ export async function runCommand(library: Library): Promise<void> {
   const password = settings.get('sasl.password');
   const connection = {
     brokers: settings.get('bootstrap.servers')!.split(','),
-    tls: { ca: file('ca'), ...(password === undefined && { cert: file('certificate'), key: file('key') }) },
+    tls: { ca: file('ca'), ...(!settings.has('sasl.mechanism') && { cert: file('certificate'), key: file('key') }) },
     login: password === undefined ? undefined : { username: settings.get('sasl.username')!, password },
+    tokenUrl: settings.get('sasl.oauthbearer.token.endpoint.url'),
   };
+  if (command === 'count') return await library.count!(connection, topic, numbersUntilInputEnds());
   if (command === 'produce') return await library.produce(connection, topic, batchesOf(await text(process.stdin)));
   const leave = await library.consume(connection, topic, settings.get('group.id')!);
   await text(process.stdin);
   await leave();
+}
+
+async function* numbersUntilInputEnds(): AsyncIterable<string> {
+  process.stdin.resume();
+  for (let value = 0; !process.stdin.readableEnded; value += 1) yield await sleep(10, `${value}`);
 }
 
 function batchesOf(input: string): Batch[] {
