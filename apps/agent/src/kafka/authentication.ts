@@ -22,10 +22,11 @@ export interface Authentication {
 }
 
 export interface AuthenticationListeners {
-  /** Called when the first token is accepted. It replaces the identity of a certificate. */
-  readonly onToken: (identity: Identity) => void;
-  /** Called for each later token. It has the same subject, but may include other permissions. */
-  readonly onRenewed: (identity: Identity) => void;
+  /**
+   * Called when a token is accepted. The first replaces the identity of a certificate. Later ones
+   * have the same subject, but may include other permissions.
+   */
+  readonly onToken: (identity: Identity, isFirst: boolean) => void;
   /** Called when the token's key was removed, or the client has not replaced an expired token. */
   readonly onEnded: (reason: KafkaError) => void;
 }
@@ -40,7 +41,7 @@ export const auditedMethod = 'Kafka';
  */
 export function authenticationOf(
   { certificate, from }: KafkaSocket,
-  { onToken, onRenewed, onEnded }: AuthenticationListeners,
+  { onToken, onEnded }: AuthenticationListeners,
   { security, tokens, clock }: AuthenticationComponents,
 ): Authentication | undefined {
   const place = { method: auditedMethod, peer: addressText(from) };
@@ -52,8 +53,7 @@ export function authenticationOf(
 
   const onAccepted = (token: VerifiedToken, isFirst: boolean): void => {
     const identity: Identity = { ...place, token, principal: { kind: 'client', subject: token.subject } };
-    if (isFirst) onToken(identity);
-    else onRenewed(identity);
+    onToken(identity, isFirst);
   };
   const isOptional = certificate !== undefined;
   const sasl = new TokenSession({ isOptional }, { tokens, clock, refusal, onAccepted, onEnded });

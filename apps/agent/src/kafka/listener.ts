@@ -1,7 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { ApiError } from '@commitlog/api';
 import type { ServerTls } from '@commitlog/auth/server';
-import type { Caller } from '@commitlog/broker';
 import { AgentError } from '@commitlog/cluster';
 import { addressText } from '@commitlog/cluster/internal';
 import { type Handlers, type KafkaConnection, KafkaError, MemoryBudget, serveStream } from '@commitlog/kafka';
@@ -12,7 +11,7 @@ import { kafkaAddressOf, kafkaSides, type Side } from '../configuration/kafka-si
 import type { Configuration } from '../configuration/settings.js';
 import { connectionLimitWarning } from '../connection-limits.js';
 import type { Metrics } from '../observability/metrics.js';
-import { connectedCaller, grantsOf, type Identity } from '../security/grants.js';
+import { connectedCaller, type Identity } from '../security/grants.js';
 import { type AuthenticationComponents, auditedMethod, authenticationOf } from './authentication.js';
 import { Brokers, brokerTags } from './brokers.js';
 import { EndWatches } from './end-watches.js';
@@ -181,11 +180,8 @@ export class KafkaListener {
     const ended = new AbortController();
     setMaxListeners(0, ended.signal);
     const drain = (reason: unknown): void => connection.drain(reason);
-    let grants: Caller['mayUse'];
-    const handlersFor = (identity: Identity | undefined): Handlers => {
-      const connected = connectedCaller(identity, security, ended.signal);
-      grants = connected.mayUse;
-      const caller: Caller = { ...connected, mayUse: (...use) => grants(...use) };
+    const newHandlers = (): Handlers => {
+      const caller = connectedCaller(() => identity, security, ended.signal);
       const session = node.broker.session(caller);
       ended.signal.addEventListener('abort', () => session.close());
       const topics = new Topics(session.names, { signal: ended.signal, clusterId: node.identity.clusterId, clock });
@@ -194,14 +190,15 @@ export class KafkaListener {
         { ...this.#shared, onDefect: drain },
       );
     };
-    // No handler runs before SASL has succeeded, so the table can still be replaced then.
-    const onToken = (identity: Identity): void => void Object.assign(handlers, handlersFor(identity));
-    // The handlers stay, because they keep the order of appends and the positions of reads.
-    const onRenewed = (identity: Identity): void => {
-      grants = grantsOf(identity, security);
+    const onToken = (accepted: Identity, isFirst: boolean): void => {
+      identity = accepted;
+      // No handler runs before the first token, so the table can still be replaced then. Later it
+      // stays, because the handlers keep the order of appends and the positions of reads.
+      if (isFirst) Object.assign(handlers, newHandlers());
     };
-    const authentication = authenticationOf(socket, { onToken, onRenewed, onEnded: drain }, this.#with);
-    const handlers = handlersFor(authentication?.identity);
+    const authentication = authenticationOf(socket, { onToken, onEnded: drain }, this.#with);
+    let identity = authentication?.identity;
+    const handlers = newHandlers();
     const onClose = (reason: unknown): void => {
       this.#connections.delete(connection);
       if (this.#stopping.signal.aborted) this.#wakeup.ring();

@@ -32,11 +32,22 @@ export function grantsOf({ principal, token, method, peer }: Identity, security:
   };
 }
 
-/** The caller of a long connection. Without an identity, it may do nothing. */
-export function connectedCaller(identity: Identity | undefined, security: Security, signal: AbortSignal): Caller {
+/**
+ * The caller of a long connection. Without an identity, it may do nothing.
+ *
+ * @param identityNow its token may change, but not its principal
+ */
+export function connectedCaller(
+  identityNow: () => Identity | undefined,
+  security: Security,
+  signal: AbortSignal,
+): Caller {
   return {
-    principal: identity?.principal ?? { kind: 'client', subject: '' },
-    mayUse: identity === undefined ? () => false : grantsOf(identity, security),
+    principal: identityNow()?.principal ?? { kind: 'client', subject: '' },
+    mayUse(log, actions, isRequired, kind) {
+      const identity = identityNow();
+      return identity !== undefined && grantsOf(identity, security)(log, actions, isRequired, kind);
+    },
     ...{ signal, deadlineMs: Number.POSITIVE_INFINITY, timesForwarded: 0 },
   };
 }
