@@ -1,4 +1,4 @@
-import { type Commit, type Committed, GroupRefusal, kafkaLimits } from '@commitlog/groups/internal';
+import { type Commit, type Committed, kafkaLimits } from '@commitlog/groups/internal';
 import { errorCodes, type Handlers, KafkaError, type KafkaErrorCode, type RequestOf } from '@commitlog/kafka';
 import type { KafkaClient } from './client.js';
 import { throwDenial } from './errors.js';
@@ -40,8 +40,9 @@ export function groupOffsetHandlers(client: KafkaClient, components: GroupCompon
           error: each.error ?? problemOf(each),
         }));
         const claim = { memberId, instanceId: groupInstanceId || undefined, generation };
-        const results = await commitEach(located, (commits) => kafka.commit(groupId, claim, commits));
-        return { topics: byTopic(results, () => ({})) };
+        const commits = located.filter(({ error }) => error === undefined).map(commitOf);
+        if (commits.length > 0) await kafka.commit(groupId, claim, commits);
+        return { topics: byTopic(located, () => ({})) };
       });
       const { errorCode } = result;
       if (errorCode === undefined) return result;
@@ -145,23 +146,6 @@ function partitionsIn(
     const partitionIndex = partitioned === undefined ? 0 : Number(name.slice(partitioned.length + 1));
     return topic.includes('/') ? [] : { topic, partitionIndex, log };
   });
-}
-
-/** Commits the partitions without an error. @returns all, with the errors of the refused ones */
-async function commitEach(
-  located: readonly Located<CommitPartition>[],
-  commit: (commits: readonly Commit[]) => Promise<void>,
-): Promise<readonly Located<CommitPartition>[]> {
-  const commits = located.filter(({ error }) => error === undefined).map(commitOf);
-  try {
-    if (commits.length > 0) await commit(commits);
-    return located;
-  } catch (error) {
-    if (!(error instanceof GroupRefusal) || error.logs === undefined) throw error;
-    const refused = new Set(error.logs);
-    const marked = located.map((each) => (refused.has(each.log) ? { ...each, error: error.code } : each));
-    return await commitEach(marked, commit);
-  }
 }
 
 function problemOf({ committedOffset, committedMetadata }: CommitPartition): KafkaErrorCode | undefined {

@@ -135,7 +135,7 @@ it('stores the offsets of a commit except those of the partitions of other membe
   const partitions = [{ partitionIndex: 0, committedOffset: 3n, committedLeaderEpoch: -1, committedMetadata: '' }];
   const topics = ['default', 'orders'].map((name) => ({ name, partitions }));
   expect(await answer(offsetCommitV9.api.async(a.connection, 'split', memberEpoch, 'a', null, topics))).toMatchObject({
-    topics: [{ partitions: [{ errorCode: errorCodes.UNKNOWN_MEMBER_ID }] }, { partitions: [{ errorCode: 0 }] }],
+    topics: [{ partitions: [{ errorCode: 0 }] }, { partitions: [{ errorCode: 0 }] }],
   });
   const committed = await coordinator().node.groups.kafka.committed('split');
   expect([...committed.values()]).toMatchObject([{ indexed: { name: 'orders/0' }, offset: 3 }]);

@@ -1,12 +1,13 @@
 import type { GroupCoordinator } from '@commitlog/agent/components';
 import { SimulatedProcess } from '../process.js';
-import { type ConsumerComponents, type Member, requestTimeoutMs } from './consumer.js';
+import { type ConsumerComponents, commitLate, type Member, requestTimeoutMs } from './consumer.js';
 import { type Claim, logsOf, partitionsOf, rebalanceTimeoutMs, sessionTimeoutMs, topic } from './plan.js';
+import { type Library, Reconciliation } from './reconciliation.js';
 import type { Outcome } from './servers.js';
 
 /**
- * A model of a Kafka consumer with `group.protocol=consumer`. It commits all the time, also while a
- * heartbeat is on its way, and takes its time to give partitions up.
+ * A model of a Kafka consumer with `group.protocol=consumer`. The library sends heartbeats in the
+ * background. The program commits all the time, and gets or gives up partitions only when it polls.
  */
 export class AssignedConsumer implements Member {
   readonly process: SimulatedProcess;
@@ -14,15 +15,21 @@ export class AssignedConsumer implements Member {
   /** As in Java, it stays the same when the consumer joins again. */
   readonly memberId: string;
   generation = 0;
-  /** Until this time it gives up no partition. */
+  /** Until this time the program applies no assignment. */
   busyUntilMs = { join: 0, sync: 0 };
   askedMs = 0;
+  /** Whether the next answer that raises its epoch is lost. */
+  losesNextEpoch = false;
+  readonly omitted: Set<string> = new Set();
   readonly #with: ConsumerComponents;
-  /** Its logs, each with the epoch in which it got that. */
-  readonly #logs: Map<string, number> = new Map();
-  #assigned: readonly string[] = [];
-  /** What the coordinator knows of its logs; `undefined` after a failure. */
-  #reported: string | undefined;
+  readonly #library: Library;
+  /** Whether the program also commits for the logs that it has given up. */
+  readonly #commitsAll: boolean;
+  /** All logs that it has had, each with the epoch in which it last got that. */
+  readonly #known: Map<string, number> = new Map();
+  #reconciliation: Reconciliation;
+  /** The first heartbeat has all fields, and so has the one after a failure. */
+  #sendsAll = true;
   #isLeaving = false;
 
   constructor(name: string, instanceId: string | undefined, components: ConsumerComponents) {
@@ -30,15 +37,19 @@ export class AssignedConsumer implements Member {
     this.memberId = name;
     this.instanceId = instanceId;
     this.process = new SimulatedProcess(name, components.world);
-    void this.#run();
+    this.#library = components.world.random.pick(['java', 'librdkafka'] as const);
+    this.#commitsAll = components.world.random.chance(0.3);
+    this.#reconciliation = new Reconciliation(this.#library);
+    void this.#runLibrary();
+    void this.#runProgram();
   }
 
   get logs(): readonly string[] {
-    return [...this.#logs.keys()];
+    return this.#reconciliation.current.logs;
   }
 
   get isWorking(): boolean {
-    return this.generation > 0 && this.#logs.size === this.#assigned.length && !this.process.isDead;
+    return this.generation > 0 && this.#reconciliation.isDone && !this.process.isDead;
   }
 
   leave(): void {
@@ -49,47 +60,83 @@ export class AssignedConsumer implements Member {
     return { memberId: this.memberId, instanceId: this.instanceId, generation: this.generation };
   }
 
-  async #run(): Promise<void> {
-    const { world } = this.#with;
+  /** The epochs in which it got the logs that no other member can have. */
+  get #since(): ReadonlyMap<string, number> {
+    return new Map([...this.#known].filter(([log]) => this.logs.includes(log) && !this.omitted.has(log)));
+  }
+
+  async #runLibrary(): Promise<void> {
     while (!this.#isLeaving) {
-      const heartbeat = this.#heartbeat(this.generation);
-      await this.process.work(50);
-      await Promise.all([heartbeat, this.#commit()]);
+      await this.#heartbeat(this.generation);
       await this.process.work(1000);
-      if (world.nowMs < this.busyUntilMs.join || world.random.chance(0.3)) continue;
-      await this.#commit();
-      if (this.#logs.size > this.#assigned.length && world.random.chance(0.3)) this.#commitLate();
-      for (const log of this.logs) if (!this.#assigned.includes(log)) this.#logs.delete(log);
     }
-    this.#logs.clear();
+    this.#reconciliation = new Reconciliation(this.#library);
     await this.#heartbeat(this.instanceId === undefined ? -1 : -2);
     this.process.kill();
   }
 
-  async #heartbeat(epoch: number): Promise<void> {
+  async #runProgram(): Promise<void> {
+    const { world } = this.#with;
+    let pollMs = 0;
+    while (!this.#isLeaving) {
+      await this.#commit();
+      if (world.nowMs >= Math.max(pollMs, this.busyUntilMs.join)) {
+        await this.#poll();
+        if (!world.isHealed) pollMs = world.nowMs + world.random.below(world.plan.pollMsMax);
+      }
+      await this.process.work(1000);
+    }
+  }
+
+  async #poll(): Promise<void> {
     const { world, owners } = this.#with;
+    const { pending } = this.#reconciliation;
+    if (pending === undefined) return;
+    if (this.logs.length > 0 && world.random.chance(0.5)) commitLate(this, this.#with, this.#since);
+    const added = pending.logs.filter((log) => !this.logs.includes(log));
+    for (const log of added) this.#known.set(log, pending.epoch);
+    this.#reconciliation.apply();
+    if (added.length === 0) return;
+    owners.took(this);
+    await this.#fetch();
+  }
+
+  async #heartbeat(epoch: number): Promise<void> {
+    const { world, history } = this.#with;
     const { group, assignor } = world.plan;
-    const { memberId, instanceId, logs } = this;
+    const { memberId } = this;
+    const { current, mustReport } = this.#reconciliation;
     const request = {
-      ...{ memberId, instanceId, epoch, sender: { sessionTimeoutMs, clientId: memberId, host: '', subject: '' } },
-      ...(this.#reported === undefined && { rebalanceTimeoutMs, assignor, topics: [topic] }),
-      ...(this.#reported !== `${epoch} ${logs}` && { owned: [{ topicId: topic, partitions: partitionsOf(logs) }] }),
+      memberId,
+      instanceId: this.#library === 'java' || this.#sendsAll || epoch < 0 ? this.instanceId : undefined,
+      epoch,
+      sender: { sessionTimeoutMs, clientId: memberId, host: '', subject: '' },
+      owned: this.#sendsAll || mustReport ? [{ topicId: topic, partitions: partitionsOf(current.logs) }] : undefined,
+      ...(this.#sendsAll && { rebalanceTimeoutMs, assignor, topics: [topic] }),
     };
+    if (request.owned !== undefined) this.#noteOmitted();
     const sentMs = world.nowMs;
-    const outcome = await this.#call(({ kafka }) => kafka.memberHeartbeat(group, request));
-    world.trace('heartbeat', { memberId, epoch, logs, outcome });
-    // It sends its logs with the first heartbeat of an epoch, and when they change.
-    this.#reported = 'answer' in outcome ? `${epoch} ${logs}` : undefined;
+    let outcome = await this.#call(({ kafka }) => kafka.memberHeartbeat(group, request));
+    if (this.losesNextEpoch && 'answer' in outcome && outcome.answer.epoch > epoch) {
+      this.losesNextEpoch = false;
+      outcome = { error: 'unknown' };
+    }
+    world.trace('heartbeat', { memberId, library: this.#library, epoch, owned: request.owned, outcome });
+    this.#sendsAll = 'error' in outcome;
     if ('error' in outcome) return this.#failed(outcome.error, epoch, sentMs);
     if (epoch < 0) return;
     if (epoch === 0) this.askedMs = sentMs;
     this.generation = outcome.answer.epoch;
-    this.#assigned = logsOf(outcome.answer.partitions);
-    const added = this.#assigned.filter((log) => !this.#logs.has(log));
-    for (const log of added) this.#logs.set(log, this.generation);
-    if (added.length === 0) return;
-    owners.took(this);
-    await this.#fetch();
+    this.#reconciliation.answered(current, { logs: logsOf(outcome.answer.partitions), epoch: this.generation });
+    if (this.#reconciliation.isDone) history.reconciled(this.#claim);
+  }
+
+  #noteOmitted(): void {
+    for (const log of this.omitted) if (!this.logs.includes(log)) this.omitted.delete(log);
+    for (const log of this.#reconciliation.coming.filter((each) => !this.logs.includes(each))) {
+      this.omitted.add(log);
+      this.#with.sometimes.reached('a slow member reported an outdated assignment');
+    }
   }
 
   #failed(error: string, epoch: number, sentMs: number): void {
@@ -98,33 +145,23 @@ export class AssignedConsumer implements Member {
     if (error === 'UNRELEASED_INSTANCE_ID' || error === 'FENCED_INSTANCE_ID') this.process.kill();
     if (error !== 'UNKNOWN_MEMBER_ID' && error !== 'FENCED_MEMBER_EPOCH') return;
     history.fenced({ memberId: this.memberId, generation: epoch }, sentMs);
-    this.#logs.clear();
-    [this.#assigned, this.generation] = [[], 0];
+    this.#reconciliation = new Reconciliation(this.#library);
+    this.generation = 0;
   }
 
   async #commit(): Promise<void> {
     const { world, history, servers } = this.#with;
     const { random, plan } = world;
-    const commits = this.logs
+    const commits = (this.#commitsAll && this.generation > 0 ? [...this.#known.keys()] : this.logs)
       .filter(() => random.chance(0.7))
       .map((log) => history.newCommit(log, random.chance(0.05)));
     if (commits.length === 0) return;
     const claim = this.#claim;
-    const note = history.committing(claim, commits, this.#logs);
+    const note = history.committing(claim, commits, this.#since);
     const outcome = servers.call(requestTimeoutMs, ({ kafka }) => kafka.commit(plan.group, claim, commits));
     void outcome.then(note);
     await this.process.hear(outcome);
     if (random.chance(0.2)) await this.#fetch();
-  }
-
-  /** A commit hangs in a connection that the client has given up. */
-  #commitLate(): void {
-    const { world, history, servers } = this.#with;
-    const [claim, commits] = [this.#claim, this.logs.map((log) => history.newCommit(log, false))];
-    const note = history.committing(claim, commits, this.#logs);
-    world.clock.after(world.random.below(4000), () => {
-      void servers.call(requestTimeoutMs, ({ kafka }) => kafka.commit(world.plan.group, claim, commits)).then(note);
-    });
   }
 
   async #fetch(): Promise<void> {

@@ -1,8 +1,6 @@
 import type { Mutant } from '@commitlog/simulation/mutants';
 
 const [members, holdings] = ['state/assigned-members.ts', 'state/kafka-holdings.ts'];
-/** This check would refuse most of the commits that a wrong check of epochs lets through. */
-const anyPartition = { file: members, find: 'foreign.length === 0', replace: 'true' };
 
 /** The planted bugs for `group.protocol=consumer`, and for the change between the protocols. */
 export const assignedMutants: readonly Mutant[] = [
@@ -24,20 +22,38 @@ export const assignedMutants: readonly Mutant[] = [
   {
     name: 'epoch-not-checked-in-commits',
     trap: 'a late commit of a former owner overwrites the progress of the next one',
-    patches: [
-      { file: members, find: 'if (epoch === member.epoch && !isAway(member)) return;', replace: 'return;' },
-      anyPartition,
-    ],
+    patches: [{ file: members, find: 'if (epoch === member.epoch && !isAway(member)) return;', replace: 'return;' }],
   },
   {
     name: 'crossing-commit-refused',
     trap: 'a commit fails because a heartbeat has just raised the epoch',
-    patches: [{ file: members, find: 'epoch === member.previousEpoch && logs.every(isKept)', replace: 'false' }],
+    patches: [{ file: members, find: 'epoch === member.previousEpoch && logs', replace: 'false && logs' }],
   },
   {
     name: 'previous-epoch-commits-anything',
     trap: 'a late commit counts for a partition that the member has released',
-    patches: [{ file: members, find: ' && logs.every(isKept)', replace: '' }, anyPartition],
+    patches: [{ file: members, find: 'claim.generation === member.epoch', replace: 'true' }],
+  },
+  {
+    name: 'foreign-commit-stored',
+    trap: 'a program that commits all offsets that it knows undoes the progress of other members',
+    patches: [{ file: members, find: 'owner === member', replace: 'true' }],
+  },
+  {
+    name: 'foreign-commit-refused',
+    trap: 'a program that commits all offsets that it knows fails when its epoch rises',
+    patches: [{ file: members, find: 'coversLog(log)', replace: 'ownerOfLog(log) === member' }],
+  },
+  {
+    name: 'revocation-ignores-the-report',
+    trap: 'the group waits for a partition that a slow member has never taken',
+    patches: [{ file: holdings, find: 'this.release(member, reads);\n    return true;', replace: 'return true;' }],
+  },
+  {
+    name: 'report-after-a-lost-answer-ignored',
+    isRare: true,
+    trap: 'the group waits for a report that librdkafka has sent with its previous epoch',
+    patches: [{ file: members, find: 'this.#holdings.release(member, owns)', replace: 'false' }],
   },
   {
     name: 'lost-answer-fences',

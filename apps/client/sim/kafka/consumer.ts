@@ -2,6 +2,7 @@ import type { GroupCoordinator } from '@commitlog/agent/components';
 import type { Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
 import { SimulatedProcess } from '../process.js';
+import type { GrowingTopic } from './growing-topic.js';
 import type { History } from './history.js';
 import {
   type Claim,
@@ -19,6 +20,7 @@ export interface ConsumerComponents {
   readonly world: World<Plan>;
   readonly servers: Servers;
   readonly history: History;
+  readonly topic: GrowingTopic;
   readonly owners: { took(member: Member): void };
   readonly sometimes: Sometimes;
 }
@@ -31,6 +33,11 @@ export interface Member {
   /** Or its epoch. */
   readonly generation: number;
   readonly logs: readonly string[];
+  /**
+   * Logs that it was granted, but has left out of a report because its program did not have them
+   * yet. As in Kafka, another member can get these while it reads them.
+   */
+  readonly omitted?: ReadonlySet<string>;
   /** When it sent the join that has led to its logs. */
   readonly askedMs: number;
   readonly busyUntilMs: { join: number; sync: number };
@@ -38,18 +45,15 @@ export interface Member {
   leave(): void;
 }
 
-/** The content of an assignment. The coordinator does not read it. */
-interface Assignment {
-  readonly logs: readonly string[];
-  /** Some logs go to their next owner in another rebalance, after they were given up. */
-  readonly isPartial: boolean;
-}
-
 type Share = NonNullable<Roster['members'][number]['share']>;
 
 export const requestTimeoutMs = 3000;
 
-/** A model of a classic consumer, eager or cooperative. It commits all the time. */
+/**
+ * A model of a classic consumer, eager or cooperative, after Java's `ConsumerCoordinator`. It
+ * commits all the time. It joins by itself only if a sync has taken logs from it, or if the topic
+ * has grown since this process assigned the logs.
+ */
 export class Consumer implements Member {
   readonly process: SimulatedProcess;
   readonly instanceId: string | undefined;
@@ -60,6 +64,8 @@ export class Consumer implements Member {
   /** Until this time it sends heartbeats instead of its next join, or of its next sync. */
   busyUntilMs = { join: 0, sync: 0 };
   readonly #with: ConsumerComponents;
+  /** The logs in its metadata when it assigned them; `undefined` unless it leads. */
+  #shared: readonly string[] | undefined;
   #needsJoin = true;
   #isLeaving = false;
   #joins = 0;
@@ -86,13 +92,15 @@ export class Consumer implements Member {
   async #run(): Promise<void> {
     const { world } = this.#with;
     while (!this.#isLeaving) {
+      if (this.#shared !== undefined && this.#shared !== this.#with.topic.logsInMetadata) this.#needsJoin = true;
       if (this.#needsJoin && world.nowMs >= this.busyUntilMs.join) await this.#rebalance();
       else await this.#heartbeat();
       await this.process.work(this.#needsJoin ? 300 : 1500);
       await this.#commit();
     }
     const claim = this.#claim;
-    await this.#call(({ kafka }) => kafka.leave(world.plan.group, [claim]));
+    // A static member closes without a request.
+    if (this.instanceId === undefined) await this.#call(({ kafka }) => kafka.leave(world.plan.group, [claim]));
     this.process.kill();
   }
 
@@ -126,8 +134,10 @@ export class Consumer implements Member {
   async #rebalance(): Promise<void> {
     const { world, history } = this.#with;
     const { group, isCooperative } = world.plan;
+    if (this.logs.length > 0 && world.random.chance(0.1)) commitLate(this, this.#with);
     if (!isCooperative) this.logs = [];
     this.askedMs = world.nowMs;
+    const owned = this.logs;
     const members = await this.#join();
     if (members === undefined) return;
     // A cooperative member continues with its logs.
@@ -136,17 +146,13 @@ export class Consumer implements Member {
       await this.#heartbeat();
       await this.process.work(1500);
     }
-    const request = { ...this.#claim, shares: sharesOf(members, world.plan.logs) };
+    this.#shared = members.length > 0 ? this.#with.topic.logsInMetadata : undefined;
+    const request = { ...this.#claim, shares: sharesOf(members, this.#shared ?? []) };
     const synced = await this.#call(({ kafka }) => kafka.sync(group, request), rebalanceTimeoutMs + requestTimeoutMs);
     if (synced === undefined) return;
-    if (synced.partitions === undefined) {
-      const { logs, isPartial }: Assignment = JSON.parse(synced.assignment);
-      history.synced(request, synced.assignment, logs);
-      [this.logs, this.#needsJoin] = [logs, isPartial];
-    } else {
-      const logs = logsOf(synced.partitions);
-      [this.logs, this.#needsJoin] = [logs, this.logs.some((log) => !logs.includes(log))];
-    }
+    const logs: readonly string[] = synced.partitions ? logsOf(synced.partitions) : JSON.parse(synced.assignment);
+    if (synced.partitions === undefined) history.synced(request, synced.assignment, logs);
+    [this.logs, this.#needsJoin] = [logs, owned.some((log) => !logs.includes(log))];
     this.#with.owners.took(this);
     await this.#fetch();
   }
@@ -202,6 +208,24 @@ export class Consumer implements Member {
   }
 }
 
+/**
+ * A commit hangs in a connection that the client has given up.
+ *
+ * @param since as for {@link History.committing}
+ */
+export function commitLate(
+  { memberId, instanceId, generation, logs }: Member,
+  { world, history, servers }: ConsumerComponents,
+  since?: ReadonlyMap<string, number>,
+): void {
+  const claim = { memberId, instanceId, generation };
+  const commits = logs.map((log) => history.newCommit(log, false));
+  world.clock.after(world.random.below(world.random.pick([1500, 8000])), () => {
+    const note = history.committing(claim, commits, since);
+    void servers.call(requestTimeoutMs, ({ kafka }) => kafka.commit(world.plan.group, claim, commits)).then(note);
+  });
+}
+
 function errorOf(outcome: Outcome<unknown>): string | undefined {
   return 'error' in outcome ? outcome.error : undefined;
 }
@@ -215,8 +239,7 @@ function sharesOf(members: Roster['members'], logs: readonly string[]): Map<stri
   return new Map(
     ids.map((id) => {
       const own = logs.filter((log, at) => ownerOf(at) === id && isFree(log, at));
-      const assignment: Assignment = { logs: own, isPartial: !logs.every(isFree) };
-      return [id, { assignment: JSON.stringify(assignment), partitions: [{ topic, partitions: partitionsOf(own) }] }];
+      return [id, { assignment: JSON.stringify(own), partitions: [{ topic, partitions: partitionsOf(own) }] }];
     }),
   );
 }

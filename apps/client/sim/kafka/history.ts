@@ -4,11 +4,12 @@ import { type Claim, type Commit, generationOf, logsOf, type Plan, type Roster }
 import type { Outcome } from './servers.js';
 
 interface Sent extends Commit {
-  /** That in which the member got the log, or any later one before it lost that. */
+  /** That in which the member got the log, or any later one before it lost that; or -1. */
   readonly generation: number;
   readonly sentMs: number;
-  /** Infinite unless it was acknowledged. */
+  /** Infinite unless it was acknowledged, and must have been stored. */
   acknowledgedMs: number;
+  /** Also if it must have been ignored. */
   isRefused: boolean;
 }
 
@@ -79,7 +80,7 @@ export class History {
     const sent: Sent[] = commits.map((commit) => ({
       ...commit,
       ...unanswered,
-      generation: since?.get(commit.log) ?? claim.generation,
+      generation: since === undefined ? claim.generation : (since.get(commit.log) ?? -1),
     }));
     for (const each of sent) this.#commits.get(each.log)!.push(each);
     return (outcome) => {
@@ -134,6 +135,14 @@ export class History {
     }
   }
 
+  /** A member has applied and reported all that it was told. It will send no further report. */
+  reconciled({ memberId, generation }: Claim): void {
+    const member = this.roster.members.find(({ id, epoch }) => id === memberId && epoch === generation);
+    if (member?.holdings?.some(({ revoked }) => revoked.length > 0)) {
+      this.#world.violated('unread logs are free', `the group waits for logs that "${memberId}" does not have`);
+    }
+  }
+
   /** Whether the coordinator has given a member an epoch between two that it knows. */
   hasMissed(memberId: string, before: number, after: number): boolean {
     return this.#rosters.some(({ roster }) =>
@@ -158,12 +167,17 @@ export class History {
   #accepted({ memberId, instanceId, generation }: Claim, sent: readonly Sent[], rosters: readonly Roster[]): void {
     const world = this.#world;
     this.acknowledged += 1;
-    for (const each of sent) each.acknowledgedMs = world.nowMs;
+    for (const each of sent) {
+      const effect = effectOf(each, { memberId, generation }, rosters);
+      if (effect === 'stored') each.acknowledgedMs = world.nowMs;
+      each.isRefused = effect === 'ignored';
+      if (each.isRefused) this.#sometimes.reached('a commit for the log of another member was ignored');
+    }
     const mayCommit = (roster: Roster, at: number): boolean => {
       // One round can take a group through several states, and stores only the last.
       const isLast = at === rosters.length - 1;
       if (generation < 0) return roster.members.length === 0 || !isLast;
-      return isOwner(roster, { memberId, generation }, sent) || (isMember(roster, memberId, generation) && !isLast);
+      return isCommitter(roster, { memberId, generation }, []) || (isMember(roster, memberId, generation) && !isLast);
     };
     if (!rosters.some(mayCommit)) {
       world.violated('only owners commit', `a commit of "${memberId}" in generation ${generation} was accepted`);
@@ -178,7 +192,7 @@ export class History {
     if (rosters.every(({ phase }) => phase === 'joining')) {
       this.#sometimes.reached('a commit was accepted while joins were collected');
     }
-    for (const { log } of sent) {
+    for (const { log } of sent.filter(({ acknowledgedMs }) => Number.isFinite(acknowledgedMs))) {
       const [key, owner] = [`${generation} ${log}`, instanceId ?? memberId];
       const other = this.#owners.get(key) ?? owner;
       if (other !== owner)
@@ -192,7 +206,7 @@ export class History {
     if (code === 'UNKNOWN_MEMBER_ID') this.#sometimes.reached('a commit of a former member was refused');
     if (code === 'ILLEGAL_GENERATION') this.#sometimes.reached('a commit of an old generation was refused');
     if (code === 'STALE_MEMBER_EPOCH') this.#sometimes.reached('a commit of an old epoch was refused');
-    if (rosters.every((roster) => isOwner(roster, { memberId, generation }, sent)) && code !== 'NOT_COORDINATOR') {
+    if (rosters.every((roster) => isCommitter(roster, { memberId, generation }, sent)) && code !== 'NOT_COORDINATOR') {
       this.#world.violated('owners can commit', `a commit of "${memberId}" was refused with ${code}`);
     }
   }
@@ -206,15 +220,30 @@ function isMember(roster: Roster, memberId: string, claimed: number): boolean {
   return roster.members.some((member) => member.id === memberId && generationOf(member, roster) === claimed);
 }
 
-/** Whether a roster lets a client commit. */
-function isOwner(roster: Roster, { memberId, generation }: Claim, commits: readonly Commit[]): boolean {
-  const holderOf = ({ log }: Commit): string | undefined =>
-    roster.members.find(({ holdings = [] }) =>
-      logsOf(holdings.map(({ partitions, revoked }) => ({ partitions: [...partitions, ...revoked] }))).includes(log),
-    )?.id;
-  const holders = commits.map(holderOf);
-  if (holders.some((id) => id !== undefined && id !== memberId)) return false;
+function holderOf({ log }: Commit, { members }: Roster): string | undefined {
+  return members.find(({ holdings = [] }) =>
+    logsOf(holdings.map(({ partitions, revoked }) => ({ partitions: [...partitions, ...revoked] }))).includes(log),
+  )?.id;
+}
+
+/** Whether a roster lets a client commit without an error. */
+function isCommitter(roster: Roster, { memberId, generation }: Claim, commits: readonly Commit[]): boolean {
   if (isMember(roster, memberId, generation)) return roster.assignor !== undefined || roster.phase !== 'assigning';
   const { previousEpoch } = roster.members.find(({ id }) => id === memberId) ?? {};
-  return previousEpoch === generation && !holders.includes(undefined);
+  return previousEpoch === generation && commits.every((commit) => holderOf(commit, roster) !== undefined);
+}
+
+/** What an acknowledged commit must have done, by the rosters in the store during the call. */
+function effectOf(
+  commit: Commit,
+  { memberId, generation }: Claim,
+  rosters: readonly Roster[],
+): 'stored' | 'ignored' | 'either' {
+  if (generation < 0 || rosters.every(({ assignor }) => assignor === undefined)) return 'stored';
+  const [holder, ...later] = rosters.map((roster) => holderOf(commit, roster));
+  if (later.some((each) => each !== holder)) return 'either';
+  if (holder !== undefined) return holder === memberId ? 'stored' : 'ignored';
+  const isCurrent = (roster: Roster): boolean => isMember(roster, memberId, generation);
+  if (rosters.every(isCurrent)) return 'stored';
+  return rosters.some(isCurrent) ? 'either' : 'ignored';
 }

@@ -104,8 +104,25 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'state/classic-members.ts',
-        find: "return this.#phase === 'stable' && isSame(",
+        find: 'return isFullyShared(this.roster, this.#topics) && isSame(',
         replace: 'return false && isSame(',
+      },
+    ],
+  },
+  {
+    name: 'growth-unnoticed',
+    trap: 'after the restart of a static leader, new partitions get no reader',
+    patches: [{ file: 'state/classic-members.ts', find: 'this.#checkTopics(nowMs);', replace: '{}' }],
+  },
+  {
+    name: 'restart-ends-a-cooperative-rebalance',
+    isRare: true,
+    trap: 'the partitions that a static member gave up just before its restart get no reader',
+    patches: [
+      {
+        file: 'state/classic-members.ts',
+        find: 'return isFullyShared(this.roster, this.#topics)',
+        replace: "return this.#phase === 'stable'",
       },
     ],
   },

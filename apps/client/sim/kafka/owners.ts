@@ -19,7 +19,7 @@ export class Owners {
     this.#members.add(member);
     if (!this.#counts(member)) return;
     for (const other of this.#members) {
-      const shared = other.logs.filter((log) => member.logs.includes(log));
+      const shared = exclusiveLogsOf(other).filter((log) => exclusiveLogsOf(member).includes(log));
       if (other === member || shared.length === 0 || !this.#counts(other)) continue;
       this.#world.violated('one owner', `${other.memberId} and ${member.memberId} both read ${shared}`);
     }
@@ -37,4 +37,8 @@ export class Owners {
     const isIn = rosters.map(({ members }) => members.some(({ id }) => id === memberId));
     return !isIn.includes(false, isIn.indexOf(true));
   }
+}
+
+function exclusiveLogsOf({ logs, omitted }: Member): readonly string[] {
+  return logs.filter((log) => !omitted?.has(log));
 }

@@ -11,6 +11,8 @@ export type Roster = NonNullable<Awaited<ReturnType<KafkaGroups['describe']>>>;
 export const topic = 'orders';
 export const sessionTimeoutMs = 6000;
 export const rebalanceTimeoutMs = 15_000;
+/** How often the topic can get another partition. */
+export const growths = 3;
 
 /** The random choices of one seed: the group, and the faults. */
 export interface Plan extends StoreViewPlan {
@@ -21,7 +23,7 @@ export interface Plan extends StoreViewPlan {
   /** That of the members. With `mixed`, each process chooses one. */
   readonly protocol: 'classic' | 'consumer' | 'mixed';
   readonly assignor: 'uniform' | 'range';
-  /** The ids of the logs. */
+  /** The ids of the logs, after all growths. */
   readonly logs: readonly string[];
   readonly isCooperative: boolean;
   /** Whether the clients know MEMBER_ID_REQUIRED. */
@@ -29,6 +31,8 @@ export interface Plan extends StoreViewPlan {
   readonly hasMetadata: boolean;
   /** Whether a member of the SDK tries to join, too. */
   readonly hasNative: boolean;
+  /** Maximum time between two polls of a program with the new protocol, during the faults. */
+  readonly pollMsMax: number;
   /** Factor for the frequency of faults; 1 is the usual frequency. */
   readonly faultRate: number;
 }
@@ -49,6 +53,9 @@ export const states: readonly string[] = [
   'a commit of the previous epoch was accepted',
   'an instance id was still in use',
   'members of both protocols had logs',
+  'the topic grew after the restart of a static leader',
+  'a slow member reported an outdated assignment',
+  'a commit for the log of another member was ignored',
 ];
 
 export function randomOf(seed: string): SeededRandom {
@@ -63,7 +70,7 @@ export function drawPlan(seed: string): Plan {
     group: hasNative ? 'workers' : 'connect-my sink/ü',
     members: random.pick([2, 3, 4]),
     staticMembers: random.pick([0, 1, 4]),
-    logs: Array.from({ length: random.pick([1, 3, 6]) }, (_, at) => `log${at}`),
+    logs: Array.from({ length: random.pick([1, 3, 6]) + growths }, (_, at) => `log${at}`),
     isCooperative: random.chance(0.5),
     confirmsId: random.chance(0.7),
     // A member of the SDK removes it.
@@ -75,6 +82,7 @@ export function drawPlan(seed: string): Plan {
     faultRate: random.pick([0.3, 1, 2]),
     protocol: random.pick(['classic', 'classic', 'consumer', 'mixed'] as const),
     assignor: random.pick(['uniform', 'range'] as const),
+    pollMsMax: random.pick([1000, 8000]),
   };
 }
 

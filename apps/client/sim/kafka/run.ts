@@ -5,6 +5,7 @@ import type { RunResult } from '../run.js';
 import { StoreModel } from '../store-model.js';
 import { AssignedConsumer } from './assigned-consumer.js';
 import { Consumer, type ConsumerComponents, type Member } from './consumer.js';
+import { GrowingTopic } from './growing-topic.js';
 import { History } from './history.js';
 import { readCursors, runNative, runTool, toolSteps } from './outsiders.js';
 import { Owners } from './owners.js';
@@ -17,7 +18,6 @@ import {
   rebalanceTimeoutMs,
   sessionTimeoutMs,
   states,
-  topic,
 } from './plan.js';
 import { Servers } from './servers.js';
 
@@ -66,20 +66,14 @@ class KafkaRun {
 
   constructor(world: World<Plan>) {
     const { sometimes } = this;
-    const { group, logs } = world.plan;
+    const { group } = world.plan;
     const store = new StoreModel();
-    for (const [index, id] of logs.entries()) {
-      const entry = {
-        ...{ name: `${topic}/${index}`, partition: { of: topic, index, count: logs.length, hash: 'murmur2' } },
-        ...{ group: id, settings: { replicas: 3, retention: {} }, state: 'active', createdMs: 0 },
-      };
-      store.transact({ do: [{ kind: 'put', key: `logs/${id}`, value: Buffer.from(JSON.stringify(entry)) }] });
-    }
+    const topic = new GrowingTopic({ world, store });
     this.#world = world;
     this.history = new History({ world, sometimes });
     const { history } = this;
     const owners = new Owners({ world, history });
-    this.#with = { world, sometimes, history, owners, servers: new Servers({ world, store, sometimes }) };
+    this.#with = { world, sometimes, history, owners, topic, servers: new Servers({ world, store, sometimes }) };
     store.onChange = ({ events }) => {
       this.#with.servers.changed();
       for (const { key, current } of events) {
@@ -102,22 +96,29 @@ class KafkaRun {
     this.#downUntilMs = 0;
     for (const { process } of this.#zombies) process.kill();
     await world.pass(settledMs);
-    // Again, because a late join of a dead process may have fenced a static member.
-    for (let count = 0; count < 2; count += 1) {
+    // Again, because a late join of a dead process may have fenced a static member, and because a
+    // new coordinator keeps the instance id of a dead one for a session after the first request.
+    for (let passedMs = 0; passedMs <= sessionTimeoutMs + 2000; passedMs += 2000) {
       this.#supervise();
       await world.pass(2000);
     }
     await this.#untilStable('after the faults');
     await this.#changeLeader();
     if (world.plan.protocol === 'classic') {
-      if (world.plan.staticMembers > 0) await this.#restartStatic();
+      if (world.plan.staticMembers > 0) {
+        await this.#restartInRebalance();
+        await this.#restartStatic();
+      }
+      await this.#grow();
       await this.#rebalanceSlowly();
       await this.#hang(world.random.pick(['join', 'sync'] as const));
     } else {
       await this.#roll('classic');
       await this.#roll('consumer');
       if (world.plan.staticMembers > 0) await this.#replaceStatic();
+      await this.#grow();
       await this.#keepPartitions();
+      await this.#deploySlowly();
     }
     await this.#abandon();
     await this.#recreateCursor();
@@ -151,12 +152,14 @@ class KafkaRun {
       this.#zombies.push(consumer);
       this.#start(at);
     }
+    // The last growth is for the calm group.
+    if (random.chance(0.005) && this.#with.topic.growthsLeft > 1) this.#with.topic.grow();
     if (random.chance(0.01)) {
       this.#downUntilMs = nowMs + random.below(20_000);
       for (const each of this.#consumers) each?.leave();
     }
     if (random.chance(nowMs < this.#downUntilMs ? 0.5 : 0.05)) {
-      void runTool(this.#with, random.pick(plan.logs), random.pick(toolSteps));
+      void runTool(this.#with, random.pick(this.#with.topic.logs), random.pick(toolSteps));
     }
     if (plan.hasNative && !this.#isNativeRunning && random.chance(0.1)) {
       this.#isNativeRunning = true;
@@ -184,7 +187,10 @@ class KafkaRun {
           members.some((member) => member.id === each.memberId && generationOf(member, roster) === each.generation),
       );
       return (
-        phase === 'stable' && members.length === running.length && areCurrent && `${logs}` === `${world.plan.logs}`
+        phase === 'stable' &&
+        members.length === running.length &&
+        areCurrent &&
+        `${logs}` === `${this.#with.topic.logs}`
       );
     };
     await this.#require(await world.until(isStable, stableMsMax), 'groups become stable', `not stable ${when}`);
@@ -208,10 +214,39 @@ class KafkaRun {
 
   async #restartStatic(): Promise<void> {
     const { generation } = this.history.roster;
-    this.#consumers[0]!.process.kill();
-    this.#start(0);
+    this.#restart(() => true);
     await this.#untilStable('after the restart of a static member');
     await this.#requireGeneration(generation, 'the restart of a static member');
+  }
+
+  /** Static followers end between the two rounds of a cooperative rebalance. */
+  async #restartInRebalance(): Promise<void> {
+    const { history } = this;
+    const { generation } = history.roster;
+    this.#consumers.push(new Consumer('another', undefined, this.#with));
+    const isShared = (): boolean => history.roster.generation > generation && history.roster.phase === 'stable';
+    await this.#world.until(isShared, stableMsMax);
+    this.#restart(({ memberId }) => memberId !== history.roster.leader);
+    await this.#untilStable('after a restart during a rebalance');
+  }
+
+  /** Kills some of the static members, and starts them again. */
+  #restart(isChosen: (member: Member) => boolean): void {
+    for (const [at, member] of this.#consumers.entries()) {
+      if (member.instanceId === undefined || !isChosen(member)) continue;
+      member.process.kill();
+      this.#start(at);
+    }
+  }
+
+  async #grow(): Promise<void> {
+    const { leader, members } = this.history.roster;
+    if (leader !== '' && members.every(({ id }) => id !== leader)) {
+      this.sometimes.reached('the topic grew after the restart of a static leader');
+    }
+    if (this.#world.random.chance(0.5)) this.#with.servers.changeLeader();
+    this.#with.topic.grow();
+    await this.#untilStable('after the topic has grown');
   }
 
   /** A rolling restart changes the protocol. Only the restarted members leave the group. */
@@ -258,6 +293,21 @@ class KafkaRun {
     hanging.process.kill();
     this.#consumers[0] = healthy;
     await this.#untilStable('after a member has died');
+  }
+
+  /** A new member is granted logs twice before its first poll, and must then share them. */
+  async #deploySlowly(): Promise<void> {
+    const world = this.#world;
+    const slow = new AssignedConsumer('slow', undefined, this.#with);
+    slow.busyUntilMs.join = Number.POSITIVE_INFINITY;
+    await world.pass(4000);
+    await this.#stop(this.#consumers[0]!);
+    await world.pass(2000);
+    slow.busyUntilMs.join = 0;
+    slow.losesNextEpoch = world.random.chance(0.5);
+    this.#consumers.splice(0, 1, slow, new AssignedConsumer('next', undefined, this.#with));
+    await this.#untilStable('after a deployment with a slow member');
+    await this.#stop(this.#consumers.pop()!);
   }
 
   async #stop(member: Member): Promise<void> {

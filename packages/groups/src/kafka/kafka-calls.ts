@@ -121,7 +121,7 @@ interface Failure<Code> {
 /** Has one of its fields at most. */
 interface Answer<Output> {
   readonly output?: Output;
-  readonly refusal?: Failure<RefusalCode> & Pick<GroupRefusal, 'logs'>;
+  readonly refusal?: Failure<RefusalCode>;
   readonly error?: Failure<ApiErrorCode>;
 }
 
@@ -137,7 +137,7 @@ export function remoteKafkaCoordinator(send: SendKafkaCall): KafkaCoordinator {
       throw new GroupRefusal('INVALID_REQUEST', message);
     }
     const { output, refusal, error } = jsonOf(await send(call)) as Answer<OutputOf<Of>>;
-    if (refusal !== undefined) throw new GroupRefusal(refusal.code, refusal.message, refusal.logs);
+    if (refusal !== undefined) throw new GroupRefusal(refusal.code, refusal.message);
     if (error !== undefined) throw new ApiError(error.code, error.message);
     return output as OutputOf<Of>;
   };
@@ -192,7 +192,7 @@ function parseCall(call: Uint8Array): { readonly wanted: Method<unknown, unknown
 
 /** @throws the error itself if it is a defect */
 function failedAnswer(error: unknown): Answer<never> {
-  if (error instanceof GroupRefusal) return { refusal: { ...fieldsOf(error), logs: error.logs } };
+  if (error instanceof GroupRefusal) return { refusal: fieldsOf(error) };
   if (error instanceof KvError) return { refusal: { code: 'NOT_COORDINATOR', message: error.message } };
   if (error instanceof ApiError) return { error: fieldsOf(error) };
   throw error;

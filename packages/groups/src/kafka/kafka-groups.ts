@@ -122,8 +122,8 @@ export class KafkaGroups {
   }
 
   /**
-   * Stores all offsets, also lower ones, or none. As in Kafka, a member of a classic group may
-   * commit for any partition. If the coordinator assigns, it refuses those of other members.
+   * Stores offsets, also lower ones, atomically. As in Kafka, a member of a classic group may
+   * commit for any partition. If the coordinator assigns, it ignores those of other members.
    */
   async commit(name: string, claim: MemberClaim, commits: readonly Commit[]): Promise<void> {
     const bytes = jsonBytesOf(commits.map(({ metadata }) => metadata));
@@ -144,12 +144,9 @@ export class KafkaGroups {
         const group = existing(found);
         // Kafka's answer to a commit from outside a group that has members.
         takeFromNativeMembers(group, nowMs, 'UNKNOWN_MEMBER_ID');
-        group.kafka.requireCommitter(
-          claim,
-          nowMs,
-          commits.map(({ log }) => log),
-        );
-        for (const commit of commits) group.commit(commit);
+        const logs = commits.map(({ log }) => log);
+        const accepted = new Set(group.kafka.acceptCommit(claim, nowMs, logs));
+        for (const commit of commits) if (accepted.has(commit.log)) group.commit(commit);
         noteUse(group, this.#with.clock.wallMs());
       },
     });

@@ -134,7 +134,10 @@ export class AssignedMembers {
       throw new GroupRefusal('FENCED_MEMBER_EPOCH', `expected the epoch ${known!.epoch}, got ${epoch}: join again`);
     }
     const member = this.#admit(memberId, profileAfter(request, known?.profile), known, nowMs);
-    const step = (): boolean => this.#holdings.stepByHeartbeat(member, ownsById(owned), topicsOf(member.profile));
+    const owns = ownsById(owned);
+    // After a lost answer it takes no step. But its report counts: librdkafka does not repeat it.
+    if (epoch === member.previousEpoch && this.#holdings.release(member, owns)) this.#isChanged = true;
+    const step = (): boolean => this.#holdings.stepByHeartbeat(member, owns);
     this.#requests.push({ ticket, member, memberId, epoch, isJoin, step, answer: () => this.#assigned(member) });
   }
 
@@ -184,18 +187,22 @@ export class AssignedMembers {
     this.#stop(this.#members.named({ ...name, memberId }), memberEpochs.leaving, nowMs);
   }
 
-  /** @param logs the ids of the logs whose offsets it commits */
-  requireCommitter(claim: MemberClaim, nowMs: number, logs: readonly string[]): void {
-    if (claim.generation < 0 && this.#members.size === 0) return;
+  /**
+   * Many programs commit all offsets that they know, also of partitions that they have given up.
+   * A refusal would end them, and storing these offsets would undo the progress of the next owner.
+   *
+   * @returns those of the logs whose offsets must be stored
+   */
+  acceptCommit(claim: MemberClaim, nowMs: number, logs: readonly string[]): readonly string[] {
+    if (claim.generation < 0 && this.#members.size === 0) return logs;
     const member = this.#members.named(claim);
     if (isClassic(member.profile)) this.#currentClassic(claim, nowMs);
     else this.#requireEpoch(member, claim.generation, logs);
-    // A client may report a release before it has applied the grant, and then read the partition.
-    const foreign = logs.filter((log) => (this.#holdings.ownerOfLog(log) ?? member) !== member);
-    if (foreign.length === 0) return;
-    // After STALE_MEMBER_EPOCH, Java would repeat its commit instead of giving the partition up.
-    const code = isClassic(member.profile) ? 'REBALANCE_IN_PROGRESS' : 'UNKNOWN_MEMBER_ID';
-    throw new GroupRefusal(code, 'another member has the partition', foreign);
+    return logs.filter((log) => {
+      const owner = this.#holdings.ownerOfLog(log);
+      // Since the previous epoch, another member may have had a partition that is free now.
+      return owner === undefined ? claim.generation === member.epoch : owner === member;
+    });
   }
 
   /** For a member that reads the offsets of its new partitions. */
@@ -304,10 +311,11 @@ export class AssignedMembers {
   #answer(request: Request, canMove: boolean, nowMs: number): Reply['answer'] {
     const { member, memberId, epoch, isJoin, step, answer } = request;
     if (this.#members.get(memberId) !== member) return unknownMember();
-    if (member.epoch !== epoch) return answer();
-    const isMoved = canMove && step();
+    const isCurrent = member.epoch === epoch;
+    const isMoved = isCurrent && canMove && step();
     if (!this.#holdings.isRevoking(member)) member.askedMs = undefined;
     else member.askedMs = isMoved ? nowMs : (member.askedMs ?? nowMs);
+    if (!isCurrent) return answer();
     if (isMoved || isJoin) this.#raiseEpoch(member);
     // It would wait without an error for partitions that do not fit into the roster.
     return canMove && !isMoved && this.#holdings.canGrant(member) ? tooManyPartitions() : answer();
@@ -328,13 +336,12 @@ export class AssignedMembers {
   }
 
   /**
-   * A request can cross the answer that raises the epoch. It counts if the member has kept these
-   * logs, because no other member can have had them in between.
+   * A request can cross the answer that raises the epoch. It counts unless it names a log that the
+   * group does not read, whose offset could be neither stored safely nor left to another member.
    */
   #requireEpoch(member: Member, epoch: number, logs: readonly string[]): void {
     if (epoch === member.epoch && !isAway(member)) return;
-    const isKept = (log: string): boolean => this.#holdings.ownerOfLog(log) === member;
-    if (epoch === member.previousEpoch && logs.every(isKept)) return;
+    if (epoch === member.previousEpoch && logs.every((log) => this.#holdings.coversLog(log))) return;
     throw new GroupRefusal('STALE_MEMBER_EPOCH', `expected the epoch ${member.epoch}, got ${epoch}`);
   }
 

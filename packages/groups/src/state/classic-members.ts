@@ -1,4 +1,5 @@
 import { IdOffers } from './id-offers.js';
+import { isFullyShared, type Topics } from './kafka-holdings.js';
 import {
   type Assigned,
   GroupRefusal,
@@ -19,6 +20,8 @@ import {
 
 /** The first member of an empty group waits this long, in ms, for others that start with it. */
 const initialDelayMs = 250;
+/** A group without a leader is checked for new partitions at most this often, in ms. */
+const topicsCheckMs = 1000;
 
 /** The answer to a join, a sync or a new heartbeat. The caller has chosen the ticket. */
 export interface Reply {
@@ -54,6 +57,7 @@ export const emptyRoster: Roster = {
  * Methods throw {@link GroupRefusal}. Call {@link settle} after them.
  */
 export class ClassicMembers {
+  readonly #topics: Topics;
   readonly #members: Map<string, Member> = new Map();
   readonly #offers: IdOffers = new IdOffers();
   #phase: Phase;
@@ -64,11 +68,13 @@ export class ClassicMembers {
   #phaseBeganMs: number;
   /** The joins are not complete before this time. */
   #gatheredMs = Number.NEGATIVE_INFINITY;
+  #topicsCheckedMs = Number.NEGATIVE_INFINITY;
   #replies: Reply[] = [];
   #isChanged = false;
 
   /** @param nowMs the members in the roster have a full session from now on */
-  constructor(roster: Roster, nowMs: number) {
+  constructor(roster: Roster, topics: Topics, nowMs: number) {
+    this.#topics = topics;
     this.#phase = roster.phase;
     this.#generation = roster.generation;
     this.#protocolType = roster.protocolType;
@@ -121,7 +127,6 @@ export class ClassicMembers {
     const known = this.#joiner(request);
     this.#requireFit(request, known);
     this.#offers.requireId(request, nowMs);
-    const leader = this.#leader;
     const isCurrent = known !== undefined && this.#keepsGeneration(known, request);
     const member = known ?? this.#add({ id: memberId || newMemberId, profile }, nowMs);
     if (known === undefined) this.#isChanged = true;
@@ -130,7 +135,7 @@ export class ClassicMembers {
     this.#protocolType = profile.protocolType;
     if (isCurrent) {
       // A restarted leader is told its former id, so that it does not assign the partitions again.
-      this.#replies.push({ ticket, answer: this.#joined(member, leader) });
+      this.#replies.push({ ticket, answer: this.#joined(member) });
       return;
     }
     this.#rebalance(nowMs);
@@ -182,6 +187,7 @@ export class ClassicMembers {
     if (this.#phase === 'assigning' && this.#phaseEndMs() <= nowMs) {
       for (const member of this.#absent()) this.#remove(member, nowMs);
     }
+    if (this.#phase === 'stable' && !this.#hasLeader) this.#checkTopics(nowMs);
     if (this.#phase !== 'joining') return;
     const isLate = this.#phaseEndMs() <= nowMs;
     // A static member may be restarting. It keeps its place until its session ends.
@@ -201,6 +207,21 @@ export class ClassicMembers {
   /** The replies since the last call. Send them after the roster is stored. */
   takeReplies(): readonly Reply[] {
     return this.#replies.splice(0);
+  }
+
+  /** False from the restart of a static leader until the next generation. */
+  get #hasLeader(): boolean {
+    return this.#members.has(this.#leader);
+  }
+
+  /**
+   * In Java, only the process that has assigned the partitions watches for new ones (KAFKA-13435).
+   * So the coordinator does that after its restart. Unlike KIP-814, this needs no recent client.
+   */
+  #checkTopics(nowMs: number): void {
+    if (nowMs < this.#topicsCheckedMs + topicsCheckMs) return;
+    this.#topicsCheckedMs = nowMs;
+    if (!isFullyShared(this.roster, this.#topics)) this.#rebalance(nowMs);
   }
 
   /** The member that sends a join; `undefined` for a new one. */
@@ -234,10 +255,12 @@ export class ClassicMembers {
         protocols.map(({ name }) => name),
         topics.toSorted(),
       ];
-      return this.#phase === 'stable' && isSame(wishOf(profile), wishOf(before));
+      // Its former process may have given up partitions, and ended before the join that moves them.
+      return isFullyShared(this.roster, this.#topics) && isSame(wishOf(profile), wishOf(before));
     }
-    // The leader of a stable group joins when it sees new partitions.
-    return isSame(profile.protocols, before.protocols) && (this.#phase === 'assigning' || id !== this.#leader);
+    // The leader of a stable group joins to ask for a rebalance. Without one, any member may.
+    const isFollower = this.#hasLeader && id !== this.#leader;
+    return isSame(profile.protocols, before.protocols) && (this.#phase === 'assigning' || isFollower);
   }
 
   #add({ id, profile, share, epoch }: KafkaMember, nowMs: number): Member {
@@ -249,7 +272,6 @@ export class ClassicMembers {
   /** Gives a static member a new id, which fences its former process. */
   #replace(member: Member, id: string): void {
     this.#reply(member, fenced(), member.heardMs);
-    if (this.#leader === member.id) this.#leader = id;
     this.#members.delete(member.id);
     member.id = id;
     this.#members.set(id, member);
@@ -283,7 +305,7 @@ export class ClassicMembers {
     this.#leader = (joined.find(({ id }) => id === this.#leader) ?? joined[0])?.id ?? '';
     this.#enter(members.length === 0 ? 'empty' : 'assigning', nowMs);
     for (const member of members) [member.share, member.epoch] = [undefined, undefined];
-    for (const member of joined) this.#reply(member, this.#joined(member, this.#leader), nowMs);
+    for (const member of joined) this.#reply(member, this.#joined(member), nowMs);
   }
 
   #assign(shares: ReadonlyMap<string, Share>, nowMs: number): void {
@@ -323,7 +345,8 @@ export class ClassicMembers {
     member.heardMs = nowMs;
   }
 
-  #joined({ id }: Member, leader: string): Joined {
+  #joined({ id }: Member): Joined {
+    const leader = this.#leader;
     return {
       ...{ generation: this.#generation, protocolType: this.#protocolType, protocol: this.#protocol },
       ...{ leader, memberId: id, members: id === leader ? this.roster.members : [] },

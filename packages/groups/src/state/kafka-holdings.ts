@@ -94,6 +94,12 @@ export class Holdings<Member> {
     return this.#owners.get(this.#topics.partitionKeyOf(log) ?? '');
   }
 
+  /** Whether any member has the log with this id, or is about to get it. */
+  coversLog(log: string): boolean {
+    const key = this.#topics.partitionKeyOf(log) ?? '';
+    return this.#owners.has(key) || this.#nextOwners.has(key);
+  }
+
   /** The member that has a partition, or is about to get it. */
   nextOwnerOf(key: string): Member | undefined {
     const planned = this.#nextOwners.get(key);
@@ -141,21 +147,19 @@ export class Holdings<Member> {
   }
 
   /**
-   * Moves a member with the new protocol towards the plan. Its heartbeat can release only what an
-   * earlier answer has revoked, because its client may be about to read any other partition.
+   * Moves a member with the new protocol towards the plan.
    *
-   * @param subscribed the names of its topics
    * @returns whether its partitions have changed
    */
-  stepByHeartbeat(member: Member, owns: Owns, subscribed: readonly string[]): boolean {
+  stepByHeartbeat(member: Member, owns: Owns): boolean {
     // A client never reports the release of a deleted topic whose name it has not learned.
     const exists = ({ topic, topicId }: Partition): boolean => this.#topics.topicOf(topic)?.id === topicId;
-    const isReleased = this.release(member, (partition) => exists(partition) && owns(partition));
+    const reads: Owns = (partition) => exists(partition) && owns(partition);
+    const isReleased = this.release(member, reads);
     if (this.isRevoking(member)) return isReleased;
     if (!this.revoke(member)) return this.#grant(member) || isReleased;
-    // A client that has left a topic by itself reports that only once.
-    const names = new Set(subscribed);
-    this.release(member, (partition) => exists(partition) && (names.has(partition.topic) || owns(partition)));
+    // librdkafka sends no further report if its new assignment equals what it has just reported.
+    this.release(member, reads);
     return true;
   }
 

@@ -28,7 +28,9 @@ export class KafkaMembers {
   constructor(roster: Roster, topics: Topics, nowMs: number) {
     this.#topics = topics;
     this.#members =
-      roster.assignor === undefined ? new ClassicMembers(roster, nowMs) : new AssignedMembers(roster, topics, nowMs);
+      roster.assignor === undefined
+        ? new ClassicMembers(roster, topics, nowMs)
+        : new AssignedMembers(roster, topics, nowMs);
   }
 
   get size(): number {
@@ -78,9 +80,16 @@ export class KafkaMembers {
     this.#members.leave(name, nowMs);
   }
 
-  /** @param logs the ids of the logs whose offsets it commits */
-  requireCommitter(claim: MemberClaim, nowMs: number, logs: readonly string[] = []): void {
-    this.#members.requireCommitter(claim, nowMs, logs);
+  /**
+   * Checks the sender of a commit.
+   *
+   * @param logs the ids of the logs whose offsets it commits
+   * @returns those whose offsets must be stored
+   */
+  acceptCommit(claim: MemberClaim, nowMs: number, logs: readonly string[]): readonly string[] {
+    if (this.#members instanceof AssignedMembers) return this.#members.acceptCommit(claim, nowMs, logs);
+    this.#members.requireCommitter(claim, nowMs);
+    return logs;
   }
 
   /** Only the new protocol checks a member that reads offsets. */
@@ -129,7 +138,7 @@ export class KafkaMembers {
       ...{ ...emptyRoster, generation, protocolType, phase: members.length === 0 ? 'empty' : 'joining' },
       members: members.map(({ id, profile, epoch }) => ({ id, profile, epoch })),
     };
-    this.#switchTo(new ClassicMembers(roster, nowMs));
+    this.#switchTo(new ClassicMembers(roster, this.#topics, nowMs));
   }
 
   #switchTo(next: ClassicMembers | AssignedMembers): void {

@@ -28,13 +28,10 @@ export type RefusalCode =
 export class GroupRefusal extends Error {
   override readonly name = 'GroupRefusal';
   readonly code: RefusalCode;
-  /** Present if a commit is refused only because of these logs. It may be repeated without them. */
-  readonly logs?: readonly string[] | undefined;
 
-  constructor(code: RefusalCode, message: string, logs?: readonly string[]) {
+  constructor(code: RefusalCode, message: string) {
     super(message);
     this.code = code;
-    this.logs = logs;
   }
 }
 
@@ -140,6 +137,7 @@ export interface Roster {
   readonly protocolType: string;
   /** This field and the next one are empty before the first generation of the present members. */
   readonly protocol: string;
+  /** After the restart of a static leader, this is its former id. */
   readonly leader: string;
   readonly members: readonly KafkaMember[];
 }

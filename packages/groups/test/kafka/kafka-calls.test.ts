@@ -41,7 +41,7 @@ async function outcomesOn(reach: (local: KafkaCoordinator) => KafkaCoordinator):
     foreign: () =>
       kafka
         .commit(group, { memberId: 'c', generation: 1 }, [{ log, offset: 1, metadata: '' }])
-        .catch(({ logs }) => logs.map((each: string) => each === log)),
+        .then(async () => (await kafka.committed(group)).size),
     stale: () => kafka.committed(group, { memberId: 'c', generation: 7 }),
   };
   const outcomes: Record<string, unknown> = {};
@@ -60,7 +60,7 @@ it('gives the same answers and errors as a local coordinator', async () => {
     inUse: { kind: 'ApiError', code: 'GROUP_IN_USE' },
     leave: [expect.any(GroupRefusal), undefined],
     deleted: undefined,
-    foreign: [true],
+    foreign: 0,
   });
 });
 

@@ -55,8 +55,13 @@ class Driver {
       .join(' ');
   }
 
+  /** @returns the logs whose offsets are stored, or the code of a refusal */
   commit(memberId: string, generation: number, ...logs: string[]): unknown {
-    return this.round((clients) => clients.requireCommitter({ memberId, generation }, this.nowMs, logs));
+    let accepted: readonly string[] = [];
+    const refusal = this.round((clients) => {
+      accepted = clients.acceptCommit({ memberId, generation }, this.nowMs, logs);
+    });
+    return refusal ?? accepted;
   }
 }
 
@@ -83,24 +88,31 @@ it('moves a partition only after its owner has released it, also with a new coor
   expect(group.stored).toBe(stored);
 });
 
-it('repeats a lost answer, and takes no release from a request that has not seen it', () => {
+it('repeats a lost answer, and takes no release from a late copy of a join', () => {
   const group = revoking();
   const epoch = group.epochOf('a');
-  for (const old of [1, 0]) {
-    expect([group.beat('a', { epoch: old, ...owning() }), group.beat('b')]).toEqual(['orders:0,1', '']);
+  for (const fields of [{ epoch: 1 }, { epoch: 0, ...owning() }]) {
+    expect([group.beat('a', fields), group.beat('b')]).toEqual(['orders:0,1', '']);
   }
   expect(group.epochOf('a')).toBe(epoch);
   expect(group.beat('a', { epoch: epoch + 1 })).toBe('FENCED_MEMBER_EPOCH');
   expect(group.beat('c', { epoch })).toBe('UNKNOWN_MEMBER_ID');
 });
 
-it('accepts a commit of the previous epoch only for partitions that the member has kept', () => {
+it('takes a release from the heartbeat after a lost answer', () => {
+  const group = revoking({ rebalanceTimeoutMs: 5000 });
+  expect([group.beat('a', { epoch: 1, ...owning(0, 1) }), group.clients.dueMs]).toEqual(['orders:0,1', 45_000]);
+  group.clients = group.load();
+  expect([group.beat('b'), group.beat('a', { epoch: 1 })]).toEqual(['orders:2,3', 'orders:0,1']);
+});
+
+it('stores a commit of the previous epoch only for partitions that the member has kept', () => {
   const group = revoking();
   const epoch = group.epochOf('a');
-  expect(group.commit('a', 1, 'o/3')).toBeUndefined();
+  expect(group.commit('a', 1, 'o/3')).toEqual(['o/3']);
   group.beat('a', owning(0, 1));
-  expect(group.commit('a', epoch, 'o/0')).toBeUndefined();
-  expect([group.commit('a', epoch, 'o/0', 'o/3'), group.commit('a', 1, 'o/0')]).toEqual([
+  expect(group.commit('a', epoch, 'o/0', 'o/3')).toEqual(['o/0']);
+  expect([group.commit('a', epoch, 'o/0', 'other/0'), group.commit('a', 1, 'o/0')]).toEqual([
     'STALE_MEMBER_EPOCH',
     'STALE_MEMBER_EPOCH',
   ]);
@@ -108,17 +120,15 @@ it('accepts a commit of the previous epoch only for partitions that the member h
   expect(group.commit('', -1, 'o/0')).toBe('UNKNOWN_MEMBER_ID');
 });
 
-it('refuses a commit of the present epoch for the partitions of other members', () => {
+it('ignores a commit of the present epoch for the partitions of other members', () => {
   const group = revoking();
   const logs = ['o/0', 'o/2', 'o/3', 'other/0'];
-  expect(group.commit('a', group.epochOf('a'), ...logs)).toBeUndefined();
+  expect(group.commit('a', group.epochOf('a'), ...logs)).toEqual(logs);
   group.beat('a', owning());
-  expect(group.commit('a', group.epochOf('a'), ...logs)).toBeUndefined();
+  expect(group.commit('a', group.epochOf('a'), ...logs)).toEqual(logs);
   expect(group.beat('b')).toBe('orders:2,3');
-  expect(() => group.clients.requireCommitter({ memberId: 'a', generation: group.epochOf('a') }, 0, logs)).toThrow(
-    expect.objectContaining({ code: 'UNKNOWN_MEMBER_ID', logs: ['o/2', 'o/3'] }),
-  );
-  expect(group.commit('b', group.epochOf('b'), 'o/2', 'o/3')).toBeUndefined();
+  expect(group.commit('a', group.epochOf('a'), ...logs)).toEqual(['o/0', 'other/0']);
+  expect(group.commit('b', group.epochOf('b'), 'o/2', 'o/3')).toEqual(['o/2', 'o/3']);
 });
 
 it.each([
@@ -168,8 +178,9 @@ it.each([
 it.each([
   [{ topics: [], ...owning(0) }, 'orders:1,2,3'],
   [{ topics: [] }, ''],
-  [owning(), ''],
-])('releases in the revoking step only what a member has left and omitted: %j', (fields, expected) => {
+  [owning(0, 1), 'orders:2,3'],
+  [owning(0, 1, 2), 'orders:3'],
+])('releases in the revoking step what a member does not report: %j', (fields, expected) => {
   const group = new Driver();
   group.beat('a');
   group.beat('b');
@@ -251,7 +262,7 @@ describe('with a classic member', () => {
   it('changes the protocol, and back, without a second owner or a lost commit', () => {
     const group = classicGroup();
     const heartbeat = (generation: number) => group.round((clients) => clients.heartbeat(claimOf(generation), 0));
-    expect([group.beat('new'), heartbeat(1), group.commit('old', 1)]).toEqual(['', 'REBALANCE_IN_PROGRESS', undefined]);
+    expect([group.beat('new'), heartbeat(1), group.commit('old', 1)]).toEqual(['', 'REBALANCE_IN_PROGRESS', []]);
     expect([rejoin(group, 0, 1, 2, 3).partitions, group.beat('new')]).toEqual([[0, 1], '']);
     const { generation } = rejoin(group, 0, 1);
     expect([group.beat('new'), heartbeat(generation)]).toEqual(['orders:2,3', undefined]);
@@ -260,7 +271,7 @@ describe('with a classic member', () => {
     group.beat('new', { epoch: -1 });
     group.clients = group.load();
     expect(group.stored.assignor).toBeUndefined();
-    expect([heartbeat(generation), group.commit('old', generation)]).toEqual(['REBALANCE_IN_PROGRESS', undefined]);
+    expect([heartbeat(generation), group.commit('old', generation)]).toEqual(['REBALANCE_IN_PROGRESS', []]);
     expect(group.round((clients) => clients.join(joinRequest('old', {}, true), 1, 0))).toMatchObject({ leader: 'old' });
     expect(group.commit('old', generation)).toBe('ILLEGAL_GENERATION');
   });
@@ -288,7 +299,7 @@ describe('with a classic member', () => {
     group.clients = group.load();
     const { generation, partitions } = rejoin(group);
     expect([partitions, group.beat('new')]).toEqual([[0, 1], 'orders:2']);
-    expect(group.commit('old', generation, 'o/3')).toBe('REBALANCE_IN_PROGRESS');
+    expect(group.commit('old', generation, 'o/0', 'o/3')).toEqual(['o/0']);
   });
 
   it.each([

@@ -1,11 +1,15 @@
 import { describe, expect, it } from 'vitest';
 import { ClassicMembers, emptyRoster } from '../../src/state/classic-members.js';
+import type { Topics } from '../../src/state/kafka-holdings.js';
 import { GroupRefusal, kafkaLimits, type Profile } from '../../src/state/kafka-protocol.js';
 import { joinRequest } from '../kafka-requests.js';
 
 /** A machine whose members have their names as ids. Each step is one round. */
 class TestMembers {
-  machine = new ClassicMembers(emptyRoster, 0);
+  /** Of each topic. The leader assigns one partition of `orders` to each member. */
+  partitions = 2;
+  readonly topics: Topics = { topicOf: (id) => ({ id, partitions: this.partitions }), partitionKeyOf: (log) => log };
+  machine = new ClassicMembers(emptyRoster, this.topics, 0);
   nowMs = 0;
   /** The last answer of each member: its fields, or the code of the error. */
   readonly answers: Record<string, unknown> = {};
@@ -30,7 +34,12 @@ class TestMembers {
   }
 
   sync(id: string, to: string[] = [], assignment?: string): unknown {
-    const shares = new Map(to.map((each) => [each, { assignment: assignment ?? `for ${each}`, partitions: [] }]));
+    const shares = new Map(
+      to.map((each, at) => [
+        each,
+        { assignment: assignment ?? `for ${each}`, partitions: [{ topic: 'orders', partitions: [at] }] },
+      ]),
+    );
     return this.step(id, (ticket) => this.machine.sync({ ...this.#claim(id), shares }, ticket, this.nowMs));
   }
 
@@ -136,7 +145,7 @@ describe('a member', () => {
   it('expires after its session, which a successor grants again', () => {
     const group = TestMembers.stable({ a: {} });
     group.pass(9999);
-    group.machine = new ClassicMembers(group.machine.takeChange()!, group.nowMs);
+    group.machine = new ClassicMembers(group.machine.takeChange()!, group.topics, group.nowMs);
     group.pass(9999);
     expect([group.machine.roster.phase, group.machine.dueMs]).toEqual(['stable', group.nowMs + 1]);
     group.pass(1);
@@ -159,14 +168,43 @@ describe('a member', () => {
 });
 
 describe('a static member', () => {
-  const one = { instanceId: 'one' };
+  const one = { instanceId: 'one', topics: ['orders'] };
 
   it('keeps its share through a restart, which fences its former process', () => {
     const group = TestMembers.stable({ a: one, b: {} });
     expect(group.join('a2', one)).toMatchObject({ generation: 1, leader: 'a', members: [] });
     expect(group.sync('a2')).toMatchObject({ assignment: 'for a' });
     expect([group.commit('a', one), group.heartbeat('b')]).toEqual(['FENCED_INSTANCE_ID', undefined]);
-    expect(group.machine.roster.leader).toBe('a2');
+  });
+
+  it('causes one rebalance if its topic grows after its restart as the leader', () => {
+    const group = TestMembers.stable({ a: one, b: {} });
+    group.join('a2', one);
+    group.machine = new ClassicMembers(group.machine.takeChange()!, group.topics, group.nowMs);
+    expect(group.heartbeat('b')).toBeUndefined();
+    group.partitions = 3;
+    group.pass(1000);
+    expect(group.heartbeat('b')).toBe('REBALANCE_IN_PROGRESS');
+    group.join('a2', one);
+    group.join('b');
+    // The new leader may leave a partition out.
+    group.sync(group.machine.roster.leader, group.ids);
+    group.pass(1000);
+    expect(group.machine.roster).toMatchObject({ phase: 'stable', generation: 2 });
+  });
+
+  it('can still ask for a rebalance after its restart as the leader', () => {
+    const group = TestMembers.stable({ a: one, b: {} });
+    group.join('a2', one);
+    group.join('a2', one);
+    expect(group.heartbeat('b')).toBe('REBALANCE_IN_PROGRESS');
+  });
+
+  it('begins a rebalance if it returns while a partition has no owner', () => {
+    const group = TestMembers.stable({ a: {}, b: one });
+    group.partitions = 3;
+    group.join('b2', one);
+    expect(group.heartbeat('a')).toBe('REBALANCE_IN_PROGRESS');
   });
 
   it('begins a rebalance if it returns with other topics', () => {
