@@ -8,8 +8,11 @@ import {
   consumerGroupDescribeV0,
   consumerGroupHeartbeatV1,
   describeGroupsV5,
+  findCoordinatorV4,
   joinGroupV7,
+  listGroupsV4,
   offsetCommitV8,
+  offsetFetchV8,
   saslAuthenticateV2,
   saslHandshakeV1,
   syncGroupV5,
@@ -29,6 +32,7 @@ p, ops, group:*, admin, allow
 p, ops, orders/0, consume, allow
 p, ops, secret*, consume, allow
 p, ops, secret, consume, deny
+p, monitor, *, describe, allow
 `;
 const denied = { errorCode: errorCodes.TOPIC_AUTHORIZATION_FAILED };
 const audited: object[] = [];
@@ -109,6 +113,26 @@ it('does not tell a client without a permission whether a topic exists', async (
     expect(await wire.fetch(topic, [0])).toMatchObject([denied]);
     expect(await wire.offsetAt(topic, -1)).toMatchObject(denied);
   }
+});
+
+it.each(['policy', 'token'])('creates no topic or group for a client whose %s has only describe', async (limit) => {
+  await createLogs();
+  const token = await tokenFor({ logs: ['*'], actions: ['describe'] });
+  const wire = await wireTo(agent.kafkaAddress!, limit === 'token' ? withToken(token) : await certificateOf('monitor'));
+  const { connection } = wire;
+  const name = `unwanted-${limit}`;
+  expect((await wire.metadata([name], true)).topics).toMatchObject([
+    { errorCode: errorCodes.UNKNOWN_TOPIC_OR_PARTITION },
+  ]);
+  expect(await sessionOn(agent).names.find(name, 'current')).toBeUndefined();
+
+  await findCoordinatorV4.api.async(connection, 0, [name]);
+  await offsetFetchV8.api.async(connection, [{ groupId: name, memberEpoch: -1, topics: null }], false);
+  await expect(
+    consumerGroupHeartbeatV1.api.async(connection, name, 'a', 0, null, null, 1000, ['orders'], null, null, []),
+  ).rejects.toMatchObject({ response: { errorCode: errorCodes.GROUP_AUTHORIZATION_FAILED } });
+  expect((await describeGroupsV5.api.async(connection, [name], false)).groups).toMatchObject([{ groupState: 'Dead' }]);
+  expect((await listGroupsV4.api.async(connection, [], [])).groups.map(({ groupId }) => groupId)).not.toContain(name);
 });
 
 it('assigns and describes only topics that the policy and the token allow', async () => {

@@ -393,6 +393,31 @@ describe('a client with only describe', () => {
     expect(located.logs[0]!.error).toBeUndefined();
     expect(await find('unplaced')).toMatchObject({ state: 'created' });
   });
+
+  it('does not extend a time to live', async () => {
+    for (const name of ['described', 'consumed']) {
+      await send('PUT', name, { 'stream-ttl': '3600' }, two[0]);
+      ids.set(name, (await find(name))!.id);
+    }
+    // The founder has just reported a use of both, and would not repeat that so soon.
+    const agent = cluster.agents[1]!;
+    const reportUse = vi.spyOn(agent.node.system, 'reportUse');
+    onTestFinished(() => reportUse.mockRestore());
+    const reported = () => reportUse.mock.calls.flat(2);
+
+    (await accepted(monitor.http(agent, 'HEAD', '/streams/described'))).resume();
+    await shown(agent, 'log?log=described');
+    await monitor.client(agent.address, logsV1.LogsDefinition).describeLog({ log: 'described' });
+    const wire = await monitor.kafka(agent);
+    for (const time of [-1, 0]) expect(await wire.offsetAt('described', time)).toMatchObject({ errorCode: 0 });
+    const target = { ...targetOf('described', agent), cluster: monitor };
+    for (const way of keysOf(reads)) expect(await resultOf(() => reads[way](target, 1))).toBe('PERMISSION_DENIED');
+
+    // A node reports uses in their order.
+    await reads.GET(targetOf('consumed', agent), 1);
+    await until(() => reported().includes(ids.get('consumed')!));
+    expect(reported()).not.toContain(ids.get('described'));
+  });
 });
 
 describe('a compacted log', () => {
