@@ -27,12 +27,12 @@ export const assignedMutants: readonly Mutant[] = [
   {
     name: 'crossing-commit-refused',
     trap: 'a commit fails because a heartbeat has just raised the epoch',
-    patches: [{ file: members, find: 'epoch === member.previousEpoch && logs', replace: 'false && logs' }],
+    patches: [{ file: members, find: '!namesUnreadLog', replace: 'false' }],
   },
   {
-    name: 'previous-epoch-commits-anything',
+    name: 'commit-between-owners-stored',
     trap: 'a late commit counts for a partition that the member has released',
-    patches: [{ file: members, find: 'claim.generation === member.epoch', replace: 'true' }],
+    patches: [{ file: members, find: 'unread.has(log)', replace: 'true' }],
   },
   {
     name: 'foreign-commit-stored',
@@ -42,7 +42,13 @@ export const assignedMutants: readonly Mutant[] = [
   {
     name: 'foreign-commit-refused',
     trap: 'a program that commits all offsets that it knows fails when its epoch rises',
-    patches: [{ file: members, find: 'coversLog(log)', replace: 'ownerOfLog(log) === member' }],
+    patches: [
+      {
+        file: members,
+        find: 'unread.size > 0',
+        replace: 'logs.some((log) => this.#holdings.ownerOfLog(log) !== member)',
+      },
+    ],
   },
   {
     name: 'revocation-ignores-the-report',

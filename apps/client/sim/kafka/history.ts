@@ -116,9 +116,13 @@ export class History {
   synced({ memberId, instanceId, generation }: Claim, assignment: string, logs: readonly string[]): void {
     // The same round may have given a static member another id.
     const name = instanceId ?? memberId;
-    const isStored = this.#rosters.some(({ roster }) => {
+    const isStored = this.#rosters.some(({ roster }, at) => {
       const member = roster.members.find(({ id, profile }) => (profile.instanceId ?? id) === name);
-      if (member === undefined || generationOf(member, roster) !== generation) return false;
+      if (member === undefined) return false;
+      // If the coordinator assigns, the process that has fenced it gets an epoch of its own.
+      const isReplaced = roster.assignor !== undefined && member.id !== memberId;
+      if (isReplaced && isMember(this.#rosters[at - 1]!.roster, memberId, generation)) return true;
+      if (generationOf(member, roster) !== generation) return false;
       if (roster.assignor === undefined) return member.share?.assignment === assignment;
       // It may also have changed the protocol. Without holdings, the member keeps all its logs.
       return member.holdings === undefined || `${logsOf(member.holdings)}` === `${logs}`;
@@ -243,7 +247,9 @@ function effectOf(
   const [holder, ...later] = rosters.map((roster) => holderOf(commit, roster));
   if (later.some((each) => each !== holder)) return 'either';
   if (holder !== undefined) return holder === memberId ? 'stored' : 'ignored';
-  const isCurrent = (roster: Roster): boolean => isMember(roster, memberId, generation);
-  if (rosters.every(isCurrent)) return 'stored';
-  return rosters.some(isCurrent) ? 'either' : 'ignored';
+  // A classic member without holdings may have any free log.
+  const mayHave = ({ members }: Roster): boolean =>
+    members.some(({ id, holdings }) => id === memberId && holdings === undefined);
+  if (rosters.every(mayHave)) return 'stored';
+  return rosters.some(mayHave) ? 'either' : 'ignored';
 }

@@ -7,6 +7,7 @@ import {
   type Topic,
   type Topics,
   tooManyPartitions,
+  topicIdOf,
 } from './kafka-holdings.js';
 import { planOf, topicsOf } from './kafka-plan.js';
 import { isSame, profileAfter, requireClassicFit } from './kafka-profiles.js';
@@ -189,26 +190,27 @@ export class AssignedMembers {
 
   /**
    * Many programs commit all offsets that they know, also of partitions that they have given up.
-   * A refusal would end them, and storing these offsets would undo the progress of the next owner.
+   * A refusal would end them, and storing these offsets would undo the progress of a later owner,
+   * even of one that has just left.
    *
    * @returns those of the logs whose offsets must be stored
    */
   acceptCommit(claim: MemberClaim, nowMs: number, logs: readonly string[]): readonly string[] {
     if (claim.generation < 0 && this.#members.size === 0) return logs;
     const member = this.#members.named(claim);
+    const unread = this.#unreadAmong(logs);
     if (isClassic(member.profile)) this.#currentClassic(claim, nowMs);
-    else this.#requireEpoch(member, claim.generation, logs);
+    else this.#requireEpoch(member, claim.generation, unread.size > 0);
     return logs.filter((log) => {
       const owner = this.#holdings.ownerOfLog(log);
-      // Since the previous epoch, another member may have had a partition that is free now.
-      return owner === undefined ? claim.generation === member.epoch : owner === member;
+      return owner === undefined ? unread.has(log) || !member.isReported : owner === member;
     });
   }
 
   /** For a member that reads the offsets of its new partitions. */
   requireReader(claim: MemberClaim): void {
     const member = this.#members.named(claim);
-    if (!isClassic(member.profile)) this.#requireEpoch(member, claim.generation, []);
+    if (!isClassic(member.profile)) this.#requireEpoch(member, claim.generation, false);
   }
 
   /** Removes silent and late members, renews the plan, and answers the requests. */
@@ -335,13 +337,22 @@ export class AssignedMembers {
     };
   }
 
+  /** The logs that no member has or subscribes to. A new coordinator has no plan to ask yet. */
+  #unreadAmong(logs: readonly string[]): ReadonlySet<string> {
+    const free = logs.filter((log) => this.#holdings.ownerOfLog(log) === undefined);
+    if (free.length === 0) return new Set();
+    const names = new Set(this.#members.all.flatMap(({ profile }) => topicsOf(profile)));
+    const ids = new Set(Array.from(names, (name) => this.#topics.topicOf(name)?.id));
+    return new Set(free.filter((log) => !ids.has(topicIdOf(this.#topics.partitionKeyOf(log) ?? ''))));
+  }
+
   /**
    * A request can cross the answer that raises the epoch. It counts unless it names a log that the
    * group does not read, whose offset could be neither stored safely nor left to another member.
    */
-  #requireEpoch(member: Member, epoch: number, logs: readonly string[]): void {
+  #requireEpoch(member: Member, epoch: number, namesUnreadLog: boolean): void {
     if (epoch === member.epoch && !isAway(member)) return;
-    if (epoch === member.previousEpoch && logs.every((log) => this.#holdings.coversLog(log))) return;
+    if (epoch === member.previousEpoch && !namesUnreadLog) return;
     throw new GroupRefusal('STALE_MEMBER_EPOCH', `expected the epoch ${member.epoch}, got ${epoch}`);
   }
 

@@ -20,7 +20,7 @@ import {
 
 /** The first member of an empty group waits this long, in ms, for others that start with it. */
 const initialDelayMs = 250;
-/** A group without a leader is checked for new partitions at most this often, in ms. */
+/** After the restart of a leader, its topics are checked at most this often, in ms. */
 const topicsCheckMs = 1000;
 
 /** The answer to a join, a sync or a new heartbeat. The caller has chosen the ticket. */
@@ -65,6 +65,7 @@ export class ClassicMembers {
   #protocolType: string;
   #protocol: string;
   #leader: string;
+  #isLeaderWatching: boolean;
   #phaseBeganMs: number;
   /** The joins are not complete before this time. */
   #gatheredMs = Number.NEGATIVE_INFINITY;
@@ -82,6 +83,10 @@ export class ClassicMembers {
     this.#leader = roster.leader;
     this.#phaseBeganMs = nowMs;
     for (const member of roster.members) this.#add(member, nowMs);
+    // Earlier releases did not note the restart of a static leader.
+    this.#isLeaderWatching =
+      roster.isLeaderWatching ??
+      roster.members.some(({ id, profile }) => id === roster.leader && profile.instanceId === undefined);
   }
 
   get size(): number {
@@ -97,6 +102,7 @@ export class ClassicMembers {
     return {
       ...{ phase: this.#phase, generation: this.#generation, leader: this.#leader },
       ...{ protocolType: this.#protocolType, protocol: this.#protocol },
+      isLeaderWatching: this.#isLeaderWatching,
       members: Array.from(this.#members.values(), ({ id, profile, share, epoch }) => ({ id, profile, share, epoch })),
     };
   }
@@ -187,7 +193,7 @@ export class ClassicMembers {
     if (this.#phase === 'assigning' && this.#phaseEndMs() <= nowMs) {
       for (const member of this.#absent()) this.#remove(member, nowMs);
     }
-    if (this.#phase === 'stable' && !this.#hasLeader) this.#checkTopics(nowMs);
+    if (this.#phase === 'stable' && !this.#isLeaderWatching) this.#checkTopics(nowMs);
     if (this.#phase !== 'joining') return;
     const isLate = this.#phaseEndMs() <= nowMs;
     // A static member may be restarting. It keeps its place until its session ends.
@@ -207,11 +213,6 @@ export class ClassicMembers {
   /** The replies since the last call. Send them after the roster is stored. */
   takeReplies(): readonly Reply[] {
     return this.#replies.splice(0);
-  }
-
-  /** False from the restart of a static leader until the next generation. */
-  get #hasLeader(): boolean {
-    return this.#members.has(this.#leader);
   }
 
   /**
@@ -258,8 +259,8 @@ export class ClassicMembers {
       // Its former process may have given up partitions, and ended before the join that moves them.
       return isFullyShared(this.roster, this.#topics) && isSame(wishOf(profile), wishOf(before));
     }
-    // The leader of a stable group joins to ask for a rebalance. Without one, any member may.
-    const isFollower = this.#hasLeader && id !== this.#leader;
+    // The leader of a stable group joins to ask for a rebalance. After its restart, any may.
+    const isFollower = this.#isLeaderWatching && id !== this.#leader;
     return isSame(profile.protocols, before.protocols) && (this.#phase === 'assigning' || isFollower);
   }
 
@@ -272,6 +273,7 @@ export class ClassicMembers {
   /** Gives a static member a new id, which fences its former process. */
   #replace(member: Member, id: string): void {
     this.#reply(member, fenced(), member.heardMs);
+    if (member.id === this.#leader) this.#isLeaderWatching = false;
     this.#members.delete(member.id);
     member.id = id;
     this.#members.set(id, member);
@@ -303,6 +305,7 @@ export class ClassicMembers {
     this.#generation += 1;
     this.#protocol = electProtocol(members.map(({ profile }) => profile));
     this.#leader = (joined.find(({ id }) => id === this.#leader) ?? joined[0])?.id ?? '';
+    this.#isLeaderWatching = true;
     this.#enter(members.length === 0 ? 'empty' : 'assigning', nowMs);
     for (const member of members) [member.share, member.epoch] = [undefined, undefined];
     for (const member of joined) this.#reply(member, this.#joined(member), nowMs);

@@ -292,6 +292,7 @@ const rosterRecord = z.object({
   protocolType: z.string(),
   protocol: z.string(),
   leader: z.string(),
+  isLeaderWatching: z.boolean().optional(),
   members: z.array(memberRecord),
 });
 /** For each log its epoch, its cursor, and the number of skipped records. */

@@ -34,6 +34,10 @@ export function partitionKey(topicId: string, index: number): string {
   return `${topicId}/${index}`;
 }
 
+export function topicIdOf(key: string): string {
+  return key.slice(0, key.lastIndexOf('/'));
+}
+
 export function partitionOf(topic: string, topicId: string, index: number): Partition {
   return { key: partitionKey(topicId, index), topic, topicId, index };
 }
@@ -92,12 +96,6 @@ export class Holdings<Member> {
   /** The member that has the log with this id, even if it must give that up. */
   ownerOfLog(log: string): Member | undefined {
     return this.#owners.get(this.#topics.partitionKeyOf(log) ?? '');
-  }
-
-  /** Whether any member has the log with this id, or is about to get it. */
-  coversLog(log: string): boolean {
-    const key = this.#topics.partitionKeyOf(log) ?? '';
-    return this.#owners.has(key) || this.#nextOwners.has(key);
   }
 
   /** The member that has a partition, or is about to get it. */

@@ -125,10 +125,22 @@ it('ignores a commit of the present epoch for the partitions of other members', 
   const logs = ['o/0', 'o/2', 'o/3', 'other/0'];
   expect(group.commit('a', group.epochOf('a'), ...logs)).toEqual(logs);
   group.beat('a', owning());
-  expect(group.commit('a', group.epochOf('a'), ...logs)).toEqual(logs);
   expect(group.beat('b')).toBe('orders:2,3');
   expect(group.commit('a', group.epochOf('a'), ...logs)).toEqual(['o/0', 'other/0']);
   expect(group.commit('b', group.epochOf('b'), 'o/2', 'o/3')).toEqual(['o/2', 'o/3']);
+});
+
+it('keeps the last offsets of a member that has left, also with a new coordinator', () => {
+  const group = revoking();
+  group.beat('a', owning(0, 1));
+  expect(group.beat('b')).toBe('orders:2,3');
+  group.beat('b', { epoch: -1 });
+  const { epoch, previousEpoch } = group.stored.members[0]!;
+  for (const claimed of [previousEpoch!, epoch!]) {
+    expect(group.commit('a', claimed, 'o/0', 'o/3')).toEqual(['o/0']);
+    group.clients = group.load();
+    expect(group.commit('a', claimed, 'o/0', 'o/3')).toEqual(['o/0']);
+  }
 });
 
 it.each([
@@ -274,6 +286,12 @@ describe('with a classic member', () => {
     expect([heartbeat(generation), group.commit('old', generation)]).toEqual(['REBALANCE_IN_PROGRESS', []]);
     expect(group.round((clients) => clients.join(joinRequest('old', {}, true), 1, 0))).toMatchObject({ leader: 'old' });
     expect(group.commit('old', generation)).toBe('ILLEGAL_GENERATION');
+  });
+
+  it('stores its commits while its partitions are unknown', () => {
+    const group = classicGroup();
+    group.beat('new');
+    expect([group.commit('old', 1, 'o/0'), group.commit('new', group.epochOf('new'), 'o/0')]).toEqual([['o/0'], []]);
   });
 
   /** `old` and the static member `gone` have these partitions of `orders`. */

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { ClassicMembers, emptyRoster } from '../../src/state/classic-members.js';
+import { decodeRoster, encodeRoster } from '../../src/state/group-records.js';
 import type { Topics } from '../../src/state/kafka-holdings.js';
 import { GroupRefusal, kafkaLimits, type Profile } from '../../src/state/kafka-protocol.js';
 import { joinRequest } from '../kafka-requests.js';
@@ -191,6 +192,20 @@ describe('a static member', () => {
     group.sync(group.machine.roster.leader, group.ids);
     group.pass(1000);
     expect(group.machine.roster).toMatchObject({ phase: 'stable', generation: 2 });
+  });
+
+  it.each([
+    ['an earlier release', { isLeaderWatching: undefined }, 'joining'],
+    ['this release', {}, 'stable'],
+  ])('may have restarted as the leader only if the roster does not tell: %s', (_, fields, phase) => {
+    const group = TestMembers.stable({ a: one, b: {} });
+    const value = encodeRoster({ ...group.machine.roster, ...fields });
+    group.machine = new ClassicMembers(decodeRoster({ value }), group.topics, group.nowMs);
+    group.pass(1000);
+    expect(group.machine.roster.phase).toBe('stable');
+    group.partitions = 3;
+    group.pass(1000);
+    expect(group.machine.roster.phase).toBe(phase);
   });
 
   it('can still ask for a rebalance after its restart as the leader', () => {
