@@ -504,16 +504,12 @@ describe('SASL', () => {
     expect({ calls: peer.calls.length, frames: peer.frames.length, closes: peer.closes.length }).toEqual(expected);
   });
 
-  it("delays only the handshake with which Java's client authenticates again", async () => {
+  it("pads only the answer to a renewal of Java's client beyond its TLS buffers", async () => {
     const ofJava = request('SaslHandshake', 1, { mechanism: 'PLAIN' }, 2 ** 31 - 8);
-    const wakes: ((value?: unknown) => void)[] = [];
-    const sleep = (): Promise<unknown> => new Promise((wake) => wakes.push(wake));
-    const peer = new Peer({}, { sasl: { ...sasl, sessionLeftMs: () => 8000, sleep } });
-    await peer.send(ofJava, login[1]!, ...login, ofJava);
-    expect(peer.frames).toHaveLength(4);
-    wakes[0]!();
-    await settle();
-    expect(peer.frames).toHaveLength(5);
+    const peer = new Peer({}, { sasl: { ...sasl, sessionLeftMs: () => 8000 } });
+    // The last handshake is refused, and Java would print its mechanisms.
+    await peer.send(ofJava, login[1]!, ...login, ofJava, ofJava);
+    expect(peer.frames.map(({ length }) => length > 2 * 16_709)).toEqual([false, false, false, false, true, false]);
   });
 
   it('lets a client skip an optional exchange, but not begin it later', async () => {

@@ -55,10 +55,6 @@ export class TokenSession implements Sasl {
     this.#with.refusal(expired);
   }
 
-  sleep(ms: number, signal: AbortSignal): Promise<unknown> {
-    return new Wakeup({ clock: this.#with.clock }).next(ms, signal);
-  }
-
   async #verify(text: string, expected: string): Promise<VerifiedToken> {
     const { tokens, clock, refusal } = this.#with;
     const answer = await tokens.verify(text).catch((error: unknown) => {
@@ -86,9 +82,9 @@ export class TokenSession implements Sasl {
 
   /** @throws KafkaError when the connection has to end */
   async #watch(signal: AbortSignal): Promise<never> {
-    const { tokens, refusal } = this.#with;
+    const { tokens, clock, refusal } = this.#with;
     while (this.sessionLeftMs() > -expiredMsMax) {
-      await this.sleep(verifyEveryMs, signal);
+      await new Wakeup({ clock }).next(verifyEveryMs, signal);
       signal.throwIfAborted();
       const { text } = this.#current!;
       const isInUse = (): boolean => text === this.#current!.text && this.sessionLeftMs() > 0;

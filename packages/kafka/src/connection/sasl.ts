@@ -37,21 +37,24 @@ export interface Sasl extends SaslPlain {
   sessionLeftMs?(): number;
   /** Called when a request comes after the expiry, which closes the connection. */
   onExpired?(): void;
-  /** Resolves after this time. Without it, Java's client can hang in a re-authentication. */
-  sleep?(ms: number, signal: AbortSignal): Promise<unknown>;
 }
 
 /** Clients in JavaScript pass the lifetime to `setTimeout`, which fires at once above this. */
 const lifetimeMsMax = 2 ** 31 - 1;
 /** The token is sought in this many fields of an OAUTHBEARER message. */
 const bearerFieldsMax = 100;
+/** Java's client reserves the correlation ids from this one on for SASL. */
+const javaCorrelationIdMin = 2 ** 31 - 8;
 /**
- * While Java's client authenticates again, it handles one answer each time its socket is readable.
- * If it reads the answer to its handshake together with earlier ones, that answer stays in its TLS
- * buffer until a request times out. So it gets time to read the earlier ones first. We recognise it
- * by the correlation ids that it reserves for SASL.
+ * While Java's client authenticates again, it handles one answer for each poll, and then sleeps
+ * until its socket is readable, even if its TLS buffers hold more: `Selector` sets
+ * `madeReadProgressLastPoll` only for authenticated channels. So a handshake's answer that arrives
+ * together with earlier answers can stay unread until a request times out.
+ *
+ * These blank mechanisms, which Java ignores, make that answer larger than the buffers (33 KiB in
+ * total). The socket then stays readable until Java has reached it.
  */
-const javaClient = { correlationIdMin: 2 ** 31 - 8, readMs: 100 };
+const javaPadding: readonly string[] = [' '.repeat(32_000), ' '.repeat(32_000)];
 
 /** The SASL exchanges of one connection. Every failure closes the connection. */
 export class SaslExchange {
@@ -99,7 +102,7 @@ export class SaslExchange {
     throw refused(`expected re-authentication, found ${name}: the credentials have expired`);
   }
 
-  async handshake(request: DecodedRequest<'SaslHandshake'>): Promise<Answer> {
+  handshake(request: DecodedRequest<'SaslHandshake'>): Answer {
     const { mechanism } = request.body;
     const mechanisms = this.#mechanisms;
     const isBare = request.version === 0;
@@ -111,9 +114,8 @@ export class SaslExchange {
       const message = `unsupported SASL mechanism: use ${mechanisms.join(' or ')}`;
       failure = new KafkaError('UNSUPPORTED_SASL_MECHANISM', message);
     }
-    if (this.#state === 'authenticated' && request.correlationId >= javaClient.correlationIdMin) {
-      await this.#sasl?.sleep?.(javaClient.readMs, this.#signal);
-    }
+    const isRenewal = failure === undefined && this.#state === 'authenticated';
+    if (isRenewal && request.correlationId >= javaCorrelationIdMin) mechanisms.push(...javaPadding);
     return { parts: encodeResponse(request, { ...failure?.fields, mechanisms }), failure };
   }
 
