@@ -61,10 +61,11 @@ export class TokenSession implements Sasl {
       // Clients give up after a KafkaError, and try again after a closed connection.
       throw error instanceof AuthError ? new ApiError('UNAVAILABLE', error.message) : error;
     });
-    // `verify` tolerates a few seconds after the expiry, but no request could begin in them.
-    if ('token' in answer && clock.wallMs() < answer.token.expiresAtMs) return answer.token;
-    const reason = 'refused' in answer ? answer.refused : 'it has expired';
-    throw refusal(`expected ${expected}, and it is refused: ${reason}`);
+    if ('refused' in answer) throw refusal(`expected ${expected}, and it is refused: ${answer.refused}`);
+    if (clock.wallMs() < answer.token.expiresAtMs) return answer.token;
+    // `verify` tolerates a few seconds after the expiry, but no request could begin in them. By the
+    // client's clock the token may still be valid, so the client should try again.
+    throw new ApiError('UNAVAILABLE', refusal(expired).message);
   }
 
   #accept(text: string, token: VerifiedToken, signal: AbortSignal): void {

@@ -41,12 +41,17 @@ function opened() {
 it.each([
   ['another token of "jwt:shop"', 'root 9000', ''],
   ['authorization id', 'shop 9000', 'root'],
-  ['it has expired', 'shop 0', ''],
 ])('refuses a renewal: %s', async (reason, token, authorizationId) => {
   const { session, present } = opened();
   await present('shop 8000', 'shop');
   await expect(present(token, authorizationId)).rejects.toThrow(reason);
   expect(session.sessionLeftMs()).toBe(8000);
+});
+
+it('lets a client try again if its token has only just expired', async () => {
+  const { present } = opened();
+  await expect(present('shop 0')).rejects.toMatchObject({ code: 'UNAVAILABLE' });
+  await expect(present('shop -9000')).rejects.toMatchObject({ code: 'SASL_AUTHENTICATION_FAILED' });
 });
 
 it('waits ten minutes for the renewal of an expired token', async () => {
