@@ -414,7 +414,7 @@ describe('a client with only describe', () => {
     for (const way of keysOf(reads)) expect(await resultOf(() => reads[way](target, 1))).toBe('PERMISSION_DENIED');
 
     // A node reports uses in their order.
-    await reads.GET(targetOf('consumed', agent), 1);
+    await reads.GET(targetOf('consumed', agent));
     await until(() => reported().includes(ids.get('consumed')!));
     expect(reported()).not.toContain(ids.get('described'));
   });
