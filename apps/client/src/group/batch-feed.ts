@@ -1,10 +1,32 @@
+import type { groupsV1 } from '@commitlog/api/client';
 import type { Clock } from '@commitlog/runtime';
 import type { StoredBatch } from '../read/stream.js';
-import type { LogWorker } from './log-worker.js';
+import type { LettersAhead } from './letters-ahead.js';
+import type { LogCursor } from './log-cursor.js';
 import type { Processor } from './processor.js';
-import type { ReadAhead, ReadBudget } from './read-ahead.js';
+import type { ProgressSaves } from './progress-saves.js';
+import type { ReadAhead, ReadAheadComponents, ReadBudget } from './read-ahead.js';
 import type { ReplayReading } from './replay-reading.js';
-import { timerMsOf } from './retries.js';
+import type { ReplayTurns } from './replay-turns.js';
+import { type Retries, timerMsOf } from './retries.js';
+
+/** What a feed needs of its `LogWorker`. */
+export interface FedWorker {
+  readonly assigned: groupsV1.AssignedLog;
+  readonly cursor: number;
+  readonly isStopping: boolean;
+  readonly letters: LettersAhead;
+  readonly position: LogCursor;
+  readonly recovery: { process(batch: StoredBatch, processor: Processor): Promise<void> } | undefined;
+  readonly retries: Retries;
+  readonly saves: ProgressSaves;
+  readonly turns: ReplayTurns;
+  changed(): Promise<void>;
+  openRead(offset: number, how: Pick<ReadAheadComponents, 'budget' | 'onArrived' | 'onSkipped'>): ReadAhead;
+  processed(offset: number): void;
+  touch(): void;
+  waitWhile(leftMs: () => number): Promise<void>;
+}
 
 export interface BatchFeedInit {
   /** How long after its append a batch is due. */
@@ -27,13 +49,13 @@ export class BatchFeed {
   /** Whether a batch is in process, or waits for that. */
   hasBatch = false;
   readonly #init: BatchFeedInit;
-  readonly #worker: LogWorker;
+  readonly #worker: FedWorker;
   readonly #with: BatchFeedComponents;
   /** The batch that waits until it is due. */
   #earlyBatch: StoredBatch | undefined;
   #hasPassedGap: boolean;
 
-  constructor(init: BatchFeedInit, worker: LogWorker, components: BatchFeedComponents) {
+  constructor(init: BatchFeedInit, worker: FedWorker, components: BatchFeedComponents) {
     this.#init = init;
     this.#worker = worker;
     this.#with = components;
