@@ -75,6 +75,8 @@ export class LetterHistory {
       this.#repeated.delete(record);
       // A handler may start before its member learns that a reset has skipped the record.
       if (isNewEpoch || this.mayStayPending || place.offset < before.cursor) continue;
+      // A trim may remove a record between its attempts. Its letter is then its only copy.
+      if (now.skipped > before.skipped && this.#pending.has(record)) continue;
       if (!now.superseded?.ranges.some(([first, next]) => first <= letter && letter < next))
         this.#world.violated('a repeated record supersedes its letter', `${record} keeps the letter ${letter}`);
       this.#sometimes.reached('a letter was superseded');

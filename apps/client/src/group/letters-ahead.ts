@@ -140,6 +140,11 @@ export class LettersAhead {
     }
   }
 
+  /** A record waits for another attempt. If a trim removes it first, its letters stay pending. */
+  unfinished(offset: number): void {
+    this.#begun.delete(offset);
+  }
+
   #passed(cursor: number): void {
     for (const offset of this.#begun.keys()) if (offset < cursor) this.finished(offset);
   }

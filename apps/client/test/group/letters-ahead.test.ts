@@ -61,3 +61,19 @@ test('a seek to the cursor supersedes a letter that is ahead of the cursor', asy
   await world.pass(3000);
   expect([world.valuesOf('jobs.dead'), world.supersededCount]).toEqual([['bad'], 1]);
 });
+
+test('a letter stays pending if a trim removes its record between two attempts', async () => {
+  const world = new LetterWorld();
+  world.progress = new Map();
+  world.letters = [0];
+  world.put('jobs', 'bad', 'good');
+  world.assign('jobs');
+  world.assigned[0]!.isRepeating = true;
+  const on = { retry() {}, skipped() {} };
+  const consumer = world.consumer({ concurrency: 2, prefetchBytes: 1, retryMs: { first: 5000, max: 5000 }, on });
+  void consumer.run(({ value }) => value === 'bad' && fail());
+  await world.pass(2000);
+  world.starts.set('jobs', 1);
+  await world.pass(6000);
+  expect([world.cursors.get('jobs'), world.supersededCount]).toEqual([2, 0]);
+});

@@ -229,7 +229,8 @@ export class LaneProcessor implements Processor {
     const worker = this.#worker;
     this.#running -= 1;
     if (lane.isFailing) this.#runningFailing -= 1;
-    if (outcome !== 'unfinished' && !worker.isOver) {
+    if (outcome === 'unfinished') worker.letters.unfinished(lane.offset);
+    else if (!worker.isOver) {
       worker.letters.finished(lane.offset);
       worker.saves.finished();
     }
