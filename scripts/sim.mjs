@@ -1,6 +1,6 @@
 /**
- * `pnpm sim raft|raft-driver|membership|log|kv|groups|kafka-groups|cluster …` runs a simulation
- * with the arguments.
+ * `pnpm sim raft|raft-driver|membership|log|kv|groups|kafka-groups|cluster|appends …` runs a
+ * simulation with the arguments.
  */
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -16,6 +16,7 @@ const folders = {
   groups: 'apps/client/sim',
   'kafka-groups': 'apps/client/sim/kafka',
   cluster: 'apps/agent/sim',
+  appends: 'apps/client/sim/appends',
 };
 const main = fileURLToPath(new URL(`../${folders[name]}/main.ts`, import.meta.url));
 if (!Object.hasOwn(folders, name)) {

@@ -4,6 +4,7 @@ import type { Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
 import { Channels } from './network/channels.js';
 import { Gossip } from './network/gossip.js';
+import { RaftLinks } from './network/raft-links.js';
 import { type Fate, SimulatedNode } from './node.js';
 import type { Plan } from './plan.js';
 import { Quorums } from './quorums.js';
@@ -21,7 +22,8 @@ export class Fleet {
   readonly nodes: SimulatedNode[] = [];
   readonly gossip: Gossip;
   readonly quorums: Quorums;
-  readonly #channels: Channels;
+  readonly channels: Channels;
+  readonly raftLinks: RaftLinks;
   readonly #cluster = { id: 'c'.repeat(32) };
   readonly #with: FleetComponents;
 
@@ -29,7 +31,8 @@ export class Fleet {
     const { world, mayBeGone = (group) => !this.#serves(group) } = components;
     this.#with = components;
     this.gossip = new Gossip(world, () => this.nodes);
-    this.#channels = new Channels(world, components.sometimes);
+    this.raftLinks = new RaftLinks(world.clock);
+    this.channels = new Channels(world, components.sometimes);
     const hosts = () => this.nodes.flatMap(({ service }) => service?.host ?? []);
     this.quorums = new Quorums({ world, hosts, mayBeGone });
   }
@@ -86,7 +89,14 @@ export class Fleet {
         isFounder: at === 0,
         zone: world.plan.zones === 0 ? undefined : `${1 + (at % world.plan.zones)}`,
       },
-      { ...this.#with, gossip: this.gossip, channels: this.#channels, cluster: this.#cluster, quorums: this.quorums },
+      {
+        ...this.#with,
+        gossip: this.gossip,
+        channels: this.channels,
+        raftLinks: this.raftLinks,
+        cluster: this.#cluster,
+        quorums: this.quorums,
+      },
     );
     this.nodes.push(node);
     await this.start(node);

@@ -7,6 +7,7 @@ import type { Sometimes } from '@commitlog/simulation';
 import { type ProcessComponents, SimulatedMember, type World } from '@commitlog/simulation/cluster';
 import type { Channels } from './network/channels.js';
 import { type Gossip, NodeGossip } from './network/gossip.js';
+import type { RaftLinks } from './network/raft-links.js';
 import { transportOver } from './network/transport.js';
 import { logsPath, NodeService } from './node-service.js';
 import { ObservedHost } from './observed-host.js';
@@ -25,6 +26,7 @@ export interface NodeComponents {
   readonly sometimes: Sometimes;
   readonly gossip: Gossip;
   readonly channels: Channels;
+  readonly raftLinks: RaftLinks;
   /** The cluster that a new disk joins. A restore gives it another id. */
   readonly cluster: { id: string };
   readonly quorums: Quorums;
@@ -73,7 +75,7 @@ export class SimulatedNode extends SimulatedMember<NodeService, Plan> {
     host: { start(): void; stop(): Promise<void> };
     opening: Promise<NodeService>;
   } {
-    const { gossip, channels, quorums, cluster } = this.#with;
+    const { gossip, channels, raftLinks, quorums, cluster } = this.#with;
     const { node, zone, world } = this;
     const endpoint = { node, clock, isDead: false };
     this.disk.onOperation = ({ method, path }) => {
@@ -84,7 +86,7 @@ export class SimulatedNode extends SimulatedMember<NodeService, Plan> {
     let host: ObservedHost | undefined;
     const network: Network = {
       newGossip: (...args) => new NodeGossip(gossip, ...args),
-      newTransport: (...args) => transportOver(transport, ...args),
+      newTransport: (...args) => transportOver(raftLinks.limit(transport), ...args),
       newChannel: (target) => channels.open(target, endpoint),
       newHost: (init, ofHost) => {
         const commits = this.#remembering(ofHost.commits!);

@@ -12,6 +12,7 @@ import {
 import type { Timer } from '@commitlog/runtime';
 import { describe, type World } from '@commitlog/simulation/cluster';
 import { Connection, type Endpoint, type Pipe } from './connection.js';
+import { FlowWindow } from './flow-window.js';
 
 export interface CallInit extends CallSettings {
   readonly method: MethodDefinition;
@@ -33,13 +34,13 @@ export interface CallComponents {
 
 /** One gRPC call in memory, as its client sees it. Unary calls are streams of one message. */
 export class Call implements Duplex<unknown, unknown> {
-  /** There is no flow control. */
-  readonly unsentBytes = 0;
   readonly #init: CallInit;
   readonly #with: CallComponents;
   readonly #connection: Connection;
   readonly #requests = new Inbox();
   readonly #responses = new Inbox();
+  readonly #requestWindow = new FlowWindow((update) => this.#connection.toClient.send(update));
+  readonly #responseWindow = new FlowWindow((update) => this.#connection.toServer.send(update));
   readonly #handling = new AbortController();
   readonly #deadline: Timer | undefined;
   #server: 'waiting' | 'handling' | 'over' = 'waiting';
@@ -50,7 +51,7 @@ export class Call implements Duplex<unknown, unknown> {
     const { method, timeoutMs, signal } = init;
     this.#init = init;
     this.#with = components;
-    const received = method.requestStream ? this.#requests : copyOf(method.requestType, request);
+    const received = method.requestStream ? this.#requests : copyOf(method.requestType, request).copy;
     this.#connection = new Connection(components, components.world, (side, error) => {
       if (side === 'server') return this.abort(error);
       if (!this.#responses.isOver && this.#server !== 'waiting') components.onBroken();
@@ -61,15 +62,24 @@ export class Call implements Duplex<unknown, unknown> {
     signal?.addEventListener('abort', this.cancel);
   }
 
+  get unsentBytes(): number {
+    return this.#requestWindow.unsentBytes;
+  }
+
   write(request: unknown): Promise<void> {
     if (this.#responses.isOver) return refused(this.#responses.error);
-    const copy = copyOf(this.#init.method.requestType, request);
-    this.#send(this.#connection.toServer, () => this.#requests.add(copy));
-    return Promise.resolve();
+    const { copy, bytes } = copyOf(this.#init.method.requestType, request);
+    return this.#requestWindow.write(bytes, (onRead) =>
+      this.#send(this.#connection.toServer, () => this.#requests.add(copy, onRead)),
+    );
   }
 
   end(): void {
-    this.#connection.toServer.send(() => this.#requests.end());
+    void this.#requestWindow.write(0, () => this.#connection.toServer.send(() => this.#requests.end()));
+  }
+
+  break(): void {
+    this.#connection.break();
   }
 
   readonly cancel = (): void => {
@@ -103,7 +113,7 @@ export class Call implements Duplex<unknown, unknown> {
     const context = { signal, deadlineMs, peer: client.node, mayUse: () => true, ...caller };
     try {
       const answer = await handler(request, context, { unsentBytes: 0, write: (each: unknown) => this.#respond(each) });
-      this.#endServer(undefined, method.responseStream ? undefined : copyOf(method.responseType, answer));
+      this.#endServer(undefined, method.responseStream ? undefined : copyOf(method.responseType, answer).copy);
     } catch (error) {
       if (signal.aborted || server.isDead) return;
       if (error instanceof ApiError) return this.#endServer(error);
@@ -114,9 +124,10 @@ export class Call implements Duplex<unknown, unknown> {
 
   #respond(response: unknown): Promise<void> {
     if (this.#server === 'over') return refused(this.#requests.error);
-    const copy = copyOf(this.#init.method.responseType, response);
-    this.#send(this.#connection.toClient, () => this.#responses.add(copy));
-    return Promise.resolve();
+    const { copy, bytes } = copyOf(this.#init.method.responseType, response);
+    return this.#responseWindow.write(bytes, (onRead) =>
+      this.#send(this.#connection.toClient, () => this.#responses.add(copy, onRead)),
+    );
   }
 
   #send(pipe: Pipe, arrive: () => void): void {
@@ -137,16 +148,19 @@ export class Call implements Duplex<unknown, unknown> {
     this.#with.served.delete(this);
     this.#requests.end(error);
     if (this.#responses.isOver) this.#connection.close();
-    this.#connection.toClient.send(() => {
+    const arrive = (): void => {
       if (answer !== undefined) this.#responses.add(answer);
       this.#endClient(error && fromStatus(toStatus(error)));
-    });
+    };
+    void this.#responseWindow.write(0, () => this.#connection.toClient.send(arrive));
+    this.#responseWindow.failWrites(error ?? cancelled());
   }
 
   #endClient(error: ApiError | undefined): void {
     this.#deadline?.cancel();
     this.#init.signal?.removeEventListener('abort', this.cancel);
     this.#responses.end(error);
+    this.#requestWindow.failWrites(error ?? cancelled());
     if (this.#server === 'over') this.#connection.close();
   }
 }
@@ -155,12 +169,12 @@ export class Call implements Duplex<unknown, unknown> {
 class Inbox implements AsyncIterable<unknown> {
   isOver = false;
   error: ApiError | undefined;
-  readonly #messages: unknown[] = [];
+  readonly #messages: { readonly message: unknown; readonly onRead: () => void }[] = [];
   #wake: (() => void) | undefined;
 
-  add(message: unknown): void {
+  add(message: unknown, onRead = (): void => {}): void {
     if (this.isOver) return;
-    this.#messages.push(message);
+    this.#messages.push({ message, onRead });
     this.#wake?.();
   }
 
@@ -173,7 +187,11 @@ class Inbox implements AsyncIterable<unknown> {
 
   async *[Symbol.asyncIterator](): AsyncGenerator<unknown, void, undefined> {
     for (;;) {
-      while (this.#messages.length > 0) yield this.#messages.shift();
+      while (this.#messages.length > 0) {
+        const { message, onRead } = this.#messages.shift()!;
+        onRead();
+        yield message;
+      }
       if (this.error !== undefined) throw this.error;
       if (this.isOver) return;
       await new Promise<void>((resolve) => {
@@ -184,9 +202,10 @@ class Inbox implements AsyncIterable<unknown> {
 }
 
 /** Encodes and decodes a message, so that the two sides share no memory. */
-function copyOf(codec: Codec<unknown>, message: unknown): unknown {
+function copyOf(codec: Codec<unknown>, message: unknown): { readonly copy: unknown; readonly bytes: number } {
+  const encoded = Buffer.from(codec.encode(message).finish());
   // The generated code also accepts bytes instead of a reader.
-  return codec.decode(Buffer.from(codec.encode(message).finish()) as never);
+  return { copy: codec.decode(encoded as never), bytes: encoded.length };
 }
 
 function refused(reason: ApiError = cancelled()): Promise<void> {

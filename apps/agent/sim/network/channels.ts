@@ -54,13 +54,13 @@ export class Channels {
   readonly #world: World<ChannelsPlan>;
   readonly #sometimes: Pick<Sometimes, 'reached'>;
   readonly #servers = new Map<string, Server>();
-  /** All clients. Their links are never cut. */
+  /** The default client. The links of clients are never cut. */
   readonly #outside: Endpoint;
 
   constructor(world: World<ChannelsPlan>, sometimes: Pick<Sometimes, 'reached'>) {
     this.#world = world;
     this.#sometimes = sometimes;
-    this.#outside = { node: 'client', clock: world.clock, isDead: false };
+    this.#outside = { node: 'client', clock: world.clock, isDead: false, isClient: true };
   }
 
   /** Replaces the server of the node's previous process. */
@@ -68,6 +68,11 @@ export class Channels {
     const server = new Server(endpoint);
     this.#servers.set(endpoint.node, server);
     return server;
+  }
+
+  /** The calls that a node is handling. */
+  servedBy(node: string): readonly Call[] {
+    return [...(this.#servers.get(node)?.served ?? [])];
   }
 
   /** @param target a node's id, with or without a port @param from default: a client */
@@ -112,7 +117,7 @@ export class Channels {
     // Without a process, the machine refuses the connection.
     const server = known?.endpoint.isDead === false ? known : new Server({ ...this.#outside, node });
     const method = service.methods[key]!;
-    const isOutside = from === this.#outside;
+    const isOutside = from.isClient === true;
     const [times = '0', forwardedFor] = settings.metadata?.['commitlog-forwarded']?.split(' ') ?? [];
     const isOfClient = isOutside || (forwardedFor !== undefined && permissionOf(method) !== 'node');
     const caller: CallInit['caller'] = {

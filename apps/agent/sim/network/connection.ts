@@ -8,6 +8,8 @@ export interface Endpoint {
   /** Its timers wait while the process is paused, and end with the process. */
   readonly clock: Clock;
   readonly isDead: boolean;
+  /** Default: it is a node. */
+  readonly isClient?: boolean;
 }
 
 /** As in `ApiChannel`: a connection without answers to its pings is closed after this time. */

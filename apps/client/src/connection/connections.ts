@@ -36,7 +36,11 @@ export interface ConnectionsComponents {
   /** Runs a function after the current turn, including its promises. */
   readonly defer: (work: () => void) => void;
   readonly callObservers?: readonly CallObserver[];
+  /** Replaces gRPC in a simulation. The channel reports its connections to the directory. */
+  readonly openChannel?: (cluster: Directory) => Channel;
 }
+
+export type Channel = Pick<ApiChannel, 'client' | 'close' | 'connectionErrors'>;
 
 /** Interval at which the client asks for the servers of the cluster, in ms. */
 const refreshEveryMs = 30_000;
@@ -71,7 +75,7 @@ export class Connections {
   readonly #init: ConnectionsInit;
   readonly #with: ConnectionsComponents;
   readonly #target: DirectoryTarget;
-  readonly #channel: ApiChannel;
+  readonly #channel: Channel;
   readonly #log: ServiceClient<typeof logV1.LogDefinition>;
   readonly #locator: LogLocator;
   /** The directories besides `cluster`, oldest first. */
@@ -88,15 +92,17 @@ export class Connections {
     });
     this.#target = serveDirectory(this.cluster);
     this.#target.followLeader(this.cluster);
-    this.#channel = new ApiChannel(
-      {
-        ...{ target: this.#target.target, deadlineMs: init.deadlineMs, silentMsMax },
-        // A new connection would make a busy server receive all unanswered batches again.
-        silenceGraceMs: () => 2 * this.turns.overdueMs,
-        options: { 'grpc.enable_http_proxy': 0, 'grpc.max_reconnect_backoff_ms': reconnectMsMax },
-      },
-      { credentials: components.credentials, observers: components.callObservers ?? [] },
-    );
+    this.#channel =
+      components.openChannel?.(this.cluster) ??
+      new ApiChannel(
+        {
+          ...{ target: this.#target.target, deadlineMs: init.deadlineMs, silentMsMax },
+          // A new connection would make a busy server receive all unanswered batches again.
+          silenceGraceMs: () => 2 * this.turns.overdueMs,
+          options: { 'grpc.enable_http_proxy': 0, 'grpc.max_reconnect_backoff_ms': reconnectMsMax },
+        },
+        { credentials: components.credentials, observers: components.callObservers ?? [] },
+      );
     this.#log = this.#channel.client(logV1.LogDefinition);
     const manyLogs = this.#channel.client(manyLogsV1.ManyLogsDefinition);
     const shared = { log: this.#log, manyLogs, cluster: this.cluster, clock: components.clock };

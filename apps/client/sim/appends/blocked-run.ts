@@ -1,0 +1,78 @@
+import type { Plan } from '@commitlog/agent/sim/plan.js';
+import type { Sometimes } from '@commitlog/simulation';
+import type { World } from '@commitlog/simulation/cluster';
+import { AppendRun, type Bound, type Load, modestLoad, numbered } from './append-run.js';
+import { mebibyte } from './client.js';
+import type { History } from './history.js';
+import { pendingBytesMax, SdkClient } from './sdk-client.js';
+import { UnpacedClient } from './unpaced-client.js';
+
+/** The size of all buffers in use: those of clients, connections, nodes and simulated disks. */
+export type BufferBytes = () => number;
+
+const flood: Load = { valueBytes: [mebibyte / 2], pauseMsMax: 2 };
+
+/** Clients flood logs that have no quorum, and also use a healthy log with the same leader. */
+export class BlockedRun extends AppendRun {
+  readonly #bufferBytes: BufferBytes;
+
+  constructor(world: World<Plan>, sometimes: Sometimes, bufferBytes: BufferBytes) {
+    super(world, sometimes);
+    this.#bufferBytes = bufferBytes;
+  }
+
+  protected async exercise(): Promise<void> {
+    const { world, fleet, components } = this;
+    const blocked = numbered('blocked', world.random.pick([1, 12]));
+    await this.createLogs(['healthy', ...blocked]);
+    const leader = world.random.pick(fleet.nodes);
+    await this.transferLeaderships(leader);
+    const sdk = new SdkClient({ name: 'sdk' }, components);
+    const unpaced = new UnpacedClient({ name: 'unpaced', node: world.random.pick(fleet.nodes).node }, components);
+    const flooder = new UnpacedClient({ name: 'flooder', node: leader.node }, components);
+    const healthy = [sdk, unpaced].map((client) => this.startLoad(client, 'healthy', modestLoad));
+    // Producers can only be opened while their logs have a quorum.
+    for (const log of blocked) await sdk.append(log, { value: Buffer.from('first'), settle: () => {} });
+    await world.pass(500);
+
+    const groups = world.random.pick([fleet.raftLinks.stalled, fleet.raftLinks.silenced]);
+    for (const [{ name }, { member }] of leader.service!.logs.replicas.groups())
+      if (blocked.includes(name)) groups.add(member.id);
+    const delays = [
+      delayOf('the SDK', healthy[0]!, blocked.length === 1 ? 100 : 2500),
+      delayOf('an unpaced client', healthy[1]!, 100),
+    ];
+    const ofSdk = this.#memoryOf(`the SDK's flood of ${blocked.length} blocked logs`, 200);
+    for (const log of blocked) this.startLoad(sdk, log, { ...flood, totalBytes: 8 * pendingBytesMax });
+    await this.watch(3000, delays);
+    this.require(ofSdk);
+
+    const ofNode = this.#memoryOf('an unpaced flood of a blocked log', 300);
+    this.startLoad(unpaced, 'blocked-0', { ...flood, totalBytes: 8 * mebibyte });
+    this.startLoad(flooder, 'blocked-0', { ...flood, totalBytes: 192 * mebibyte });
+    await this.watch(1000, delays);
+    this.require(ofNode);
+    this.requireNoErrors(healthy);
+
+    // Storing the floods would only cost time.
+    await this.close([sdk, unpaced, flooder]);
+    await world.pass(100);
+    groups.clear();
+    const later = new SdkClient({ name: 'later' }, components);
+    const afterwards = blocked.map((log) => this.startLoad(later, log, modestLoad));
+    await this.finish();
+    this.requireNoErrors(afterwards);
+  }
+
+  /** Bounds the growth from now on. The product's own counters would miss a forgotten reference. */
+  #memoryOf(cause: string, mebibytesMax: number): Bound {
+    const beforeBytes = this.#bufferBytes();
+    const measure = (): number => (this.#bufferBytes() - beforeBytes) / mebibyte;
+    return { invariant: 'memory is bounded', what: `MiB for ${cause}`, max: mebibytesMax, measure };
+  }
+}
+
+function delayOf(client: string, history: History, max: number): Bound {
+  const what = `ms that ${client} waits for a healthy log`;
+  return { invariant: 'a blocked log delays no other', what, max, measure: () => history.waitedMs };
+}
