@@ -1,12 +1,73 @@
-import type { Timer } from '@commitlog/runtime';
+import type { Clock, Timer } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { tooLate } from '../failures.js';
-import type { Callers } from './callers.js';
-import type { InFlight } from './in-flight.js';
-import type { PendingAppend } from './pending.js';
-import type { SenderComponents, SenderSettings } from './sender-components.js';
-import type { Timeouts } from './timeouts.js';
+import { whenDue } from '../waiting/when-due.js';
+import type { InFlight, Transport } from './in-flight.js';
+import type { PendingAppends, SenderSettings } from './pending-appends.js';
+import type { PendingAppend } from './pending-batch.js';
 import type { Unsent } from './unsent.js';
+
+/** Decides when appends time out. */
+export interface Timeouts {
+  /** Notes an acknowledgement. @param sinceMs when its append began, by the monotonic clock */
+  acknowledged(sinceMs: number): void;
+  /** When an append that began at `sinceMs` times out, unless further ones are acknowledged. */
+  dueMsOf(sinceMs: number, timeoutMs: number): number;
+}
+
+/**
+ * For a program that has set a deadline: it needs an answer in time, also from a busy cluster.
+ */
+export const fixedTimeouts: Timeouts = { acknowledged() {}, dueMsOf: (sinceMs, timeoutMs) => sinceMs + timeoutMs };
+
+/** Appends that begin within one step count as equally old. */
+const stepMs = 10;
+/** Limits the memory. The oldest entries are then over 20 s old. */
+const entriesMax = 4096;
+/** The share of its timeout by which an append may be newer, and still count as an earlier one. */
+const slack = 0.1;
+
+/**
+ * The default. A busy cluster works through the client's queue, and that is no failure. So the
+ * timeout of an append starts again whenever an earlier one is acknowledged, in any log. Later ones
+ * do not count: they would keep an append to a stopped log waiting without end.
+ */
+export class RestartingTimeouts implements Timeouts {
+  readonly #clock: Clock;
+  /** When appends were acknowledged, by when they began. Both times rise from entry to entry. */
+  #entries: { readonly sinceMs: number; readonly atMs: number }[] = [];
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  acknowledged(sinceMs: number): void {
+    const step = sinceMs - (sinceMs % stepMs);
+    const entries = this.#entries;
+    while (entries.length > 0 && entries.at(-1)!.sinceMs >= step) entries.pop();
+    entries.push({ sinceMs: step, atMs: this.#clock.monotonicMs() });
+    if (entries.length > entriesMax) this.#entries = entries.slice(entriesMax / 2);
+  }
+
+  dueMsOf(sinceMs: number, timeoutMs: number): number {
+    const latestMs = sinceMs + slack * timeoutMs;
+    let [low, high] = [0, this.#entries.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (this.#entries[middle]!.sinceMs <= latestMs) low = middle + 1;
+      else high = middle;
+    }
+    return Math.max(sinceMs, this.#entries[low - 1]?.atMs ?? sinceMs) + timeoutMs;
+  }
+}
+
+/** A caller that waits until the producer is open. */
+interface Opener {
+  readonly resolve: () => void;
+  readonly reject: (error: CommitlogError) => void;
+  readonly sinceMs: number;
+  readonly deadline: Timer;
+}
 
 /** Appends with the same timeout, oldest first. */
 interface TimedAppends {
@@ -15,26 +76,62 @@ interface TimedAppends {
   readonly errorOf: () => CommitlogError;
 }
 
-export interface DeadlinesComponents extends Pick<SenderComponents, 'clock' | 'wire'> {
+export interface DeadlinesComponents {
+  readonly clock: Clock;
+  readonly transport: Transport;
   readonly timeouts: Timeouts;
   readonly inFlight: InFlight;
   readonly unsent: Unsent;
-  readonly callers: Callers;
+  readonly appends: PendingAppends;
   /** Returns the sender's last problem, which the errors name. */
   readonly trouble: () => Error | undefined;
   /** Called after a check, with the error of the first append that was rejected, if any. */
   readonly checked: (error: CommitlogError | undefined) => void;
 }
 
-/** Rejects appends when their deadline has passed. All appends share one timer. */
+/** Rejects a sender's appends and calls of `open` at their deadline. Appends share one timer. */
 export class Deadlines {
   readonly #settings: SenderSettings;
   readonly #with: DeadlinesComponents;
+  readonly #openers = new Set<Opener>();
   #timer: Timer | undefined;
 
   constructor(settings: SenderSettings, components: DeadlinesComponents) {
     this.#settings = settings;
     this.#with = components;
+  }
+
+  get hasOpeners(): boolean {
+    return this.#openers.size > 0;
+  }
+
+  /** @throws CommitlogError `DEADLINE_EXCEEDED`, or the error of {@link settleOpeners} */
+  untilOpen(): Promise<void> {
+    const { deadlineMs } = this.#settings;
+    const { clock, timeouts, transport, trouble } = this.#with;
+    const sinceMs = clock.monotonicMs();
+    return new Promise((resolve, reject) => {
+      const dueMs = (): number => timeouts.dueMsOf(sinceMs, deadlineMs);
+      const deadline = whenDue(clock, deadlineMs, dueMs, () => {
+        this.#openers.delete(opener);
+        reject(tooLate(deadlineMs, 'not-applied', trouble() ?? transport.trouble));
+      });
+      const opener = { resolve, reject, sinceMs, deadline };
+      this.#openers.add(opener);
+    });
+  }
+
+  /** The producer is open, or cannot be opened. */
+  settleOpeners(error?: CommitlogError): void {
+    for (const { resolve, reject, sinceMs, deadline } of this.#openers) {
+      deadline.cancel();
+      if (error !== undefined) reject(error);
+      else {
+        this.#with.timeouts.acknowledged(sinceMs);
+        resolve();
+      }
+    }
+    this.#openers.clear();
   }
 
   /** Call this for each new append. */
@@ -51,7 +148,7 @@ export class Deadlines {
   /** All open appends. Sent ones have more time, to learn their outcome. */
   #timedAppends(): TimedAppends[] {
     const { deadlineMs, settleMs, pendingBytesMax } = this.#settings;
-    const { inFlight, unsent, wire, trouble } = this.#with;
+    const { inFlight, unsent, transport, trouble } = this.#with;
     const sentMs = deadlineMs + settleMs;
     return [
       ...inFlight.batches.map(({ entries }) => ({
@@ -62,7 +159,7 @@ export class Deadlines {
       ...unsent.batches.map(({ entries }) => ({
         entries,
         timeoutMs: deadlineMs,
-        errorOf: () => tooLate(deadlineMs, 'not-applied', trouble() ?? wire.trouble),
+        errorOf: () => tooLate(deadlineMs, 'not-applied', trouble() ?? transport.trouble),
       })),
       {
         entries: unsent.outside(),
@@ -87,7 +184,7 @@ export class Deadlines {
   }
 
   #check(): void {
-    const { clock, timeouts, callers, checked } = this.#with;
+    const { clock, timeouts, appends, checked } = this.#with;
     this.#timer = undefined;
     const nowMs = clock.monotonicMs();
     let first: CommitlogError | undefined;
@@ -97,7 +194,7 @@ export class Deadlines {
         if (timeouts.dueMsOf(entry.sinceMs, timeoutMs) > nowMs) break;
         const error = errorOf();
         first ??= error;
-        callers.reject(entry, error);
+        appends.reject(entry, error);
       }
     }
     checked(first);

@@ -1,6 +1,62 @@
-import type { PendingBatch } from './pending.js';
-import type { ProducerIdentity, SenderComponents } from './sender-components.js';
+import type { ApiError, Partitioning } from '@commitlog/api/client';
+import type { PendingBatch, SenderObserver } from './pending-batch.js';
 import type { Unsent } from './unsent.js';
+
+/** The identity of an open producer, and the number of batches that may be unanswered. */
+export interface ProducerIdentity {
+  readonly producerId: number;
+  readonly producerEpoch: number;
+  readonly inFlightMax: number;
+  /** Offset of the last record that the producer has appended in any epoch, if the log knows it. */
+  readonly lastOffset?: number | undefined;
+  /** Only in a partition of a log that has grown. */
+  readonly partitioning?: Partitioning | undefined;
+  /** The id of the log, if the server has named it. */
+  readonly logId?: string | undefined;
+}
+
+/**
+ * The connection that a sender uses. All methods return at once. Results arrive later through
+ * methods of `Sender`, never during the call.
+ */
+export interface Transport {
+  /**
+   * Whether a sender with nothing in flight may make a request. If not, `Sender.pull` is called
+   * later. Default: yes.
+   */
+  admits?(request: 'open' | 'send'): boolean;
+  /** Whether a batch must wait for the answers to the sender's earlier ones. Default: no. */
+  readonly isFull?: boolean;
+  /** The largest batch that the cluster accepts, in bytes. Known once the producer is open. */
+  readonly batchBytesMax: number;
+  /** If the log is a partition: the number of all partitions. */
+  readonly partitionCount?: number | undefined;
+  /** Why requests may be waiting, although none has failed. */
+  readonly trouble?: ApiError | undefined;
+  /** Updates `batchBytesMax`, if it can change. Then calls `onOver`, also without a response. */
+  refreshLimit?(onOver: () => void): void;
+  /**
+   * Opens the producer, always under the same name. Then calls `Sender.opened` or
+   * `Sender.openFailed`.
+   */
+  open(): void;
+  /**
+   * Sends a batch to the leader, after the batches sent before. Then calls `Sender.answered` for
+   * each batch in order, or `Sender.broke`.
+   *
+   * @param bytes may be overwritten once the log has acknowledged this copy
+   */
+  send(bytes: Buffer, expectedOffset: number | undefined): void;
+  /**
+   * Cancels all requests: their results are not reported. The next call goes to the current leader.
+   */
+  reset(): void;
+}
+
+interface InFlightComponents {
+  readonly transport: Transport;
+  readonly observer?: SenderObserver;
+}
 
 /** Maximum number of batches in flight, even if the log allows more. It bounds memory. */
 const inFlightMax = 8;
@@ -21,14 +77,14 @@ const partitionFactorMax = 4;
  */
 export class InFlight {
   readonly #unsent: Unsent;
-  readonly #with: Pick<SenderComponents, 'wire' | 'observer'>;
+  readonly #with: InFlightComponents;
   readonly #batches: PendingBatch[] = [];
   /** The batches that are on the current stream, without a response. */
   #onStream: PendingBatch[] = [];
   #nextSequence = 0;
 
   /** @param unsent where the batches come from */
-  constructor(unsent: Unsent, components: Pick<SenderComponents, 'wire' | 'observer'>) {
+  constructor(unsent: Unsent, components: InFlightComponents) {
     this.#unsent = unsent;
     this.#with = components;
   }
@@ -63,8 +119,9 @@ export class InFlight {
    */
   maySend(batch: PendingBatch, producer: ProducerIdentity, isUrgent: boolean): boolean {
     if (this.isEmpty) return true;
+    if (this.unanswered < this.#batches.length || this.#with.transport.isFull) return false;
     if (batch.isConditional || this.#batches[0]!.isConditional) return false;
-    const factor = Math.min(this.#with.wire.partitionCount ?? 1, partitionFactorMax);
+    const factor = Math.min(this.#with.transport.partitionCount ?? 1, partitionFactorMax);
     const isFull = batch.byteLength >= factor * concurrentBytesMin || this.#unsent.batches.length > 1;
     return (isFull || isUrgent) && this.#batches.length < Math.min(inFlightMax, producer.inFlightMax);
   }
@@ -77,9 +134,14 @@ export class InFlight {
     this.#write(batch);
   }
 
-  /** Sends the same bytes of all batches on a new stream. */
+  /**
+   * Sends the same bytes of the batches that the current stream lacks, as far as there is room.
+   * The stream must not have refused a batch.
+   */
   sendAgain(): void {
-    for (const batch of this.#batches) this.#write(batch);
+    while (this.unanswered < this.#batches.length && (this.unanswered === 0 || !this.#with.transport.isFull)) {
+      this.#write(this.#batches[this.unanswered]!);
+    }
   }
 
   /** Notes a response, and returns its batch: the oldest on the stream. It stays in flight. */
@@ -116,7 +178,7 @@ export class InFlight {
   #write(batch: PendingBatch): void {
     this.#onStream.push(batch);
     batch.sendCount += 1;
-    this.#with.wire.send(batch.bytes, batch.expectedOffset);
+    this.#with.transport.send(batch.bytes, batch.expectedOffset);
     this.#with.observer?.sent?.(batch);
   }
 }

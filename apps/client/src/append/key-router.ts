@@ -4,8 +4,7 @@ import { CommitlogError } from '../errors.js';
 import { rejected } from '../failures.js';
 import type { InPartition } from '../public/reading.js';
 import type { Appended } from '../public/record.js';
-import type { Sender } from './sender.js';
-import type { SenderRouter } from './sender-components.js';
+import type { Sender, SenderRouter } from './sender.js';
 import type { NewAppend } from './unsent.js';
 
 export type Placed = Appended & InPartition;

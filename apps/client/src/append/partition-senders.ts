@@ -1,10 +1,10 @@
 import type { RecordInput } from '@commitlog/record';
 import type { CommitlogError } from '../errors.js';
 import { closed, rejected } from '../failures.js';
-import { entriesMax, producerFailed } from './admission.js';
 import { isDeletion, requireKey, requireKeys, sizeOf } from './batch-records.js';
 import type { KeyRouter, Placed } from './key-router.js';
 import type { ProducerSender } from './log-producer.js';
+import { entriesMax, producerFailed } from './pending-appends.js';
 
 export interface PartitionSendersInit {
   /** For all partitions together. */

@@ -1,7 +1,7 @@
 import { ApiError, growthIn, hasMoved } from '@commitlog/api/client';
 import { isTombstone, type RecordView, records } from '@commitlog/record';
 import { isUnmarkedJsonRefusal } from '../earlier-releases.js';
-import type { PendingAppend, PendingBatch } from './pending.js';
+import type { PendingAppend, PendingBatch } from './pending-batch.js';
 
 /** Says what is wrong with a record. `undefined` if the log takes it. */
 type Rule = (record: RecordView) => Error | undefined;

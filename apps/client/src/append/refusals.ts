@@ -1,16 +1,15 @@
 import { type ApiError, growthIn } from '@commitlog/api/client';
 import type { CommitlogError } from '../errors.js';
 import { isWorthWaiting, refused } from '../failures.js';
-import type { Callers } from './callers.js';
-import type { PendingAppend, PendingBatch } from './pending.js';
+import type { PendingAppends, SenderSettings } from './pending-appends.js';
+import type { PendingAppend, PendingBatch, SenderObserver } from './pending-batch.js';
 import { invalidAppendsOf, movedAppendsOf } from './record-refusal.js';
-import type { SenderComponents, SenderSettings } from './sender-components.js';
 import type { Unsent } from './unsent.js';
 
 export interface RefusalsComponents {
-  readonly callers: Callers;
+  readonly appends: PendingAppends;
   readonly unsent: Unsent;
-  readonly observer: SenderComponents['observer'];
+  readonly observer: SenderObserver | undefined;
 }
 
 /**
@@ -100,9 +99,9 @@ export class Refusals {
       this.rejectUnsent(error);
       return;
     }
-    const { callers, unsent, observer } = this.#with;
+    const { appends, unsent, observer } = this.#with;
     const reject = (entries: Iterable<PendingAppend>): void => {
-      for (const entry of entries) if (entry.sinceMs <= requestedMs) callers.reject(entry, error);
+      for (const entry of entries) if (entry.sinceMs <= requestedMs) appends.reject(entry, error);
     };
     for (const batch of unsent.batches) {
       reject(batch.entries);
@@ -121,7 +120,7 @@ export class Refusals {
   rejectMoved(batch: PendingBatch, refusal: ApiError): CommitlogError | undefined {
     const chosen = movedAppendsOf(batch, refusal).filter(({ partition }) => partition === undefined);
     const error = refused(refusal, 'not-applied');
-    for (const entry of chosen) this.#with.callers.reject(entry, error);
+    for (const entry of chosen) this.#with.appends.reject(entry, error);
     return chosen.length === 0 ? undefined : error;
   }
 
@@ -129,13 +128,13 @@ export class Refusals {
   rejectUnsent(error: CommitlogError): void {
     const { batches, outside } = this.#with.unsent.takeAll();
     for (const batch of batches) this.rejectBatch(batch, error);
-    for (const entry of outside) this.#with.callers.reject(entry, error);
+    for (const entry of outside) this.#with.appends.reject(entry, error);
   }
 
   /** @param batch removed from all lists */
   rejectBatch(batch: PendingBatch, error: CommitlogError): void {
-    const { callers, unsent, observer } = this.#with;
-    for (const entry of batch.entries) callers.reject(entry, error);
+    const { appends, unsent, observer } = this.#with;
+    for (const entry of batch.entries) appends.reject(entry, error);
     observer?.settled?.(batch, error);
     unsent.release(batch);
   }
@@ -149,7 +148,7 @@ export class Refusals {
   #rejectInvalid(batch: PendingBatch): boolean {
     if (this.#settings.mode === 'stream') return false;
     const invalid = invalidAppendsOf(batch);
-    for (const [entry, error] of invalid) this.#with.callers.reject(entry, refused(error, 'not-applied'));
+    for (const [entry, error] of invalid) this.#with.appends.reject(entry, refused(error, 'not-applied'));
     return invalid.size > 0 && batch.hasWaiting;
   }
 }

@@ -1,28 +1,51 @@
 import { ApiError, growthIn, type Partitioning } from '@commitlog/api/client';
 import type { RecordInput } from '@commitlog/record';
-import type { Timer } from '@commitlog/runtime';
+import type { Clock, Random, Timer } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { closed, isWorthWaiting, refused, rejected, tooLarge, tooLate, unencodable } from '../failures.js';
 import type { Appended, AppendedBatch } from '../public/record.js';
 import { Backoff } from '../waiting/backoff.js';
-import { Admission } from './admission.js';
-import { Callers } from './callers.js';
-import { Deadlines } from './deadlines.js';
-import { InFlight } from './in-flight.js';
-import { LimitRefresh } from './limit-refresh.js';
-import { Openers } from './openers.js';
-import { type PendingBatch, pendingAppend } from './pending.js';
+import { Deadlines, fixedTimeouts, type Timeouts } from './deadlines.js';
+import { InFlight, type ProducerIdentity, type Transport } from './in-flight.js';
+import { PendingAppends, type SenderSettings } from './pending-appends.js';
+import { type BatchPosition, type PendingBatch, pendingAppend, type SenderObserver } from './pending-batch.js';
 import { Refusals } from './refusals.js';
-import type {
-  BatchPosition,
-  ProducerIdentity,
-  ProducerProgress,
-  SenderComponents,
-  SenderRouter,
-  SenderSettings,
-} from './sender-components.js';
-import { fixedTimeouts, type Timeouts } from './timeouts.js';
 import { type NewAppend, Unsent } from './unsent.js';
+
+export interface SenderComponents {
+  readonly transport: Transport;
+  readonly clock: Clock;
+  readonly random: Random;
+  /** Shared by the senders of a client. Default: fixed ones. */
+  readonly timeouts?: Timeouts;
+  /**
+   * Runs a function after the current turn, including its promises. Appends of one turn are sent
+   * together.
+   */
+  readonly defer: (work: () => void) => void;
+  readonly observer?: SenderObserver;
+  /** The log is a partition, and a server has told its partitioning. */
+  readonly onPartitioning?: (found: Partitioning) => void;
+}
+
+/** Chooses a sender by the keys of records. */
+export interface SenderRouter {
+  readonly partitioning: Partitioning;
+  /** The log may have more partitions than the router knows. */
+  grown(found: Partitioning): void;
+  /** An idle sender must not be used any more. Its partition gets another at the next use. */
+  forget(sender: object): void;
+  /** A sender in `stream` mode has failed. */
+  readonly onFailed?: ((error: CommitlogError) => void) | undefined;
+}
+
+/** All that another sender needs to continue an open producer without batches in flight. */
+export interface ProducerProgress {
+  readonly identity: ProducerIdentity;
+  readonly nextSequence: number;
+  /** When the log last saw the producer, by the wall clock. */
+  readonly seenMs: number;
+}
 
 /**
  * A new leader triggers an immediate retry, at most this many times in a row: two servers may each
@@ -59,8 +82,8 @@ type Phase = 'closed' | 'opening' | 'ready' | 'draining' | 'waiting' | 'over';
  * sends newer batches. The log refuses late batches of the older epoch. So no older record can
  * appear after a newer one, and none twice.
  *
- * An append passes {@link Admission}, waits in {@link Unsent}, and then in {@link InFlight} until
- * its outcome is known. {@link Refusals} and {@link Deadlines} decide which appends fail.
+ * {@link PendingAppends} accepts an append. It waits in {@link Unsent}, and then in
+ * {@link InFlight} for its outcome. {@link Refusals} and {@link Deadlines} decide which ones fail.
  */
 export class Sender {
   /** Set if the log is a partition, and gets records by their keys. */
@@ -71,7 +94,7 @@ export class Sender {
   readonly #unsent: Unsent;
   /** Batches with a sequence. */
   readonly #inFlight: InFlight;
-  readonly #admission: Admission;
+  readonly #appends: PendingAppends;
   readonly #refusals: Refusals;
   readonly #deadlines: Deadlines;
   readonly #timeouts: Timeouts;
@@ -90,15 +113,14 @@ export class Sender {
   #isAbandoning = false;
   #trouble: ApiError | undefined;
   readonly #backoff: Backoff;
-  readonly #callers = new Callers(() => this.#afterExpiring());
   #retryTimer: Timer | undefined;
   /** Whether the stream has sent any response. An earlier error concerns the stream itself. */
   #hasAnswered = false;
   #watchers: (() => void)[] = [];
   #onRecalled: ((appends: readonly NewAppend[]) => void) | undefined;
-  readonly #openers: Openers;
-  readonly #limitRefresh: LimitRefresh;
-  readonly #resume = (): void => this.#pump();
+  /** Start of the last request for the cluster's size limit, by the monotonic clock. */
+  #limitAskedMs = Number.NEGATIVE_INFINITY;
+  #isAskingLimit = false;
   readonly #duePump = (): void => {
     this.#isPumpDue = false;
     this.#pump();
@@ -109,15 +131,17 @@ export class Sender {
     this.#with = components;
     this.#backoff = new Backoff(components.random);
     this.#timeouts = components.timeouts ?? fixedTimeouts;
-    this.#openers = new Openers(components.clock, this.#timeouts);
-    this.#limitRefresh = new LimitRefresh(components, this.#resume);
     this.#unsent = new Unsent(settings.pendingBytesMax, (append, error) => this.#refuseInvalid(append, error));
     this.#inFlight = new InFlight(this.#unsent, components);
-    this.#admission = new Admission(settings.mode, this.#callers, this.#unsent);
-    const { clock, wire, observer } = components;
-    this.#refusals = new Refusals(settings, { callers: this.#callers, unsent: this.#unsent, observer });
+    this.#appends = new PendingAppends(settings.mode, this.#unsent, () => this.#afterExpiring());
+    const { clock, transport, observer } = components;
+    this.#refusals = new Refusals(settings, { appends: this.#appends, unsent: this.#unsent, observer });
     this.#deadlines = new Deadlines(settings, {
-      ...{ clock, wire, inFlight: this.#inFlight, unsent: this.#unsent, callers: this.#callers },
+      clock,
+      transport,
+      inFlight: this.#inFlight,
+      unsent: this.#unsent,
+      appends: this.#appends,
       timeouts: this.#timeouts,
       trouble: () => this.#trouble,
       checked: (error) => {
@@ -134,12 +158,12 @@ export class Sender {
 
   /** Number of appends whose outcome is open. */
   get pending(): number {
-    return this.#callers.waiting;
+    return this.#appends.waiting;
   }
 
   /** Whether a producer should append more. */
   get hasRoom(): boolean {
-    return this.#admission.hasRoom;
+    return this.#appends.hasRoom;
   }
 
   /** The open producer; `undefined` before it is open. */
@@ -149,7 +173,7 @@ export class Sender {
 
   /** Whether a caller waits for an append, or for the producer to be opened. */
   get hasCallers(): boolean {
-    return this.pending > 0 || !this.#openers.isEmpty;
+    return this.pending > 0 || this.#deadlines.hasOpeners;
   }
 
   /** Whether a new sender with the same name and {@link progress} would behave like this one. */
@@ -167,12 +191,12 @@ export class Sender {
 
   /** The error that new appends get, once the sender accepts no more. */
   get end(): CommitlogError | undefined {
-    return this.#admission.end;
+    return this.#appends.end;
   }
 
   /** Why the first append has failed. Appends that were refused after `close` do not count. */
   get failure(): CommitlogError | undefined {
-    return this.#callers.failure;
+    return this.#appends.failure;
   }
 
   /**
@@ -200,10 +224,7 @@ export class Sender {
   open(): Promise<void> {
     if (this.end !== undefined) return Promise.reject(this.end);
     if (this.#identity !== undefined) return Promise.resolve();
-    const { deadlineMs } = this.#settings;
-    const opened = this.#openers.wait(deadlineMs, () =>
-      tooLate(deadlineMs, 'not-applied', this.#trouble ?? this.#with.wire.trouble),
-    );
+    const opened = this.#deadlines.untilOpen();
     this.#pump();
     return opened;
   }
@@ -235,14 +256,14 @@ export class Sender {
 
   /** Accepts no more appends. Earlier appends continue. */
   close(what: string): void {
-    this.#admission.close(closed(what, { outcome: 'not-applied' }));
+    this.#appends.close(closed(what, { outcome: 'not-applied' }));
     this.#tellWatchers();
   }
 
   /** Ends the sender at once. Appends that were sent are `unknown`, all others `not-applied`. */
   abandon(error: CommitlogError): void {
-    this.#admission.close(error);
-    this.#openers.settle(this.end);
+    this.#appends.close(error);
+    this.#deadlines.settleOpeners(this.end);
     const { code, message, cause } = error;
     this.#refusals.rejectUnsent(new CommitlogError(code, message, { outcome: 'not-applied', cause }));
     const sent = this.#inFlight.takeAll();
@@ -257,9 +278,14 @@ export class Sender {
 
   /** An append was refused at once. In `stream` mode, no later record may be appended. */
   failed(error: CommitlogError): void {
-    this.#callers.remember(error);
+    this.#appends.remember(error);
     this.#fail(error);
     this.#afterSettling();
+  }
+
+  /** The sink has room, or the sender needs another one. */
+  pull(): void {
+    this.#pump();
   }
 
   /** The producer is open. */
@@ -274,9 +300,9 @@ export class Sender {
     this.#seenMs = this.#with.clock.wallMs();
     this.#inFlight.restartSequences();
     this.#phase = 'ready';
-    this.#openers.settle();
+    this.#deadlines.settleOpeners();
     if (identity.partitioning !== undefined) this.#learn(identity.partitioning);
-    if (this.#callers.waiting === 0) this.#backoff.reset();
+    if (this.#appends.waiting === 0) this.#backoff.reset();
     this.#pump();
   }
 
@@ -303,6 +329,7 @@ export class Sender {
     if (answer instanceof ApiError) this.#refusedBy(answer, batch);
     else this.#applied(batch, answer);
     if (this.#phase === 'draining' && this.#inFlight.unanswered === 0) this.#drained();
+    if (this.#phase === 'ready') this.#inFlight.sendAgain();
     this.#afterSettling();
     this.#schedulePump();
   }
@@ -358,7 +385,7 @@ export class Sender {
   /** Discards the current stream. The next request opens a new one. */
   #reset(): void {
     this.#hasAnswered = false;
-    this.#with.wire.reset();
+    this.#with.transport.reset();
   }
 
   #append(
@@ -368,15 +395,15 @@ export class Sender {
     signal?: AbortSignal,
     partition?: number,
   ): Promise<Appended> {
-    const refusal = this.#admission.refusalOf(signal);
+    const refusal = this.#appends.refusalOf(signal);
     if (refusal !== undefined) {
       // A later append would leave a gap in the stream.
       if (this.#settings.mode === 'stream' && this.end === undefined) this.failed(refusal);
-      else this.#callers.remember(refusal);
+      else this.#appends.remember(refusal);
       return rejected(refusal);
     }
     const entry = pendingAppend(records.length, wantsFirstOffset, partition, this.#with.clock.monotonicMs());
-    this.#callers.add(entry, signal);
+    this.#appends.add(entry, signal);
     this.#unsent.add({ entry, records: this.#with.observer?.appending?.(entry, records) ?? records, expectedOffset });
     this.#schedulePump();
     this.#deadlines.watch();
@@ -385,7 +412,7 @@ export class Sender {
 
   #refuseInvalid({ entry, records }: NewAppend, cause: unknown): void {
     const error = unencodable(cause, records);
-    this.#callers.reject(entry, error);
+    this.#appends.reject(entry, error);
     if (this.#settings.mode === 'stream') this.#fail(error);
   }
 
@@ -403,19 +430,19 @@ export class Sender {
   #pump(isUrgent = false): void {
     this.#unsent.removeEmpty();
     this.#dropIdleIdentity();
-    if (this.#phase === 'closed' && (this.#unsent.batches.length > 0 || !this.#openers.isEmpty)) {
-      if (this.#with.wire.delays?.('open', this.#resume)) return;
+    if (this.#phase === 'closed' && (this.#unsent.batches.length > 0 || this.#deadlines.hasOpeners)) {
+      if (this.#with.transport.admits?.('open') === false) return;
       this.#phase = 'opening';
       this.#openingSinceMs = this.#with.clock.monotonicMs();
-      this.#with.wire.open();
+      this.#with.transport.open();
     }
     while (this.#phase === 'ready' && this.#onRecalled === undefined) {
       const batch = this.#unsent.batches[0];
       if (batch === undefined || !this.#inFlight.maySend(batch, this.#identity!, isUrgent)) return;
-      if (this.#limitRefresh.delays(batch)) return;
-      if (this.#inFlight.isEmpty && this.#with.wire.delays?.('send', this.#resume)) return;
+      if (this.#waitsForLimit(batch)) return;
+      if (this.#inFlight.isEmpty && this.#with.transport.admits?.('send') === false) return;
       this.#unsent.shift();
-      if (batch.byteLength <= this.#with.wire.batchBytesMax) this.#inFlight.send(batch, this.#identity!);
+      if (batch.byteLength <= this.#with.transport.batchBytesMax) this.#inFlight.send(batch, this.#identity!);
       else this.#refuseTooLarge(batch);
     }
   }
@@ -432,9 +459,27 @@ export class Sender {
     this.#reset();
   }
 
+  /**
+   * Asks the cluster for its size limit before a batch is refused as too large, because the limit
+   * may have been raised. One request serves all appends that began before it.
+   */
+  #waitsForLimit(batch: PendingBatch): boolean {
+    const { transport, clock } = this.#with;
+    if (batch.byteLength <= transport.batchBytesMax || transport.refreshLimit === undefined) return false;
+    if (!this.#isAskingLimit && batch.entries[0]!.sinceMs > this.#limitAskedMs) {
+      this.#isAskingLimit = true;
+      this.#limitAskedMs = clock.monotonicMs();
+      transport.refreshLimit(() => {
+        this.#isAskingLimit = false;
+        this.#pump();
+      });
+    }
+    return this.#isAskingLimit;
+  }
+
   /** A server of an older release would end the stream, and with it the appends of others. */
   #refuseTooLarge(batch: PendingBatch): void {
-    const error = tooLarge({ bytes: batch.byteLength, count: batch.count }, this.#with.wire.batchBytesMax);
+    const error = tooLarge({ bytes: batch.byteLength, count: batch.count }, this.#with.transport.batchBytesMax);
     this.#refusals.rejectBatch(batch, error);
     if (this.#settings.mode === 'stream') this.#fail(error);
     this.#afterSettling();
@@ -448,7 +493,7 @@ export class Sender {
     if (this.#phase === 'ready') this.#backoff.reset();
     this.#unsent.release(batch);
     this.#timeouts.acknowledged(batch.entries[0]!.sinceMs);
-    this.#callers.resolve(batch.entries, position);
+    this.#appends.resolve(batch.entries, position);
     this.#with.observer?.settled?.(batch, undefined);
     batch.recycle();
   }
@@ -543,7 +588,7 @@ export class Sender {
   #requeue(batches: readonly PendingBatch[]): void {
     this.#unsent.putBack(batches);
     // After a failure in `stream` mode, nothing is sent for the first time.
-    if (this.#admission.isFailed) this.#refusals.rejectUnsent(this.end!);
+    if (this.#appends.isFailed) this.#refusals.rejectUnsent(this.end!);
   }
 
   #retryLater(): void {
@@ -569,9 +614,9 @@ export class Sender {
    * outcome of sent ones.
    */
   #fail(error: CommitlogError): void {
-    if (this.#admission.isFailed) return;
-    this.#admission.fail(error);
-    this.#openers.settle(error);
+    if (this.#appends.isFailed) return;
+    this.#appends.fail(error);
+    this.#deadlines.settleOpeners(error);
     this.#refusals.rejectUnsent(this.end!);
     if (this.#inFlight.isEmpty) this.#phase = 'over';
     this.router?.onFailed?.(error);
@@ -592,7 +637,7 @@ export class Sender {
       this.#isAbandoning = false;
       this.#retryTimer?.cancel();
       this.#reset();
-      this.#phase = this.#admission.isFailed ? 'over' : 'closed';
+      this.#phase = this.#appends.isFailed ? 'over' : 'closed';
       this.#schedulePump();
     }
     this.#afterSettling();
@@ -604,17 +649,17 @@ export class Sender {
     if (onRecalled !== undefined) {
       this.#onRecalled = undefined;
       const appends = this.#unsent.takeAppends();
-      for (const { entry } of appends) this.#callers.passOn(entry);
+      for (const { entry } of appends) this.#appends.passOn(entry);
       onRecalled(appends);
     }
     this.#unsent.fill();
     this.#schedulePump();
-    if (this.#callers.waiting === 0) {
+    if (this.#appends.waiting === 0) {
       this.#deadlines.stop();
       // Delays that earlier appends caused must not use up the deadline of the next one.
-      if (this.#openers.isEmpty) this.#backoff.reset();
+      if (!this.#deadlines.hasOpeners) this.#backoff.reset();
     }
-    if (this.#admission.isFailed && this.#inFlight.isEmpty) this.#phase = 'over';
+    if (this.#appends.isFailed && this.#inFlight.isEmpty) this.#phase = 'over';
     this.#tellWatchers();
   }
 

@@ -1,6 +1,6 @@
 import type { RecordInput } from '@commitlog/record';
 import { Queue } from '../waiting/queue.js';
-import { type PendingAppend, PendingBatch } from './pending.js';
+import { type PendingAppend, PendingBatch } from './pending-batch.js';
 
 /** An append that is not in a batch yet. */
 export interface NewAppend {

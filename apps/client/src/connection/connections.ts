@@ -11,8 +11,8 @@ import {
   TlsHandshakeError,
 } from '@commitlog/api/client';
 import { type Clock, type Random, sleep, type Timer } from '@commitlog/runtime';
-import { fixedTimeouts, RestartingTimeouts, type Timeouts } from '../append/timeouts.js';
-import { ClientTurns } from '../append/turns.js';
+import { fixedTimeouts, RestartingTimeouts, type Timeouts } from '../append/deadlines.js';
+import { ClientSinks } from '../append/sink.js';
 import { answerOf, type ClusterAnswer, Directory } from '../cluster/directory.js';
 import { LogLocator, type Wanted } from '../cluster/log-locator.js';
 import { type DirectoryTarget, serveDirectory } from '../cluster/resolver.js';
@@ -70,7 +70,7 @@ export class Connections {
   /** All servers of the cluster. Its term and its leader are those of the log `default`. */
   readonly cluster: Directory;
   readonly calls: SharedCalls;
-  readonly turns: ClientTurns;
+  readonly sinks: ClientSinks;
   readonly timeouts: Timeouts;
   readonly #init: ConnectionsInit;
   readonly #with: ConnectionsComponents;
@@ -98,7 +98,7 @@ export class Connections {
         {
           ...{ target: this.#target.target, deadlineMs: init.deadlineMs, silentMsMax },
           // A new connection would make a busy server receive all unanswered batches again.
-          silenceGraceMs: () => 2 * this.turns.overdueMs,
+          silenceGraceMs: () => 2 * this.sinks.overdueMs,
           options: { 'grpc.enable_http_proxy': 0, 'grpc.max_reconnect_backoff_ms': reconnectMsMax },
         },
         { credentials: components.credentials, observers: components.callObservers ?? [] },
@@ -108,7 +108,7 @@ export class Connections {
     const shared = { log: this.#log, manyLogs, cluster: this.cluster, clock: components.clock };
     const hasManyLogs = (): boolean => this.#hasManyLogs;
     this.calls = new SharedCalls({ ownCallsMax }, { ...shared, defer: components.defer, hasManyLogs });
-    this.turns = new ClientTurns(components.backgroundClock);
+    this.sinks = new ClientSinks(components.backgroundClock);
     this.timeouts = init.isPatient ? new RestartingTimeouts(components.clock) : fixedTimeouts;
     this.#locator = new LogLocator(shared);
     this.cluster.onConnected((added) => {

@@ -2,9 +2,10 @@ import type { groupsV1, logsV1, Partitioning, ServiceClient } from '@commitlog/a
 import { KeyOrder } from '../append/key-order.js';
 import { hasGrownFrom } from '../append/key-router.js';
 import { KeyRouters } from '../append/key-routers.js';
-import { Sender } from '../append/sender.js';
-import type { ProducerProgress, SenderObserver, SenderSettings } from '../append/sender-components.js';
-import { ProducerWire, type ProducerWireInit } from '../append/wire.js';
+import type { SenderSettings } from '../append/pending-appends.js';
+import type { SenderObserver } from '../append/pending-batch.js';
+import { type ProducerProgress, Sender } from '../append/sender.js';
+import { ProducerTransport, type ProducerTransportInit } from '../append/transport.js';
 import type { ByName } from '../by-name.js';
 import type { Cluster, ClusterAnswer, Directory } from '../cluster/directory.js';
 import type { CommitlogError } from '../errors.js';
@@ -65,7 +66,7 @@ interface Awake {
   readonly isAwake: true;
   readonly directory: Directory;
   readonly calls: LogCalls;
-  readonly senders: Map<Sender, ProducerWire>;
+  readonly senders: Map<Sender, ProducerTransport>;
   readonly readings: Set<OpenReading>;
   /** What must end before the connections are closed. */
   readonly closings: (() => Promise<void>)[];
@@ -231,7 +232,7 @@ export class LogScope {
       owner,
       allowsMovedKeys,
       ...how
-    }: Pick<SenderSettings, 'mode' | 'isNamed' | 'settleMs'> & Pick<ProducerWireInit, 'owner' | 'allowsMovedKeys'>,
+    }: Pick<SenderSettings, 'mode' | 'isNamed' | 'settleMs'> & Pick<ProducerTransportInit, 'owner' | 'allowsMovedKeys'>,
   ): OpenSender {
     if (this.#isClosed) throw closed('the log', { outcome: 'not-applied' });
     const { clock, backgroundClock, random, defer, senderObserver } = this.components;
@@ -241,18 +242,25 @@ export class LogScope {
     const { directory, calls, senders } = this.#awake();
     const init = { log, name: producer, isTemporary: !how.isNamed, deadlineMs, owner, allowsMovedKeys, compression };
     const nextAttempt = () => connections.nextAttempt();
-    const { turns, timeouts } = connections;
-    const wire = new ProducerWire(init, { client: calls, directory, turns, clock, backgroundClock, nextAttempt });
+    const { sinks, timeouts } = connections;
+    const transport = new ProducerTransport(init, {
+      client: calls,
+      directory,
+      sinks,
+      clock,
+      backgroundClock,
+      nextAttempt,
+    });
     const observer = senderObserver?.(log);
     const onPartitioning = (found: Partitioning): void => this.routers.learn(log, found);
     const sender = new Sender(
       { deadlineMs, pendingBytesMax, ...how },
-      { wire, clock, random, timeouts, defer, onPartitioning, ...(observer !== undefined && { observer }) },
+      { transport, clock, random, timeouts, defer, onPartitioning, ...(observer !== undefined && { observer }) },
     );
-    wire.attach(sender);
-    senders.set(sender, wire);
+    transport.attach(sender);
+    senders.set(sender, transport);
     const release = (): void => {
-      wire.close();
+      transport.close();
       senders.delete(sender);
     };
     return { sender, release };
@@ -304,9 +312,9 @@ export class LogScope {
       producerName: appends && senders.get(appends)!.name,
       progress: appends?.progress,
     };
-    for (const [sender, wire] of senders) {
+    for (const [sender, transport] of senders) {
       sender.router?.forget(sender);
-      wire.close();
+      transport.close();
     }
     senders.clear();
     // The reads of a consumer may still use it. They only need `refresh`, which keeps working.
@@ -331,7 +339,7 @@ export class LogScope {
   }
 
   #newState(): Awake {
-    const senders = new Map<Sender, ProducerWire>();
+    const senders = new Map<Sender, ProducerTransport>();
     // With `auto-create`, a lookup for an append creates the log. So a caller must be waiting.
     const isForAppend = (): boolean => [...senders.keys()].some(({ hasCallers }) => hasCallers);
     const directory = this.connections.openDirectory(this.init.log, isForAppend);
@@ -369,10 +377,10 @@ export class LogScope {
     const others = this.first === this ? this.#table.all : [];
     await Promise.all(others.map((other) => other.close()));
     for (const reading of [...readings]) reading.end('disconnected');
-    for (const [sender, wire] of senders) {
+    for (const [sender, transport] of senders) {
       if (sender.pending > 0) await sender.idle();
       sender.abandon(closed('the log'));
-      wire.close();
+      transport.close();
     }
     if (unfinished.size > 0) await this.#waitFor(unfinished, keepOpenMsMax);
     // Only now: pending appends may need a new leader.
@@ -394,7 +402,7 @@ export class LogScope {
 
 function isIdle({ senders, readings, closings, unfinished, begun }: Awake): boolean {
   if (readings.size + closings.length + unfinished.size + begun.size > 0) return false;
-  return [...senders].every(([sender, wire]) => sender.isReplaceable && wire.isIdle);
+  return [...senders].every(([sender, transport]) => sender.isReplaceable && transport.isIdle);
 }
 
 /** Keeps the work in the set until it has settled. */

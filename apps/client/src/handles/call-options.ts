@@ -1,7 +1,7 @@
 /** Checks the options of calls to a log or a partitioned log. */
 import { Buffer } from 'node:buffer';
 import { inspect } from 'node:util';
-import type { SenderSettings } from '../append/sender-components.js';
+import type { SenderSettings } from '../append/pending-appends.js';
 import type { LogScope } from '../connection/log-scope.js';
 import { invalidCall } from '../failures.js';
 import { optionsCheck, requireSignal } from '../public/options.js';

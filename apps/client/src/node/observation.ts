@@ -1,7 +1,6 @@
 import { channel } from 'node:diagnostics_channel';
 import { type Context, ROOT_CONTEXT, type Span, SpanKind, SpanStatusCode } from '@opentelemetry/api';
-import type { PendingBatch } from '../append/pending.js';
-import type { SenderObserver } from '../append/sender-components.js';
+import type { PendingBatch, SenderObserver } from '../append/pending-batch.js';
 import type { Directory } from '../cluster/directory.js';
 import type { ReadObserver } from '../read/stream.js';
 import { activeTrace, tracer, withTraceHeaders } from './trace-context.js';

@@ -4,7 +4,7 @@ import { serverKey } from '../cluster/balancer.js';
 import type { Directory } from '../cluster/directory.js';
 import { EarlierServers } from '../earlier-releases.js';
 import { whenDue } from '../waiting/when-due.js';
-import { AppendCall } from './append-call.js';
+import { type AppendListener, AppendManyCall, type AppendStream, ownAppendStream } from './append-streams.js';
 import { BundledCall } from './bundled-call.js';
 import { ReadCall } from './read-call.js';
 
@@ -14,8 +14,8 @@ type LogServers = Pick<Directory, 'leader' | 'servers' | 'term' | 'refresh'>;
 
 /** The appends and reads of one log. Each goes to a suitable server. */
 export interface LogCalls {
-  /** The caller must abort the signal when it is done with the stream. */
-  append(how: { readonly signal: AbortSignal }): ReturnType<LogClient['append']>;
+  /** The caller must end or cancel the stream when it is done with it. */
+  append(listener: AppendListener): AppendStream;
   openProducer(request: logV1.OpenProducerRequest, how: OpenSettings): Promise<logV1.OpenProducerResponse>;
   read(request: logV1.ReadRequest, how: ReadSettings): AsyncIterable<logV1.ReadResponse>;
 }
@@ -66,7 +66,7 @@ export class SharedCalls {
   readonly #init: SharedCallsInit;
   readonly #with: SharedCallsComponents;
   /** By the server's address; empty for any server. */
-  readonly #appends = new Map<string, AppendCall>();
+  readonly #appends = new Map<string, AppendManyCall>();
   readonly #reads = new Map<string, ReadCall>();
   /** The signals of the calls that are not shared. */
   readonly #own: Readonly<Record<'appends' | 'opens' | 'reads', Set<AbortSignal>>> = {
@@ -93,17 +93,18 @@ export class SharedCalls {
 
   callsOf(servers: LogServers): LogCalls {
     return {
-      append: ({ signal }) => this.#append(servers, signal),
+      append: (listener) => this.#append(servers, listener),
       openProducer: (request, how) => this.#openProducer(servers, request, how),
       read: (request, how) => this.#read(servers, request, how),
     };
   }
 
-  #append(servers: LogServers, signal: AbortSignal): ReturnType<LogCalls['append']> {
+  #append(servers: LogServers, listener: AppendListener): AppendStream {
     const server = this.#appenderOf(servers);
-    if (this.#mustShare(this.#own.appends, server)) return this.#appendsTo(server).open(signal);
-    hold(this.#own.appends, signal);
-    return this.#with.log.append({ signal, ...to(server) });
+    if (this.#mustShare(this.#own.appends, server)) return this.#appendsTo(server).open(listener);
+    const abort = new AbortController();
+    hold(this.#own.appends, abort.signal);
+    return ownAppendStream(this.#with.log.append({ signal: abort.signal, ...to(server) }), abort, listener);
   }
 
   async #openProducer(
@@ -189,9 +190,9 @@ export class SharedCalls {
     return addresses[this.#turn % addresses.length] ?? '';
   }
 
-  #appendsTo(server: string): AppendCall {
+  #appendsTo(server: string): AppendManyCall {
     return this.#shared(this.#appends, server, (onOver) => {
-      return new AppendCall(
+      return new AppendManyCall(
         new BundledCall(this.#with.manyLogs.appendMany(to(server)), this.#with.defer),
         onOver,
         (error) => this.#earlier.translate(server, error),

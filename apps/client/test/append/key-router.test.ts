@@ -2,10 +2,11 @@ import { ApiError, hasMoved, keyMoved, partitioningOf } from '@commitlog/api';
 import { baseSequenceOf, producerEpochOf, records } from '@commitlog/record';
 import { expect, test } from 'vitest';
 import { KeyRouter } from '../../src/append/key-router.js';
+import type { SenderSettings } from '../../src/append/pending-appends.js';
+import type { BatchPosition } from '../../src/append/pending-batch.js';
 import { Sender } from '../../src/append/sender.js';
-import type { BatchPosition, SenderSettings } from '../../src/append/sender-components.js';
 import { SeededRandom, VirtualClock } from './network.js';
-import { openSender } from './scripted-wire.js';
+import { openSender } from './scripted-transport.js';
 
 /** Partitions behind connections that break. The batches of a broken one still arrive, late. */
 class GrowingLog {
@@ -59,7 +60,12 @@ class GrowingLog {
       });
     const sender: Sender = new Sender(
       { deadlineMs: 60_000, pendingBytesMax: 300_000, mode, isNamed: mode === 'stream', settleMs: 0 },
-      { wire: { batchBytesMax: 2 ** 20, open, send, reset }, clock, random, defer: (work) => clock.after(0, work) },
+      {
+        transport: { batchBytesMax: 2 ** 20, open, send, reset },
+        clock,
+        random,
+        defer: (work) => clock.after(0, work),
+      },
     );
     return sender;
   }
@@ -102,7 +108,7 @@ test.each([
 });
 
 test.each([false, true])('opens a new epoch only if a refused batch has a late copy: %s', async (hasCopy) => {
-  const { sender, wire, clock, opened } = openSender();
+  const { sender, transport, clock, opened } = openSender();
   const router = new KeyRouter({ count: 1, hash: 'crc32' }, (at) => (at === 0 ? sender : openSender().sender));
   void router.append('a', { key: Buffer.from('a'), value: Buffer.from('tea'), time: 0 });
   await clock.pass(0);
@@ -111,5 +117,5 @@ test.each([false, true])('opens a new epoch only if a refused batch has a late c
   await clock.pass(200);
   sender.answered(keyMoved('orders', 0, partitioningOf([1, 2], 'crc32')));
   await clock.pass(200);
-  expect([wire.opens, sender.pending, router.senderOf(1).pending]).toEqual([hasCopy ? 2 : 1, 0, 1]);
+  expect([transport.opens, sender.pending, router.senderOf(1).pending]).toEqual([hasCopy ? 2 : 1, 0, 1]);
 });

@@ -3,13 +3,13 @@ import { expect, test } from 'vitest';
 import { LogProducer } from '../../src/append/log-producer.js';
 import { text } from '../../src/index.js';
 import { settled } from './network.js';
-import { openSender, outcomeOf } from './scripted-wire.js';
+import { openSender, outcomeOf } from './scripted-transport.js';
 
 function given() {
-  const { sender, wire, clock, opened } = openSender({ mode: 'stream' });
+  const { sender, transport, clock, opened } = openSender({ mode: 'stream' });
   const over: string[] = [];
   const components = { sender, codec: text(), clock, onOver: () => void over.push('released') };
-  return { producer: new LogProducer(undefined, components), sender, wire, clock, opened, over };
+  return { producer: new LogProducer(undefined, components), sender, transport, clock, opened, over };
 }
 
 test('close waits for appends in flight when a later record cannot be encoded', async () => {
@@ -86,7 +86,7 @@ test('is not ready while very many small records are open', async () => {
 });
 
 test('stops when too many appends wait for space, so that its stream has no gap', async () => {
-  const { sender, wire, clock, opened } = openSender({ mode: 'stream', pendingBytesMax: 1 });
+  const { sender, transport, clock, opened } = openSender({ mode: 'stream', pendingBytesMax: 1 });
   const producer = new LogProducer(undefined, { sender, codec: text(), clock, onOver: () => {} });
   void producer.append('first');
   await clock.pass(0);
@@ -97,17 +97,17 @@ test('stops when too many appends wait for space, so that its stream has no gap'
   const later = outcomeOf(producer.append('later'));
   await clock.pass(0);
   expect([refused.code, later.code]).toEqual(['OVERLOADED', 'PRODUCER_FAILED']);
-  expect(wire.sent.flatMap(({ values }) => values)).toEqual(['first']);
+  expect(transport.sent.flatMap(({ values }) => values)).toEqual(['first']);
   await expect(producer.flush()).rejects.toMatchObject({ code: 'OVERLOADED', retryable: false });
 });
 
 test('a producer that is closed while it opens does not open later', async () => {
-  const { producer, sender, wire, clock } = given();
+  const { producer, sender, transport, clock } = given();
   const opening = producer.open().catch((error: unknown) => error);
   sender.openFailed(new ApiError('NO_LEADER', 'an election'));
   await producer.close();
   await clock.pass(5000);
-  expect(wire.opens).toBe(1);
+  expect(transport.opens).toBe(1);
   expect(await opening).toMatchObject({ code: 'CLOSED' });
 });
 

@@ -1,8 +1,9 @@
 import { ApiError } from '@commitlog/api';
 import { baseSequenceOf, countOf, producerEpochOf, producerIdOf, records } from '@commitlog/record';
 import type { Clock, Random } from '@commitlog/runtime';
+import type { Transport } from '../../src/append/in-flight.js';
+import type { BatchPosition } from '../../src/append/pending-batch.js';
 import type { Sender } from '../../src/append/sender.js';
-import type { BatchPosition, Wire } from '../../src/append/sender-components.js';
 
 /** Numbers from a seed (mulberry32). */
 export class SeededRandom implements Random {
@@ -163,7 +164,7 @@ const passing = ['NOT_LEADER', 'NO_LEADER', 'OVERLOADED', 'STOPPING'] as const;
  * The network between a sender and a cluster. It delays and loses messages and breaks streams.
  * Messages of a broken stream may still arrive much later.
  */
-export class FakeWire implements Wire {
+export class FakeTransport implements Transport {
   readonly batchBytesMax = 2 ** 20;
   readonly #cluster: FakeCluster;
   readonly #name: string;

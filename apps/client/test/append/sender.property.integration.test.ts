@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Sender } from '../../src/append/sender.js';
 import { CommitlogError } from '../../src/errors.js';
-import { FakeCluster, FakeWire, settled } from './network.js';
+import { FakeCluster, FakeTransport, settled } from './network.js';
 
 const deadlineMs = 400;
 /** Some are too far apart for one batch, unless its base time lies between them. */
@@ -32,11 +32,11 @@ class Run {
   constructor(seed: number, trouble: number, mode: 'independent' | 'stream', isNamed = false, settleMs = 0) {
     this.settleMs = settleMs;
     this.cluster = new FakeCluster(seed, trouble);
-    const wire = new FakeWire(this.cluster, 'sender');
+    const transport = new FakeTransport(this.cluster, 'sender');
     const { clock, random } = this.cluster;
     const settings = { deadlineMs, pendingBytesMax: 100_000, mode, isNamed, settleMs };
-    this.sender = new Sender(settings, { wire, clock, random, defer: (work) => clock.after(0, work) });
-    wire.sender = this.sender;
+    this.sender = new Sender(settings, { transport, clock, random, defer: (work) => clock.after(0, work) });
+    transport.sender = this.sender;
   }
 
   append({ bytes, count = 1 }: { bytes: number; count?: number }, expectedOffset?: number, signal?: AbortSignal): void {

@@ -1,6 +1,6 @@
 import { ApiError } from '@commitlog/api';
 import { describe, expect, test } from 'vitest';
-import { openSender, outcomeOf } from './scripted-wire.js';
+import { openSender, outcomeOf } from './scripted-transport.js';
 
 const place = (baseOffset: number) => ({ baseOffset, term: 1, timeMs: 0 });
 const notNow = () => new ApiError('NOT_LEADER', 'another leads');
@@ -8,7 +8,7 @@ const lost = () => new ApiError('UNAVAILABLE', 'the connection broke');
 const big = (name: string) => Buffer.from(name.padEnd(70_000, '.'));
 
 test('appends the others when the first record of a batch is cancelled', async () => {
-  const { sender, wire, clock, opened } = openSender();
+  const { sender, transport, clock, opened } = openSender();
   const abort = new AbortController();
   const first = outcomeOf(sender.append({ value: Buffer.from('a'), time: 0 }, undefined, abort.signal));
   const second = outcomeOf(sender.append({ value: Buffer.from('b'), time: Number.MAX_SAFE_INTEGER }));
@@ -16,7 +16,7 @@ test('appends the others when the first record of a batch is cancelled', async (
   abort.abort();
   await clock.pass(0);
   opened();
-  expect(wire.sent.map(({ values }) => values)).toEqual([['b', 'c']]);
+  expect(transport.sent.map(({ values }) => values)).toEqual([['b', 'c']]);
   sender.answered(place(0));
   await clock.pass(0);
   expect([first, second, third]).toEqual([{ code: 'ABORTED', outcome: 'not-applied' }, { offset: 0 }, { offset: 1 }]);
@@ -24,7 +24,7 @@ test('appends the others when the first record of a batch is cancelled', async (
 });
 
 test('sends a refused batch again without its cancelled record', async () => {
-  const { sender, wire, clock, opened } = openSender();
+  const { sender, transport, clock, opened } = openSender();
   const abort = new AbortController();
   outcomeOf(sender.append({ value: Buffer.from('a'), time: 0 }, undefined, abort.signal));
   const others = [Number.MAX_SAFE_INTEGER, Number.MIN_SAFE_INTEGER].map((time) =>
@@ -35,7 +35,7 @@ test('sends a refused batch again without its cancelled record', async () => {
   abort.abort();
   sender.answered(notNow());
   await clock.pass(100);
-  expect(wire.sent.map(({ sequence, count }) => [sequence, count])).toEqual([
+  expect(transport.sent.map(({ sequence, count }) => [sequence, count])).toEqual([
     [0, 3],
     [0, 2],
   ]);
@@ -50,19 +50,19 @@ test.each([
   { partitions: 2, counts: [1, 2, 2] },
   { partitions: 100, counts: [1, 4] },
 ])('with $partitions partitions, batches in flight have $counts records', async ({ partitions, counts }) => {
-  const { sender, wire, clock, opened } = openSender();
-  wire.partitionCount = partitions;
+  const { sender, transport, clock, opened } = openSender();
+  transport.partitionCount = partitions;
   void sender.open();
   opened();
   for (const name of 'abcde') {
     outcomeOf(sender.append({ value: big(name) }));
     await clock.pass(0);
   }
-  expect(wire.sent.map(({ count }) => count)).toEqual(counts);
+  expect(transport.sent.map(({ count }) => count)).toEqual(counts);
 });
 
 test('repeats the same batches after the memory of an earlier one was reused', async () => {
-  const { sender, wire, clock, opened } = openSender();
+  const { sender, transport, clock, opened } = openSender();
   const append = async (name: string): Promise<void> => {
     outcomeOf(sender.append({ value: big(name) }));
     await clock.pass(0);
@@ -75,52 +75,54 @@ test('repeats the same batches after the memory of an earlier one was reused', a
   await append('d');
   sender.broke(lost());
   await clock.pass(100);
-  expect(wire.sent.map(({ values, sequence }) => `${values[0]![0]}${sequence}`).join(' ')).toBe('a0 b1 c2 d3 b1 c2 d3');
+  expect(transport.sent.map(({ values, sequence }) => `${values[0]![0]}${sequence}`).join(' ')).toBe(
+    'a0 b1 c2 d3 b1 c2 d3',
+  );
 });
 
 describe('a conditional append of which one copy was lost', () => {
   async function given() {
-    const { sender, wire, clock, opened } = openSender();
+    const { sender, transport, clock, opened } = openSender();
     const conditional = outcomeOf(sender.append({ value: Buffer.from('conditional') }, 3));
     const behind = outcomeOf(sender.append({ value: Buffer.from('behind') }));
     await clock.pass(0);
     opened();
     sender.broke(lost());
     await clock.pass(100);
-    expect(wire.sent.map(({ values }) => values)).toEqual([['conditional'], ['conditional']]);
+    expect(transport.sent.map(({ values }) => values)).toEqual([['conditional'], ['conditional']]);
     const mismatch = (actual: number): void =>
       sender.answered(
         new ApiError('OFFSET_MISMATCH', 'not there', { metadata: { expected: '3', actual: `${actual}` } }),
       );
-    return { sender, wire, clock, opened, conditional, behind, mismatch };
+    return { sender, transport, clock, opened, conditional, behind, mismatch };
   }
 
   test('is unknown while the log is before its offset, and needs a new epoch', async () => {
-    const { wire, clock, opened, conditional, behind, mismatch, sender } = await given();
+    const { transport, clock, opened, conditional, behind, mismatch, sender } = await given();
     mismatch(1);
     await clock.pass(500);
     expect(conditional).toEqual({ code: 'OFFSET_MISMATCH', outcome: 'unknown' });
     // The lost copy would match after two more records, so they must not be sent in its epoch.
-    expect([wire.sent.length, wire.opens]).toEqual([2, 2]);
+    expect([transport.sent.length, transport.opens]).toEqual([2, 2]);
     opened();
-    expect(wire.sent.at(-1)).toEqual({ values: ['behind'], sequence: 0, count: 1 });
+    expect(transport.sent.at(-1)).toEqual({ values: ['behind'], sequence: 0, count: 1 });
     sender.answered(place(1));
     await clock.pass(0);
     expect(behind).toEqual({ offset: 1 });
   });
 
   test('is not applied once the log is past its offset, and frees its sequence', async () => {
-    const { wire, clock, conditional, mismatch } = await given();
+    const { transport, clock, conditional, mismatch } = await given();
     mismatch(4);
     await clock.pass(0);
     expect(conditional).toEqual({ code: 'OFFSET_MISMATCH', outcome: 'not-applied' });
-    expect(wire.opens).toBe(1);
-    expect(wire.sent.at(-1)).toEqual({ values: ['behind'], sequence: 0, count: 1 });
+    expect(transport.opens).toBe(1);
+    expect(transport.sent.at(-1)).toEqual({ values: ['behind'], sequence: 0, count: 1 });
   });
 });
 
 test('reports at once that records after a failure were refused', async () => {
-  const { sender, wire, clock, opened } = openSender({ mode: 'stream' });
+  const { sender, transport, clock, opened } = openSender({ mode: 'stream' });
   const first = outcomeOf(sender.append({ value: big('a') }));
   await clock.pass(0);
   opened();
@@ -128,24 +130,24 @@ test('reports at once that records after a failure were refused', async () => {
   const second = outcomeOf(sender.append({ value: big('b') }));
   await clock.pass(150);
   expect(first).toMatchObject({ code: 'DEADLINE_EXCEEDED', outcome: 'unknown' });
-  expect([wire.sent.length, second]).toEqual([2, {}]);
+  expect([transport.sent.length, second]).toEqual([2, {}]);
   sender.answered(notNow());
   sender.answered(new ApiError('SEQUENCE_GAP', 'not the next'));
   await clock.pass(0);
   expect(second).toEqual({ code: 'PRODUCER_FAILED', outcome: 'not-applied' });
   await clock.pass(5000);
-  expect(wire.sent).toHaveLength(2);
+  expect(transport.sent).toHaveLength(2);
 });
 
 test('does not claim that a batch is not in the log when the server refuses a later one', async () => {
-  const { sender, wire, clock, opened } = openSender();
+  const { sender, transport, clock, opened } = openSender();
   const abort = new AbortController();
   const first = outcomeOf(sender.append({ value: big('a') }, undefined, abort.signal));
   await clock.pass(0);
   opened();
   outcomeOf(sender.append({ value: big('b') }));
   await clock.pass(0);
-  expect(wire.sent).toHaveLength(2);
+  expect(transport.sent).toHaveLength(2);
   sender.broke(new ApiError('OVERLOADED', 'no space for a large message'));
   abort.abort();
   await clock.pass(0);
@@ -153,14 +155,14 @@ test('does not claim that a batch is not in the log when the server refuses a la
 });
 
 test('knows that nothing was applied when all servers refuse', async () => {
-  const { sender, wire, clock, opened } = openSender();
+  const { sender, transport, clock, opened } = openSender();
   const abort = new AbortController();
   const appended = outcomeOf(sender.append({ value: Buffer.from('a') }, undefined, abort.signal));
   await clock.pass(0);
   opened();
   sender.answered(notNow());
   await clock.pass(100);
-  expect(wire.sent).toHaveLength(2);
+  expect(transport.sent).toHaveLength(2);
   sender.broke(new ApiError('NO_LEADER', 'no server has told who leads'));
   abort.abort();
   await clock.pass(0);
@@ -198,21 +200,21 @@ test('one signal cancels many appends together without warnings', async () => {
 
 describe('a stream with time to settle', () => {
   async function given() {
-    const { sender, wire, clock, opened } = openSender({ mode: 'stream', settleMs: 5000 });
+    const { sender, transport, clock, opened } = openSender({ mode: 'stream', settleMs: 5000 });
     const sent = outcomeOf(sender.append({ value: Buffer.from('sent') }));
     await clock.pass(0);
     opened();
     const unsent = outcomeOf(sender.append({ value: Buffer.from('unsent') }));
     await clock.pass(1001);
-    return { sender, wire, clock, sent, unsent };
+    return { sender, transport, clock, sent, unsent };
   }
 
   test('refuses what was not sent at the deadline, and waits longer for what was', async () => {
-    const { sender, wire, clock, sent, unsent } = await given();
+    const { sender, transport, clock, sent, unsent } = await given();
     expect([sent, unsent]).toEqual([{}, { code: 'DEADLINE_EXCEEDED', outcome: 'not-applied' }]);
     sender.broke(lost());
     await clock.pass(2000);
-    expect(wire.sent.map(({ values }) => values)).toEqual([['sent'], ['sent']]);
+    expect(transport.sent.map(({ values }) => values)).toEqual([['sent'], ['sent']]);
     sender.answered(place(7));
     await clock.pass(0);
     expect(sent).toEqual({ offset: 7 });
@@ -230,7 +232,7 @@ describe('a stream with time to settle', () => {
 });
 
 test('reports a full disk at once, and appends again once there is room', async () => {
-  const { sender, wire, clock, opened } = openSender();
+  const { sender, transport, clock, opened } = openSender();
   const full = () => new ApiError('NO_SPACE', 'the disk is full');
   const refusal = { code: 'NO_SPACE', outcome: 'not-applied' };
   const first = outcomeOf(sender.append({ value: Buffer.from('a') }));
@@ -247,14 +249,14 @@ test('reports a full disk at once, and appends again once there is room', async 
   const third = outcomeOf(sender.append({ value: Buffer.from('c') }));
   await clock.pass(200);
   opened();
-  expect(wire.sent.at(-1)).toEqual({ values: ['c'], sequence: 0, count: 1 });
+  expect(transport.sent.at(-1)).toEqual({ values: ['c'], sequence: 0, count: 1 });
   sender.answered(place(0));
   await clock.pass(0);
   expect(third).toEqual({ offset: 0 });
 });
 
 test('sends again as soon as a leader is ready, however often it has tried', async () => {
-  const { sender, wire, clock, opened } = openSender({ deadlineMs: 60_000 });
+  const { sender, transport, clock, opened } = openSender({ deadlineMs: 60_000 });
   const appended = outcomeOf(sender.append({ value: Buffer.from('a') }));
   await clock.pass(0);
   for (let tries = 0; tries < 10; tries += 1) {
@@ -262,9 +264,9 @@ test('sends again as soon as a leader is ready, however often it has tried', asy
     await clock.pass(1000);
   }
   sender.openFailed(new ApiError('NO_LEADER', 'no leader'));
-  const { opens } = wire;
+  const { opens } = transport;
   sender.leaderReady();
-  expect(wire.opens).toBe(opens + 1);
+  expect(transport.opens).toBe(opens + 1);
   opened();
   sender.answered(place(0));
   await clock.pass(0);
@@ -272,13 +274,13 @@ test('sends again as soon as a leader is ready, however often it has tried', asy
 });
 
 test.each(['open', 'append'])('does not wait long if a leader is ready before the refusal of an %s', async (step) => {
-  const { sender, wire, clock, opened } = openSender({ deadlineMs: 60_000 });
+  const { sender, transport, clock, opened } = openSender({ deadlineMs: 60_000 });
   outcomeOf(sender.append({ value: Buffer.from('a') }));
   await clock.pass(0);
   if (step === 'append') opened();
   const refusal = new ApiError('NO_LEADER', 'no leader');
   const refuse = (): void => (step === 'open' ? sender.openFailed(refusal) : sender.answered(refusal));
-  const requests = (): number => wire.opens + wire.sent.length;
+  const requests = (): number => transport.opens + transport.sent.length;
   for (let tries = 0; tries < 10; tries += 1) {
     refuse();
     await clock.pass(1000);
@@ -307,19 +309,19 @@ describe('a log that does not exist', () => {
   }
 
   test('gets the appends that began after it was created', async () => {
-    const { sender, wire, clock, opened, early, late } = await refusedBetweenAppends();
+    const { sender, transport, clock, opened, early, late } = await refusedBetweenAppends();
     opened();
     sender.answered(place(0));
     await clock.pass(0);
     expect([early, late]).toEqual([refusal, { offset: 0 }]);
-    expect([wire.sent.map(({ values }) => values), sender.pendingBytes]).toEqual([[['late']], 0]);
+    expect([transport.sent.map(({ values }) => values), sender.pendingBytes]).toEqual([[['late']], 0]);
   });
 
   test('fails each append after two requests at most', async () => {
-    const { sender, wire, clock, early, late } = await refusedBetweenAppends();
+    const { sender, transport, clock, early, late } = await refusedBetweenAppends();
     sender.openFailed(missing());
     await clock.pass(100);
-    expect([early, late, wire.opens, sender.pendingBytes]).toEqual([refusal, refusal, 2, 0]);
+    expect([early, late, transport.opens, sender.pendingBytes]).toEqual([refusal, refusal, 2, 0]);
   });
 });
 
@@ -328,9 +330,9 @@ describe('records above the limit', () => {
   const tooLarge = { code: 'TOO_LARGE', outcome: 'not-applied' };
 
   test('share one request for the limit, so that later appends do not expire', async () => {
-    const { sender, wire, clock, opened } = openSender();
+    const { sender, transport, clock, opened } = openSender();
     let requests = 0;
-    wire.refreshLimit = (onOver) => {
+    transport.refreshLimit = (onOver) => {
       requests += 1;
       clock.after(100, onOver);
     };
@@ -340,37 +342,37 @@ describe('records above the limit', () => {
     opened();
     await clock.pass(500);
     expect(refused).toEqual(refused.map(() => tooLarge));
-    expect([requests, wire.sent.map(({ values }) => values)]).toEqual([1, [['small']]]);
+    expect([requests, transport.sent.map(({ values }) => values)]).toEqual([1, [['small']]]);
 
     sender.answered(place(0));
     outcomeOf(sender.append(large));
     await clock.pass(0);
-    wire.batchBytesMax = 2 ** 23;
+    transport.batchBytesMax = 2 ** 23;
     await clock.pass(100);
-    expect([requests, wire.sent.length]).toEqual([2, 2]);
+    expect([requests, transport.sent.length]).toEqual([2, 2]);
   });
 
   test('may be followed by an invalid record that waits for space', async () => {
-    const { sender, wire, clock, opened } = openSender({ pendingBytesMax: 2 ** 21 });
+    const { sender, transport, clock, opened } = openSender({ pendingBytesMax: 2 ** 21 });
     const first = outcomeOf(sender.append(large));
     const invalid = outcomeOf(sender.append({ value: Buffer.from('invalid'), time: 0.5 }));
     await clock.pass(0);
     opened();
     await clock.pass(0);
     expect([first, invalid]).toEqual([tooLarge, { code: 'INVALID_ARGUMENT', outcome: 'not-applied' }]);
-    expect([wire.sent, sender.pendingBytes]).toEqual([[], 0]);
+    expect([transport.sent, sender.pendingBytes]).toEqual([[], 0]);
   });
 });
 
 describe('an append that began while the leader changed', () => {
   async function given(expectedOffset?: number) {
-    const { sender, wire, clock, opened } = openSender();
+    const { sender, transport, clock, opened } = openSender();
     const first = outcomeOf(sender.append({ value: Buffer.from('a') }, expectedOffset));
     await clock.pass(0);
     opened();
     const second = outcomeOf(sender.append({ value: Buffer.from('b') }));
     await clock.pass(0);
-    const sentAgain = () => wire.sent.slice(1).map(({ sequence, values }) => [sequence, ...values]);
+    const sentAgain = () => transport.sent.slice(1).map(({ sequence, values }) => [sequence, ...values]);
     return { sender, clock, outcomes: [first, second], sentAgain };
   }
 
@@ -404,7 +406,7 @@ describe('an append that began while the leader changed', () => {
 });
 
 test('follows a new leader at once with several batches in flight, but not without end', async () => {
-  const { sender, wire, clock, opened } = openSender();
+  const { sender, transport, clock, opened } = openSender();
   outcomeOf(sender.append({ value: big('a') }));
   await clock.pass(0);
   opened();
@@ -415,18 +417,18 @@ test('follows a new leader at once with several batches in flight, but not witho
     sender.leaderChanged();
   };
   redirect();
-  expect(wire.sent.map(({ sequence }) => sequence)).toEqual([0, 1, 0, 1]);
+  expect(transport.sent.map(({ sequence }) => sequence)).toEqual([0, 1, 0, 1]);
   // Two servers name each other.
   for (let time = 0; time < 10; time += 1) redirect();
-  expect(wire.sent).toHaveLength(8);
+  expect(transport.sent).toHaveLength(8);
 });
 
 test('opens a producer without a name at a new leader at once', async () => {
-  const { sender, wire, clock } = openSender();
+  const { sender, transport, clock } = openSender();
   outcomeOf(sender.append({ value: Buffer.from('a') }));
   await clock.pass(0);
   sender.leaderChanged();
-  expect(wire.opens).toBe(2);
+  expect(transport.opens).toBe(2);
 });
 
 describe('a named producer that is being opened while the leader changes', () => {
@@ -441,27 +443,27 @@ describe('a named producer that is being opened while the leader changes', () =>
   }
 
   test('waits for the response, so that it does not fence itself', async () => {
-    const { wire, clock, opened } = await given();
+    const { transport, clock, opened } = await given();
     opened();
     await clock.pass(2000);
-    expect([wire.opens, wire.sent.length]).toEqual([1, 1]);
+    expect([transport.opens, transport.sent.length]).toEqual([1, 1]);
   });
 
   test('asks the new leader after a second without a response', async () => {
-    const { wire, clock } = await given();
+    const { transport, clock } = await given();
     await clock.pass(100);
-    expect(wire.opens).toBe(2);
+    expect(transport.opens).toBe(2);
   });
 });
 
 test('an open without appends waits if two servers name each other', () => {
-  const { sender, wire } = openSender();
+  const { sender, transport } = openSender();
   void sender.open();
   for (let time = 0; time < 10; time += 1) {
     sender.openFailed(notNow());
     sender.leaderChanged();
   }
-  expect(wire.opens).toBe(4);
+  expect(transport.opens).toBe(4);
 });
 
 test('an unsent append has its deadline, also while a sent one may wait longer', async () => {
@@ -476,7 +478,7 @@ test('an unsent append has its deadline, also while a sent one may wait longer',
 });
 
 test('sends none of the cancelled appends that waited for space', async () => {
-  const { sender, wire, clock, opened } = openSender({ pendingBytesMax: 1 });
+  const { sender, transport, clock, opened } = openSender({ pendingBytesMax: 1 });
   const cancels = ['a', 'b', 'c', 'd', 'e', 'f'].map((value) => {
     const cancel = new AbortController();
     void sender.append({ value: Buffer.from(value) }, undefined, cancel.signal);
@@ -489,7 +491,7 @@ test('sends none of the cancelled appends that waited for space', async () => {
     sender.answered(place(offset));
     await clock.pass(0);
   }
-  expect(wire.sent.flatMap(({ values }) => values)).toEqual(['a', 'c', 'e']);
+  expect(transport.sent.flatMap(({ values }) => values)).toEqual(['a', 'c', 'e']);
   expect(sender).toMatchObject({ pending: 0, pendingBytes: 0, hasRoom: true });
 });
 
@@ -498,7 +500,7 @@ test.each([
   { isNamed: false, minutes: 31, opens: 2 },
   { isNamed: true, minutes: 31, opens: 1 },
 ])('opens $opens times around $minutes idle minutes (named: $isNamed)', async ({ isNamed, minutes, opens }) => {
-  const { sender, wire, clock, opened } = openSender({ mode: 'stream', isNamed });
+  const { sender, transport, clock, opened } = openSender({ mode: 'stream', isNamed });
   for (const offset of [0, 1]) {
     await clock.pass(minutes * 60_000);
     const told = outcomeOf(sender.append({ value: Buffer.from('a') }));
@@ -508,5 +510,28 @@ test.each([
     await clock.pass(0);
     expect(told).toEqual({ offset });
   }
-  expect(wire.opens).toBe(opens);
+  expect(transport.opens).toBe(opens);
+});
+
+test('repeats batches one at a time for a full sink, and lets no new one overtake them', async () => {
+  const { sender, transport, clock, opened } = openSender();
+  const appendLarge = async () => {
+    void sender.append({ value: Buffer.alloc(70_000) });
+    await clock.pass(0);
+    opened();
+  };
+  const sequences = () => transport.sent.splice(0).map(({ sequence }) => sequence);
+  for (let batch = 0; batch < 3; batch += 1) await appendLarge();
+  expect(sequences()).toEqual([0, 1, 2]);
+
+  transport.isFull = true;
+  sender.leaderChanged();
+  sender.answered({ baseOffset: 0, term: 1, timeMs: 0 });
+  expect(sequences()).toEqual([0, 1]);
+
+  transport.isFull = false;
+  await appendLarge();
+  sender.answered({ baseOffset: 1, term: 1, timeMs: 0 });
+  await clock.pass(0);
+  expect(sequences()).toEqual([2, 3]);
 });

@@ -1,7 +1,7 @@
 import { getEventListeners } from 'node:events';
 import { ApiError, type logV1, type manyLogsV1 } from '@commitlog/api/client';
 import { expect, test, vi } from 'vitest';
-import { SharedCalls, type SharedCallsComponents } from '../../src/shared/shared-calls.js';
+import { type LogCalls, SharedCalls, type SharedCallsComponents } from '../../src/shared/shared-calls.js';
 import { VirtualClock } from '../append/network.js';
 
 /** A stream that the test answers. */
@@ -84,28 +84,24 @@ function given({ term = 1, ownCallsMax = 0, connected = ['a:1'], hasManyLogs = f
 }
 
 const how = (timeoutMs = 10_000) => ({ signal: new AbortController().signal, timeoutMs });
-const request = (log: string, length = 1) => ({ log, batch: { length } }) as unknown as logV1.AppendRequest;
+const request = (log: string) => ({ log, batch: { length: 1 } }) as unknown as logV1.AppendRequest;
 const answerTo = (number: bigint) => ({ number, result: { $case: 'appended', value: {} } });
 /** The logs of the requests that were sent, with their numbers. */
 const sent = (requests: readonly manyLogsV1.AppendManyRequest[]) =>
   requests.map(({ number, action }) => `${number} ${(action!.value as { readonly log: string }).log}`);
 
-/** What a stream has received, and its error. */
-function receivedBy(stream: AsyncIterable<logV1.AppendResponse>) {
+/** A stream with the number of its responses, and its error. */
+function streamOf(client: LogCalls) {
   const seen: { responses: number; error?: unknown } = { responses: 0 };
-  const receive = async (): Promise<void> => {
-    for await (const _ of stream) seen.responses += 1;
-  };
-  receive().catch((error: unknown) => (seen.error = error));
-  return seen;
+  return { seen, ...client.append({ answered: () => seen.responses++, failed: (error) => (seen.error = error) }) };
 }
 
 test('the appends of two logs share a call, which ends with the last of them', async () => {
   const { shared, client, opened } = given();
-  const [one, two] = [client.append(how()), client.append(how())];
-  const [byOne, byTwo] = [receivedBy(one), receivedBy(two)];
-  void one.write(request('one'));
-  void two.write(request('two'));
+  const [one, two] = [streamOf(client), streamOf(client)];
+  const [byOne, byTwo] = [one.seen, two.seen];
+  one.write(request('one'));
+  two.write(request('two'));
   expect(sent(shared.written)).toEqual(['1 one', '2 two']);
   await shared.answer(answerTo(2n));
   expect([byOne.responses, byTwo.responses, opened]).toEqual([0, 1, ['a:1']]);
@@ -119,9 +115,11 @@ test('the appends of two logs share a call, which ends with the last of them', a
 
 test('requests travel in bundles once the server has sent one', async () => {
   const { shared, client } = given({ ownCallsMax: 8, hasManyLogs: true });
-  const streams = [client.append(how()), client.append(how())];
-  const received = streams.map(receivedBy);
-  const writeAll = () => Promise.all(streams.map((stream, at) => stream.write(request(`log${at}`))));
+  const streams = [streamOf(client), streamOf(client)];
+  const received = streams.map(({ seen }) => seen);
+  const writeAll = async () => {
+    for (const [at, stream] of streams.entries()) stream.write(request(`log${at}`));
+  };
   await writeAll();
   await shared.answer(answerTo(1n));
   await writeAll();
@@ -134,21 +132,14 @@ test('requests travel in bundles once the server has sent one', async () => {
   expect(shared.written).toMatchObject([{ action: { value: { messages: [{ number: 5n }, { number: 6n }] } } }]);
 });
 
-test('a log with many unanswered batches does not hold up the others', async () => {
+test('a cancelled stream gets no late response or error', async () => {
   const { shared, client } = given();
-  const [busy, calm] = [client.append(how()), client.append(how())];
-  receivedBy(busy);
-  receivedBy(calm);
-  const large = 20 * 1024 * 1024;
-  for (let count = 0; count < 4; count += 1) void busy.write(request('busy', large));
-  void calm.write(request('calm'));
-  expect(sent(shared.written)).toEqual(['1 busy', '2 busy', '3 calm']);
-  void calm.write(request('calm'));
+  const [cancelled, next] = [streamOf(client), streamOf(client)];
+  cancelled.write(request('one'));
+  cancelled.cancel();
   await shared.answer(answerTo(1n));
-  // There is room for a batch of each, in turn.
-  expect(sent(shared.written.slice(3))).toEqual(['4 busy']);
-  await shared.answer(answerTo(2n));
-  expect(sent(shared.written.slice(4))).toEqual(['5 calm', '6 busy']);
+  await shared.answer(new ApiError('UNAVAILABLE', 'the connection broke'));
+  expect([cancelled.seen, next.seen]).toEqual([{ responses: 0 }, { responses: 0, error: expect.any(ApiError) }]);
 });
 
 test('producers are opened over the same call', async () => {
@@ -184,23 +175,23 @@ test('an opening keeps its place for as long as its due time moves', async () =>
 
 test('a refused call does not say that nothing was appended, because of the other logs', async () => {
   const { shared, client } = given();
-  const stream = client.append(how());
-  const received = receivedBy(stream);
-  void stream.write(request('one'));
+  const stream = streamOf(client);
+  const received = stream.seen;
+  stream.write(request('one'));
   await shared.answer(new ApiError('OVERLOADED', 'no space for a large message'));
   expect(received.error).toMatchObject({ code: 'UNAVAILABLE', retry: 'idempotent' });
 });
 
 test('a server of an earlier release gets the appends again over a call for each log', async () => {
   const { shared, alone, client, opened, openedAlone } = given();
-  const stream = client.append(how());
-  const received = receivedBy(stream);
-  void stream.write(request('one'));
+  const stream = streamOf(client);
+  const received = stream.seen;
+  stream.write(request('one'));
   await shared.answer(new ApiError('UNIMPLEMENTED', 'it is not served here'));
   expect(received.error).toMatchObject({ code: 'NO_LEADER', retry: 'yes' });
-  const next = client.append(how());
-  const receivedNext = receivedBy(next);
-  for (const log of ['one', 'two']) void next.write(request(log));
+  const next = streamOf(client);
+  const receivedNext = next.seen;
+  for (const log of ['one', 'two']) next.write(request(log));
   expect(alone.written.map(({ log }) => log)).toEqual(['one', 'two']);
   await alone.answer({ result: undefined });
   expect(receivedNext.responses).toBe(1);
@@ -238,11 +229,11 @@ test('an aborted read is cancelled on the server, although no next() is pending'
 
 test('streams share a call only while the calls of their own are used up', () => {
   const { client, alone, shared } = given({ ownCallsMax: 1 });
-  const first = new AbortController();
-  void client.append(first).write(request('one'));
-  void client.append(how()).write(request('two'));
-  first.abort();
-  void client.append(how()).write(request('three'));
+  const first = streamOf(client);
+  first.write(request('one'));
+  streamOf(client).write(request('two'));
+  first.cancel();
+  streamOf(client).write(request('three'));
   expect(alone.written.map(({ log }) => log)).toEqual(['one', 'three']);
   expect(sent(shared.written)).toEqual(['1 two']);
 });

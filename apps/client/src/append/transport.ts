@@ -3,13 +3,15 @@ import { compressBatch } from '@commitlog/record';
 import type { Clock, Timer } from '@commitlog/runtime';
 import type { Directory } from '../cluster/directory.js';
 import type { Compression } from '../public/settings.js';
+import { type AppendStream, unknownResult } from '../shared/append-streams.js';
 import type { LogCalls } from '../shared/shared-calls.js';
+import type { ProducerIdentity, Transport } from './in-flight.js';
 import { hasGrownFrom } from './key-router.js';
+import type { BatchPosition } from './pending-batch.js';
 import type { Sender } from './sender.js';
-import type { BatchPosition, Wire } from './sender-components.js';
-import type { ClientTurns, Turn, Turns } from './turns.js';
+import type { ClientSinks, Sink, SinkRequest } from './sink.js';
 
-export interface ProducerWireInit {
+export interface ProducerTransportInit {
   /** The log's name. */
   readonly log: string;
   /** The producer's name. */
@@ -28,10 +30,10 @@ export interface ProducerWireInit {
   readonly owner?: { readonly group: string; readonly epoch: number } | undefined;
 }
 
-export interface ProducerWireComponents {
+export interface ProducerTransportComponents {
   readonly client: Pick<LogCalls, 'append' | 'openProducer'>;
   readonly directory: Directory;
-  readonly turns: ClientTurns;
+  readonly sinks: ClientSinks;
   readonly clock: Clock;
   /** A clock whose timers do not keep the process alive. */
   readonly backgroundClock: Clock;
@@ -52,21 +54,21 @@ const afterHintMs = 100;
 
 /**
  * Sends a sender's requests to the leader: one append stream at a time, and calls that open the
- * producer.
+ * producer. It follows the leader, and reports each request to its {@link Sink}.
  */
-export class ProducerWire implements Wire {
-  readonly #init: ProducerWireInit;
-  readonly #with: ProducerWireComponents;
+export class ProducerTransport implements Transport {
+  readonly #init: ProducerTransportInit;
+  readonly #with: ProducerTransportComponents;
   readonly #unwatch: readonly (() => void)[];
   #sender: Sender | undefined;
-  /** The current attempt. Results of earlier ones are ignored. */
-  #attempt: { readonly abort: AbortController; readonly stream?: AppendStream } | undefined;
-  /** When each unanswered request was sent, by the monotonic clock. */
-  #unanswered: number[] = [];
+  #stream: AppendStream | undefined;
+  /** Cancels the current request to open the producer. Results of earlier ones are ignored. */
+  #opening: AbortController | undefined;
+  /** That request, or the batches on the stream. */
+  readonly #unanswered: SinkRequest[] = [];
   #answeredAtMs = Number.NEGATIVE_INFINITY;
-  #turn: { readonly turn: Turn; readonly of: Turns } | undefined;
-  /** The request that waits for its turn. */
-  #delayed: { readonly resume: () => void; readonly by: Turns } | undefined;
+  /** The sink in which the sender waits. */
+  #waitsIn: Sink | undefined;
   #stallTimer: Timer | undefined;
   #idleTimer: Timer | undefined;
   /** Whether a batch was sent since the last check. */
@@ -82,7 +84,7 @@ export class ProducerWire implements Wire {
   /** How the records of this sender were divided. The directory may learn of another way later. */
   #partitioning: Partitioning | undefined;
 
-  constructor(init: ProducerWireInit, components: ProducerWireComponents) {
+  constructor(init: ProducerTransportInit, components: ProducerTransportComponents) {
     this.#init = init;
     this.#with = components;
     const { directory } = components;
@@ -101,7 +103,7 @@ export class ProducerWire implements Wire {
 
   /** Whether there is neither a request nor a stream. A stream outlasts its appends by `idleMs`. */
   get isIdle(): boolean {
-    return this.#attempt === undefined;
+    return this.#stream === undefined && this.#opening === undefined;
   }
 
   get batchBytesMax(): number {
@@ -113,9 +115,13 @@ export class ProducerWire implements Wire {
   }
 
   get trouble(): ApiError | undefined {
-    if (this.#delayed !== undefined)
+    if (this.#waitsIn !== undefined)
       return new ApiError('UNAVAILABLE', 'earlier requests of this client are unanswered');
     return this.#with.directory.leader === undefined ? new ApiError('NO_LEADER', 'no leader is known') : undefined;
+  }
+
+  get isFull(): boolean {
+    return this.#sink.isFull;
   }
 
   refreshLimit(onOver: () => void): void {
@@ -127,30 +133,28 @@ export class ProducerWire implements Wire {
     this.#sender = sender;
   }
 
-  delays(request: 'open' | 'send', resume: () => void): boolean {
-    const by = this.#turnsFor(request);
-    if (this.#delayed?.by !== by) this.#withdraw();
-    if (!by.delays(resume)) return false;
-    this.#delayed ??= { resume, by };
-    return true;
+  admits(request: 'open' | 'send'): boolean {
+    const sink = request === 'open' ? this.#with.sinks.openings : this.#sink;
+    if (this.#waitsIn !== sink) this.#withdraw();
+    if (sink.admits(this.#sender!)) return true;
+    this.#waitsIn = sink;
+    return false;
   }
 
   open(): void {
-    this.#beginTurn('open');
     const { log, name, isTemporary, deadlineMs, owner } = this.#init;
     const ofGroup = owner && { group: owner.group, groupEpoch: BigInt(owner.epoch) };
     const request = { log, name, isTemporary, attempt: this.#with.nextAttempt(), ...ofGroup };
-    const attempt = { abort: new AbortController() };
-    this.#attempt = attempt;
-    const { client, directory, turns, clock } = this.#with;
-    const sinceMs = clock.monotonicMs();
-    this.#unanswered = [sinceMs];
+    const { client, directory, sinks } = this.#with;
+    const opening = new AbortController();
+    this.reset();
+    this.#opening = opening;
     this.#hasLeaderChanged = false;
-    this.#watchStall();
-    const dueMs = (): number => turns.openTimeouts.dueMsOf(sinceMs, deadlineMs);
-    const settings = { signal: attempt.abort.signal, timeoutMs: deadlineMs, dueMs };
+    const { sentMs } = this.#begin(sinks.openings, 0);
+    const dueMs = (): number => sinks.openTimeouts.dueMsOf(sentMs, deadlineMs);
+    const settings = { signal: opening.signal, timeoutMs: deadlineMs, dueMs };
     // A lazy client has asked no server about the cluster yet.
-    const known = directory.term === 0 ? turns.opens.awaitLookup(directory.refresh()) : undefined;
+    const known = directory.term === 0 ? sinks.awaitLookup(directory.refresh()) : undefined;
     const opened = client.openProducer(request, settings).then((response) => {
       this.#partitioning ??= directory.partitioning;
       // A group checks the id of its output instead.
@@ -160,23 +164,17 @@ export class ProducerWire implements Wire {
     });
     Promise.all([opened, known]).then(
       ([response]) => {
-        const { producerId, epoch, inFlightMax, lastOffset, logId, growth } = response;
-        if (this.#attempt === attempt) {
-          turns.opens.answerTime.note(clock.monotonicMs() - sinceMs);
-          turns.openTimeouts.acknowledged(sinceMs);
-          this.#endTurn(true);
-        }
-        if (!this.#over(attempt)) return;
-        const last = lastOffset === undefined ? undefined : Number(lastOffset);
-        this.#sender!.opened({
-          ...{ producerId: Number(producerId), producerEpoch: epoch, inFlightMax, lastOffset: last, logId },
-          partitioning: growth && partitioningIn(response),
-        });
+        if (this.#opening !== opening) return;
+        sinks.openTimeouts.acknowledged(sentMs);
+        this.#endOldest(true);
+        this.reset();
+        this.#sender!.opened(identityIn(response));
       },
       async (error: unknown) => {
         // The servers may know why there is no leader.
         await known;
-        if (!this.#over(attempt)) return;
+        if (this.#opening !== opening) return;
+        this.reset();
         const failure = asApiError(directory.refusal ?? error);
         this.#sender!.openFailed(failure);
         // The error says nothing about a leader that became known after the request.
@@ -187,34 +185,34 @@ export class ProducerWire implements Wire {
   }
 
   send(batch: Buffer, expectedOffset: number | undefined): void {
-    const stream = this.#attempt?.stream ?? this.#start();
-    if (this.#unanswered.length === 0) this.#beginTurn('send');
-    this.#unanswered.push(this.#with.clock.monotonicMs());
+    const bytes = this.#init.compression === 'lz4' && this.#with.directory.acceptsLz4 ? compressBatch(batch) : batch;
+    this.#stream ??= this.#with.client.append({
+      answered: (result) => this.#answered(result),
+      failed: (error) => this.#broke(asApiError(error)),
+    });
+    this.#begin(this.#sink, bytes.length);
     this.#isBusy = true;
-    this.#watchStall();
     this.#watchIdle();
-    // No need to await this: the sender limits what is in flight, and the responses report errors
-    // of the stream.
-    void stream.write({
+    this.#stream.write({
       log: this.#init.log,
       group: this.#init.owner?.group,
       allowsMovedKeys: this.#init.allowsMovedKeys,
-      batch: this.#init.compression === 'lz4' && this.#with.directory.acceptsLz4 ? compressBatch(batch) : batch,
+      batch: bytes,
       expectedOffset: expectedOffset === undefined ? undefined : BigInt(expectedOffset),
     });
   }
 
   reset(): void {
-    const attempt = this.#attempt;
-    this.#attempt = undefined;
-    this.#unanswered = [];
+    this.#stream?.cancel();
+    this.#stream = undefined;
+    this.#opening?.abort();
+    this.#opening = undefined;
     this.#stallTimer?.cancel();
     this.#stallTimer = undefined;
-    attempt?.abort.abort();
-    this.#endTurn(false);
+    for (const request of this.#unanswered.splice(0)) request.sink.end(request, false);
   }
 
-  /** Closes the wire for good. */
+  /** Closes the transport for good. */
   close(): void {
     for (const unwatch of this.#unwatch) unwatch();
     this.#idleTimer?.cancel();
@@ -223,72 +221,46 @@ export class ProducerWire implements Wire {
     this.reset();
   }
 
-  #turnsFor(request: 'open' | 'send'): Turns {
-    const { turns, directory } = this.#with;
-    return request === 'open' ? turns.opens : turns.appendsTo(directory.leader);
+  get #sink(): Sink {
+    return this.#with.sinks.of(this.#with.directory.leader);
   }
 
   #withdraw(): void {
-    this.#delayed?.by.withdraw(this.#delayed.resume);
-    this.#delayed = undefined;
+    this.#waitsIn?.withdraw(this.#sender!);
+    this.#waitsIn = undefined;
   }
 
-  #beginTurn(request: 'open' | 'send'): void {
-    // Otherwise the end of this turn could resume the sender in the middle of its own `reset`.
+  #begin(sink: Sink, bytes: number): SinkRequest {
+    // Otherwise the end of this request could pull from the sender during its own `reset`.
     this.#withdraw();
-    const of = this.#turnsFor(request);
-    this.#turn ??= { of, turn: of.begin() };
+    const request = sink.begin(bytes, this.#unanswered.length === 0);
+    this.#unanswered.push(request);
+    this.#watchStall();
+    return request;
   }
 
-  #endTurn(isServed: boolean): void {
-    const held = this.#turn;
-    this.#turn = undefined;
-    held?.of.end(held.turn, isServed);
+  #endOldest(isServed: boolean): void {
+    const request = this.#unanswered.shift();
+    request?.sink.end(request, isServed);
   }
 
-  #start(): AppendStream {
-    const abort = new AbortController();
-    const attempt = { abort, stream: this.#with.client.append({ signal: abort.signal }) };
-    this.#attempt = attempt;
-    // The signal releases the stream, also one that has ended because it was idle.
-    void this.#receive(attempt).then(() => abort.abort());
-    return attempt.stream;
-  }
-
-  /** Never throws. */
-  async #receive(attempt: { readonly abort: AbortController; readonly stream: AppendStream }): Promise<void> {
-    let failure: ApiError;
-    try {
-      for await (const { result } of attempt.stream) {
-        if (this.#attempt !== attempt) return;
-        this.#answered(result);
-      }
-      failure = new ApiError('UNAVAILABLE', 'the server ended the stream');
-    } catch (error) {
-      failure = asApiError(error);
-    }
-    if (!this.#over(attempt)) return;
+  #broke(failure: ApiError): void {
+    this.reset();
     this.#sender!.broke(failure);
     this.#heard(failure);
   }
 
   #answered(result: logV1.AppendResponse['result']): void {
     this.#answeredAtMs = this.#with.clock.monotonicMs();
-    const tookMs = this.#answeredAtMs - (this.#unanswered.shift() ?? this.#answeredAtMs);
-    this.#endTurn(result?.$case === 'appended');
-    if (this.#unanswered.length === 0) {
-      this.#stallTimer?.cancel();
-      this.#stallTimer = undefined;
-    }
+    this.#endOldest(result?.$case === 'appended');
     if (result?.$case === 'appended') {
-      this.#turnsFor('send').answerTime.note(tookMs);
       const position = positionOf(result.value);
       this.#sender!.answered(position);
       this.#sawTerm(position.term);
       this.#isHinted = false;
       return;
     }
-    const error = result === undefined ? unsaid() : fromStatus(result.value);
+    const error = result === undefined ? unknownResult() : fromStatus(result.value);
     this.#sender!.answered(error);
     this.#heard(error);
   }
@@ -304,13 +276,6 @@ export class ProducerWire implements Wire {
     this.#askTimer?.cancel();
     if (this.#isHinted) this.#askTimer = backgroundClock.after(afterHintMs, ask);
     else ask();
-  }
-
-  /** Ends the attempt if it is the current one. Returns whether it was. */
-  #over(attempt: object): boolean {
-    if (this.#attempt !== attempt) return false;
-    this.reset();
-    return true;
   }
 
   /** Uses the leader that the server names, or asks all servers. */
@@ -338,19 +303,18 @@ export class ProducerWire implements Wire {
       this.#sender?.leaderChanged();
     }
     // A batch must not wait for the answers of its former leader.
-    this.#delayed?.resume();
+    if (this.#waitsIn !== undefined) this.#sender!.pull();
   }
 
   #watchIdle(): void {
     this.#idleTimer ??= this.#with.backgroundClock.after(idleMs, () => {
       this.#idleTimer = undefined;
-      const attempt = this.#attempt;
       if (this.#isBusy || this.#unanswered.length > 0) {
         this.#isBusy = false;
         this.#watchIdle();
-      } else if (attempt?.stream !== undefined) {
-        this.#attempt = undefined;
-        attempt.stream.end();
+      } else if (this.#stream !== undefined) {
+        this.#stream.end();
+        this.#stream = undefined;
         // The next stream may be refused before it accepts a batch.
         this.#sender?.broke(new ApiError('CANCELLED', 'the stream was idle'));
       }
@@ -359,20 +323,19 @@ export class ProducerWire implements Wire {
 
   /** Asks for a new leader when an answer is overdue: the connection to a paused one stays open. */
   #watchStall(delayMs?: number): void {
-    const { clock } = this.#with;
-    this.#stallTimer ??= clock.after(delayMs ?? this.#turnsFor('send').stallMs, () => {
+    // The timer outlasts the answers, because one for each batch would cost more.
+    const { backgroundClock: clock } = this.#with;
+    this.#stallTimer ??= clock.after(delayMs ?? this.#sink.stallMs, () => {
       this.#stallTimer = undefined;
-      const [sentAtMs] = this.#unanswered;
+      const sentAtMs = this.#unanswered[0]?.sentMs;
       if (sentAtMs === undefined) return;
-      const leftMs = Math.max(sentAtMs, this.#answeredAtMs) + this.#turnsFor('send').stallMs - clock.monotonicMs();
+      const leftMs = Math.max(sentAtMs, this.#answeredAtMs) + this.#sink.stallMs - clock.monotonicMs();
       if (leftMs >= 1) return this.#watchStall(leftMs);
       this.#findLeader();
       this.#watchStall();
     });
   }
 }
-
-type AppendStream = ReturnType<LogCalls['append']>;
 
 function asApiError(error: unknown): ApiError {
   return error instanceof ApiError ? error : new ApiError('UNKNOWN', String(error), { cause: error });
@@ -382,9 +345,16 @@ function positionOf({ baseOffset, term, appendTimeMs }: logV1.Appended): BatchPo
   return { baseOffset: Number(baseOffset), term: Number(term), timeMs: Number(appendTimeMs) };
 }
 
-/** The error for a response of an unknown kind, from a newer server. */
-function unsaid(): ApiError {
-  return new ApiError('UNKNOWN', 'the server sent a response of an unknown kind');
+function identityIn(response: logV1.OpenProducerResponse): ProducerIdentity {
+  const { producerId, epoch, inFlightMax, lastOffset, logId, growth } = response;
+  return {
+    producerId: Number(producerId),
+    producerEpoch: epoch,
+    inFlightMax,
+    lastOffset: lastOffset === undefined ? undefined : Number(lastOffset),
+    logId,
+    partitioning: growth && partitioningIn(response),
+  };
 }
 
 function partitioningIn({ partitions: count, hash, growth }: logV1.OpenProducerResponse): Partitioning {

@@ -15,6 +15,25 @@ import type { CommitlogError } from '../errors.js';
 import type { InPartition } from '../public/reading.js';
 import type { Appended, AppendedBatch } from '../public/record.js';
 
+/** Position of a batch in the log. */
+export interface BatchPosition {
+  readonly baseOffset: number;
+  readonly term: number;
+  readonly timeMs: number;
+}
+
+/** Callbacks for tracing and diagnostics. */
+export interface SenderObserver {
+  /** Called within the caller's `append`. Returns the records, to which it may add headers. */
+  appending?(entry: PendingAppend, records: readonly RecordInput[]): readonly RecordInput[];
+  /** A batch is sent, for the first time or again. */
+  sent?(batch: PendingBatch): void;
+  /** The outcome of a batch is known. Without an error, the batch is in the log. */
+  settled?(batch: PendingBatch, error: CommitlogError | undefined): void;
+  /** A temporary error occurred. The next attempt starts after `delayMs` at the latest. */
+  retrying?(error: ApiError, delayMs: number): void;
+}
+
 /** One append and its caller. All its records are in the same batch. */
 export interface PendingAppend {
   /** The caller's promise. */
@@ -32,8 +51,6 @@ export interface PendingAppend {
   readonly sinceMs: number;
   /** Cancels the append. */
   signal: AbortSignal | undefined;
-  /** Unsubscribes from that signal. */
-  unlink: (() => void) | undefined;
   /** Whether the promise has settled. */
   isOver: boolean;
   /** The batch of the records, once there is room for them. */
@@ -63,7 +80,6 @@ export function pendingAppend(
     partition,
     sinceMs,
     signal: undefined,
-    unlink: undefined,
     isOver: false,
     batch: undefined,
     trace: undefined,
@@ -123,7 +139,7 @@ export class PendingBatch {
   baseSequence = 0;
   /** A copy was sent without a response, so the batch may be in the log or arrive there later. */
   isMaybe = false;
-  /** How often it was passed to the wire. */
+  /** How often it was passed to the transport. */
   sendCount = 0;
   /** Why the batch will not be sent again. */
   refusal: ApiError | undefined;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { newClient, openSender, outcomeOf } from './scripted-wire.js';
+import { newClient, openSender, outcomeOf } from './scripted-transport.js';
 
 const place = (baseOffset: number) => ({ baseOffset, term: 1, timeMs: 0 });
 const record = { value: Buffer.from('tea') };

@@ -1,7 +1,8 @@
 import { baseSequenceOf, countOf, records } from '@commitlog/record';
+import { fixedTimeouts, RestartingTimeouts } from '../../src/append/deadlines.js';
+import type { Transport } from '../../src/append/in-flight.js';
+import type { SenderSettings } from '../../src/append/pending-appends.js';
 import { Sender } from '../../src/append/sender.js';
-import type { SenderSettings, Wire } from '../../src/append/sender-components.js';
-import { fixedTimeouts, RestartingTimeouts } from '../../src/append/timeouts.js';
 import type { Appended } from '../../src/public/record.js';
 import { SeededRandom, VirtualClock } from './network.js';
 
@@ -11,11 +12,12 @@ interface Sent {
   readonly count: number;
 }
 
-/** A wire that only records requests. The test triggers all responses. */
-class ScriptedWire implements Wire {
+/** A transport that only records requests. The test triggers all responses. */
+class ScriptedTransport implements Transport {
   batchBytesMax = 2 ** 20;
   refreshLimit?: (onOver: () => void) => void;
   partitionCount: number | undefined;
+  isFull = false;
   opens = 0;
   resets = 0;
   readonly sent: Sent[] = [];
@@ -47,10 +49,10 @@ export function newClient({ isPatient = true } = {}) {
   return { clock, timeouts: isPatient ? new RestartingTimeouts(clock) : fixedTimeouts };
 }
 
-/** A sender on a wire that the test controls. */
+/** A sender on a transport that the test controls. */
 export function openSender(settings: Partial<SenderSettings> = {}, client = newClient({ isPatient: false })) {
   const { clock, timeouts } = client;
-  const wire = new ScriptedWire();
+  const transport = new ScriptedTransport();
   const sender = new Sender(
     {
       deadlineMs: 1000,
@@ -60,14 +62,14 @@ export function openSender(settings: Partial<SenderSettings> = {}, client = newC
       settleMs: 0,
       ...settings,
     },
-    { wire, clock, timeouts, random: new SeededRandom(1), defer: (work) => clock.after(0, work) },
+    { transport, clock, timeouts, random: new SeededRandom(1), defer: (work) => clock.after(0, work) },
   );
   let epoch = -1;
   const opened = (): void => {
     epoch += 1;
     sender.opened({ producerId: 7, producerEpoch: epoch, inFlightMax: 64 });
   };
-  return { sender, wire, clock, opened };
+  return { sender, transport, clock, opened };
 }
 
 export function outcomeOf(appended: Promise<Appended>): Outcome {

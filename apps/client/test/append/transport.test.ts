@@ -2,9 +2,10 @@ import { notLeader } from '@commitlog/api';
 import { ApiError, type logV1, type ServiceClient } from '@commitlog/api/client';
 import { expect, test } from 'vitest';
 import { Sender } from '../../src/append/sender.js';
-import { ClientTurns } from '../../src/append/turns.js';
-import { ProducerWire } from '../../src/append/wire.js';
+import { ClientSinks } from '../../src/append/sink.js';
+import { ProducerTransport } from '../../src/append/transport.js';
 import { Directory } from '../../src/cluster/directory.js';
+import { ownAppendStream } from '../../src/shared/append-streams.js';
 import { SeededRandom, VirtualClock } from './network.js';
 
 /** A stream that answers its first append, or ends with an error. */
@@ -33,21 +34,30 @@ const watch = () => () => {};
 const nextAttempt = () => ({ clientId: 7n, number: 1n });
 const ask = async () => true;
 const knownLeader = {
-  ...{ term: 1, batchBytesMax: 1_048_576, leader: 'n1' },
-  ...{ onChange: watch, onLeaderReady: watch, refresh: ask, seekLeader: ask },
+  term: 1,
+  batchBytesMax: 1_048_576,
+  leader: 'n1',
+  onChange: watch,
+  onLeaderReady: watch,
+  refresh: ask,
+  seekLeader: ask,
 } as unknown as Directory;
 
 function senderOf(
   client: object,
   clock: VirtualClock,
-  { directory = knownLeader, isNamed = true, turns = new ClientTurns(clock), deadlineMs = 1000 } = {},
+  { directory = knownLeader, isNamed = true, sinks = new ClientSinks(clock), deadlineMs = 1000 } = {},
 ) {
-  const wire = new ProducerWire(
+  const calls = client as ServiceClient<typeof logV1.LogDefinition>;
+  const transport = new ProducerTransport(
     { log: 'default', name: 'till', deadlineMs },
     {
-      client: client as ServiceClient<typeof logV1.LogDefinition>,
+      client: {
+        openProducer: calls.openProducer,
+        append: (listener) => ownAppendStream(calls.append(), new AbortController(), listener),
+      },
       directory,
-      turns,
+      sinks,
       clock,
       backgroundClock: clock,
       nextAttempt,
@@ -55,15 +65,15 @@ function senderOf(
   );
   const sender = new Sender(
     { deadlineMs, settleMs: 0, pendingBytesMax: 1_048_576, mode: isNamed ? 'stream' : 'independent', isNamed },
-    { wire, clock, random: new SeededRandom(1), defer: queueMicrotask },
+    { transport, clock, random: new SeededRandom(1), defer: queueMicrotask },
   );
-  wire.attach(sender);
-  return { sender, wire };
+  transport.attach(sender);
+  return { sender, transport };
 }
 
 test('the timeout of an opening starts again when an earlier one succeeds', async () => {
   const clock = new VirtualClock();
-  const turns = new ClientTurns(clock);
+  const sinks = new ClientSinks(clock);
   const openings: { readonly dueMs: () => number; readonly answer: () => void }[] = [];
   const client = {
     openProducer: (_: unknown, { dueMs }: { dueMs: () => number }) =>
@@ -71,14 +81,14 @@ test('the timeout of an opening starts again when an earlier one succeeds', asyn
         openings.push({ dueMs, answer: () => resolve({ producerId: 1n, epoch: 0, inFlightMax: 5 }) });
       }),
   };
-  const senders = [senderOf(client, clock, { turns }), senderOf(client, clock, { turns })];
+  const senders = [senderOf(client, clock, { sinks }), senderOf(client, clock, { sinks })];
   for (const { sender } of senders) sender.open().catch(() => {});
   const firstDueMs = openings[1]!.dueMs();
   await clock.pass(600);
   openings[0]!.answer();
   await clock.pass(1);
   expect(openings[1]!.dueMs()).toBeGreaterThanOrEqual(firstDueMs + 600);
-  for (const { wire } of senders) wire.close();
+  for (const { transport } of senders) transport.close();
 });
 
 test('an append that the server refuses after an idle time is known not to be in the log', async () => {
@@ -91,7 +101,7 @@ test('an append that the server refuses after an idle time is known not to be in
       return streamWith(streams === 1 ? undefined : new ApiError('OVERLOADED', 'too many calls'));
     },
   };
-  const { sender, wire } = senderOf(client, clock, { isNamed: false });
+  const { sender, transport } = senderOf(client, clock, { isNamed: false });
 
   const appended = sender.append({ value: Buffer.from('tea') });
   await clock.pass(100);
@@ -102,7 +112,7 @@ test('an append that the server refuses after an idle time is known not to be in
 
   expect(await refused).toMatchObject({ code: 'DEADLINE_EXCEEDED', outcome: 'not-applied' });
   expect(streams).toBeGreaterThan(1);
-  wire.close();
+  transport.close();
 });
 
 test('a lazy client opens a named producer as soon as it knows the leader', async () => {
@@ -144,7 +154,7 @@ test.each([
     openProducer: async () => ({ producerId: 1n, epoch: 0, inFlightMax: 5 }),
     append: () => streamWith(isHinted && directory.leader !== next.address ? notLeader(next) : undefined, 2n),
   };
-  const { sender, wire } = senderOf(client, clock, { directory });
+  const { sender, transport } = senderOf(client, clock, { directory });
 
   const appended = sender.append({ value: Buffer.from('tea') });
   await clock.pass(10);
@@ -152,13 +162,13 @@ test.each([
   expect(directory.term).toBe(termAtOnce);
   await clock.pass(200);
   expect(directory.term).toBe(2);
-  wire.close();
+  transport.close();
 });
 
 test('an append that expires while a server waits for an election names the cause', async () => {
   const clock = new VirtualClock();
   const directory = new Directory(['n1:1'], { ask: () => new Promise(() => {}), pause: async () => {} });
-  const { sender, wire } = senderOf({ openProducer: () => new Promise(() => {}) }, clock, { directory });
+  const { sender, transport } = senderOf({ openProducer: () => new Promise(() => {}) }, clock, { directory });
 
   const refused = sender.append({ value: Buffer.from('tea') }).catch((error: unknown) => error);
   await clock.pass(1000);
@@ -167,7 +177,7 @@ test('an append that expires while a server waits for an election names the caus
     outcome: 'not-applied',
     message: expect.stringMatching(/no leader is known$/),
   });
-  wire.close();
+  transport.close();
 });
 
 const never = () => new Promise<never>(() => {});
@@ -175,13 +185,13 @@ const opens = async () => ({ producerId: 1n, epoch: 0, inFlightMax: 5 });
 
 /** Logs with one append each for the paused leader `n1`. The servers know that `n2` leads now. */
 function logsOfPausedLeader(count: number, clock: VirtualClock) {
-  const turns = new ClientTurns(clock);
+  const sinks = new ClientSinks(clock);
   const ledBy = (id: string, term: number) => ({ term, servers: [{ id, address: id, isLeader: true }] });
   return Array.from({ length: count }, () => {
     const directory = new Directory(['n1'], { ask: async () => ledBy('n2', 2), pause: never });
     directory.update(ledBy('n1', 1));
     const append = () => ({ ...streamWith(undefined), ...(directory.leader === 'n1' && { write: never }) });
-    const { sender } = senderOf({ openProducer: opens, append }, clock, { directory, turns, deadlineMs: 30_000 });
+    const { sender } = senderOf({ openProducer: opens, append }, clock, { directory, sinks, deadlineMs: 30_000 });
     const log = { directory, isAppended: false };
     void sender.append({ value: Buffer.from('tea') }).then(() => {
       log.isAppended = true;
@@ -208,7 +218,7 @@ test('a batch that waits for its turn goes to a new leader at once', async () =>
 
 test('a healthy log opens its producer behind hundreds of unanswered openings', async () => {
   const clock = new VirtualClock();
-  const shared = { turns: new ClientTurns(clock), deadlineMs: 30_000 };
+  const shared = { sinks: new ClientSinks(clock), deadlineMs: 30_000 };
   for (let log = 0; log < 200; log += 1) void senderOf({ openProducer: never }, clock, shared).sender.open();
   const { sender } = senderOf({ openProducer: opens }, clock, shared);
   void sender.open();
@@ -217,6 +227,26 @@ test('a healthy log opens its producer behind hundreds of unanswered openings', 
   await clock.pass(4500);
   expect(sender.identity).toMatchObject({ producerId: 1 });
   expect(await failure).toContain('earlier requests of this client are unanswered');
+});
+
+test('blocked logs with many unanswered bytes do not hold up another', async () => {
+  const clock = new VirtualClock();
+  const shared = { sinks: new ClientSinks(clock), deadlineMs: 30_000 };
+  const sink = shared.sinks.of('n1');
+  sink.begin(32 * 2 ** 20 - 100_000, true);
+  let writes = 0;
+  const append = () => ({ ...streamWith(undefined), write: async () => writes++ });
+  const blocked = senderOf({ openProducer: opens, append }, clock, shared);
+  for (let batch = 0; batch < 4; batch += 1) {
+    void blocked.sender.append({ value: Buffer.alloc(70_000) });
+    await clock.pass(1);
+  }
+  const healthy = senderOf({ openProducer: opens, append: () => streamWith(undefined) }, clock, shared);
+
+  expect(await healthy.sender.append({ value: Buffer.from('tea') })).toMatchObject({ offset: 0 });
+  expect([writes, sink.isFull]).toEqual([2, true]);
+  blocked.transport.close();
+  expect(sink.isFull).toBe(false);
 });
 
 test('seeks no other leader while a busy one answers, but when it stops', async () => {
@@ -234,12 +264,12 @@ test('seeks no other leader while a busy one answers, but when it stops', async 
     openProducer: async () => ({ producerId: 1n, epoch: 0, inFlightMax: 5 }),
     append: () => ({ write: async () => {}, [Symbol.asyncIterator]: answers }),
   };
-  const { sender, wire } = senderOf(client, clock, { directory, deadlineMs: 100_000 });
+  const { sender, transport } = senderOf(client, clock, { directory, deadlineMs: 100_000 });
   for (let record = 0; record < 100; record += 1) void sender.append({ value: Buffer.alloc(400_000) });
 
   await clock.pass(34_000);
   expect(searches).toBe(0);
   await clock.pass(5500);
   expect(searches).toBe(1);
-  wire.close();
+  transport.close();
 });
