@@ -8,6 +8,7 @@ import { within } from '../../cluster/waiting.js';
  * reads a command from each line, and answers with lines of JSON: `{ "error" }` for a failure.
  */
 export class Driver {
+  static readonly running: Set<Driver> = new Set();
   readonly name = 'the client';
   readonly process: ChildProcessByStdio<Writable, Readable, null>;
   readonly #lines: AsyncIterator<string>;
@@ -16,6 +17,8 @@ export class Driver {
   /** @param signal ends the process */
   constructor([program, ...args]: readonly string[], signal: AbortSignal) {
     this.process = spawn(program!, args, { stdio: ['pipe', 'pipe', 'inherit'], signal, killSignal: 'SIGKILL' });
+    this.process.on('spawn', () => Driver.running.add(this));
+    this.process.on('exit', () => Driver.running.delete(this));
     // The end of its output reports both errors.
     this.process.on('error', () => undefined);
     this.process.stdin.on('error', () => undefined);

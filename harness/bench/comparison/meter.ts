@@ -3,6 +3,7 @@ import { rounded } from '../../../scripts/kit/statistics.js';
 import { ProcessCluster } from '../../cluster/process-cluster.js';
 import { coreMeter, peakRssMbOf, resetPeakRss } from '../../cluster/process-use.js';
 import { runTool } from '../../tools/cache.js';
+import type { Driver } from './driver.js';
 
 const quietCores = 0.25;
 const quietMs = 500;
@@ -11,17 +12,23 @@ const settleMsMax = 5000;
 export interface Usage {
   /** Of the three nodes together. */
   readonly serverCores: number;
-  /** Of the nodes of all other systems, which wait for their turn. */
+  /** Of all other systems, which wait for their turn. */
   readonly waitingCores: number;
   /** Of the node that had most. */
   readonly peakRssMb: number;
 }
 
-/** @returns a function that tells what the nodes have used since this call */
-export async function startMeter(cluster: ProcessCluster): Promise<() => Promise<Usage>> {
+/**
+ * @param idleClients count as part of the waiting systems
+ * @returns a function that tells what the nodes have used since this call
+ */
+export async function startMeter(
+  cluster: ProcessCluster,
+  idleClients: readonly Driver[] = [],
+): Promise<() => Promise<Usage>> {
   const waiting = [...ProcessCluster.all].filter((other) => other !== cluster).flatMap(({ running }) => running);
   await resetPeakRss(cluster.running);
-  const meters = await Promise.all([coreMeter(cluster.running), coreMeter(waiting)]);
+  const meters = await Promise.all([coreMeter(cluster.running), coreMeter([...waiting, ...idleClients])]);
   return async () => {
     cluster.checkRunning();
     const [own, others] = await Promise.all(meters.map((read) => read()));

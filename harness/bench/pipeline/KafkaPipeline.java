@@ -32,6 +32,7 @@ final class KafkaPipeline {
   private static final int KEY_COUNT = 10_007;
   private static final int IN_FLIGHT_MAX = 20_000;
   private static final int BURST_MAX = 2000;
+  private static final long LONE = -1;
   private static final long DRAIN_NS_MAX = 100_000_000_000L;
   private static final byte[] NOISE = new byte[256];
   private static final Properties SETTINGS = new Properties();
@@ -72,7 +73,7 @@ final class KafkaPipeline {
       try {
         switch (input.next()) {
           case "open" -> pipeline = new KafkaPipeline(admin, input.next(), input.nextInt());
-          case "load" -> answer = pipeline.load(input.nextLong(), input.nextLong());
+          case "load" -> answer = pipeline.load(rateOf(input.next()), input.nextLong());
           case "drain" -> pipeline.drain();
           default -> pipeline.close(admin);
         }
@@ -82,6 +83,10 @@ final class KafkaPipeline {
       System.out.println(answer);
     }
     System.exit(0);
+  }
+
+  private static long rateOf(String text) {
+    return text.equals("lone") ? LONE : Long.parseLong(text);
   }
 
   private KafkaPipeline(Admin admin, String topic, int partitions) throws Exception {
@@ -118,8 +123,14 @@ final class KafkaPipeline {
     if (rate != pace.rate) pace = new Pace(rate, startNs, sent);
     window = new Window(startNs + measuredMs * 1_000_000, rate == 0 ? 10 : 1, new AtomicLong(), new Histogram(3));
     while (System.nanoTime() < window.untilNs) {
-      appendDue();
-      pause(1);
+      if (rate == LONE) {
+        append(System.nanoTime());
+        // Sends without waiting for linger.ms, and returns after the acknowledgement.
+        producer.flush();
+      } else {
+        appendDue();
+        pause(1);
+      }
     }
     return figures(measuredMs);
   }
@@ -157,12 +168,15 @@ final class KafkaPipeline {
   private void appendDue() {
     long rate = pace.rate, startNs = pace.startNs, first = pace.first;
     long due = rate == 0 ? sent + BURST_MAX : first + (System.nanoTime() - startNs) * rate / 1_000_000_000;
-    for (long end = Math.min(due, arrived + IN_FLIGHT_MAX); sent < end; sent += 1) {
-      var value = NOISE.clone();
-      long dueNs = rate == 0 ? System.nanoTime() : startNs + (sent - first) * 1_000_000_000 / rate;
-      ByteBuffer.wrap(value).putLong(dueNs).putLong(sent);
-      producer.send(new ProducerRecord<>(topic, ("k" + sent % KEY_COUNT).getBytes(), value), acknowledge);
-    }
+    long end = Math.min(due, arrived + IN_FLIGHT_MAX);
+    while (sent < end) append(rate == 0 ? System.nanoTime() : startNs + (sent - first) * 1_000_000_000 / rate);
+  }
+
+  private void append(long dueNs) {
+    var value = NOISE.clone();
+    ByteBuffer.wrap(value).putLong(dueNs).putLong(sent);
+    producer.send(new ProducerRecord<>(topic, ("k" + sent % KEY_COUNT).getBytes(), value), acknowledge);
+    sent += 1;
   }
 
   private void read() {

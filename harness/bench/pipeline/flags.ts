@@ -4,15 +4,18 @@ import { anyText, type FlagValues, integer, parsed, someOf } from '../../../scri
 const systemNames = ['commitlog', 'commitlogByKafka', 'baseline', 'kafka', 'ownGroups', 'ownGroupsByKafka'] as const;
 export type SystemName = (typeof systemNames)[number];
 
+/** Records per second. 0 is as fast as the group follows, and `lone` is one append at a time. */
+export type Rate = number | 'lone';
+
 export interface Case {
   readonly partitions: number;
-  /** Records per second. 0 is as fast as the group follows. */
-  readonly rate: number;
+  readonly rate: Rate;
 }
 
-const defaultCases = '1,12,12@10000,100,100@10000,100@1000,1000,1000@10000';
+const defaultCases = '1,1@lone,12,12@1000,100,100@1000';
 
 export const flagTable = {
+  /** The last one is the reference, with which each of the others is compared. */
   systems: someOf(systemNames),
   /** The checkout whose build is the system `baseline`. */
   baseline: anyText('CHECKOUT'),
@@ -20,10 +23,13 @@ export const flagTable = {
   rounds: integer({ min: 1, max: 100, default: 1 }),
   /** The longest wait for a level rate, on each new log. */
   warmUp: integer({ min: 0, max: 600, default: 120 }, 'SECONDS'),
-  /** Load at a fixed rate before its measurement. */
-  leadIn: integer({ min: 0, max: 600, default: 5 }, 'SECONDS'),
-  seconds: integer({ min: 1, max: 3600, default: 60 }),
-  /** Replaces `seconds` in the cases with a fixed rate. */
+  /** Load before each slice, which is not measured. */
+  leadIn: integer({ min: 0, max: 600, default: 1 }, 'SECONDS'),
+  /** Measured time of one system before the other one has its turn. */
+  slice: integer({ min: 1, max: 3600, default: 4 }, 'SECONDS'),
+  /** Measured time of each system in each case: the sum of its slices. */
+  seconds: integer({ min: 1, max: 3600, default: 28 }),
+  /** Replaces `seconds` in the cases that do not run at full speed. */
   fixedRateSeconds: integer({ min: 1, max: 600, default: undefined }),
 };
 
@@ -38,7 +44,7 @@ export function chosenSystems({ systems, baseline }: Flags): readonly SystemName
   throw new Error('the system "baseline" and --baseline CHECKOUT need each other');
 }
 
-export function measuredMsOf({ seconds, fixedRateSeconds = seconds }: Flags, rate: number): number {
+export function measuredMsOf({ seconds, fixedRateSeconds = seconds }: Flags, rate: Rate): number {
   return 1000 * (rate === 0 ? seconds : fixedRateSeconds);
 }
 
@@ -46,6 +52,6 @@ function parseCase(text: string): Case {
   const [partitions, rate] = text.split(/@(.*)/);
   return {
     partitions: integerFlag('the partitions in --cases', partitions, 1, 1024)!,
-    rate: integerFlag('a rate in --cases', rate, 0, 1_000_000) ?? 0,
+    rate: rate === 'lone' ? rate : (integerFlag('a rate in --cases', rate, 0, 1_000_000) ?? 0),
   };
 }

@@ -1,4 +1,4 @@
-import { median } from '../../../scripts/kit/statistics.js';
+import { median, rounded } from '../../../scripts/kit/statistics.js';
 import type { Usage } from '../comparison/meter.js';
 import type { Case } from './flags.js';
 import type { WarmUp } from './warm-up.js';
@@ -12,11 +12,12 @@ export interface Delivery {
   readonly repeated: number;
   /** Records per second in each whole minute. Only the SDK's driver reports this, and the next. */
   readonly minutes?: readonly number[];
-  /** The longest wait for an acknowledgement, including the warm-up or the lead-in. */
+  /** The longest wait for an acknowledgement, including the lead-in. */
   readonly longestAppendMs?: number;
 }
 
-export interface Round extends Delivery, Usage {
+/** One measurement of one system. */
+export interface Slice extends Delivery, Usage {
   /** Processor time of the three nodes together, and of the process that appends and reads. */
   readonly cpuUsPerRecord: { readonly nodes: number; readonly client: number };
   /** Partitions that began to leave their carriers in the measured time. */
@@ -24,29 +25,68 @@ export interface Round extends Delivery, Usage {
   readonly warmUp: WarmUp;
 }
 
-type Summary = Omit<Round, 'repeated' | 'waitingCores'>;
+/** Adjacent slices of two systems. */
+export type SlicePair = readonly [own: Slice, reference: Slice];
+
+type Summary = Omit<Slice, 'repeated'>;
+
+interface Ratio {
+  readonly median: number;
+  readonly min: number;
+  readonly max: number;
+}
+
+type Ratios = Readonly<Record<'recordsPerSecond' | 'p50Ms' | 'nodesUs' | 'clientUs', Ratio>>;
+
+/** A system's figures, divided by those of the reference in each pair. */
+export function ratiosOf(pairs: readonly SlicePair[]): Ratios | null {
+  if (pairs.length === 0) return null;
+  const ratioOf = (figureOf: (slice: Slice) => number): Ratio => {
+    const ratios = pairs.map(([own, reference]) => figureOf(own) / figureOf(reference)).sort((a, b) => a - b);
+    // Of two ratios in the middle, the higher one would favour the system over the reference.
+    const middle = (ratios.length - 1) / 2;
+    return {
+      median: rounded(Math.sqrt(ratios[Math.floor(middle)]! * ratios[Math.ceil(middle)]!), 2),
+      min: rounded(ratios[0]!, 2),
+      max: rounded(ratios.at(-1)!, 2),
+    };
+  };
+  return {
+    recordsPerSecond: ratioOf((slice) => slice.recordsPerSecond),
+    p50Ms: ratioOf((slice) => slice.p50Ms),
+    nodesUs: ratioOf((slice) => slice.cpuUsPerRecord.nodes),
+    clientUs: ratioOf((slice) => slice.cpuUsPerRecord.client),
+  };
+}
+
+export function ratiosText(ratios: Ratios): string {
+  return Object.entries(ratios)
+    .map(([figure, ratio]) => `${figure} ${ratio.median} (${ratio.min} to ${ratio.max})`)
+    .join(', ');
+}
 
 /** The median of each figure, but the worst memory, wait, moves and warm-up. */
-export function summaryOf(rounds: readonly Round[]): Summary | null {
-  if (rounds.length === 0) return null;
-  const figure = (name: 'recordsPerSecond' | 'p50Ms' | 'p99Ms' | 'serverCores'): number =>
-    median(rounds.map((round) => round[name]));
-  const { minutes } = rounds[0]!;
+export function summaryOf(slices: readonly Slice[]): Summary | null {
+  if (slices.length === 0) return null;
+  const figure = (name: 'recordsPerSecond' | 'p50Ms' | 'p99Ms' | 'serverCores' | 'waitingCores'): number =>
+    median(slices.map((slice) => slice[name]));
+  const { minutes } = slices[0]!;
   return {
     recordsPerSecond: figure('recordsPerSecond'),
     p50Ms: figure('p50Ms'),
     p99Ms: figure('p99Ms'),
     serverCores: figure('serverCores'),
-    peakRssMb: Math.max(...rounds.map(({ peakRssMb }) => peakRssMb)),
+    waitingCores: figure('waitingCores'),
+    peakRssMb: Math.max(...slices.map(({ peakRssMb }) => peakRssMb)),
     cpuUsPerRecord: {
-      nodes: median(rounds.map(({ cpuUsPerRecord }) => cpuUsPerRecord.nodes)),
-      client: median(rounds.map(({ cpuUsPerRecord }) => cpuUsPerRecord.client)),
+      nodes: median(slices.map(({ cpuUsPerRecord }) => cpuUsPerRecord.nodes)),
+      client: median(slices.map(({ cpuUsPerRecord }) => cpuUsPerRecord.client)),
     },
-    movedPartitions: Math.max(...rounds.map(({ movedPartitions }) => movedPartitions)),
-    warmUp: (rounds.find(({ warmUp }) => !warmUp.isLevel) ?? rounds[0]!).warmUp,
+    movedPartitions: Math.max(...slices.map(({ movedPartitions }) => movedPartitions)),
+    warmUp: (slices.find(({ warmUp }) => !warmUp.isLevel) ?? slices[0]!).warmUp,
     ...(minutes && {
-      minutes: minutes.map((_, at) => median(rounds.map((round) => round.minutes![at]!))),
-      longestAppendMs: Math.max(...rounds.map((round) => round.longestAppendMs!)),
+      minutes: minutes.map((_, at) => median(slices.map((slice) => slice.minutes![at]!))),
+      longestAppendMs: Math.max(...slices.map((slice) => slice.longestAppendMs!)),
     }),
   };
 }
@@ -63,18 +103,20 @@ export function warmUpText({ seconds, isLevel, recordsPerSecond }: WarmUp): stri
 }
 
 export function caseText({ partitions, rate }: Case): string {
-  return `${partitions} ${partitions === 1 ? 'partition' : 'partitions'} at ${rate === 0 ? 'full speed' : `${rate}/s`}`;
+  const log = `${partitions} ${partitions === 1 ? 'partition' : 'partitions'}`;
+  if (rate === 'lone') return `${log} with one append at a time`;
+  return `${log} at ${rate === 0 ? 'full speed' : `${rate}/s`}`;
 }
 
-export function roundText(round: Round): string {
-  const { minutes = [], longestAppendMs } = round;
+export function sliceText(slice: Slice): string {
+  const { minutes = [], longestAppendMs } = slice;
   return [
-    `${round.recordsPerSecond}/s, p50 ${round.p50Ms} ms, p99 ${round.p99Ms} ms`,
-    `${round.serverCores} cores (waiting systems ${round.waitingCores}), ${round.peakRssMb} MB`,
-    `${round.cpuUsPerRecord.nodes} µs per record on the nodes and ${round.cpuUsPerRecord.client} in the client`,
+    `${slice.recordsPerSecond}/s, p50 ${slice.p50Ms} ms, p99 ${slice.p99Ms} ms`,
+    `${slice.serverCores} cores (the idle system ${slice.waitingCores}), ${slice.peakRssMb} MB`,
+    `${slice.cpuUsPerRecord.nodes} µs per record on the nodes and ${slice.cpuUsPerRecord.client} in the client`,
     ...(longestAppendMs === undefined ? [] : [`no failed append, the longest took ${longestAppendMs} ms`]),
     ...(minutes.length > 1 ? [`by minute: ${minutes.join(' ')}`] : []),
-    ...(round.movedPartitions > 0 ? [`${round.movedPartitions} partitions moved`] : []),
-    ...(round.repeated > 0 ? [`${round.repeated} records repeated`] : []),
+    ...(slice.movedPartitions > 0 ? [`${slice.movedPartitions} partitions moved`] : []),
+    ...(slice.repeated > 0 ? [`${slice.repeated} records repeated`] : []),
   ].join(', ');
 }

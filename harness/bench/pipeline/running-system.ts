@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { rounded } from '../../../scripts/kit/statistics.js';
 import type { ProcessCluster } from '../../cluster/process-cluster.js';
 import { coreMeter } from '../../cluster/process-use.js';
-import type { Driver } from '../comparison/driver.js';
+import { Driver } from '../comparison/driver.js';
 import { settle, startMeter } from '../comparison/meter.js';
 import type { Started } from '../comparison/system.js';
-import { type Flags, measuredMsOf } from './flags.js';
-import type { Delivery, Round } from './report.js';
+import type { Flags, Rate } from './flags.js';
+import type { Delivery, Slice } from './report.js';
 import type { PipelineSystem } from './systems.js';
 import { type Pass, passMs, valueBytes, type WarmUp, warmUp } from './warm-up.js';
 
@@ -24,6 +24,7 @@ export class RunningSystem {
   readonly #cluster: ProcessCluster;
   readonly #driver: Driver;
   #logsCreated = 0;
+  #warmUp: WarmUp | undefined;
 
   constructor(flags: Flags, system: PipelineSystem, { cluster, client }: Started<Driver>) {
     this.#flags = flags;
@@ -42,27 +43,32 @@ export class RunningSystem {
       maxMs: 1000 * this.#flags.warmUp,
       measuredMs: 1000 * this.#flags.seconds,
     };
-    return await warmUp(plan, () => this.#pass());
+    this.#warmUp = await warmUp(plan, () => this.#pass());
+    return this.#warmUp;
   }
 
-  /** Measures a rate on the open log. Every record must then arrive. */
-  async measure(rate: number): Promise<Omit<Round, 'warmUp'>> {
-    if (rate > 0) {
-      await this.#drain();
-      // The disk must not be busy with the pages of the load at full speed.
-      await settle(this.#cluster);
-      await this.#load(rate, 1000 * this.#flags.leadIn);
-    }
+  /** Measures a rate on the open log, after a lead-in that fills the pipeline. */
+  async measure(rate: Rate, measuredMs: number): Promise<Slice> {
+    await this.#load(rate, 1000 * this.#flags.leadIn);
     const groupsBefore = await this.#groups();
-    const [readMeter, readClientCores] = await Promise.all([startMeter(this.#cluster), coreMeter([this.#driver])]);
-    const delivery = await this.#load(rate, measuredMsOf(this.#flags, rate));
+    const idleClients = [...Driver.running].filter((driver) => driver !== this.#driver);
+    const [readMeter, readClientCores] = await Promise.all([
+      startMeter(this.#cluster, idleClients),
+      coreMeter([this.#driver]),
+    ]);
+    const delivery = await this.#load(rate, measuredMs);
     const [usage, clientCores] = await Promise.all([readMeter(), readClientCores()]);
     const movedPartitions = Math.max(0, (await this.#groups()) - groupsBefore);
-    await this.#drain();
     if (delivery.recordsPerSecond === 0) throw new Error('no record arrived in the measured time');
     const usPerRecord = (cores: number): number => rounded((1e6 * cores) / delivery.recordsPerSecond, 1);
     const cpuUsPerRecord = { nodes: usPerRecord(usage.serverCores), client: usPerRecord(clientCores) };
-    return { ...delivery, ...usage, cpuUsPerRecord, movedPartitions };
+    return { ...delivery, ...usage, cpuUsPerRecord, movedPartitions, warmUp: this.#warmUp! };
+  }
+
+  /** Waits until every record has arrived, and no page waits for the disk. */
+  async rest(): Promise<void> {
+    await this.#driver.ask('drain', answerMsMax);
+    await settle(this.#cluster);
   }
 
   /** Without a log, a system has nothing to replicate, and no pages that wait for the disk. */
@@ -83,12 +89,8 @@ export class RunningSystem {
     return { recordsPerSecond, groups, diskLastsMs };
   }
 
-  #load(rate: number, ms: number): Promise<Delivery> {
+  #load(rate: Rate, ms: number): Promise<Delivery> {
     return this.#driver.ask(`load ${rate} ${ms}`, ms + answerMsMax);
-  }
-
-  #drain(): Promise<unknown> {
-    return this.#driver.ask('drain', answerMsMax);
   }
 
   /** A node of Commitlog has a directory for each Raft group. Kafka has no such directory. */

@@ -1,58 +1,86 @@
 import type { Turns } from '../comparison/turns.js';
-import type { Case, Flags, SystemName } from './flags.js';
-import { caseText, type Round, roundText, warmUpText } from './report.js';
+import { type Case, type Flags, measuredMsOf, type SystemName } from './flags.js';
+import { caseText, type Slice, type SlicePair, sliceText, warmUpText } from './report.js';
 import type { RunningSystem } from './running-system.js';
 
-type Running = Pick<RunningSystem, 'openLog' | 'measure' | 'deleteLog' | 'stop'>;
+type Running = Pick<RunningSystem, 'openLog' | 'measure' | 'rest' | 'deleteLog' | 'stop'>;
 
 /**
- * The order in which systems and cases run. In one turn, a system runs all cases with the same
- * number of partitions, on one log. A failure costs the rest of that turn.
+ * The order in which systems and cases run. A machine's speed drifts, so two warm systems alternate
+ * in short slices, and only adjacent slices are compared. No third system runs meanwhile, because
+ * even an idle one changes the result.
  */
 export class Schedule {
   readonly #flags: Flags;
   readonly #turns: Turns<SystemName, Running>;
-  readonly #results: { readonly name: SystemName; readonly load: Case; readonly round: Round }[] = [];
+  /** Each has the adjacent slices of the systems that ran together. */
+  readonly #results: { readonly load: Case; readonly slices: ReadonlyMap<SystemName, Slice> }[] = [];
 
   constructor(flags: Flags, turns: Turns<SystemName, Running>) {
     this.#flags = flags;
     this.#turns = turns;
   }
 
-  roundsOf(name: SystemName, load: Case): Round[] {
-    return this.#results.filter((result) => result.name === name && result.load === load).map(({ round }) => round);
+  slicesOf(name: SystemName, load: Case): Slice[] {
+    return this.#results.filter((result) => result.load === load).flatMap(({ slices }) => slices.get(name) ?? []);
   }
 
-  async run(systems: readonly SystemName[]): Promise<void> {
+  pairsOf(name: SystemName, reference: SystemName, load: Case): SlicePair[] {
+    return this.#results
+      .filter((result) => result.load === load && result.slices.has(name) && result.slices.has(reference))
+      .map(({ slices }) => [slices.get(name)!, slices.get(reference)!]);
+  }
+
+  /** Compares each system with the reference. If that cannot run, each is measured alone. */
+  async run(systems: readonly SystemName[], reference: SystemName): Promise<void> {
+    const isCompared = systems.length > 1 && systems.includes(reference);
+    for (const name of systems) {
+      if (isCompared && name === reference) continue;
+      await this.#runTogether(isCompared ? [name, reference] : [name]);
+      await this.#turns.stop(name);
+    }
+  }
+
+  /** A failure costs the remaining cases with the same number of partitions in its round. */
+  async #runTogether(names: readonly SystemName[]): Promise<void> {
     const { rounds, cases } = this.#flags;
-    const counts = [...new Set(cases.map(({ partitions }) => partitions))];
     for (let round = 1; round <= rounds; round += 1) {
-      for (const partitions of counts) {
-        const isLast = round === rounds && partitions === counts.at(-1);
-        for (const name of systems) {
-          const hasSucceeded = await this.#turns.attempt(
-            `round ${round}, ${partitions} partitions, ${name}`,
-            async () => {
-              const system = await this.#turns.warm(name, async () => undefined);
-              await this.#measure(name, system, partitions);
-              if (!isLast) await system.deleteLog();
-            },
-          );
-          if (isLast || !hasSucceeded) await this.#turns.stop(name);
-        }
+      for (const partitions of new Set(cases.map((load) => load.partitions))) {
+        const what = `round ${round}, ${partitions} partitions, ${names.join(' and ')}`;
+        if (await this.#turns.attempt(what, () => this.#runOnNewLogs(names, partitions))) continue;
+        for (const name of names) await this.#turns.stop(name);
       }
     }
   }
 
-  async #measure(name: SystemName, system: Running, partitions: number): Promise<void> {
-    const warmUp = await system.openLog(partitions);
-    this.#turns.say(`${caseText({ partitions, rate: 0 })}, ${name}: ${warmUpText(warmUp)}`);
-    const cases = this.#flags.cases.filter((load) => load.partitions === partitions);
-    // Full speed continues the load of the warm-up, so it comes first.
-    for (const load of cases.sort((a, b) => Math.sign(a.rate) - Math.sign(b.rate))) {
-      const round = { ...(await system.measure(load.rate)), warmUp };
-      this.#results.push({ name, load, round });
-      this.#turns.say(`${caseText(load)}, ${name}: ${roundText(round)}`);
+  async #runOnNewLogs(names: readonly SystemName[], partitions: number): Promise<void> {
+    const systems = new Map<SystemName, Running>();
+    for (const name of names) {
+      const system = await this.#turns.warm(name, async () => undefined);
+      systems.set(name, system);
+      const warmUp = await system.openLog(partitions);
+      this.#turns.say(`${caseText({ partitions, rate: 0 })}, ${name}: ${warmUpText(warmUp)}`);
+      await system.rest();
+    }
+    for (const load of this.#flags.cases) if (load.partitions === partitions) await this.#alternate(systems, load);
+    for (const system of systems.values()) await system.deleteLog();
+  }
+
+  async #alternate(systems: ReadonlyMap<SystemName, Running>, load: Case): Promise<void> {
+    const measuredMs = measuredMsOf(this.#flags, load.rate);
+    const count = systems.size === 1 ? 1 : Math.ceil(measuredMs / (1000 * this.#flags.slice));
+    const order = [...systems];
+    for (let done = 0; done < count; done += 1) {
+      const slices = new Map<SystemName, Slice>();
+      for (const [name, system] of order) {
+        const slice = await system.measure(load.rate, Math.round(measuredMs / count));
+        await system.rest();
+        slices.set(name, slice);
+        this.#turns.say(`${caseText(load)}, ${name}: ${sliceText(slice)}`);
+      }
+      this.#results.push({ load, slices });
+      // Otherwise a steady drift would always favour the same system.
+      order.reverse();
     }
   }
 }

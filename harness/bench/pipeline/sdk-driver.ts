@@ -4,7 +4,7 @@
  *
  * - `open NAME PARTITIONS` creates a log, and answers when a group has read a record of each key.
  * - `load RATE MS` appends for that time, and answers with its figures. The next `load` continues
- *   without a pause. A rate of 0 is full speed.
+ *   without a pause. A rate of 0 is full speed, and `lone` awaits each acknowledgement.
  * - `drain` answers when every record is acknowledged and has arrived.
  * - `close` deletes the log, and purges its replicas.
  */
@@ -16,6 +16,7 @@ import type { Commitlog, Consumer, PartitionedLog } from '@commitlog/client';
 import { percentile, rounded } from '../../../scripts/kit/statistics.js';
 import { loadSdk } from '../../cluster/sdk.js';
 import { Arrivals, keyCount } from './arrivals.js';
+import type { Rate } from './flags.js';
 import type { Delivery } from './report.js';
 import { valueBytes } from './warm-up.js';
 
@@ -49,7 +50,7 @@ class Pipeline {
   #minutes: number[] = [];
   #failure: Error | undefined;
   /** At a fixed rate, record number `first` was due at `startMs`. */
-  #pace = { rate: 0, startMs: 0, first: 0 };
+  #pace = { rate: 0 as Rate, startMs: 0, first: 0 };
   #window = { untilMs: 0, sampleEvery: 1, records: 0, latenciesMs: [] as number[] };
 
   constructor(name: string, partitions: number) {
@@ -65,12 +66,12 @@ class Pipeline {
     this.#group.runBatches((batch) => this.#handle(batch)).catch(this.#fail);
     while (this.#group.logs.length < this.#partitions) await this.#pause(50);
     // The first append to a partition creates its replicas.
-    while (this.#sent < keyCount) this.#appendDue();
+    while (this.#sent < keyCount) this.#appendDue(0);
     while (Math.min(this.#arrivals.count, this.#acknowledged) < this.#sent) await this.#pause(50);
     this.#longestAppendMs = 0;
   }
 
-  async load(rate: number, measuredMs: number): Promise<Delivery> {
+  async load(rate: Rate, measuredMs: number): Promise<Delivery> {
     const [startMs, repeatedBefore] = [performance.now(), this.#arrivals.repeated];
     if (rate !== this.#pace.rate) this.#pace = { rate, startMs, first: this.#sent };
     this.#window = { untilMs: startMs + measuredMs, sampleEvery: rate === 0 ? 10 : 1, records: 0, latenciesMs: [] };
@@ -121,12 +122,31 @@ class Pipeline {
 
   async #appendUntil(untilMs: number): Promise<void> {
     while (performance.now() < untilMs) {
-      this.#appendDue();
-      await this.#pause(1);
+      const { rate } = this.#pace;
+      if (rate === 'lone') await this.#appendOne();
+      else {
+        this.#appendDue(rate);
+        await this.#pause(1);
+      }
     }
   }
 
-  #appendDue(): void {
+  async #appendOne(): Promise<void> {
+    const sentMs = performance.now();
+    await this.#append(sentMs);
+    this.#acknowledged += 1;
+    this.#longestAppendMs = Math.max(this.#longestAppendMs, performance.now() - sentMs);
+  }
+
+  #append(dueMs: number): Promise<unknown> {
+    const number = this.#sent++;
+    const value = Buffer.from(noise);
+    value.writeDoubleBE(dueMs);
+    value.writeDoubleBE(number, 8);
+    return this.#log.append(value, { key: `k${number % keyCount}` });
+  }
+
+  #appendDue(rate: number): void {
     const [sentMs, sentBefore] = [performance.now(), this.#sent];
     let answers = 0;
     // Only the last answer of a burst reads the clock.
@@ -135,13 +155,12 @@ class Pipeline {
       answers += 1;
       if (answers === count) this.#longestAppendMs = Math.max(this.#longestAppendMs, performance.now() - sentMs);
     };
-    const { rate, startMs, first } = this.#pace;
+    const { startMs, first } = this.#pace;
     const due = rate === 0 ? this.#sent + burstMax : first + Math.floor(((performance.now() - startMs) * rate) / 1000);
-    for (const end = Math.min(due, this.#arrivals.count + inFlightMax); this.#sent < end; this.#sent += 1) {
-      const value = Buffer.from(noise);
-      value.writeDoubleBE(rate === 0 ? performance.now() : startMs + ((this.#sent - first) * 1000) / rate);
-      value.writeDoubleBE(this.#sent, 8);
-      this.#log.append(value, { key: `k${this.#sent % keyCount}` }).then(acknowledge, this.#failAppend);
+    const end = Math.min(due, this.#arrivals.count + inFlightMax);
+    while (this.#sent < end) {
+      const dueMs = rate === 0 ? performance.now() : startMs + ((this.#sent - first) * 1000) / rate;
+      this.#append(dueMs).then(acknowledge, this.#failAppend);
     }
     const count = this.#sent - sentBefore;
   }
@@ -190,7 +209,7 @@ function answer(fields: object): void {
 let pipeline: Pipeline;
 
 async function execute([command, ...args]: readonly string[]): Promise<object> {
-  if (command === 'load') return await pipeline.load(Number(args[0]), Number(args[1]));
+  if (command === 'load') return await pipeline.load(args[0] === 'lone' ? 'lone' : Number(args[0]), Number(args[1]));
   if (command === 'open') {
     pipeline = new Pipeline(args[0]!, Number(args[1]));
     await pipeline.open();

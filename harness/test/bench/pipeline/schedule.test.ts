@@ -2,50 +2,82 @@ import { expect, it } from 'vitest';
 import { parseFlags } from '../../../../scripts/kit/flags.js';
 import { Turns } from '../../../bench/comparison/turns.js';
 import { flagTable, type SystemName } from '../../../bench/pipeline/flags.js';
+import { ratiosOf, type Slice } from '../../../bench/pipeline/report.js';
 import { Schedule } from '../../../bench/pipeline/schedule.js';
 
-const round = {
-  ...{ recordsPerSecond: 1, p50Ms: 1, p99Ms: 1, repeated: 0, serverCores: 1, waitingCores: 0, peakRssMb: 1 },
-  ...{ cpuUsPerRecord: { nodes: 1, client: 1 }, movedPartitions: 0 },
+const slice: Slice = {
+  recordsPerSecond: 1,
+  p50Ms: 1,
+  p99Ms: 1,
+  repeated: 0,
+  serverCores: 1,
+  waitingCores: 0,
+  peakRssMb: 1,
+  cpuUsPerRecord: { nodes: 1, client: 1 },
+  movedPartitions: 0,
+  warmUp: { seconds: 30, isLevel: true, recordsPerSecond: 1 },
 };
 
-/** The step `fatal` breaks its system until that starts again. */
+/** Kafka is the reference. The step `fatal` breaks its system until that starts again. */
 async function compare(args: string, fatal?: string) {
   const flags = parseFlags(flagTable, args.split(' '));
-  const systems = ['commitlog', 'kafka'] as const;
+  const { systems = ['commitlog', 'kafka'] } = flags;
   const steps: string[] = [];
+  const busy = new Set<SystemName>();
   const start = async (name: SystemName) => {
     let isBroken = false;
-    const step = async <T>(text: string, result: T): Promise<T> => {
+    const load = async <T>(text: string, result: T): Promise<T> => {
       steps.push(text);
       isBroken ||= text === fatal;
       if (isBroken) throw new Error('broken');
+      if (busy.add(name).size > 1) throw new Error('the other system has not come to rest');
       return result;
     };
     return {
-      openLog: (count: number) => step(`${name} ${count}`, { seconds: 30, isLevel: true, recordsPerSecond: 1 }),
-      measure: (rate: number) => step(`@${rate}`, round),
-      deleteLog: () => step('delete', undefined),
-      stop: async () => void steps.push('stop'),
+      openLog: (count: number) => load(`${name} ${count}`, slice.warmUp),
+      measure: (rate: unknown, ms: number) => load(`${name}@${rate} ${ms}`, slice),
+      rest: async () => void busy.delete(name),
+      deleteLog: async () => void steps.push('delete'),
+      stop: async () => void steps.push(`stop ${name}`),
     };
   };
   const turns = new Turns(start, () => undefined);
   const schedule = new Schedule(flags, turns);
-  await schedule.run(systems);
-  const rounds = systems.map((name) => flags.cases.map((load) => schedule.roundsOf(name, load).length));
-  return { steps: steps.join(' '), rounds, failures: turns.failures };
+  await schedule.run(systems, 'kafka');
+  const pairs = flags.cases.map((load) => schedule.pairsOf('commitlog', 'kafka', load).length);
+  return { steps: steps.join(', '), pairs, failures: turns.failures };
 }
 
-it('alternates, and measures all rates on one warm log, full speed first', async () => {
-  const { steps } = await compare('--cases 12@500,12,100');
-  expect(steps).toBe('commitlog 12 @0 @500 delete kafka 12 @0 @500 delete commitlog 100 @0 stop kafka 100 @0 stop');
+it('warms up both systems, and then alternates them in slices', async () => {
+  const { steps } = await compare('--cases 12,12@lone --seconds 8 --fixed-rate-seconds 3');
+  expect(steps).toBe(
+    'commitlog 12, kafka 12, commitlog@0 4000, kafka@0 4000, kafka@0 4000, commitlog@0 4000, ' +
+      'commitlog@lone 3000, kafka@lone 3000, delete, delete, stop commitlog',
+  );
+});
+
+it('stops a system before it compares the next one with the reference', async () => {
+  const { steps, pairs } = await compare('--systems commitlog,commitlogByKafka,kafka --cases 1 --seconds 4');
+  expect(steps).toContain('stop commitlog, commitlogByKafka 1, kafka 1');
+  expect(pairs).toEqual([1]);
+});
+
+it('measures a single system without a pause', async () => {
+  const { steps } = await compare('--systems commitlog --cases 1 --seconds 120');
+  expect(steps).toBe('commitlog 1, commitlog@0 120000, delete, stop commitlog');
 });
 
 it('keeps the other cases when one breaks its system', async () => {
-  const { rounds, failures } = await compare('--cases 1,12,100 --rounds 3', 'kafka 12');
-  expect(rounds).toEqual([
-    [3, 3, 3],
-    [3, 0, 3],
+  const { pairs, failures } = await compare('--cases 1,12,100 --rounds 3 --seconds 4', 'kafka 12');
+  expect(pairs).toEqual([3, 0, 3]);
+  expect(failures).toContain('round 1, 12 partitions, commitlog and kafka: broken');
+});
+
+it('reports the median and the range of the ratios of adjacent slices', () => {
+  const at = (recordsPerSecond: number): Slice => ({ ...slice, recordsPerSecond });
+  const ratios = ratiosOf([
+    [at(200), at(100)],
+    [at(5), at(10)],
   ]);
-  expect(failures).toContain('round 1, 12 partitions, kafka: broken');
+  expect(ratios?.recordsPerSecond).toEqual({ median: 1, min: 0.5, max: 2 });
 });
