@@ -21,11 +21,15 @@ import type { CarriedLog } from './serving/carried-log.js';
 import { type CarriedSize, Carrier } from './serving/carrier.js';
 import { ServedLog } from './serving/served-log.js';
 import type { ReplicatedLogComponents, ReplicatedLogSettings } from './settings.js';
+import { NewestBatches } from './state/newest-batches.js';
 import { logMachine } from './storage/log-machine.js';
 import { LogStorage } from './storage/log-storage.js';
 import { Scrub, ScrubPace, type ScrubProgress } from './storage/scrub.js';
 
 const pendingBytesMaxDefault = 32 * 1024 * 1024;
+/** With more bytes than this, the fixed cost of a read from the disk does not matter. */
+const cachedBytesMax = 256 * 1024;
+
 /**
  * Maximum number of unreadable batches that are reported at once. The next reader finds the others.
  */
@@ -112,7 +116,8 @@ export class ReplicatedLog extends ServedLog {
       isHeld: () => this.#cleaner.holdsAppends,
     });
     const appender = new LogAppender(ofAll, own);
-    const reader = new Reader({ log, state, group, committed, reportDamage, isCompacted });
+    const newest = new NewestBatches(cachedBytesMax);
+    const reader = new Reader({ log, newest, state, group, committed, reportDamage, isCompacted });
     const requireTrimmable = (): void => requireNoCarried(storage);
     const administration = new Administration({ log, state, group, appender, reportDamage, requireTrimmable });
     // No record is too old at the time 0.

@@ -166,8 +166,6 @@ export class CarriedBatches implements ReadableLog {
     for (;;) {
       const part = carried.partOf(index);
       if (part === undefined) return undefined;
-      const kept = carried.newest.at(index);
-      if (kept !== undefined) return isFirst || kept.length <= maxBytes ? [kept] : [];
       const located = await this.#locate(part, signal);
       if (located === undefined) continue;
       const { places } = located;

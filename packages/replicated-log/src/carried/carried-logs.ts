@@ -8,9 +8,9 @@ import { jsonBytesOf } from '../json-bytes.js';
 import type { Expiry } from '../producers/expiry.js';
 import { decodeState, stateFrom } from '../state/derived-state.js';
 import { type CarriedState, LogState } from '../state/log-state.js';
+import { NewestBatches } from '../state/newest-batches.js';
 import { VarintReader, varintBytesMax, writeVarint } from '../varints.js';
 import { type CarriedBatch, type CarriedPart, carriedBatch, RememberedBatches } from './carried-part.js';
-import { NewestBatches } from './newest-batches.js';
 import { PartList, type PartListComponents } from './part-list.js';
 import { PartTotals } from './part-totals.js';
 

@@ -2,12 +2,12 @@ import { inspect } from 'node:util';
 import { LogError, type LogPosition, type Slice, type Watermark } from '@commitlog/log';
 import type { Entry, Index, RaftGroup } from '@commitlog/raft';
 import { baseOffsetOf, indexOf } from '@commitlog/record';
-import { untilAborted } from '@commitlog/runtime';
+import { bufferOf, untilAborted } from '@commitlog/runtime';
 import type { ReadableLog } from '../carried/carried-batches.js';
 import { closed, damaged, ReplicatedLogError, requireInteger } from '../errors.js';
 import type { LogState } from '../state/log-state.js';
+import type { NewestBatches } from '../state/newest-batches.js';
 import { type DataSlice, dataSlices, endOffsetOf, sliceFrom, type Unwanted } from './data-slices.js';
-import { FreshBatches } from './fresh-batches.js';
 import { HistoryReader, offsetBeforeTime, viewOf } from './history-reader.js';
 
 /**
@@ -65,6 +65,8 @@ export interface ReadOptions {
 
 export interface ReaderComponents {
   readonly log: ReadableLog;
+  /** @internal */
+  readonly newest: NewestBatches;
   readonly state: LogState;
   readonly group: Pick<RaftGroup, 'read'>;
   /** The index of the last batch that may be read. */
@@ -93,8 +95,6 @@ const emptySlicesMax = 8;
 /** Reads committed batches, on any member. */
 export class Reader {
   readonly #with: ReaderComponents;
-  /** One for each read that has waited at the end of the log. */
-  readonly #following = new Set<FreshBatches>();
   readonly #history: HistoryReader;
   #end: ReplicatedLogError | undefined;
 
@@ -111,7 +111,7 @@ export class Reader {
 
   /** Passes entries that were just applied to the reads that follow the log. */
   onApplied(entries: readonly Entry[]): void {
-    for (const fresh of this.#following) fresh.add(entries);
+    for (const { data } of entries) this.#with.newest.add(bufferOf(data));
   }
 
   async *batches(options: ReadOptions): AsyncGenerator<DataSlice, void, undefined> {
@@ -120,7 +120,7 @@ export class Reader {
     signal?.throwIfAborted();
     this.#requireOpen();
     if (linearizable) await this.#confirm(signal);
-    const { state, log, committed, isCompacted } = this.#with;
+    const { state, log, newest, committed, isCompacted } = this.#with;
     const beginning = await this.#begin(from, follow, signal);
     // A trim since the check of a requested offset must fail the read, not move it.
     const isExact = typeof from === 'object' && 'offset' in from;
@@ -134,11 +134,12 @@ export class Reader {
       isToBeTold = false;
       yield this.#emptyAt(beginning.beforeOffset);
     }
-    const fresh = new FreshBatches(maxBytes);
+    // A comparison of members must see their disks.
+    const cache = options.isUncut ? undefined : newest;
+    const unfollow = follow ? newest.follow() : undefined;
     try {
       for (;;) {
         if (this.#isInHistory(wanted)) {
-          fresh.drop();
           const { start, reached } = yield* this.#ofHistory(wanted, beginning, options);
           isToBeTold = tellsRemovals ? reached < start.nextOffset : isToBeTold && reached === wanted;
           [wanted, cursor] = [start.nextOffset, { index: start.index + 1 }];
@@ -151,7 +152,9 @@ export class Reader {
         try {
           while (!('index' in cursor) || cursor.index <= throughIndex) {
             let emptySlices = 0;
-            const inMemory = fresh.take(throughIndex);
+            signal?.throwIfAborted();
+            const inMemory: Slice | undefined = cache?.read(cursor, throughIndex, maxBytes);
+            let hasReachedCache = inMemory !== undefined;
             const slices: Iterable<Slice> | AsyncIterable<Slice> = inMemory
               ? [inMemory]
               : log.slices({ from: cursor, throughIndex, ...limits });
@@ -172,8 +175,10 @@ export class Reader {
               if (wanted === wantedBefore) wanted = Math.max(wanted, endOffsetOf(bytes));
               cursor = next;
               emptySlices = wanted === wantedBefore ? emptySlices + 1 : 0;
-              if (emptySlices === emptySlicesMax) break;
+              hasReachedCache ||= cache?.at(next.index) !== undefined;
+              if (hasReachedCache || emptySlices === emptySlicesMax) break;
             }
+            if (hasReachedCache) continue;
             if (emptySlices < emptySlicesMax) break;
             cursor =
               wanted < endOffset ? ((await this.#locate(wanted, limits)) ?? cursor) : { index: throughIndex + 1 };
@@ -191,14 +196,16 @@ export class Reader {
         if (!follow) return;
         signal?.throwIfAborted();
         this.#requireOpen();
-        if ('index' in cursor && cursor.index === state.applied.index + 1) {
-          fresh.waitAt(cursor.index);
-          this.#following.add(fresh);
+        const awaited = 'index' in cursor ? cursor.index : throughIndex + 1;
+        const endWait = awaited > state.applied.index ? newest.beginWait() : undefined;
+        try {
+          await committed.reached(awaited, signal);
+        } finally {
+          endWait?.();
         }
-        await committed.reached('index' in cursor ? cursor.index : throughIndex + 1, signal);
       }
     } finally {
-      this.#following.delete(fresh);
+      unfollow?.();
     }
   }
 

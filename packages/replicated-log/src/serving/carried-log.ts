@@ -91,7 +91,6 @@ export class CarriedLog extends ServedLog {
   override async *read(options: ReadOptions): AsyncGenerator<DataSlice, void, undefined> {
     const { tellsBeginning = false, tellsClosing = false } = options;
     let rest = options;
-    const unfollow = options.follow === true ? this.#replica.carried.newest.follow() : undefined;
     try {
       // The beginning of a read from the end is needed to continue it.
       for await (const slice of super.read({ ...options, tellsBeginning: true })) {
@@ -108,8 +107,6 @@ export class CarriedLog extends ServedLog {
       }
     } catch (error) {
       if (!this.hasMoved) throw error;
-    } finally {
-      unfollow?.();
     }
     if (!this.hasMoved) return;
     options.signal?.throwIfAborted();

@@ -204,7 +204,8 @@ export class CarriedReplica implements ServedLogComponents, AppendedLog {
   #newReads(): Reads {
     const { log, state } = this;
     const committed = new Watermark(this.appliedIndex);
-    const reader = new Reader({ log, state, group: this, committed, reportDamage: this.#with.reportDamage });
+    const { newest } = this.carried;
+    const reader = new Reader({ log, newest, state, group: this, committed, reportDamage: this.#with.reportDamage });
     const end = this.hasMoved ? moved() : this.#end;
     if (end !== undefined) reader.end(end);
     return { reader, committed, count: 0 };

@@ -1,5 +1,6 @@
 import { recordsFrom } from '@commitlog/record';
 import { expect, onTestFinished, test } from 'vitest';
+import { NewestBatches } from '../../src/state/newest-batches.js';
 import { batchOf, Logs } from '../logs.js';
 
 /** A read on a follower that has waited at the end of the log, and has received one record. */
@@ -37,9 +38,34 @@ test('serves a reader at the end of the log without the disk', async () => {
   expect(disk.reads).toBe(0);
 });
 
+test('serves other readers from the same cache, each with its own bytes', async () => {
+  const { log, disk, append, next } = await following();
+  await append('a');
+  const { bytes } = (await log.read({ from: { offset: 2 } }).next()).value!;
+  expect([...recordsFrom(bytes, 0)].map(({ value }) => `${value}`)).toEqual(['a']);
+  bytes.fill(0);
+  expect(await next()).toEqual(['a']);
+  expect(disk.reads).toBe(0);
+});
+
+test('keeps little while all following readers wait, and nothing after the last one', () => {
+  const newest = new NewestBatches(2 ** 18);
+  const cached = (): number[] => [1, 2, 3].filter((index) => newest.at(index) !== undefined);
+  const [endQuick, endSlow] = [newest.follow(), newest.follow()];
+  for (const index of [1, 2, 3])
+    newest.add(batchOf(['x'.repeat(20_000)]), { index, term: 1, nextOffset: index, appendTime: 1 });
+  const endWait = newest.beginWait();
+  expect(cached()).toEqual([1, 2, 3]);
+  endSlow();
+  expect(cached()).toEqual([3]);
+  endWait();
+  endQuick();
+  expect(cached()).toEqual([]);
+});
+
 test('uses the disk only while a reader is behind', async () => {
   const { logs, disk, append, next } = await following();
-  const many = Array.from({ length: 20 }, (_, at) => `${at}`);
+  const many = Array.from({ length: 20 }, (_, at) => `${at}`.padEnd(14_000));
   await append(...many);
   expect(await next()).toEqual(many);
   expect(disk.reads).toBeGreaterThan(0);
