@@ -35,8 +35,8 @@ export class RecordView implements RecordInput {
   constructor(batch: Buffer, walk: RecordWalk) {
     this.offset = walk.offset;
     this.time = walk.time;
-    this.key = walk.keyLength === none ? undefined : batch.subarray(walk.keyAt, walk.keyAt + walk.keyLength);
-    this.value = batch.subarray(walk.valueAt, walk.valueAt + walk.valueLength);
+    this.key = walk.keyLength === none ? undefined : walk.viewOf(walk.keyAt, walk.keyLength);
+    this.value = walk.viewOf(walk.valueAt, walk.valueLength);
     this.#batch = batch;
     this.#headersAt = walk.headersAt;
     this.#headerCount = walk.headerCount;

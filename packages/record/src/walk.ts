@@ -1,4 +1,4 @@
-import { type Buffer, isUtf8 } from 'node:buffer';
+import { Buffer, isUtf8 } from 'node:buffer';
 import { BatchError } from './errors.js';
 import { baseOffsetOf, countOf, headerBytes, lengthOf } from './header.js';
 import { readInt64 } from './integers.js';
@@ -21,6 +21,15 @@ const headerBytesMin = 2;
 
 /** Stored instead of a length if there is no key or no header value. */
 export const none = -1;
+
+/**
+ * The class of the results of `subarray`. Calling it directly takes a quarter of the time, because
+ * `subarray` checks its arguments and looks up the memory for each view.
+ */
+const BufferView: new (memory: ArrayBufferLike, at: number, length: number) => Buffer = Reflect.get(
+  Buffer,
+  Symbol.species,
+);
 
 /**
  * Base time of a data batch, in ms since the epoch. The records' time deltas are relative to it.
@@ -62,6 +71,8 @@ export class RecordWalk {
   private readonly baseTime: number;
   private readonly count: number;
   private walked = 0;
+  private memory: ArrayBufferLike | undefined;
+  private memoryAt = 0;
 
   /**
    * @param batch a data batch's bytes, from its start
@@ -78,6 +89,15 @@ export class RecordWalk {
   /** Position after the current record. */
   get recordEnd(): number {
     return this.varints.at;
+  }
+
+  /** @internal A view of the current record's key or value, whose bounds `next` has checked. */
+  viewOf(at: number, length: number): Buffer {
+    if (this.memory === undefined) {
+      this.memory = this.varints.bytes.buffer;
+      this.memoryAt = this.varints.bytes.byteOffset;
+    }
+    return new BufferView(this.memory, this.memoryAt + at, length);
   }
 
   /**

@@ -131,7 +131,7 @@ export class BatchProcessor<T> implements Processor {
     const { signal } = worker.contexts;
     const startMs = clock.monotonicMs();
     try {
-      await worker.call(offset, (context) => handler(batch, context));
+      await worker.call(offset, handler, batch);
       if (worker.contexts.hasInterrupted(signal)) signal.throwIfAborted();
     } catch (error) {
       return await this.#failed(call, { offset, error, signal });

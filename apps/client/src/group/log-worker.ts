@@ -213,11 +213,15 @@ export class LogWorker implements LogWork {
    *
    * @param offset of its first record
    */
-  call<R>(offset: number, handler: (context: HandlerContext) => R | PromiseLike<R>): R | Promise<R> {
+  call<I, R>(
+    offset: number,
+    handler: (input: I, context: HandlerContext) => R | PromiseLike<R>,
+    input: I,
+  ): R | Promise<R> {
     const total = 1 + (this.retries.get(offset)?.attempts ?? 0) + (this.recovery?.deathsAt(offset) ?? 0);
     this.#with.handlerLimit?.started(this);
     return this.#calls.run(this.originOf(offset), this.#checkedMs, (timeout) =>
-      handler(this.contexts.of(total, timeout)),
+      handler(input, this.contexts.of(total, timeout)),
     );
   }
 

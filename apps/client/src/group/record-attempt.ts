@@ -34,18 +34,20 @@ export function recordAttemptOf<R, V>(
     onResult?.(result);
     return 'handled';
   };
+  // A function of its own, so that only asynchronous handlers pay for these closures.
+  const settled = (view: RecordView, result: Promise<V>, signal: AbortSignal): Promise<AttemptOutcome> =>
+    result.then(
+      (value) => (worker.contexts.hasInterrupted(signal) ? failed(view, signal.reason, signal) : handled(value)),
+      (error) => failed(view, error, signal),
+    );
   return (view, place) => {
     if (worker.letters.has(view)) return 'dead letter';
     const { signal } = worker.contexts;
     let record: R | undefined;
     try {
       record = decode(view, place);
-      const result = worker.call(view.offset, (context) => handler(record!, context));
-      if (!(result instanceof Promise)) return handled(result);
-      return result.then(
-        (value) => (worker.contexts.hasInterrupted(signal) ? failed(view, signal.reason, signal) : handled(value)),
-        (error) => failed(view, error, signal),
-      );
+      const result = worker.call(view.offset, handler, record);
+      return result instanceof Promise ? settled(view, result, signal) : handled(result);
     } catch (error) {
       if (record !== undefined) return failed(view, error, signal);
       // The codec would refuse the value each time.
@@ -59,12 +61,8 @@ export function recordAttemptOf<R, V>(
  * outcome is `unfinished` only if no handler may start any more.
  */
 export function untilFinished(attempt: RecordAttempt, worker: LogWorker): RecordAttempt {
-  const repeat = async (
-    view: RecordView,
-    place: BatchPlace,
-    first: ReturnType<RecordAttempt>,
-  ): Promise<AttemptOutcome> => {
-    let outcome = await first;
+  const repeat = async (view: RecordView, place: BatchPlace): Promise<AttemptOutcome> => {
+    let outcome: AttemptOutcome = 'unfinished';
     while (outcome === 'unfinished') {
       await worker.beforeRetry(view.offset);
       while (!worker.isOpen) if (!(await worker.opened())) return 'unfinished';
@@ -74,6 +72,7 @@ export function untilFinished(attempt: RecordAttempt, worker: LogWorker): Record
   };
   return (view, place) => {
     const first = attempt(view, place);
-    return first === 'handled' ? first : repeat(view, place, first);
+    if (first === 'handled') return first;
+    return Promise.resolve(first).then((outcome) => (outcome === 'unfinished' ? repeat(view, place) : outcome));
   };
 }

@@ -1,4 +1,5 @@
-import { type CompactionView, isCompressed, type RecordView, records } from '@commitlog/record';
+import { type CompactionView, isCompressed } from '@commitlog/record';
+import { plainOf, RecordView, RecordWalk } from '@commitlog/record/format';
 import { CommitlogError } from '../errors.js';
 import { aborted, closed, invalid, thrownMessage } from '../failures.js';
 import type { Codec } from '../public/codec.js';
@@ -276,11 +277,40 @@ function handled<P>(promise: Promise<P>): Promise<P> {
 }
 
 /** The records that a read needs from a batch. */
-export function* wantedOf({ bytes, firstOffset, nextOffset }: StoredBatch): Generator<RecordView, void, undefined> {
-  if (bytes.length === 0) return;
-  for (const view of records(bytes)) {
-    if (view.offset >= nextOffset) return;
-    if (view.offset >= firstOffset) yield view;
+export function wantedOf(batch: StoredBatch): IterableIterator<RecordView, undefined> {
+  return new WantedRecords(batch);
+}
+
+/** Not a generator, which V8 cannot inline into the loop that takes the records. */
+class WantedRecords implements IterableIterator<RecordView, undefined> {
+  readonly #batch: StoredBatch;
+  #plain: Buffer | undefined;
+  #walk: RecordWalk | undefined;
+
+  constructor(batch: StoredBatch) {
+    this.#batch = batch;
+  }
+
+  [Symbol.iterator](): this {
+    return this;
+  }
+
+  next(): IteratorResult<RecordView, undefined> {
+    const value = this.#nextView();
+    // With a single literal, V8 need not allocate the result.
+    return { done: value === undefined, value } as IteratorResult<RecordView, undefined>;
+  }
+
+  #nextView(): RecordView | undefined {
+    const { bytes, firstOffset, nextOffset } = this.#batch;
+    if (firstOffset === nextOffset || bytes.length === 0) return undefined;
+    this.#plain ??= plainOf(bytes);
+    this.#walk ??= new RecordWalk(this.#plain);
+    const walk = this.#walk;
+    while (walk.next() && walk.offset < nextOffset) {
+      if (walk.offset >= firstOffset) return new RecordView(this.#plain, walk);
+    }
+    return undefined;
   }
 }
 
