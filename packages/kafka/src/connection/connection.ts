@@ -230,7 +230,12 @@ export class KafkaConnection {
       this.#releaseReservation();
       return isIdle;
     }
-    this.#reservation ??= this.#budget.reservations.reserve(this.#subjectOf(name), bytes, this.#advance);
+    this.#reservation ??= this.#budget.reservations.reserve(
+      this.#subjectOf(name),
+      bytes,
+      this.#advance,
+      () => this.#pendingBytes,
+    );
     return this.#reservation.isGranted;
   }
 

@@ -8,6 +8,7 @@ export interface Reservation {
 interface Claim {
   readonly bytes: number;
   readonly wake: () => void;
+  readonly heldBytes: () => number;
   isGranted: boolean;
 }
 
@@ -25,6 +26,9 @@ interface Account {
  * Requests with the same subject, such as a topic, tend to wait for the same thing. So a subject
  * gets memory only while as much stays free as it has, however many clients it has and however slow
  * they are.
+ *
+ * Within a subject, the connection that holds the least memory is next. In the order of arrival, a
+ * client with small requests would get one for each large request of every other client.
  */
 export class Reservations {
   readonly #bytesMax: number;
@@ -45,12 +49,16 @@ export class Reservations {
     return this.#grantedBytes >= 0.75 * this.#bytesMax;
   }
 
-  /** @param wake called in a later microtask if the reservation is not granted at once, but later */
-  reserve(subject: string, bytes: number, wake: () => void): Reservation {
+  /**
+   * @param wake called in a later microtask if the reservation is not granted at once, but later
+   * @param heldBytes returns the memory that the connection has for its earlier requests
+   */
+  reserve(subject: string, bytes: number, wake: () => void, heldBytes: () => number = () => 0): Reservation {
     const account = this.#accounts.get(subject) ?? { grantedBytes: 0, waiting: new Set() };
     this.#accounts.set(subject, account);
-    const claim: Claim = { bytes, wake, isGranted: false };
-    if (account.waiting.size > 0 || !this.#grant(account, claim)) {
+    const claim: Claim = { bytes, wake, heldBytes, isGranted: false };
+    const isNext = heldBytes() < (nextOf(account)?.heldBytes() ?? Number.POSITIVE_INFINITY);
+    if (!isNext || !this.#grant(account, claim)) {
       account.waiting.add(claim);
       this.#waiting.add(account);
     }
@@ -90,7 +98,7 @@ export class Reservations {
   /** The loop visits an account again after it has moved to the end. */
   #grantWaiting(): void {
     for (const account of this.#waiting) {
-      const [claim] = account.waiting;
+      const claim = nextOf(account);
       if (claim !== undefined && !this.#grant(account, claim)) continue;
       this.#waiting.delete(account);
       if (claim === undefined) continue;
@@ -99,6 +107,16 @@ export class Reservations {
       wakeLater(claim.wake);
     }
   }
+}
+
+/** No claim starves: while it waits, the earlier requests of its connection end. */
+function nextOf({ waiting }: Account): Claim | undefined {
+  let next: Claim | undefined;
+  for (const claim of waiting) {
+    if (claim.heldBytes() === 0) return claim;
+    if (next === undefined || claim.heldBytes() < next.heldBytes()) next = claim;
+  }
+  return next;
 }
 
 /** One connection must not run in the middle of another's step. */
