@@ -1,5 +1,7 @@
 import type { Features } from '@commitlog/api/peer';
 import type { Logger, Random } from '@commitlog/runtime';
+import { AppendScheduler } from './append/scheduler.js';
+import type { WaitObserver } from './calls/append-types.js';
 import type { Caller } from './calls/call.js';
 import type { SessionOptions } from './calls/permissions.js';
 import { KeyLookups } from './reads/key-lookups.js';
@@ -27,6 +29,8 @@ export interface BrokerComponents
   readonly random: Random;
   /** Gets the warnings about producers with another partitioner. Default: none. */
   readonly logger?: Pick<Logger, 'warn'>;
+  /** For metrics. Default: none. */
+  readonly observeWait?: WaitObserver | undefined;
 }
 
 /** The way to the logs of the cluster. A node has one, which all its listeners share. */
@@ -38,12 +42,13 @@ export class Broker {
     const routed = { ...components, router: new LogRouter(components) };
     this.#uses = new StreamUses({ clock: components.clock, report: components.reportUse });
     const admission = new Admission({ ...routed, uses: this.#uses });
+    const scheduler = new AppendScheduler(routed);
     const reader = new LogReader(routed);
     this.#parts = {
       ...routed,
       admission,
       uses: this.#uses,
-      unansweredBytes: { sdk: 0, others: 0 },
+      scheduler,
       followed: { partitions: 0 },
       attempts: new OpenAttempts(components.clock),
       leaders: new LogLeaders(routed),
@@ -51,7 +56,7 @@ export class Broker {
       times: new TimeSearches({ ...routed, reader }),
       keys: new KeyLookups({ ...routed, reader }),
       strayKeys: new StrayKeys(routed),
-      requests: new LogRequests({ ...routed, admission }),
+      requests: new LogRequests({ ...routed, admission, scheduler }),
     };
   }
 

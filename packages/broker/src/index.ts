@@ -15,7 +15,15 @@ export type {
 } from '@commitlog/catalog';
 export { NodeLogs, type StreamCatalog } from '@commitlog/catalog';
 export { Broker, type BrokerComponents } from './broker.js';
-export type { AppendCall, Appended, AppendOptions, ProducerAnswer, ProducerRequest } from './calls/append-types.js';
+export type {
+  AppendCall,
+  Appended,
+  AppendOptions,
+  ProducerAnswer,
+  ProducerRequest,
+  WaitObserver,
+  WaitReason,
+} from './calls/append-types.js';
 export type { Call, Caller } from './calls/call.js';
 export type { FeedOptions, FeedPage, FeedRecord } from './calls/feed-types.js';
 export type { Action, GroupNeed, LogName, Permissions, SessionOptions } from './calls/permissions.js';

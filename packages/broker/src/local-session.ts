@@ -1,5 +1,6 @@
 import { ApiError, requireLogName } from '@commitlog/api';
 import type { ServedLog } from '@commitlog/replicated-log';
+import { ClientMemory } from './append/memory.js';
 import type { Call, Caller } from './calls/call.js';
 import { confirmedBounds, readReplica } from './reads/replica-reads.js';
 import type { StallWatch } from './reads/stall-watch.js';
@@ -8,7 +9,10 @@ import type { LogLeaders } from './routing/log-leaders.js';
 import type { Session } from './session.js';
 
 /** The part of a session that appends and reads. */
-export type RecordSession = Pick<Session, 'append' | 'appendValue' | 'openProducer' | 'bounds' | 'read' | 'close'>;
+export type RecordSession = Pick<
+  Session,
+  'append' | 'readyForAppends' | 'appendValue' | 'openProducer' | 'bounds' | 'read' | 'close'
+>;
 
 export interface LocalSessionComponents extends Pick<LogLeaders, 'successorOf'> {
   /** The log with this name, `undefined` if it does not exist. */
@@ -28,10 +32,14 @@ export function localSession(caller: Caller, components: LocalSessionComponents)
     if (replica !== undefined) return replica;
     throw new ApiError('LOG_NOT_FOUND', `there is no log "${log}"`, { metadata: { log } });
   };
+  const memory = new ClientMemory();
   return {
+    readyForAppends: () => memory.ready(),
     append: async (call, batch, { group, expectedOffset, registersProducer } = {}) => {
       const options = { subject: ownerOf(principal, group), expectedOffset, registersProducer };
-      return await appendToReplica(replicaOf(call), batch, options, components);
+      const appended = appendToReplica(replicaOf(call), batch, options, components);
+      memory.add(batch.length);
+      return await appended.finally(() => memory.add(-batch.length));
     },
     appendValue: async (call, value) => {
       const options = { subject: ownerOf(principal), signal };

@@ -27,7 +27,7 @@ import type {
 import { follow } from './feeds/feed.js';
 import { LogAdministration } from './log-administration.js';
 import { PartitionedLookup } from './reads/partitioned-lookup.js';
-import { Appends, type AppendsComponents } from './requests/appends.js';
+import { SessionAppends, type SessionAppendsComponents } from './requests/session-appends.js';
 import { Streams, type StreamsComponents } from './requests/streams.js';
 import type { LogLeaders } from './routing/log-leaders.js';
 import { locateLogs } from './routing/log-locations.js';
@@ -35,7 +35,7 @@ import { refusePartitioned } from './routing/missing-log.js';
 import { NameResolver } from './routing/name-resolver.js';
 
 /** The parts of the broker, which all sessions share. */
-export type SessionComponents = AppendsComponents &
+export type SessionComponents = SessionAppendsComponents &
   StreamsComponents & {
     readonly leaders: LogLeaders;
     readonly followed: { partitions: number };
@@ -54,7 +54,7 @@ export class Session {
   readonly permissions: Permissions;
   readonly #with: SessionComponents;
   readonly #caller: Caller;
-  #openedAppends: Appends | undefined;
+  #openedAppends: SessionAppends | undefined;
 
   /** @internal */
   constructor(caller: Caller, options: SessionOptions | undefined, components: SessionComponents) {
@@ -129,14 +129,19 @@ export class Session {
 
   /**
    * Appends a batch. The appends of a session to one log keep the order of their calls, so the
-   * caller need not await each. But it must limit their size: while the log is busy or changes its
-   * leader, they wait here, for up to 20 s without progress.
+   * caller need not await each. While the log is busy or changes its leader, they wait here, for up
+   * to 20 s without progress. Beyond 128 MiB they are refused: see {@link readyForAppends}.
    *
    * @param batch from `encodeBatch`. It is not copied: the log owns it from now on
    * @throws ApiError. The batch may be in the log unless `error.retry` is `yes` or `no`
    */
   append(call: AppendCall, batch: Buffer, options?: AppendOptions): Promise<Appended> {
     return this.#appends.append(call, batch, options);
+  }
+
+  /** Backpressure: resolves when the caller should append more; `undefined` if it may now. */
+  readyForAppends(): Promise<void> | undefined {
+    return this.#openedAppends?.ready();
   }
 
   /** Fails the appends to a log that still wait, with `NO_LEADER`. Those in flight go on. */
@@ -238,8 +243,8 @@ export class Session {
     this.#openedAppends?.close();
   }
 
-  get #appends(): Appends {
-    this.#openedAppends ??= new Appends(this.#caller, this.permissions, this.#with);
+  get #appends(): SessionAppends {
+    this.#openedAppends ??= new SessionAppends(this.#caller, this.permissions, this.#with);
     return this.#openedAppends;
   }
 }

@@ -26,7 +26,7 @@ it.each([
 
 it('refuses compressed batches until all nodes know them', async () => {
   const batch = compressBatch(encodeBatch([{ value: Buffer.alloc(1000) }]));
-  const main = { append: async () => ({ baseOffset: 3 }) };
+  const main = { member: { isLeader: true }, append: async () => ({ baseOffset: 3 }) };
   const appendUnder = (protocol: number, log: string) =>
     brokerWith({ features: featuresOf(() => protocol), main })
       .session(caller)
@@ -36,7 +36,7 @@ it('refuses compressed batches until all nodes know them', async () => {
 });
 
 it("refuses Kafka's producers until all nodes know them", async () => {
-  const main = { append: async (_batch: Buffer, options: object) => options };
+  const main = { member: { isLeader: true }, append: async (_batch: Buffer, options: object) => options };
   const appendUnder = (protocol: number) =>
     brokerWith({ features: featuresOf(() => protocol), main })
       .session(caller)
@@ -84,12 +84,13 @@ it('checks the permission before the lookup, and audits each denial', async () =
   }
 });
 
-it('hands an append to `default` to its replica at once, without a copy', () => {
+it('hands an append to `default` to its replica at once, without a copy', async () => {
   const batches: Buffer[] = [];
-  const main = { append: (batch: Buffer) => batches.push(batch) };
+  const main = { member: { isLeader: true }, append: (batch: Buffer) => batches.push(batch) };
   const batch = encodeBatch([{ value: Buffer.from('tea') }]);
   const broker = brokerWith({ main, logs: () => expect.unreachable() });
   void broker.session(caller).append({ log: '', elsewhere: 'redirect' }, batch);
+  await Promise.resolve();
   expect(batches[0]).toBe(batch);
 });
 

@@ -115,6 +115,7 @@ export class ReplicatedLog extends ServedLog {
       isCrowded: (isNamed) => expiry.isCrowded(isNamed),
       isHeld: () => this.#cleaner.holdsAppends,
     });
+    const onRoom = (): void => ofAll.notify();
     const appender = new LogAppender(ofAll, own);
     const newest = new NewestBatches(cachedBytesMax);
     const reader = new Reader({ log, newest, state, group, committed, reportDamage, isCompacted });
@@ -130,6 +131,7 @@ export class ReplicatedLog extends ServedLog {
         node: components.compaction,
         confirm: () => administration.confirm(),
         measure,
+        onRoom,
       });
     this.#storage = storage;
     this.#host = host;
@@ -152,7 +154,7 @@ export class ReplicatedLog extends ServedLog {
     const { budget = new BackgroundBudget({ clock }), freeBytesOn } = components;
     this.#cleaner = new CarrierCleaner(
       { ...settings.cleaning, segmentBytes: storage.segmentBytes },
-      { log, state, carried, group, format, clock, budget, trim, policyOf, measure, freeBytesOn, reportDamage },
+      { log, state, carried, group, format, clock, budget, trim, policyOf, measure, freeBytesOn, reportDamage, onRoom },
     );
     this.#space = new TrimmedSpace(settings, {
       log,
@@ -231,6 +233,9 @@ export class ReplicatedLog extends ServedLog {
           onFailed: (error) => {
             if (opened !== undefined) opened.#end(failed(error));
             onFailed?.(error);
+          },
+          onResumed: () => {
+            if (opened !== undefined) opened.#appender.notify();
           },
           onIdle: () => {
             if (opened !== undefined) opened.#rest();
@@ -407,6 +412,7 @@ export class ReplicatedLog extends ServedLog {
     this.#space.drop();
     if (this.#storage.isCompacted) this.enableCompaction();
     this.#compactor?.onApplied(entries);
+    this.#appender.notify();
   }
 
   /** The log has no work: releases what the next call opens or derives again. */

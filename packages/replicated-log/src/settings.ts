@@ -60,7 +60,8 @@ export interface ReplicatedLogComponents extends LogStorageComponents {
   /** Carries the group's messages and drives its timers. */
   readonly host: RaftHost;
   readonly random: Random;
-  /** Pass the same one to all logs of a node that has hundreds. */
+  /** Without a broker, pass the same one to all logs of a node that has hundreds. */
+  // oxlint-disable-next-line typescript/no-deprecated -- released programs use it
   readonly turns?: AppendTurns;
   /** Pass the same one to all logs on a disk, so that together they keep the rate of `scrub`. */
   readonly scrubPace?: ScrubPace;

@@ -407,18 +407,16 @@ export const mutants: readonly Mutant[] = [
   {
     name: 'refused-when-busy',
     trap: 'a log without room refuses a batch, and later ones pass',
-    patches: [
-      { file: 'packages/broker/src/routing/hold.ts', find: "forRoom && code === 'OVERLOADED'", replace: 'false' },
-    ],
+    patches: [{ file: 'packages/broker/src/append/wait.ts', find: "code !== 'OVERLOADED'", replace: 'true' }],
   },
   {
     name: 'refused-during-a-move',
     trap: 'a log that moves or changes its leader refuses a batch, and later ones pass',
     patches: [
       {
-        file: 'packages/broker/src/routing/hold.ts',
-        find: 'needsLeader ? forLeader :',
-        replace: 'needsLeader ? false :',
+        file: 'packages/broker/src/append/wait.ts',
+        find: "needsLeader ? waitsFor !== 'leader' :",
+        replace: 'needsLeader ? true :',
       },
     ],
   },

@@ -107,6 +107,7 @@ export class ClusterNode implements ClientServices {
       isDown: (node) => host.isSilent(node) || (gossip.member(node) !== undefined && this.isMissing(node)),
       isStopping: () => this.#local.departure.hasBegun,
       reportUse: (ids) => system.reportUse(ids),
+      observeWait: components.metrics.observeWait,
       createsLogs: configuration['auto-create'],
       logger,
     });

@@ -8,7 +8,8 @@ import type { Metrics } from '../observability/metrics.js';
 import { batchBytesMaxUnder, defaultRetention, foundingState, sharedLogSettings } from './group-settings.js';
 
 export interface NamedLogsComponents extends NodeComponents {
-  readonly metrics: Pick<Metrics, 'problem' | 'observeAppend' | 'observeCompaction'>;
+  readonly metrics: Pick<Metrics, 'problem' | 'observeAppend' | 'observeCompaction'> &
+    Partial<Pick<Metrics, 'observeWait'>>;
   /** How often named logs apply their retention. Default: every 30 s. */
   readonly retention?: { readonly checkMs: number };
   /** Replaces that of named logs, so that a simulation reaches it. */

@@ -45,7 +45,7 @@ export class Answers<Response> {
  *
  * @throws ApiError `INVALID_REQUEST` before any of them begins; the first error of `handle`
  */
-export async function handleBundle<Request extends { readonly action?: { readonly $case: string } | undefined }>(
+export function handleBundle<Request extends { readonly action?: { readonly $case: string } | undefined }>(
   { messages }: { readonly messages: readonly Request[] },
   handle: (request: Request) => Promise<void>,
 ): Promise<void> {
@@ -54,7 +54,8 @@ export async function handleBundle<Request extends { readonly action?: { readonl
     if (action === undefined) throw invalid('the field "action" in each request, got none');
     if (action.$case === 'bundle') throw invalid('single requests, got another bundle');
   }
-  await Promise.all(messages.map(handle));
+  // An `await` would keep all requests in memory until the last answer.
+  return Promise.all(messages.map(handle)).then(() => {});
 }
 
 function invalid(expected: string): ApiError {

@@ -84,7 +84,7 @@ export class LogHandlers implements Handlers<typeof logV1.LogDefinition> {
       return (await session.append({ log: request.log }, batch, { needsPrevious: true })).baseOffset;
     };
     try {
-      await answerProduceStream(requests, produce, responses, inFlightMax, clock);
+      await answerProduceStream(requests, produce, responses, inFlightMax, clock, () => session.readyForAppends());
     } catch (error) {
       throw withAddress(error, addressOf);
     } finally {
@@ -143,15 +143,18 @@ export class LogHandlers implements Handlers<typeof logV1.LogDefinition> {
     context: CallContext,
     responses: Outgoing<logV1.AppendResponse>,
   ): Promise<void> {
-    const appends = this.openAppends(context);
+    const { sessionOf, addressOf } = this.#with;
+    const session = sessionOf(context);
     const append = async (request: logV1.AppendRequest): Promise<logV1.AppendResponse> => {
       const ended = this.#with.observeAppend(context);
-      const response = await appends.append(request);
+      const response = await answerAppend(session, request, context, addressOf);
       ended(response.result);
       return response;
     };
     const answer = (response: logV1.AppendResponse): Promise<void> => responses.write(response);
-    await pipeline(requests, append, answer, inFlightMax, ({ batch }) => batch.length).finally(appends.end);
+    await pipeline(requests, append, answer, inFlightMax, () => session.readyForAppends()).finally(() =>
+      session.close(),
+    );
   }
 
   /**

@@ -10,7 +10,6 @@ import {
   toStatus,
 } from '@commitlog/api';
 import type { Broker } from '@commitlog/broker';
-import { logsMax } from '@commitlog/broker/internal';
 import type { Followers } from '@commitlog/cluster/internal';
 import { type Clock, untilAborted } from '@commitlog/runtime';
 import type { AppendObserver } from '../observability/request-metrics.js';
@@ -30,12 +29,6 @@ export interface ManyLogsServiceComponents extends Listener {
 const locatedMax = 1000;
 /** Maximum number of open reads on one stream. */
 const readsMax = 10_000;
-/** Maximum size of the unanswered requests on one stream, in bytes. Further ones are refused. */
-const unansweredBytesMax = 128 * 1024 * 1024;
-/** Maximum number of logs for which a stream remembers such a refusal: those of a cluster. */
-const refusedMax = logsMax;
-/** What a request needs besides its batch, in bytes. */
-const requestBytes = 1024;
 /** Maximum size of the responses that all reads of a stream prepare at the same time, in bytes. */
 const preparedBytesMax = 64 * 1024 * 1024;
 
@@ -93,36 +86,18 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
     setMaxListeners(0, context.signal);
     const session = broker.session(context);
     const answers = new Answers<manyLogsV1.AppendManyResponse>(responses);
-    let unansweredBytes = 0;
-    /** The result of a request, or why it is refused. */
-    const resultOf = async (bytes: number, work: () => Promise<AppendResult>): Promise<AppendResult> => {
-      unansweredBytes += bytes;
-      try {
-        // Reading no further requests instead would let one log hold up the others.
-        if (unansweredBytes > unansweredBytesMax) throw overloaded();
-        return await work();
-      } catch (error) {
-        return { $case: 'error', value: statusOf(error) };
-      } finally {
-        unansweredBytes -= bytes;
-      }
-    };
     /** The last response for each log that has unanswered batches. */
     const last = new Map<string, Promise<AppendResult>>();
-    /** The logs whose last batch has exceeded the limit. */
-    const refused = new Set<string>();
-    const append = async (number: bigint, request: logV1.AppendRequest): Promise<void> => {
-      const { log, batch } = request;
+    // Not `async`, like its caller: a refused batch would stay in memory until its answer is sent.
+    const append = (number: bigint, request: logV1.AppendRequest): Promise<void> => {
+      // The session refuses what exceeds its memory. Reading no further requests instead would let
+      // one log hold up the others.
+      const appended = answerAppend(session, request, context, addressOf).then(({ result }) => result, refusalOf);
+      return answerInOrder(number, request.log, appended);
+    };
+    const answerInOrder = async (number: bigint, log: string, appended: Promise<AppendResult>): Promise<void> => {
       const before = last.get(log);
       const ended = observeAppend(context);
-      const bytes = batch.length + requestBytes;
-      if (unansweredBytes + bytes > unansweredBytesMax && refused.size < refusedMax) refused.add(log);
-      const appended = resultOf(bytes, async () => {
-        // The session does not know of that refusal.
-        if (request.needsPrevious && refused.has(log)) throw overloaded();
-        refused.delete(log);
-        return (await answerAppend(session, request, context, addressOf)).result;
-      });
       const inOrder = before === undefined ? appended : Promise.all([appended, before]).then(([result]) => result);
       last.set(log, inOrder);
       const result = await inOrder;
@@ -131,21 +106,19 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
       await answers.write({ number, result });
     };
     const openProducer = async (number: bigint, request: logV1.OpenProducerRequest): Promise<void> => {
-      const result = await resultOf(requestBytes, async () => ({
-        $case: 'opened',
-        value: await answerOpenProducer(session, request, addressOf),
-      }));
+      const opened = answerOpenProducer(session, request, addressOf);
+      const result = await opened.then((value): AppendResult => ({ $case: 'opened', value }), refusalOf);
       await answers.write({ number, result });
     };
-    const handle = async ({ number, action, acceptsBundles }: manyLogsV1.AppendManyRequest): Promise<void> => {
+    const handle = ({ number, action, acceptsBundles }: manyLogsV1.AppendManyRequest): Promise<void> => {
       if (acceptsBundles) answers.useBundles(this.#with.clock);
       switch (action?.$case) {
         case 'bundle':
-          return await handleBundle(action.value, handle);
+          return handleBundle(action.value, handle);
         case 'append':
-          return await append(number, action.value);
+          return append(number, action.value);
         case 'openProducer':
-          return await openProducer(number, action.value);
+          return openProducer(number, action.value);
         case undefined:
           throw missing('action');
       }
@@ -261,8 +234,8 @@ function statusOf(error: unknown): rpc.Status {
   throw error;
 }
 
-function overloaded(): ApiError {
-  return new ApiError('OVERLOADED', 'too many appends of this stream are unanswered', { retryAfterMs: 100 });
+function refusalOf(error: unknown): AppendResult {
+  return { $case: 'error', value: statusOf(error) };
 }
 
 function missing(field: string): ApiError {

@@ -1,13 +1,10 @@
-/** While the unanswered requests have this size, no further ones are read. */
-const unansweredBytesMax = 16 * 2 ** 20;
-
 /**
  * Handles requests concurrently, and answers in their order.
  *
  * @param handle its first rejection ends the pipeline
  * @param answer awaited before the next answer
  * @param inFlightMax maximum number of requests in progress; no further requests are read meanwhile
- * @param bytesOf the size of a request
+ * @param ready awaited before the next request is read
  * @returns when all requests are answered
  * @throws the first error of `requests`, `handle` or `answer`, in the order of the requests
  */
@@ -16,12 +13,11 @@ export async function pipeline<Request, Answer>(
   handle: (request: Request) => Promise<Answer>,
   answer: (answer: Answer) => Promise<void>,
   inFlightMax: number,
-  bytesOf: (request: Request) => number = () => 0,
+  ready?: () => Promise<void> | undefined,
 ): Promise<void> {
   const iterator = requests[Symbol.asyncIterator]();
   let answered: Promise<void> = Promise.resolve();
-  const underWay: { readonly answered: Promise<void>; readonly bytes: number }[] = [];
-  let underWayBytes = 0;
+  const underWay: Promise<void>[] = [];
   try {
     for (;;) {
       // Notice a failure even while no request arrives.
@@ -31,14 +27,10 @@ export async function pipeline<Request, Answer>(
       // Avoid an unhandled rejection: the error is thrown when it is this answer's turn.
       handled.catch(() => {});
       answered = answered.then(async () => answer(await handled));
-      const bytes = bytesOf(next.value);
-      underWay.push({ answered, bytes });
-      underWayBytes += bytes;
-      while (underWay.length >= inFlightMax || underWayBytes >= unansweredBytesMax) {
-        const oldest = underWay.shift()!;
-        await oldest.answered;
-        underWayBytes -= oldest.bytes;
-      }
+      underWay.push(answered);
+      if (underWay.length >= inFlightMax) await underWay.shift();
+      const paused = ready?.();
+      if (paused !== undefined) await Promise.race([paused, failureOf(answered)]);
     }
     await answered;
   } finally {

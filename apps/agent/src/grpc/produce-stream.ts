@@ -11,6 +11,7 @@ const outcomesMsMax = 1000;
  *
  * @param produce appends a record, and returns its offset
  * @param inFlightMax maximum number of unanswered records
+ * @param ready awaited before the next record is read
  */
 export async function answerProduceStream(
   requests: AsyncIterable<logV1.ProduceRequest>,
@@ -18,6 +19,7 @@ export async function answerProduceStream(
   responses: Outgoing<logV1.ProduceResponse>,
   inFlightMax: number,
   clock: Clock | undefined,
+  ready?: () => Promise<void> | undefined,
 ): Promise<void> {
   const unanswered: Promise<number>[] = [];
   const append = (request: logV1.ProduceRequest): Promise<number> => {
@@ -30,7 +32,7 @@ export async function answerProduceStream(
     return responses.write({ offset: BigInt(offset) });
   };
   try {
-    await pipeline(requests, append, answer, inFlightMax, ({ record }) => record?.value.length ?? 0);
+    await pipeline(requests, append, answer, inFlightMax, ready);
   } catch (error) {
     if (!(error instanceof ApiError) || error.retry !== 'yes') throw error;
     if (await areRefused(unanswered, clock)) throw error;

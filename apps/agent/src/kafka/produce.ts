@@ -53,15 +53,15 @@ const timedOut = new KafkaError('REQUEST_TIMED_OUT', 'no quorum has answered in 
 
 /** Appends the batches of one connection. Every value of `acks` waits for the sync of a quorum. */
 export function produceHandlers(client: KafkaClient, components: ProduceComponents): Handlers {
-  const appends = new Appends(client, components);
+  const requests = new ProduceRequests(client, components);
   return {
-    Produce: (request, context) => appends.produce(request, context),
+    Produce: (request, context) => requests.produce(request, context),
     // Nothing is stored: the leader of each log registers the id at its first batch.
     InitProducerId: () => ({ producerId: randomProducerId(components.random), producerEpoch: 0 }),
   };
 }
 
-class Appends {
+class ProduceRequests {
   readonly #client: KafkaClient;
   readonly #with: ProduceComponents;
   readonly #failures: FailedBatches;

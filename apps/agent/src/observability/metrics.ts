@@ -1,6 +1,7 @@
 import type { CallObserver } from '@commitlog/api';
 import { replicationAlarms } from '@commitlog/api';
 import type { AuditTrail, ServerTls } from '@commitlog/auth/server';
+import type { WaitObserver } from '@commitlog/broker';
 import type { Alarm } from '@commitlog/cluster/internal';
 import type { GroupLag, PendingLetters } from '@commitlog/groups/internal';
 import type { EndedRequest } from '@commitlog/http';
@@ -19,6 +20,7 @@ import {
   registerAppendMetrics,
   registerCallMetrics,
   registerHttpMetrics,
+  registerWaitMetrics,
 } from './request-metrics.js';
 
 /**
@@ -75,6 +77,7 @@ export class Metrics {
   /** Counts the RPCs of a server. */
   readonly observer: CallObserver;
   readonly observeAppend: AppendObserver;
+  readonly observeWait: WaitObserver;
   readonly observeCompaction: CompactionObserver;
   readonly observeHttp: (request: EndedRequest) => void;
   readonly #problems: Counter<'kind'>;
@@ -92,6 +95,7 @@ export class Metrics {
     });
     build.set({ version, node }, 1);
     this.observer = registerCallMetrics(this.registry);
+    this.observeWait = registerWaitMetrics(this.registry);
     this.observeAppend = registerAppendMetrics(this.registry, components.clock);
     this.observeCompaction = registerCompactionMetrics(this.registry, components.lastRuns);
     registerBackgroundMetrics(this.registry, () => components.background?.());

@@ -1,4 +1,5 @@
 import { type CallContext, type CallObserver, fromStatus, type manyLogsV1 } from '@commitlog/api';
+import type { WaitObserver, WaitReason } from '@commitlog/broker';
 import type { EndedRequest } from '@commitlog/http';
 import type { Clock } from '@commitlog/runtime';
 import { Counter, Histogram, type Registry } from 'prom-client';
@@ -57,6 +58,23 @@ export function registerAppendMetrics(registry: Registry, clock: Clock): AppendO
       else if (result?.$case === 'error') errors.inc({ code: fromStatus(result.value).code });
     };
   };
+}
+
+/** Adds the time that appends wait in the broker's scheduler. */
+export function registerWaitMetrics(registry: Registry): WaitObserver {
+  // Each batch reports several times, and a counter would hash its labels for each report.
+  const newMs = new Map<WaitReason, number>();
+  const seconds: Counter<'reason'> = new Counter({
+    name: 'commitlog_append_wait_seconds_total',
+    help: 'Time that appends have waited before a replica or another node took them, by reason.',
+    labelNames: ['reason'],
+    registers: [registry],
+    collect: () => {
+      for (const [reason, waitedMs] of newMs) seconds.inc({ reason }, waitedMs / 1000);
+      newMs.clear();
+    },
+  });
+  return (reason, waitedMs) => void newMs.set(reason, (newMs.get(reason) ?? 0) + waitedMs);
 }
 
 /** Adds the metrics of the HTTP gateway. */

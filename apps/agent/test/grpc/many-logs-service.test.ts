@@ -134,22 +134,6 @@ it.each([
   expect(logs).toEqual([]);
 });
 
-it('refuses batches above its limit, and accepts those of other logs', async () => {
-  const append = async () => appendedAt(0);
-  const service = serviceWith({ append });
-  const client = stream<manyLogsV1.AppendManyRequest, manyLogsV1.AppendManyResponse>();
-  const done = service.appendMany(client.requests, contextOf(new AbortController().signal), client.responses);
-  const request = (number: bigint, log: string, length: number): manyLogsV1.AppendManyRequest => {
-    const batch = length > 1000 ? ({ length } as Uint8Array) : Buffer.alloc(length);
-    return { number, action: { $case: 'append', value: { log, batch } } };
-  };
-  await client.send(request(1n, 'large', 2 ** 30), request(2n, 'small', 100));
-  client.end();
-  await done;
-  const results = client.received.map(({ number, result }) => `${number}: ${codeOf(result)}`);
-  expect(results.sort()).toEqual(['1: OVERLOADED', '2: appended']);
-});
-
 it('sends as many responses of a read as the client accepts, and ends a read alone', async () => {
   const ended: string[] = [];
   const logs = {

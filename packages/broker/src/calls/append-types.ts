@@ -55,3 +55,20 @@ export interface ProducerAnswer extends OpenedProducer {
   /** Only in a partition: its id. */
   readonly logId?: string | undefined;
 }
+
+/** Why an append waits in a node. `docs/architecture.md` says what ends each wait. */
+export type WaitReason =
+  | 'lookup'
+  | 'turn'
+  | 'window'
+  | 'commit'
+  | 'order'
+  | 'leader'
+  | 'moving'
+  | 'capacity'
+  | 'sequence'
+  | 'fence'
+  | 'remote';
+
+/** Gets the time that appends have waited, added up over the appends. It is called often. */
+export type WaitObserver = (reason: WaitReason, waitedMs: number) => void;

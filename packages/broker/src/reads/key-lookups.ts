@@ -5,13 +5,13 @@ import { batchWithin, RecordWalk } from '@commitlog/record/format';
 import { hasErrorCode, sleep } from '@commitlog/runtime';
 import type { Call, Caller } from '../calls/call.js';
 import type { FoundKey, KeyLookup, ReadOptions } from '../calls/read-types.js';
-import { type HoldComponents, repeatUntilDeadline } from '../routing/hold.js';
 import type { LogRouter } from '../routing/log-router.js';
 import type { NamedLogs } from '../routing/name-resolver.js';
+import { type RepeatComponents, repeatUntilDeadline } from '../routing/repeat.js';
 import type { LogReader } from './log-reader.js';
 import { ScanTurns } from './scan-turns.js';
 
-export interface KeyLookupsComponents extends HoldComponents {
+export interface KeyLookupsComponents extends RepeatComponents {
   readonly router: Pick<LogRouter, 'read' | 'expectsLeader'>;
   readonly reader: Pick<LogReader, 'read'>;
   readonly features: Features;
@@ -70,7 +70,7 @@ export class KeyLookups {
     const distinct = new Set(logs);
     for (const log of distinct) {
       const attempt = (limited: Caller): Promise<Buffer | undefined> => this.#onReplica(log, key, bytesMax, limited);
-      const batch = await repeatUntilDeadline(log, caller, this.#with, attempt);
+      const batch = await repeatUntilDeadline(caller, this.#with, attempt);
       if (batch === undefined) continue;
       if (distinct.size === logs.length) return { log, batch };
       // An unordered growth has brought the key back to a partition, whose record may be older.

@@ -10,15 +10,15 @@ import { ReadScope } from '../calls/read-scope.js';
 import type { LogBounds, ReadOptions, Slice, Slices } from '../calls/read-types.js';
 import { deadLetterSourceOf, mayHaveDeadLetters, requireSource } from '../calls/source-denials.js';
 import { gapsRefused, isNoAnswer, needsUpgrade, unstored } from '../routing/errors.js';
-import { type HoldComponents, repeatUntilDeadline } from '../routing/hold.js';
 import type { LogPeer } from '../routing/log-peer.js';
 import type { LogRouter } from '../routing/log-router.js';
+import { type RepeatComponents, repeatUntilDeadline } from '../routing/repeat.js';
 import type { LocatedLog, Logs, WantedLog } from '../routing/routes.js';
 import { ForkRead } from './fork-reads.js';
 import { confirmedBounds, readReplica } from './replica-reads.js';
 import { type Replica, StallWatch } from './stall-watch.js';
 
-export interface LogReaderComponents extends HoldComponents {
+export interface LogReaderComponents extends RepeatComponents {
   /** The id of this node. */
   readonly self: string;
   readonly router: LogRouter;
@@ -59,7 +59,7 @@ export class LogReader {
     const { router, features } = this.#with;
     if (!features.has('requests')) throw needsUpgrade('HTTP requests to logs');
     let { entry } = options;
-    return await repeatUntilDeadline(log, caller, this.#with, (limited) => {
+    return await repeatUntilDeadline(caller, this.#with, (limited) => {
       const wanted = { ...options, entry };
       // The log may have moved before the next attempt.
       entry = undefined;

@@ -4,15 +4,18 @@ import type { CatalogLog } from '@commitlog/catalog';
 import { isSealed, mayLackSeal } from '@commitlog/catalog/internal';
 import { BatchError, isTombstone, type RecordView, records } from '@commitlog/record';
 import { isJson } from '@commitlog/runtime';
+import type { Obstacle } from '../append/wait.js';
+import type { WaitReason } from '../calls/append-types.js';
 import type { Caller } from '../calls/call.js';
-import { type HoldComponents, isSettled, settled } from '../routing/hold.js';
+import type { EventSources } from '../routing/log-events.js';
 import type { LogRouter } from '../routing/log-router.js';
 import type { Appender, LocalAppender, Logs, WantedLog } from '../routing/routes.js';
+import { isSettled, settled } from '../routing/settling.js';
 import { MovedKeys } from './moved-keys.js';
 import { PartitionerCheck, type PartitionerCheckComponents } from './partitioner-check.js';
 import type { StreamUses } from './stream-uses.js';
 
-export interface AdmissionComponents extends HoldComponents, PartitionerCheckComponents {
+export interface AdmissionComponents extends EventSources, PartitionerCheckComponents {
   readonly logs: () => Logs | undefined;
   readonly router: LogRouter;
   readonly features: Features;
@@ -57,14 +60,20 @@ export class Admission {
   }
 
   /** Finds the replica on this node, or the other node, that gets an append. */
-  async appenderOf(name: string, caller: Caller, wanted?: WantedLog): Promise<Appender> {
+  async appenderOf(
+    name: string,
+    caller: Caller,
+    wanted?: WantedLog,
+    onWait?: (reason: WaitReason) => void,
+  ): Promise<Appender> {
     const { router, logs } = this.#with;
     const known = this.knownAppender(name, caller, wanted);
     if (known !== undefined) return known;
     try {
       const isCatchingUp = logs()?.isCatchingUp === true;
       const located = await router.locateForAppend(name, caller, wanted);
-      const found = await settled(located, () => router.locate(name, caller, wanted), caller, this.#with);
+      const lookup = { locateAgain: () => router.locate(name, caller, wanted), onWait, signal: caller.signal };
+      const found = await settled(located, lookup, this.#with);
       const appender = router.appenderAt(found, caller, wanted);
       // The next node checks the name itself. This one may never catch up, if its disk is full.
       if (appender.replica === undefined) return appender;
@@ -77,14 +86,19 @@ export class Admission {
       throw wanted?.logId === undefined ? router.appendError(error, name, caller) : error;
     }
     // Otherwise, a deleted log could acknowledge the append.
-    return await this.appenderOf(name, caller, { ...wanted, isCurrent: true });
+    return await this.appenderOf(name, caller, { ...wanted, isCurrent: true }, onWait);
+  }
+
+  /** Present while a new partition must take no append. Ask this before {@link admit}. */
+  fenceOf(appender: LocalAppender): Obstacle | undefined {
+    return this.#movedKeys.fenceOf(appender);
   }
 
   /**
    * Call this directly before the replica gets the batch.
    *
    * @returns the replica's `refusalIfNew`: the rules for keys can change after a batch was stored
-   * @throws ApiError `INVALID_REQUEST`, `OVERLOADED`
+   * @throws ApiError `INVALID_REQUEST`
    */
   admit(appender: LocalAppender, batch: Buffer, { isRequest, allowsMovedKeys }: BatchKind): ApiError | undefined {
     const { log } = appender;

@@ -1,8 +1,9 @@
 import { ApiError } from '@commitlog/api';
 import type { Features } from '@commitlog/api/peer';
 import { baseSequenceOf, producerIdOf } from '@commitlog/record';
+import type { ServedLog } from '@commitlog/replicated-log';
 import type { Clock } from '@commitlog/runtime';
-import type { Appended } from '../calls/append-types.js';
+import type { Obstacle } from '../append/wait.js';
 import type { Logs } from '../routing/routes.js';
 
 export interface EarlyBatchInit {
@@ -37,6 +38,8 @@ export class EarlyBatch {
   readonly #init: EarlyBatchInit;
   readonly #with: EarlyBatchComponents;
   #waitsUntilMs: number | undefined;
+  /** Whether the wait was over when the last attempt began. */
+  #hasWaited = false;
   /** An earlier batch is behind this one in the session's queue, so this one must fail. */
   #isInTheWay = false;
 
@@ -49,18 +52,28 @@ export class EarlyBatch {
     if (ahead === undefined || ahead.#isInTheWay) init.waiting.set(init.log, this);
   }
 
-  /** @returns rejects with `OVERLOADED` while the batch waits, so that its queue holds it */
-  attempt(append: (beginsAnywhere: boolean) => Promise<Appended>): Promise<Appended> {
+  /** @returns whether the log may take this batch as the first of its producer */
+  beginAttempt(): boolean {
     const { features, clock } = this.#with;
-    const hasWaited = this.#init.isAfterOwn || clock.monotonicMs() >= (this.#waitsUntilMs ?? Number.POSITIVE_INFINITY);
-    const beginsAnywhere = hasWaited && !this.#isInTheWay && features.has('anyFirstSequence');
-    return append(beginsAnywhere).catch(async (error: unknown) => {
-      if (hasWaited || this.#isInTheWay || !(error instanceof ApiError)) throw error;
-      const isUnknown = error.code === 'UNKNOWN_PRODUCER';
-      if (!isUnknown && error.code !== 'SEQUENCE_GAP') throw error;
-      this.#waitsUntilMs ??= clock.monotonicMs() + (isUnknown && (await this.#wasDeleted()) ? afterDeletionMs : waitMs);
-      throw new ApiError('OVERLOADED', 'the batch waits for earlier ones of its producer', { cause: error });
-    });
+    this.#hasWaited = this.#init.isAfterOwn || clock.monotonicMs() >= (this.#waitsUntilMs ?? Number.POSITIVE_INFINITY);
+    return this.#hasWaited && !this.#isInTheWay && features.has('anyFirstSequence');
+  }
+
+  /** `undefined` unless the replica has found a gap that an earlier batch may still close. */
+  async obstacleAfter(cause: unknown, replica: ServedLog): Promise<Obstacle | undefined> {
+    if (this.#hasWaited || this.#isInTheWay || !(cause instanceof ApiError)) return undefined;
+    const isUnknown = cause.code === 'UNKNOWN_PRODUCER';
+    if (!isUnknown && cause.code !== 'SEQUENCE_GAP') return undefined;
+    const { clock } = this.#with;
+    this.#waitsUntilMs ??= clock.monotonicMs() + (isUnknown && (await this.#wasDeleted()) ? afterDeletionMs : waitMs);
+    let { endOffset } = replica;
+    const when = (): boolean => {
+      const hasGrown = replica.endOffset !== endOffset;
+      endOffset = replica.endOffset;
+      return hasGrown || !replica.member.isLeader || replica.isMoving;
+    };
+    const error = new ApiError('OVERLOADED', 'the batch waits for earlier ones of its producer', { cause });
+    return { reason: 'sequence', error, replica, when, endsMs: this.#waitsUntilMs };
   }
 
   end(): void {

@@ -1,5 +1,6 @@
 import { ApiError, fromStatus } from '@commitlog/api';
 import { untilAborted } from '@commitlog/runtime';
+import type { Obstacle } from '../append/wait.js';
 import type { Caller } from '../calls/call.js';
 import type { LogRouter } from '../routing/log-router.js';
 import type { Target } from '../routing/routes.js';
@@ -8,6 +9,13 @@ import type { AppendWire, ForwardedAppend } from './append-wires.js';
 interface Waiting<Answer> {
   readonly resolve: (answer: Answer) => void;
   readonly reject: (error: unknown) => void;
+}
+
+/** A stream of appends to another node. */
+export interface ForwardingStream {
+  readonly isOver: boolean;
+  /** Present while the stream is full. Pass no append on then. */
+  readonly obstacle: Obstacle | undefined;
 }
 
 /** Maximum size of the batches that wait to be sent to another node, in bytes. */
@@ -28,7 +36,7 @@ export class Forwarder<Append extends ForwardedAppend, Answer> {
   /**
    * @param signal gives up the answer, on a stream that outlives its caller
    * @returns rejects with the error of the other node, or `OUTCOME_UNKNOWN` if the stream breaks
-   * @throws ApiError `OVERLOADED` or `NO_LEADER` at once, so that the caller sends no later append
+   * @throws ApiError `NO_LEADER` at once, so that the caller sends no later append
    */
   passOn(target: Target, append: Append, caller: Caller, signal?: AbortSignal): Promise<Answer> {
     const router = this.#router;
@@ -49,7 +57,7 @@ export class Forwarder<Append extends ForwardedAppend, Answer> {
   }
 
   /** The stream that has taken the last append to a node. */
-  streamTo(node: string): { readonly isOver: boolean } | undefined {
+  streamTo(node: string): ForwardingStream | undefined {
     return this.#streams.get(node);
   }
 
@@ -59,28 +67,36 @@ export class Forwarder<Append extends ForwardedAppend, Answer> {
   }
 }
 
-class NodeStream<Append, Answer> {
+class NodeStream<Append, Answer> implements ForwardingStream {
   isOver = false;
   readonly #wire: AppendWire<Append, Answer>;
   /** By the numbers of the appends. */
   readonly #waiting = new Map<number, Waiting<Answer>>();
   #last = 0;
+  /** Settles when the stream has room again, or has ended. */
+  #written: Promise<unknown> = Promise.resolve();
 
   constructor(wire: AppendWire<Append, Answer>) {
     this.#wire = wire;
     void this.#receive().finally(wire.release);
   }
 
+  get obstacle(): Obstacle | undefined {
+    const isFull = !this.isOver && this.#wire.stream.unsentBytes > unsentBytesMax;
+    if (!isFull) return undefined;
+    const error = new ApiError('OVERLOADED', 'too many appends wait for the node that leads the log', {
+      retryAfterMs: 100,
+    });
+    return { reason: 'capacity', error, settled: this.#written, anyLeader: true };
+  }
+
   send(append: Append, signal?: AbortSignal): Promise<Answer> {
-    if (this.#wire.stream.unsentBytes > unsentBytesMax) {
-      throw new ApiError('OVERLOADED', 'too many appends wait for the node that leads the log', { retryAfterMs: 100 });
-    }
     this.#last += 1;
     const number = this.#last;
     const answer = new Promise<Answer>((resolve, reject) => {
       this.#waiting.set(number, { resolve, reject });
       // Not awaited: `unsentBytes` limits what waits, and a failure ends the responses.
-      void this.#wire.write(number, append);
+      this.#written = this.#wire.write(number, append);
     });
     return signal === undefined ? answer : untilAborted(answer, signal).finally(() => this.#waiting.delete(number));
   }

@@ -5,18 +5,25 @@ import type { Forwarding } from '@commitlog/cluster';
 import { ofThisNode } from '@commitlog/cluster/internal';
 import { BatchError, batchBytesMaxLargest } from '@commitlog/record';
 import { encodeRequest, type LogRequest, type RequestProducer, type RequestResult } from '@commitlog/replicated-log';
-import { hasErrorCode, type Random, untilAborted } from '@commitlog/runtime';
+import { type Clock, hasErrorCode, type Random } from '@commitlog/runtime';
+import { type AppendPolicy, policies } from '../append/policy.js';
+import type { AppendScheduler } from '../append/scheduler.js';
+import type { WaitReason } from '../calls/append-types.js';
 import type { Caller } from '../calls/call.js';
 import { toApiError, withApiErrors } from '../routing/errors.js';
-import { type HoldComponents, repeatUntilDeadline } from '../routing/hold.js';
 import type { LogRouter } from '../routing/log-router.js';
-import type { LocalAppender } from '../routing/routes.js';
+import { withDeadline } from '../routing/repeat.js';
+import type { Appender, LocalAppender } from '../routing/routes.js';
 import type { Admission } from './admission.js';
 import { type ForwardedRequest, requestWire } from './append-wires.js';
-import { Forwarder } from './forwarder.js';
+import { Forwarder, type ForwardingStream } from './forwarder.js';
 import { GatewayProducers, isGatewayProducer } from './gateway-producers.js';
+import { unstamped } from './replica-appends.js';
+import { RoutedAppend } from './routed-append.js';
 
-export interface LogRequestsComponents extends HoldComponents {
+export interface LogRequestsComponents {
+  readonly scheduler: AppendScheduler;
+  readonly clock: Clock;
   readonly router: LogRouter;
   readonly admission: Admission;
   readonly forwarding: Pick<Forwarding, 'open'>;
@@ -88,12 +95,8 @@ export class LogRequests {
    *
    * @param batch owned by the log from now on
    */
-  async appendOnce({ name: log, id: logId }: RequestedLog, batch: Buffer, caller: Caller): Promise<RequestResult> {
-    // The replicas of a new log may take longer than the client waits.
-    const appender = await untilAborted(this.#with.admission.appenderOf(log, caller, { logId }), caller.signal);
-    if (appender.replica !== undefined) return await this.#appendHere(appender, batch, caller);
-    const request = { log, logId, batch, isRepeatable: true, timesForwarded: caller.timesForwarded + 1 };
-    return await this.#forwarder.passOn(appender, request, caller, caller.signal);
+  appendOnce(log: RequestedLog, batch: Buffer, caller: Caller): Promise<RequestResult> {
+    return this.#submit({ log, batch, caller, policy: policies.forwardedRequest });
   }
 
   /**
@@ -110,30 +113,85 @@ export class LogRequests {
   }
 
   #append(log: RequestedLog, request: LogRequest, caller: Caller, leader?: LocalLeader): Promise<RequestResult> {
-    const isOwn = request.producer !== undefined && isGatewayProducer(request.producer);
-    let local = leader;
-    return repeatUntilDeadline(log.name, caller, this.#with, async (limited) => {
-      // Encoded for each attempt, because a log changes the batch.
-      const batch = encoded(request);
-      const first = local;
-      local = undefined;
-      // The caller appends again if the name is not confirmed.
-      if (first === undefined && leader !== undefined && !(await leader.isNamed)) {
-        throw new ApiError('LOG_NOT_FOUND', `there is no log "${log.name}" any more`, { metadata: { log: log.name } });
-      }
-      const result = await (first === undefined
-        ? this.appendOnce(log, batch, limited)
-        : this.#appendHere(first, batch, limited));
-      // Such a log cannot tell whether it has an earlier attempt. That attempt's error replaces
-      // this one, so that the records are not appended again with another producer.
-      if (isOwn && isForgotten(result)) throw new ApiError('UNKNOWN_PRODUCER', 'the log has forgotten the producer');
-      return result;
-    });
+    const hasOwnProducer = request.producer !== undefined && isGatewayProducer(request.producer);
+    return withDeadline(caller, this.#with.clock, (limited) =>
+      this.#submit({ log, batch: encoded(request), caller: limited, policy: policies.request, hasOwnProducer, leader }),
+    );
   }
 
-  #appendHere(appender: LocalAppender, batch: Buffer, { signal }: Caller): Promise<RequestResult> {
+  #submit(init: RequestAppendInit): Promise<RequestResult> {
+    const { scheduler, admission } = this.#with;
+    return scheduler.client().submit(new RequestAppend(init, admission, this.#forwarder));
+  }
+}
+
+interface RequestAppendInit {
+  readonly log: RequestedLog;
+  readonly batch: Buffer;
+  readonly caller: Caller;
+  readonly policy: AppendPolicy;
+  /** Whether its producer is one of this node. */
+  readonly hasOwnProducer?: boolean;
+  readonly leader?: LocalLeader | undefined;
+}
+
+/** How an HTTP request reaches a replica or another node. */
+class RequestAppend extends RoutedAppend<RequestResult> {
+  readonly policy: AppendPolicy;
+  readonly bytes: number;
+  readonly #init: RequestAppendInit;
+  readonly #forwarder: Forwarder<ForwardedRequest, RequestResult>;
+  #wasSent = false;
+
+  constructor(init: RequestAppendInit, admission: Admission, forwarder: Forwarder<ForwardedRequest, RequestResult>) {
+    super(init.log.name, { logId: init.log.id }, init.caller, admission);
+    this.policy = init.policy;
+    this.bytes = init.batch.length;
+    this.#init = init;
+    this.#forwarder = forwarder;
+  }
+
+  override known(): Appender | undefined {
+    const { leader } = this.#init;
+    if (leader === undefined) return super.known();
+    // Only a search finds out whether a fence has ended.
+    return this.#wasSent || this.admission.fenceOf(leader) !== undefined ? undefined : leader;
+  }
+
+  override async search(onWait: (reason: WaitReason) => void): Promise<Appender> {
+    const { log } = this;
+    // The caller appends again if the name is not confirmed.
+    if ((await this.#init.leader?.isNamed) === false) {
+      throw new ApiError('LOG_NOT_FOUND', `there is no log "${log}" any more`, { metadata: { log } });
+    }
+    return await super.search(onWait);
+  }
+
+  override streamTo(node: string): ForwardingStream | undefined {
+    return this.#forwarder.streamTo(node);
+  }
+
+  async send(appender: Appender): Promise<RequestResult> {
+    const batch = this.#wasSent ? unstamped(this.#init.batch) : this.#init.batch;
+    this.#wasSent = true;
+    const result = await this.#sendTo(appender, batch);
+    // Such a log cannot tell whether it has an earlier attempt. That attempt's error replaces this
+    // one, so that the records are not appended again with another producer.
+    if (this.#init.hasOwnProducer && isForgotten(result)) {
+      throw new ApiError('UNKNOWN_PRODUCER', 'the log has forgotten the producer');
+    }
+    return result;
+  }
+
+  #sendTo(appender: Appender, batch: Buffer): Promise<RequestResult> {
+    const { log, caller } = this;
+    const { signal, timesForwarded } = caller;
+    if (appender.replica === undefined) {
+      const request = { log, logId: this.wanted.logId, batch, isRepeatable: true, timesForwarded: timesForwarded + 1 };
+      return this.#forwarder.passOn(appender, request, caller, signal);
+    }
     const { replica, expectedMetadata } = appender;
-    const refusalIfNew = this.#with.admission.admit(appender, batch, { isRequest: true });
+    const refusalIfNew = this.admission.admit(appender, batch, { isRequest: true });
     return withApiErrors(replica.appendRequest(batch, { expectedMetadata, refusalIfNew, signal }));
   }
 }

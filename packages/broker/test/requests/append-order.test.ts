@@ -1,10 +1,12 @@
 import { EventEmitter, on, once } from 'node:events';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { ApiError, type CallContext, type logV1, toStatus } from '@commitlog/api';
+import { ApiError, type logV1, toStatus } from '@commitlog/api';
 import { featuresOf, protocolNumbers } from '@commitlog/api/peer';
+import { encodeBatch, records } from '@commitlog/record';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
-import { AppendOrder, type AppendOrderComponents } from '../../src/requests/append-order.js';
+import { AppendScheduler } from '../../src/append/scheduler.js';
+import { SessionAppends } from '../../src/requests/session-appends.js';
 import { caller } from '../test-broker.js';
 
 interface Numbered {
@@ -23,15 +25,19 @@ class Node {
   searches = 0;
   /** Whether the leader is known without a search, as that of `default` is. */
   isKnown = false;
-  readonly #appends: AppendOrder;
+  readonly #appends: SessionAppends;
   /** The appends that are on their way to each node, and the stream of its responses. */
   readonly #others = new Map<string, { readonly waiting: Numbered[]; readonly responses: EventEmitter }>();
 
   constructor() {
-    const replica = {};
+    const replica = { member: { isLeader: true }, append: async (batch: Buffer) => this.#store({ log: '', batch }) };
     const appender = () => (this.leader === 'n1' ? { replica, log: {} } : { node: this.leader });
     const components = {
+      isStopping: () => false,
+      logs() {},
       admission: {
+        fenceOf() {},
+        admit() {},
         knownAppender: () => (this.isKnown ? appender() : undefined),
         appenderOf: async () => {
           this.searches += 1;
@@ -41,6 +47,7 @@ class Node {
       },
       router: {
         requireForwardable() {},
+        unlessSilent: (_target: unknown, answer: unknown) => answer,
         isSilent: () => false,
         translated: (error: unknown) => error,
         appendError: (error: unknown) => error,
@@ -49,21 +56,15 @@ class Node {
       forwarding: { open: (node: string) => this.#callTo(node) },
       features: featuresOf(() => protocolNumbers.manyLogs),
     };
-    const context = { signal: this.call.signal } as CallContext;
-    this.#appends = new AppendOrder(context, components as unknown as AppendOrderComponents);
+    const scheduler = new AppendScheduler(components as never);
+    const permissions = { require: (_action: string, log: string) => log };
+    const context = { ...caller, signal: this.call.signal };
+    this.#appends = new SessionAppends(context, permissions as never, { ...components, scheduler } as never);
   }
 
   /** Resolves when this node has done all that it can do without the others. */
   async send(log: string, value: string): Promise<void> {
-    const batch = Buffer.from(value);
-    const appended = this.#appends.add(log, {
-      ...{ wanted: {}, hasProducer: true, needsPrevious: false, waits: () => ({ forRoom: false, forLeader: false }) },
-      bytes: batch.length,
-      send: async (appender) =>
-        appender.replica === undefined
-          ? this.#appends.forwarder.passOn(appender, { log, logId: undefined, batch, isRepeatable: false }, caller)
-          : (this.#store({ log, batch }) as never),
-    });
+    const appended = this.#appends.append({ log }, encodeBatch([{ value: Buffer.from(value) }], { producerId: 1 }));
     appended.catch((error: unknown) => {
       if (error !== this.call.signal.reason && !(error instanceof ApiError)) throw error;
     });
@@ -102,7 +103,8 @@ class Node {
   }
 
   #store({ batch }: logV1.AppendRequest): logV1.AppendResponse {
-    const baseOffset = BigInt(this.stored.push(Buffer.from(batch).toString()) - 1);
+    const [record] = records(Buffer.from(batch));
+    const baseOffset = BigInt(this.stored.push(Buffer.from(record!.value).toString()) - 1);
     return { result: { $case: 'appended', value: { baseOffset, term: 1n, appendTimeMs: 0n, isDuplicate: false } } };
   }
 }

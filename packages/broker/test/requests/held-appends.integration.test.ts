@@ -15,11 +15,14 @@ let nodes: LogNodes;
 let log: CatalogLog;
 /** Whether nodes ignore `needs_previous`, as those of earlier releases do. */
 let areOld: boolean;
+/** The longest wait for each reason. Without its event, a wait takes a second. */
+let longestMs: Record<string, number>;
 
 afterEach(() => nodes.stop());
 
 async function start({ smallBytesMax = 0, pendingBytesMax = 2 ** 20 } = {}): Promise<void> {
   areOld = false;
+  longestMs = {};
   nodes = await LogNodes.open('held', 'abc', smallBytesMax, { pendingBytesMax });
   log = await nodes.create('orders');
   await nodes.system.pass(1000);
@@ -30,6 +33,9 @@ function brokerOn(self: string): Broker {
   const logs = { catalog, replicas: nodes.running.get(self)!.replicas, changes: new LogChanges({ clock }) };
   return brokerWith({
     ...{ self, clock, logs: () => logs, features: featuresOf(() => nodes.protocol) },
+    observeWait: (reason: string, ms: number) => {
+      longestMs[reason] = Math.max(longestMs[reason] ?? 0, ms);
+    },
     isDown: (node: string) => !nodes.running.has(node),
     forwarding: {
       open: (node: string, { timesForwarded }: typeof caller) => {
@@ -193,6 +199,25 @@ it('holds a single record while the leadership is transferred', async () => {
   nodes.network.disconnect(nodeOf(other.self));
   member.transfer(other.self).catch(() => {});
   expect(await nodes.system.result(session.appendValue({ log: 'orders' }, Buffer.from('held')))).toBe(1);
+  expect(longestMs.leader).toBeLessThan(900);
+});
+
+it('wakes an append when its log has room, or has got the missing batch', async () => {
+  await start({ pendingBytesMax: 100 });
+  const [session, other] = [await sessionOn('leader'), await sessionOn('leader')];
+  const numbered = (via: Session, baseSequence: number) =>
+    send(via, `${baseSequence}`, { registersProducer: true }, { producerId: 2 ** 51, baseSequence });
+  const early = numbered(session, 1);
+  await nodes.system.pass(200);
+  expect(await nodes.system.result(Promise.all([numbered(other, 0), early]))).toEqual(['ok', 'ok']);
+  const leader = nodeOf((await nodes.leader(log)).member.self);
+  nodes.network.disconnect(leader);
+  const sent = Promise.all([send(session, 'a'), send(other, 'b')]);
+  await nodes.system.pass(20);
+  nodes.network.reconnect(leader);
+  expect(await nodes.system.result(sent)).toEqual(['ok', 'ok']);
+  expect(longestMs.sequence).toBeLessThan(900);
+  expect(longestMs.capacity).toBeLessThan(900);
 });
 
 it('appends a batch again that a new leader has replaced', async () => {

@@ -5,6 +5,7 @@ import { type ReplicatedLog, ReplicatedLogError, type RequestResult } from '@com
 import { Wakeup } from '@commitlog/runtime';
 import { nodeClock as clock, nodeRandom as random } from '@commitlog/runtime/node';
 import { expect, it } from 'vitest';
+import { AppendScheduler } from '../../src/append/scheduler.js';
 import { LogRequests } from '../../src/requests/log-requests.js';
 
 const context = {
@@ -18,13 +19,21 @@ const chat = { name: 'chat', id: 'id0' };
 const log = { ...chat, settings: { replicas: 3, retention: {} } } as CatalogLog;
 const request = { records: [{ value: Buffer.from('hi') }] };
 
+function leading(replica: ReplicatedLog): ReplicatedLog {
+  const watchAppends = (listener: () => void) => {
+    const events = setInterval(listener);
+    return () => clearInterval(events);
+  };
+  return Object.assign(replica, { member: { isLeader: true }, watchAppends, askForRoom: () => true });
+}
+
 /** @param replica leads the log */
 function requestsTo(replica: ReplicatedLog | Promise<never>): LogRequests {
-  const admission = { appenderOf: async () => ({ log, replica: await replica }), admit() {} };
+  const appenderOf = async () => ({ log, replica: leading(await replica) });
   return new LogRequests({
-    admission,
+    admission: { knownAppender() {}, appenderOf, fenceOf() {}, admit() {} },
+    scheduler: new AppendScheduler({ logs() {}, wakeup: new Wakeup({ clock }), clock } as never),
     features: featuresOf(() => 4),
-    wakeup: new Wakeup({ clock }),
     clock,
     random,
   } as never);
@@ -99,7 +108,7 @@ it('repeats a request that a leader on this node did not answer only if the log 
   const appendWhile = (isNamed: boolean): Promise<RequestResult> =>
     requestsTo(next).append(chat, request, context, {
       log,
-      replica: gone,
+      replica: leading(gone),
       expectedMetadata: '',
       isNamed: Promise.resolve(isNamed),
     });

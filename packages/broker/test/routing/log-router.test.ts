@@ -109,7 +109,13 @@ it('a node that cannot catch up with the catalog passes appends on to the leader
 it('an append waits for a move, also long after an earlier attempt to move has failed', async () => {
   const catalog = new MemoryCatalog(['n1']);
   await catalog.activate((await catalog.create('orders', {})).id);
-  const replica = { metadata: '', isMoving: false, member: { leader: 'n1@disk', self: 'n1@disk', appliedIndex: 1 } };
+  let notify = (): void => {};
+  const watchAppends = (listener: () => void) => {
+    notify = listener;
+    return () => {};
+  };
+  const member = { leader: 'n1@disk', self: 'n1@disk', appliedIndex: 1 };
+  const replica = { metadata: '', isMoving: false, member, watchAppends };
   const { admission, pass } = routerOf(catalog, replica as unknown as ServedLog);
   for (const attempt of ['first', 'second']) {
     replica.isMoving = true;
@@ -117,7 +123,7 @@ it('an append waits for a move, also long after an earlier attempt to move has f
     await pass(0);
     await pass(100);
     replica.isMoving = false;
-    await pass(100);
+    notify();
     expect({ attempt, wasMoving: await wasMoving }).toEqual({ attempt, wasMoving: false });
     await pass(60_000);
   }

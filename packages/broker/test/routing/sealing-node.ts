@@ -8,6 +8,7 @@ import type { SystemStore } from '@commitlog/cluster';
 import { nodeOf } from '@commitlog/raft';
 import { encodeBatch } from '@commitlog/record';
 import { Wakeup } from '@commitlog/runtime';
+import { AppendScheduler } from '../../src/append/scheduler.js';
 import type { Broker, ReadOptions, Session } from '../../src/index.js';
 import { Admission } from '../../src/requests/admission.js';
 import { LogRequests } from '../../src/requests/log-requests.js';
@@ -70,7 +71,8 @@ export async function servicesOfLeader(nodes: LogNodes, log: CatalogLog, store: 
   const broker = brokerWith(parts);
   const router = new LogRouter({ ...parts, isDown: () => false } as never);
   const admission = new Admission({ ...parts, router, uses: { use() {} } });
-  const requests = new LogRequests({ ...parts, router, admission } as never);
+  const scheduler = new AppendScheduler({ ...parts, router });
+  const requests = new LogRequests({ ...parts, router, admission, scheduler } as never);
   return { broker, session: broker.session(caller), admission, requests };
 }
 

@@ -3,7 +3,6 @@ import type { SystemStore } from '@commitlog/cluster';
 import { handOverAll, leadsOthers } from '@commitlog/cluster/internal';
 import { KvError } from '@commitlog/kv';
 import {
-  AppendTurns,
   BackgroundBudget,
   type ReplicatedLog,
   type ReplicatedLogComponents,
@@ -105,7 +104,6 @@ export class Replicas {
       reserve: new Reserve(`${init.dir}/${components.defaultLog.id}`, files, sharedReserve),
       canExpireProducers: components.canExpireProducers,
       budget: this.budget,
-      turns: new AppendTurns(components),
       moves: {
         hasMoved: async (id) => (await this.#read(id, true))?.log.carrier === undefined,
         successorOf: (id) => this.#successorOf(id),

@@ -10,6 +10,7 @@ import { checkFollowersRoom, maybeOffer } from './full-disk.js';
 import { checkQuorum } from './heartbeat.js';
 import { type MemberSync, syncOfMembers } from './in-sync.js';
 import { invariant } from './invariant.js';
+import { isVoterLagging } from './lag.js';
 import type { MemberId } from './member.js';
 import { type MemberStatus, memberStatuses, noteLost } from './member-status.js';
 import { proposeMembership } from './membership.js';
@@ -132,6 +133,11 @@ export class RaftCore {
 
   get isLeader(): boolean {
     return this.#raft.isLeader;
+  }
+
+  /** @internal Whether proposals must wait for a transfer of the leadership, or a slow voter. */
+  get isPaused(): boolean {
+    return this.#raft.transfer !== null || isVoterLagging(this.#raft);
   }
 
   get leader(): MemberId | null {

@@ -62,6 +62,11 @@ export interface GroupComponents {
    * derive again.
    */
   readonly onIdle?: () => void;
+  /**
+   * Called within a step, when proposals no longer have to wait for a transfer of the leadership or
+   * for a slow voter. An error that it throws fails the member.
+   */
+  readonly onResumed?: () => void;
   /** Called for problems that stop nothing. Default: the host's listener. */
   readonly onProblem?: ProblemSink;
 }

@@ -84,6 +84,7 @@ export class RaftGroup {
   /** Whether appends follow each other closely. */
   #isBusy = false;
   #isLossReported = false;
+  #isPaused = false;
   #failure: unknown = null;
   #stopping: Promise<void> | null = null;
 
@@ -480,6 +481,7 @@ export class RaftGroup {
       if (!isSending) this.#writer.start();
       for (const effect of effects) this.#carryOut(effect);
       if (isSending) void Promise.resolve().then(() => this.#writer.start());
+      if (this.#isPaused || input.kind === 'propose') this.#notePause();
       if (this.#core.isCommitUntold) this.#tellCommit();
       if (wasAsleep && !this.#core.isAsleep) {
         this.#links.woken();
@@ -489,6 +491,12 @@ export class RaftGroup {
       this.#fail(error);
     }
     return effects;
+  }
+
+  #notePause(): void {
+    const wasPaused = this.#isPaused;
+    this.#isPaused = this.#core.isPaused;
+    if (wasPaused && !this.#isPaused) this.#components.onResumed?.();
   }
 
   /** In a busy log, the next append follows at once, and tells the followers too. */

@@ -13,6 +13,8 @@ const pauseMs = 0.5;
  * Lets the logs of a node take turns. If a thousand logs proposed their appends at the same time,
  * each write would wait for all others, and Raft would take that for a stalled disk. With turns the
  * appends wait in their logs instead, where later ones join them and share their write.
+ *
+ * @deprecated The broker paces the appends of a node. This still works for logs without a broker.
  */
 export class AppendTurns {
   /** Number of sets that these logs have proposed, and that are not committed yet. */

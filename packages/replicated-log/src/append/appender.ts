@@ -8,7 +8,6 @@ import { type Expiry, producersGranted } from '../producers/expiry.js';
 import { isShared, type ProducerOwner, type Registration } from '../producers/producer.js';
 import type { LogState } from '../state/log-state.js';
 import type { ChainLink } from './append-chain.js';
-import type { AppendTurns } from './append-turns.js';
 import { type BatchPosition, InFlight } from './in-flight.js';
 import { type AppendedLog, Leadership } from './leadership.js';
 import type { BatchTerms, Judgement, Opening, Reign } from './reign.js';
@@ -68,7 +67,8 @@ export interface AppenderComponents {
   readonly canExpireProducers: () => boolean;
   /** Whether the carried logs are at their limit of producers, which is higher for named ones. */
   readonly isCrowded: (isNamed: boolean) => boolean;
-  readonly turns?: AppendTurns | undefined;
+  /** Only for programs that pass the deprecated `AppendTurns`. */
+  readonly turns?: { setsInFlight: number; take(bytes: number): Promise<void> | undefined } | undefined;
   /** Whether records must wait for the cleaner of the group. */
   readonly isHeld?: () => boolean;
 }
@@ -102,6 +102,8 @@ export class Appender {
   /** The largest batch that found no room. Smaller ones leave that much, or it would starve. */
   #refusedBytes = 0;
   #leadership: Leadership | undefined;
+  #watchers: Set<() => void> | undefined;
+  #isNotifying = false;
   #isRunning = false;
   #end: ReplicatedLogError | undefined;
 
@@ -109,11 +111,36 @@ export class Appender {
     this.#with = components;
   }
 
+  /** See `ServedLog.watchAppends`. */
+  watch(listener: () => void): () => void {
+    this.#watchers ??= new Set();
+    this.#watchers.add(listener);
+    return () => void this.#watchers?.delete(listener);
+  }
+
+  /** Called when a refused append may get another answer. A refusal itself is no such event. */
+  notify(): void {
+    if (this.#isNotifying || !this.#watchers?.size) return;
+    // One call for all appends of a commit, and outside of Raft's step.
+    this.#isNotifying = true;
+    queueMicrotask(() => {
+      this.#isNotifying = false;
+      for (const listener of this.#watchers!) listener();
+    });
+  }
+
+  /** See `ServedLog.askForRoom`. */
+  askForRoom(log: AppendedLog, batchBytes: number): boolean {
+    const isLeading = this.#end === undefined && this.#with.group.isLeader;
+    return !isLeading || this.#shortageOf(log, true, feeBytes + batchBytes) === undefined;
+  }
+
   /** Called when role, term or leader changed. */
   onRole(role: Role, term: Term, leader: MemberId | null): void {
     if (role === 'leader' && this.#leadership?.term === term) return;
     this.#leadership = undefined;
     if (role !== 'leader') this.#refuseWaiting(notLeader(leader));
+    this.notify();
   }
 
   /** Called when more entries of a log are applied. */
@@ -140,6 +167,7 @@ export class Appender {
   end(error: ReplicatedLogError): void {
     this.#end ??= error;
     this.#refuseWaiting(this.#end);
+    this.notify();
   }
 
   /** @throws BatchError if it is not an unstamped data batch */
@@ -165,20 +193,24 @@ export class Appender {
     const { group, format } = this.#with;
     if (this.#end !== undefined) throw this.#end;
     if (!group.isLeader) throw notLeader(group.leader);
-    const ofLog = wanted.kind === 'data' ? log.pendingBytesMax?.() : undefined;
-    if (ofLog === 0) throw waitsFor('a compaction must free disk space');
-    if (wanted.kind === 'data' && this.#with.isHeld?.() === true)
-      throw waitsFor('cleaning must free disk space or memory');
+    const shortage = this.#shortageOf(log, wanted.kind === 'data', bytes);
+    if (shortage !== undefined) throw overloaded(shortage);
+    if (this.#pendingBytes === 0 || bytes >= this.#refusedBytes) this.#refusedBytes = 0;
+    if (wanted.kind === 'data') format.admitData(wanted.batch, wanted.isRequest);
+  }
+
+  /** Why there is no room for an entry, if there is none. */
+  #shortageOf(log: AppendedLog, isData: boolean, bytes: number): string | undefined {
+    const ofLog = isData ? log.pendingBytesMax?.() : undefined;
+    if (ofLog === 0) return 'a compaction must free disk space first';
+    if (isData && this.#with.isHeld?.() === true) return 'cleaning must free disk space or memory first';
     const pendingBytesMax = Math.min(this.#with.pendingBytesMax, ofLog ?? Number.POSITIVE_INFINITY);
     // If nothing is waiting, accept a batch of any size. Otherwise the limit could refuse a batch
     // in every attempt.
-    const neededBytes = wanted.kind === 'data' ? Math.max(bytes, this.#refusedBytes) : bytes;
-    if (this.#pendingBytes > 0 && this.#pendingBytes + neededBytes > pendingBytesMax) {
-      this.#refusedBytes = Math.min(Math.max(bytes, this.#refusedBytes), pendingBytesMax / 4);
-      throw overloaded(pendingBytesMax);
-    }
-    if (this.#pendingBytes === 0 || bytes >= this.#refusedBytes) this.#refusedBytes = 0;
-    if (wanted.kind === 'data') format.admitData(wanted.batch, wanted.isRequest);
+    const neededBytes = isData ? Math.max(bytes, this.#refusedBytes) : bytes;
+    if (this.#pendingBytes === 0 || this.#pendingBytes + neededBytes <= pendingBytesMax) return undefined;
+    this.#refusedBytes = Math.min(Math.max(bytes, this.#refusedBytes), pendingBytesMax / 4);
+    return `${pendingBytesMax} bytes of appends are waiting`;
   }
 
   #enqueue(waiting: Waiting): void {
@@ -385,6 +417,7 @@ export class Appender {
       (position) => {
         this.#pendingBytes -= waiting.bytes;
         waiting.resolve(resultOf(position));
+        this.notify();
       },
       (error: unknown) => this.#fail(waiting, error),
     );
@@ -496,14 +529,8 @@ function asDuplicate(first: BatchPosition): Appended {
   return { ...first, isDuplicate: true };
 }
 
-function overloaded(bytesMax: number): ReplicatedLogError {
-  const message = `${bytesMax} bytes of appends are waiting, so nothing was appended: wait until some of them are done`;
-  return new ReplicatedLogError('overloaded', message);
-}
-
-function waitsFor(work: string): ReplicatedLogError {
-  const message = `${work} first, so nothing was appended: try again in a moment`;
-  return new ReplicatedLogError('overloaded', message);
+function overloaded(why: string): ReplicatedLogError {
+  return new ReplicatedLogError('overloaded', `${why}, so nothing was appended: try again in a moment`);
 }
 
 function expiring(): ReplicatedLogError {

@@ -20,6 +20,14 @@ export class LogAppender {
     return this.#appender.append(this.#log, { kind: 'data', ...data }, signal);
   }
 
+  watch(listener: () => void): () => void {
+    return this.#appender.watch(listener);
+  }
+
+  askForRoom(batchBytes: number): boolean {
+    return this.#appender.askForRoom(this.#log, batchBytes);
+  }
+
   async open(owner: ProducerOwner, signal?: AbortSignal): Promise<Opening> {
     const { opening } = await this.#appender.append(this.#log, { kind: 'open', owner }, signal);
     return opening!;

@@ -34,6 +34,8 @@ export interface CarrierUsage {
 }
 
 export interface CarrierCleanerComponents extends OldestSegmentComponents, VoterDisksComponents {
+  /** Called when `holdsAppends` has ended. */
+  readonly onRoom?: () => void;
   readonly group: Pick<RaftGroup, 'isLeader' | 'status' | 'proposeAll' | 'read'>;
   readonly budget: BackgroundBudget;
   readonly policyOf: (id: string) => RetentionPolicy;
@@ -154,6 +156,7 @@ export class CarrierCleaner {
     const task = this.#taskFor(situation);
     // Appends keep waiting while the next step does not fit: the last one will free its space.
     const mustHold = nextTask(situation, this.#previous)?.holdsAppends === true && this.#failure === undefined;
+    if (!mustHold && this.#holdsUntilMs !== undefined) this.#with.onRoom?.();
     if (!mustHold) this.#holdsUntilMs = undefined;
     else if (task !== undefined) this.#holdsUntilMs ??= clock.monotonicMs() + holdMsMax;
     if (this.#step !== undefined) {

@@ -85,6 +85,8 @@ export interface CompactorComponents
   readonly confirm: () => Promise<void>;
   /** Requests known damaged entries from other members. */
   readonly reportDamage: () => void;
+  /** Called when a run no longer keeps appends waiting. */
+  readonly onRoom?: () => void;
 }
 
 /** Lasts from the decision for a run to its end. */
@@ -277,6 +279,7 @@ export class Compactor {
     void ended
       .finally(() => {
         this.#attempt = undefined;
+        this.#with.onRoom?.();
       })
       .then(
         (isSwitched) => this.#done(isSwitched),

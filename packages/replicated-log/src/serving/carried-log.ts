@@ -250,6 +250,7 @@ export class CarriedLog extends ServedLog {
       await this.#commit('freezing');
     } catch (error) {
       if (!this.hasMoved) this.#replica.move = undefined;
+      this.#with.appender.notify();
       throw error;
     }
   }

@@ -334,6 +334,25 @@ export class ServedLog {
   }
 
   /**
+   * Calls a listener whenever a refused append may get another answer: the member has another role,
+   * has applied entries, has more room, or has ended.
+   *
+   * @param listener must not throw
+   * @returns a function that ends the calls
+   */
+  watchAppends(listener: () => void): () => void {
+    return this.#with.appender.watch(listener);
+  }
+
+  /**
+   * Returns false while a batch of this size would certainly be refused with `overloaded`. Smaller
+   * batches then leave room for it.
+   */
+  askForRoom(batchBytes: number): boolean {
+    return this.#with.appender.askForRoom(batchBytes);
+  }
+
+  /**
    * Appends an HTTP request, or closes the log. A request with a producer takes effect once, even
    * if it is repeated. Works only on the leader.
    *

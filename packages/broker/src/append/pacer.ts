@@ -1,0 +1,278 @@
+import type { ServedLog } from '@commitlog/replicated-log';
+import type { Clock, Timer } from '@commitlog/runtime';
+
+const kib = 1024;
+/** Number of small sets in one turn of the event loop. They share a frame to each other node. */
+const setsPerTurn = 32;
+/** A larger set counts as several, because a connection drops what exceeds its queue. */
+const setWeight = { bytesPerUnit: 32 * kib, max: setsPerTurn / 4 };
+/** With this many sets in flight, a node is busy. */
+const busySets = 4;
+/** A queue with this much does not wait for more. Java's five batches in flight are less. */
+const fullSetBytes = 128 * kib;
+/** With less than the minimum, small batches would no longer share their writes. */
+const windowBytes = { min: 1024 * kib, max: 32 * 1024 * kib };
+/** A client may always have this much in flight to each group. */
+const grantedBytes = 64 * kib;
+/** An append that takes this much longer than the fastest one has waited behind others. */
+const slowMs = 200;
+/** Distant nodes and slow disks explain this much. The first appends may have waited, too. */
+const fastestMsMax = 300;
+/**
+ * A group may have lost its quorum if it is silent for twice as long as the client's last append
+ * took. With a fixed time, all groups behind a slow link would leave the window.
+ */
+const stallMs = { min: 500, max: 5000 };
+
+export interface PacedQueue {
+  readonly pace: ClientPace;
+  readonly waitingBytes: number;
+  /** Sends as many batches as `Pacer.delay` allows. */
+  drain(): void;
+}
+
+/** A Raft group that this node leads, while it has batches in flight. */
+interface Group {
+  readonly member: ServedLog['member'];
+  setsInFlight: number;
+  newest: BatchSet | undefined;
+  /** The queues that join its next set. */
+  readonly waiting: Set<PacedQueue>;
+  stopWatching: (() => void) | undefined;
+}
+
+/** The batches that a group gets in one run of the loop. They share a proposal and an fsync. */
+interface BatchSet {
+  readonly group: Group;
+  readonly run: number;
+  weight: number;
+  unanswered: number;
+}
+
+/** What one client has in flight to one group. */
+interface Flow {
+  batches: number;
+  bytes: number;
+  answeredMs: number;
+  /** Until its next answer, it does not count for the window, and does not grow. */
+  isStalled: boolean;
+}
+
+/** A batch in flight. */
+export interface PacedBatch {
+  readonly set: BatchSet;
+  readonly bytes: number;
+  readonly sentMs: number;
+}
+
+/** The pacer's state for one client. */
+export class ClientPace {
+  readonly ready: Set<PacedQueue> = new Set();
+  /** The queues that wait for the window, the oldest first. */
+  readonly delayed: Set<PacedQueue> = new Set();
+  readonly flows: Map<Group, Flow> = new Map();
+  usedBytes = 0;
+  windowBytes: number = windowBytes.min;
+  fastestMs: number = fastestMsMax;
+  stallMs: number = stallMs.min;
+  stallTimer: Timer | undefined;
+
+  get hasRoom(): boolean {
+    return this.usedBytes < this.windowBytes;
+  }
+}
+
+/**
+ * The scheduler's loop, which decides when each queue sends. Once proposed, a batch is ahead of all
+ * later ones: on the connections between the nodes, and on the disks. So a backlog must stay in its
+ * queue, where it delays no other client. A batch waits for three things:
+ *
+ * - `turn`: clients take turns, and a turn of the event loop begins a limited number of sets. If a
+ *   thousand groups wrote at once, Raft would take their delay for a stalled disk.
+ * - `window`: a client has limited bytes in flight, however many logs it writes. Like TCP's
+ *   congestion window, the limit shrinks while answers are slow.
+ * - `commit`: on a busy node, small batches wait for their group's previous set, and form the next.
+ */
+export class Pacer {
+  readonly #clock: Clock;
+  /** The clients that may have something to send. The one that was served last is at the end. */
+  readonly #clients = new Set<ClientPace>();
+  readonly #groups = new Map<Group['member'], Group>();
+  /** The queues that join a set which has just begun. */
+  readonly #joining: PacedQueue[] = [];
+  #setsInFlight = 0;
+  #weightOfTurn = 0;
+  #run = 0;
+  #isRunDue = false;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Drains a queue in its turn. On an idle node, that is in the next microtask. */
+  schedule(queue: PacedQueue): void {
+    queue.pace.ready.add(queue);
+    this.#wake(queue.pace);
+  }
+
+  /** @returns why a queue must keep its next batch, if it must. It is drained again after that */
+  delay(queue: PacedQueue, replica: ServedLog, bytes: number): 'window' | 'commit' | undefined {
+    const { pace } = queue;
+    const { member } = replica;
+    // The replica refuses the batch at once.
+    if (!member.isLeader) return undefined;
+    const group = this.#groups.get(member);
+    const flow = group && pace.flows.get(group);
+    // With full disks, the sets in flight may wait for hours, and Raft refuses new ones at once.
+    if (group !== undefined && (flow?.isStalled || this.#collects(group, queue)) && !member.status.isRefusingData) {
+      group.waiting.add(queue);
+      group.stopWatching ??= replica.watchAppends(() => {
+        if (!member.isLeader) this.#scheduleWaiting(group);
+      });
+      return 'commit';
+    }
+    if (pace.hasRoom || (flow?.bytes ?? 0) + bytes <= grantedBytes) return undefined;
+    pace.delayed.add(queue);
+    this.#watchForStalls(pace);
+    return 'window';
+  }
+
+  /** Call this when the batch that was delayed for a replica no longer waits for it. */
+  cancel(queue: PacedQueue, { member }: ServedLog): void {
+    queue.pace.delayed.delete(queue);
+    const group = this.#groups.get(member);
+    if (group?.waiting.delete(queue)) this.#forgetIfIdle(group);
+  }
+
+  /** Counts a batch until {@link answered}. */
+  sent({ pace }: PacedQueue, { member }: ServedLog, bytes: number): PacedBatch {
+    const sentMs = this.#clock.monotonicMs();
+    const set = this.#currentSetOf(member);
+    set.unanswered += 1;
+    this.#addWeight(set, bytes / setWeight.bytesPerUnit);
+    const flow = pace.flows.get(set.group) ?? { batches: 0, bytes: 0, answeredMs: sentMs, isStalled: false };
+    pace.flows.set(set.group, flow);
+    flow.batches += 1;
+    flow.bytes += bytes;
+    if (!flow.isStalled) pace.usedBytes += bytes;
+    return { set, bytes, sentMs };
+  }
+
+  answered({ pace }: PacedQueue, { set, bytes, sentMs }: PacedBatch, isStored: boolean): void {
+    const flow = pace.flows.get(set.group)!;
+    if (flow.isStalled) pace.usedBytes += flow.bytes;
+    flow.isStalled = false;
+    flow.answeredMs = this.#clock.monotonicMs();
+    resizeWindow(pace, bytes, flow.answeredMs - sentMs, isStored);
+    flow.batches -= 1;
+    flow.bytes -= bytes;
+    pace.usedBytes -= bytes;
+    if (flow.batches === 0) pace.flows.delete(set.group);
+    if (pace.delayed.size > 0) this.#wake(pace);
+    // The client's next logs may be on more distant nodes.
+    else if (pace.flows.size === 0) pace.fastestMs = fastestMsMax;
+    set.unanswered -= 1;
+    if (set.unanswered === 0) this.#endSet(set.group);
+  }
+
+  #wake(pace: ClientPace): void {
+    this.#clients.add(pace);
+    if (this.#isRunDue) return;
+    this.#isRunDue = true;
+    void Promise.resolve().then(this.#loop);
+  }
+
+  /** It is synchronous, so a replica proposes all that it gets here together. */
+  readonly #loop = (): void => {
+    this.#run += 1;
+    for (const pace of this.#clients) {
+      if (this.#weightOfTurn >= setsPerTurn) break;
+      this.#clients.delete(pace);
+      const queues = pace.hasRoom && pace.delayed.size > 0 ? pace.delayed : pace.ready;
+      const queue = queues.values().next().value;
+      if (queue === undefined) continue;
+      queues.delete(queue);
+      this.#clients.add(pace);
+      queue.drain();
+      for (const joining of this.#joining) joining.drain();
+      this.#joining.length = 0;
+    }
+    this.#isRunDue = false;
+  };
+
+  readonly #nextTurn = (): void => {
+    this.#weightOfTurn = 0;
+    this.#loop();
+  };
+
+  #collects({ setsInFlight, newest }: Group, { waitingBytes }: PacedQueue): boolean {
+    const isBusy = setsInFlight > 0 && this.#setsInFlight >= busySets;
+    return isBusy && newest?.run !== this.#run && waitingBytes < fullSetBytes;
+  }
+
+  #currentSetOf(member: Group['member']): BatchSet {
+    let group = this.#groups.get(member);
+    if (group === undefined) {
+      group = { member, setsInFlight: 0, newest: undefined, waiting: new Set(), stopWatching: undefined };
+      this.#groups.set(member, group);
+    }
+    if (group.newest?.run === this.#run) return group.newest;
+    group.newest = { group, run: this.#run, weight: 0, unanswered: 0 };
+    group.setsInFlight += 1;
+    this.#setsInFlight += 1;
+    this.#addWeight(group.newest, 1);
+    for (const queue of group.waiting) this.#joining.push(queue);
+    return group.newest;
+  }
+
+  #addWeight(set: BatchSet, weight: number): void {
+    if (this.#weightOfTurn === 0) this.#clock.after(0, this.#nextTurn);
+    const added = Math.min(weight, setWeight.max - set.weight);
+    set.weight += added;
+    this.#weightOfTurn += added;
+  }
+
+  #endSet(group: Group): void {
+    group.setsInFlight -= 1;
+    this.#setsInFlight -= 1;
+    this.#scheduleWaiting(group);
+    this.#forgetIfIdle(group);
+  }
+
+  #scheduleWaiting({ waiting }: Group): void {
+    for (const queue of waiting) this.schedule(queue);
+  }
+
+  #forgetIfIdle({ member, setsInFlight, waiting, stopWatching }: Group): void {
+    if (setsInFlight > 0 || waiting.size > 0) return;
+    stopWatching?.();
+    this.#groups.delete(member);
+  }
+
+  /** A group without a quorum must not keep the window from the client's other logs. */
+  #watchForStalls(pace: ClientPace): void {
+    pace.stallTimer ??= this.#clock.after(stallMs.min / 4, () => {
+      pace.stallTimer = undefined;
+      if (pace.delayed.size === 0) return;
+      for (const flow of pace.flows.values()) {
+        if (flow.isStalled || this.#clock.monotonicMs() - flow.answeredMs < pace.stallMs) continue;
+        flow.isStalled = true;
+        pace.usedBytes -= flow.bytes;
+      }
+      this.#wake(pace);
+      this.#watchForStalls(pace);
+    });
+  }
+}
+
+/** The answers to a full window halve it, or double it. */
+function resizeWindow(pace: ClientPace, bytes: number, tookMs: number, isStored: boolean): void {
+  if (isStored) {
+    pace.fastestMs = Math.min(pace.fastestMs, tookMs);
+    pace.stallMs = Math.min(Math.max(2 * tookMs, stallMs.min), stallMs.max);
+  }
+  // A window that grew while it was not needed would admit a whole burst later.
+  const isNeeded = pace.delayed.size > 0 || 2 * pace.usedBytes > pace.windowBytes;
+  if (tookMs > pace.fastestMs + slowMs) pace.windowBytes = Math.max(pace.windowBytes - bytes / 2, windowBytes.min);
+  else if (isStored && isNeeded) pace.windowBytes = Math.min(pace.windowBytes + bytes, windowBytes.max);
+}

@@ -1,0 +1,105 @@
+import { ApiError } from '@commitlog/api';
+import { logsMax } from '@commitlog/catalog/internal';
+import { watchAbort } from '../routing/log-events.js';
+import { AppendMemory, ClientMemory, type MemoryUse } from './memory.js';
+import { ClientPace, Pacer } from './pacer.js';
+import { type Append, AppendQueue, type QueueComponents, type QueueOwner } from './queue.js';
+
+/**
+ * The one place in a node where appends wait. Each takes its memory from one budget (`memory.ts`),
+ * and enters a queue that keeps its order (`queue.ts`). One loop drains the queues of all clients
+ * (`pacer.ts`). If a log cannot take an append, its queue sleeps until an event (`wait.ts`), as far
+ * as the kind of client allows that (`policy.ts`).
+ */
+export class AppendScheduler {
+  readonly #shared: QueueComponents;
+
+  constructor({ router, logs, wakeup, clock, observeWait }: Omit<QueueComponents, 'memory' | 'pacer'>) {
+    this.#shared = { router, logs, wakeup, clock, observeWait, memory: new AppendMemory(), pacer: new Pacer(clock) };
+  }
+
+  /** Adds a connection, a stream or a single request. The scheduler keeps no idle client. */
+  client(): ScheduledClient {
+    return new ScheduledClient(this.#shared);
+  }
+}
+
+/** The queues of one client. They share its turns, its window and its part of the memory. */
+export class ScheduledClient implements QueueOwner {
+  readonly pace: ClientPace = new ClientPace();
+  readonly memory: ClientMemory = new ClientMemory();
+  readonly #with: QueueComponents;
+  /** The ordered queues that have appends, by the name of their log. */
+  readonly #queues = new Map<string, AppendQueue>();
+  /** The other logs whose last append has failed, the oldest first. */
+  readonly #failed = new Set<string>();
+  #isClosed = false;
+
+  constructor(components: QueueComponents) {
+    this.#with = components;
+  }
+
+  submit<Result>(append: Append<Result>): Promise<Result> {
+    const { log, policy, caller } = append;
+    if (this.#isClosed && policy.isOrdered) return Promise.reject(closed());
+    const refusal = this.#with.memory.take(this.memory, append);
+    if (policy.isOrdered) return refusal === undefined ? this.#queueOf(log).add(append) : this.refuse(log, refusal);
+    if (refusal !== undefined) return Promise.reject(refusal);
+    const queue = new AppendQueue(log, this, this.#with);
+    const { signal } = caller;
+    return queue.add(append).finally(watchAbort(signal, () => queue.giveUp(signal.reason)));
+  }
+
+  /** Fails an ordered append at once, so that a later one that needs it fails, too. */
+  refuse(log: string, error: ApiError): Promise<never> {
+    const queue = this.#queues.get(log);
+    if (queue === undefined) this.#rememberFailure(log);
+    else queue.skip();
+    return Promise.reject(error);
+  }
+
+  /** Counts the memory of a call that needs no queue. @throws ApiError `OVERLOADED` */
+  async counting<T>(use: MemoryUse, call: () => Promise<T>): Promise<T> {
+    const { memory } = this.#with;
+    const refusal = memory.take(this.memory, use);
+    if (refusal !== undefined) throw refusal;
+    return await call().finally(() => memory.free(this.memory, use));
+  }
+
+  /** Fails the ordered appends to a log that still wait. */
+  giveUp(log: string, error: ApiError): void {
+    this.#queues.get(log)?.giveUp(error);
+  }
+
+  /** Fails all ordered appends that still wait, and all later ones. */
+  close(): void {
+    this.#isClosed = true;
+    for (const queue of this.#queues.values()) queue.giveUp(closed());
+  }
+
+  onIdle(queue: AppendQueue): void {
+    // A search for an append that was given up may end after its queue.
+    if (this.#queues.get(queue.log) !== queue) return;
+    this.#queues.delete(queue.log);
+    if (queue.hasLastFailed) this.#rememberFailure(queue.log);
+  }
+
+  #queueOf(log: string): AppendQueue {
+    let queue = this.#queues.get(log);
+    if (queue === undefined) {
+      queue = new AppendQueue(log, this, this.#with);
+      this.#queues.set(log, queue);
+      if (this.#failed.delete(log)) queue.skip();
+    }
+    return queue;
+  }
+
+  #rememberFailure(log: string): void {
+    this.#failed.add(log);
+    if (this.#failed.size > logsMax) this.#failed.delete(this.#failed.values().next().value!);
+  }
+}
+
+function closed(): ApiError {
+  return new ApiError('CANCELLED', 'the session was closed before the append');
+}

@@ -1,0 +1,126 @@
+import { ApiError } from '@commitlog/api';
+import { subjectOf } from '@commitlog/auth/server';
+import type { Forwarding } from '@commitlog/cluster';
+import { isCompressed } from '@commitlog/record';
+import { policies } from '../append/policy.js';
+import type { AppendScheduler, ScheduledClient } from '../append/scheduler.js';
+import type { AppendCall, Appended, AppendOptions, ProducerAnswer, ProducerRequest } from '../calls/append-types.js';
+import type { Caller } from '../calls/call.js';
+import type { Permissions } from '../calls/permissions.js';
+import { needsUpgrade } from '../routing/errors.js';
+import { batchWire, orderedBatchWire } from './append-wires.js';
+import { Forwarder } from './forwarder.js';
+import type { OpenAttempts } from './open-attempts.js';
+import {
+  BatchAppend,
+  passOn,
+  type RecordAppendComponents,
+  type SessionContext,
+  ValueAppend,
+} from './record-appends.js';
+import { openOnReplica } from './replica-appends.js';
+
+export interface SessionAppendsComponents extends RecordAppendComponents {
+  readonly scheduler: AppendScheduler;
+  readonly attempts: OpenAttempts;
+  readonly forwarding: Pick<Forwarding, 'open'>;
+}
+
+/** Checks a session's batches and single records, and submits them. Also opens its producers. */
+export class SessionAppends {
+  readonly #with: SessionAppendsComponents;
+  readonly #caller: Caller;
+  readonly #permissions: Permissions;
+  readonly #client: ScheduledClient;
+  readonly #context: SessionContext;
+
+  constructor(caller: Caller, permissions: Permissions, components: SessionAppendsComponents) {
+    this.#caller = caller;
+    this.#permissions = permissions;
+    this.#with = components;
+    const { scheduler, router, forwarding, features } = components;
+    this.#client = scheduler.client();
+    const forwarder = new Forwarder(router, (node) => {
+      const call = forwarding.open(node, caller);
+      return features.has('manyLogs') ? batchWire(call) : orderedBatchWire(call);
+    });
+    this.#context = { caller, forwarder, early: new Map(), components };
+  }
+
+  async append(call: AppendCall, batch: Buffer, options: AppendOptions = {}): Promise<Appended> {
+    const log = this.#permitted(call, options.group);
+    const unknown = this.#unknownKind(batch, options);
+    if (unknown !== undefined) return await this.#client.refuse(log, unknown);
+    const append = new BatchAppend(log, call, batch, options, this.#context);
+    try {
+      return await this.#client.submit(append);
+    } finally {
+      append.end();
+    }
+  }
+
+  async appendValue(call: AppendCall, value: Uint8Array): Promise<number> {
+    return await this.#client.submit(new ValueAppend(this.#permitted(call), call, value, this.#context));
+  }
+
+  async openProducer(call: AppendCall, request: ProducerRequest): Promise<ProducerAnswer> {
+    const log = this.#permitted(call, request.group);
+    const use = { log, bytes: 0, policy: policies.sdkBatch };
+    return await this.#client.counting(use, () => this.#openProducer(log, call, request));
+  }
+
+  ready(): Promise<void> | undefined {
+    return this.#client.memory.ready();
+  }
+
+  giveUp(log: string): void {
+    const message = 'the append has waited too long for its turn, and was not appended: send it again';
+    this.#client.giveUp(log, new ApiError('NO_LEADER', message));
+  }
+
+  close(): void {
+    this.#client.close();
+    this.#context.forwarder.close();
+  }
+
+  async #openProducer(log: string, call: AppendCall, request: ProducerRequest): Promise<ProducerAnswer> {
+    const { admission, attempts } = this.#with;
+    // The id of the producer is valid in one log only. It must not be a deleted log with this name.
+    const appender = await admission.appenderOf(log, this.#caller, { ...call, isCurrent: true });
+    if (appender.replica === undefined) {
+      return await passOn(log, appender, this.#context, (peer) => peer.openProducer(log, request));
+    }
+    // Without an `await` in between, the log gets the attempts in the order of their admission.
+    attempts.admit(subjectOf(this.#caller.principal), { ...request, log });
+    const opened = await openOnReplica(appender.replica, request, this.#caller);
+    const { partition } = appender.log;
+    return partition === undefined ? opened : { ...opened, partitioning: partition, logId: appender.log.id };
+  }
+
+  /**
+   * Checks the permissions. The next node does not know those of the client.
+   *
+   * @returns the name of the log
+   */
+  #permitted(call: AppendCall, group?: string): string {
+    const log = this.#permissions.require('produce', call.log);
+    if (group === undefined) return log;
+    if (!this.#with.features.has('requests')) throw needsUpgrade('consumer groups');
+    this.#permissions.requireGroup('join', group);
+    return log;
+  }
+
+  /**
+   * Refuses an append until all nodes know its kind. The error is retryable, because the
+   * client may have learned of the upgrade from another node a moment earlier than this one.
+   */
+  #unknownKind(batch: Buffer, { registersProducer }: AppendOptions): ApiError | undefined {
+    const { features } = this.#with;
+    if (!features.has('compression') && isCompressed(batch)) return notYet('compressed batches');
+    return registersProducer && !features.has('kafka') ? notYet("Kafka's producers") : undefined;
+  }
+}
+
+function notYet(feature: string): ApiError {
+  return new ApiError('UNAVAILABLE', needsUpgrade(feature).message, { retryAfterMs: 100 });
+}

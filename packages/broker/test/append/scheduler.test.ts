@@ -1,0 +1,274 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { ApiError } from '@commitlog/api';
+import { LogChanges } from '@commitlog/catalog/internal';
+import { Wakeup } from '@commitlog/runtime';
+import { SimulatedClock } from '@commitlog/simulation';
+import { describe, expect, it } from 'vitest';
+import { policies } from '../../src/append/policy.js';
+import type { Append } from '../../src/append/queue.js';
+import { AppendScheduler, type ScheduledClient } from '../../src/append/scheduler.js';
+import { type Obstacle, obstacleOf } from '../../src/append/wait.js';
+import type { Appender } from '../../src/routing/routes.js';
+import { caller } from '../test-broker.js';
+
+const [kib, mib] = [2 ** 10, 2 ** 20];
+const overloaded = new ApiError('OVERLOADED', 'no room');
+
+/** The leader of a log with its own Raft group. The test decides when it commits. */
+class Replica {
+  readonly member = { isLeader: true, status: { isRefusingData: false } };
+  readonly inFlight: (() => void)[] = [];
+  readonly watchers = new Set<() => void>();
+  readonly name: string;
+  refusal: ApiError | undefined;
+  isMoving = false;
+  attempts = 0;
+
+  constructor(name: string) {
+    this.name = name;
+  }
+
+  append(): Promise<void> {
+    this.attempts += 1;
+    return this.refusal ? Promise.reject(this.refusal) : new Promise((resolve) => this.inFlight.push(resolve));
+  }
+
+  askForRoom(): boolean {
+    return this.refusal === undefined;
+  }
+
+  watchAppends(listener: () => void): () => void {
+    this.watchers.add(listener);
+    return () => void this.watchers.delete(listener);
+  }
+
+  notify(): void {
+    for (const listener of this.watchers) listener();
+  }
+}
+
+function setUp(logCount = 1) {
+  const clock = new SimulatedClock();
+  const [wakeup, changes] = [new Wakeup({ clock }), new LogChanges({ clock })];
+  const waitedMs: Record<string, number> = {};
+  const scheduler = new AppendScheduler({
+    clock,
+    wakeup,
+    logs: () => ({ changes }),
+    router: { expectsLeader: async () => true, isSilent: () => false },
+    observeWait: (reason, ms) => {
+      waitedMs[reason] = (waitedMs[reason] ?? 0) + ms;
+    },
+  });
+  const logs = Array.from({ length: logCount }, (_, at) => new Replica(`log${at}`));
+  const errors: string[] = [];
+  const send = (from: ScheduledClient, replica: Replica, bytes: number, count = 1, more: Partial<Append> = {}) => {
+    const appender = { replica, log: { id: replica.name } } as unknown as Appender;
+    const append: Append = {
+      log: replica.name,
+      bytes,
+      caller,
+      policy: policies.batch,
+      waitsFor: 'leader',
+      hasProducer: false,
+      needsPrevious: false,
+      known: () => appender,
+      search: async () => appender,
+      streamTo: () => undefined,
+      obstacleBefore: () => undefined,
+      obstacleAfter: async (error) => obstacleOf(error, appender, bytes),
+      send: () => replica.append(),
+      ...more,
+    };
+    for (let sent = 0; sent < count; sent += 1) from.submit(append).catch(({ code }: ApiError) => errors.push(code));
+  };
+  const pass = async (ms: number): Promise<void> => {
+    await nextTurn();
+    clock.advance(ms);
+    await nextTurn();
+  };
+  const commit = async (replica: Replica, rounds = 1, afterMs = 0): Promise<void> => {
+    for (let round = 0; round < rounds; round += 1) {
+      await pass(afterMs);
+      for (const store of replica.inFlight.splice(0)) store();
+    }
+    await pass(0);
+  };
+  const inFlight = (): number => logs.reduce((sum, log) => sum + log.inFlight.length, 0);
+  const [client, other, log] = [scheduler.client(), scheduler.client(), logs[0]!];
+  return { scheduler, client, other, log, logs, send, pass, commit, inFlight, errors, waitedMs, wakeup, changes };
+}
+
+describe('pacing', () => {
+  it('sends a lone append in the next microtask', async () => {
+    const { client, log, send } = setUp();
+    send(client, log, 100);
+    await Promise.resolve();
+    expect(log.attempts).toBe(1);
+  });
+
+  it('sends more while answers are quick, and keeps the backlog when they are slow', async () => {
+    const { client, log, send, pass, commit, inFlight } = setUp();
+    send(client, log, 256 * kib, 400);
+    await pass(0);
+    expect(inFlight()).toBe(4);
+    await commit(log, 6, 10);
+    expect(inFlight()).toBe(128);
+    send(client, log, 256 * kib, 300);
+    await commit(log, 8, 500);
+    expect(inFlight()).toBe(4);
+  });
+
+  it('sends more to distant nodes, whose answers are never quick', async () => {
+    const { client, log, send, commit, inFlight } = setUp();
+    send(client, log, 256 * kib, 400);
+    await commit(log, 5, 400);
+    expect(inFlight()).toBe(128);
+  });
+
+  it('sends batches that exceed the window one at a time', async () => {
+    const { client, log, send, commit } = setUp();
+    send(client, log, 8 * mib, 10);
+    await commit(log, 2, 1000);
+    expect(log.attempts).toBe(3);
+  });
+
+  it('gives a client with many logs no more than a client with one', async () => {
+    const { client, other, log, logs, send, pass, inFlight } = setUp(21);
+    for (const each of logs.slice(1)) send(client, each, 256 * kib, 4);
+    send(other, log, 256 * kib, 80);
+    await pass(0);
+    expect([log.inFlight.length, inFlight()]).toEqual([4, 8]);
+  });
+
+  it('begins 32 small sets in a turn, and serves the last client in the first turn', async () => {
+    const { client, other, log, logs, send, pass, inFlight } = setUp(50);
+    for (const each of logs.slice(1)) send(client, each, 100);
+    send(other, log, 100);
+    await nextTurn();
+    expect([log.attempts, inFlight()]).toEqual([1, 32]);
+    await pass(0);
+    expect(inFlight()).toBe(50);
+  });
+
+  it('takes a log without a quorum out of the window of its client', async () => {
+    const { client, logs, send, pass } = setUp(3);
+    for (const [at, bytes] of [mib, kib, mib].entries()) send(client, logs[at]!, bytes, 2);
+    await pass(0);
+    expect(logs.map(({ attempts }) => attempts)).toEqual([1, 2, 0]);
+    await pass(500);
+    expect(logs.map(({ attempts }) => attempts)).toEqual([1, 2, 1]);
+  });
+
+  it('keeps logs in the window that are as slow as the others', async () => {
+    const { client, log, logs, send, pass, commit, inFlight } = setUp(3);
+    send(client, log, mib);
+    await commit(log, 1, 1000);
+    for (const each of logs) send(client, each, mib);
+    await pass(1500);
+    expect(inFlight()).toBe(1);
+  });
+
+  it.each(['commit', 'election'])('collects the small batches of a busy node until the next %s', async (event) => {
+    const { client, other, log, logs, send, pass, commit, waitedMs } = setUp(5);
+    for (const each of logs) send(client, each, 16 * kib);
+    for (const from of [client, other, client, other]) {
+      await pass(1);
+      send(from, log, 16 * kib);
+    }
+    await pass(1);
+    expect(log.attempts).toBe(1);
+    log.member.isLeader = event === 'commit';
+    log.notify();
+    await (event === 'commit' ? commit(log) : pass(0));
+    expect([log.attempts, waitedMs]).toEqual([5, { commit: 4 + 3 + 2 + 1 }]);
+    await commit(log);
+    expect(log.watchers.size).toBe(0);
+  });
+});
+
+describe('waits', () => {
+  it.each(['capacity', 'leader', 'moving'] as const)('ends a wait for %s by its event', async (reason) => {
+    const { client, log, send, pass, commit, waitedMs, wakeup, changes } = setUp();
+    log.refusal = reason === 'capacity' ? overloaded : new ApiError('NO_LEADER', 'none');
+    log.isMoving = reason === 'moving';
+    send(client, log, 100);
+    await pass(900);
+    expect(log.attempts).toBe(2);
+    log.refusal = undefined;
+    const events = { capacity: () => log.notify(), leader: () => wakeup.ring(), moving: () => changes.ring(log.name) };
+    events[reason]();
+    await commit(log);
+    expect([log.attempts, waitedMs, log.watchers.size]).toEqual([3, { [reason]: 900 }, 0]);
+  });
+
+  it.each([1, 2])('does not miss an event directly after refusal %i', async (attempt) => {
+    const { client, log, send, pass, inFlight } = setUp();
+    log.refusal = overloaded;
+    const refuseAndFree = (): Promise<void> => {
+      const answer = log.append();
+      if (log.attempts === attempt) log.refusal = undefined;
+      log.notify();
+      return answer;
+    };
+    send(client, log, 100, 1, { send: refuseAndFree });
+    await pass(0);
+    expect(inFlight()).toBe(1);
+  });
+
+  it.each(['fence', 'full stream'])('makes no attempt until the end of a %s', async (kind) => {
+    const { client, log, send, pass, changes } = setUp();
+    const settled = changes.next('stream', 5000, caller.signal);
+    let obstacle: Obstacle | undefined =
+      kind === 'fence'
+        ? { reason: 'fence', error: overloaded, logId: 'ancestor' }
+        : { reason: 'capacity', error: overloaded, settled };
+    send(client, log, 100, 1, { obstacleBefore: () => obstacle });
+    await pass(0);
+    obstacle = undefined;
+    await pass(900);
+    expect(log.attempts).toBe(0);
+    changes.ring(kind === 'fence' ? 'ancestor' : 'stream');
+    await pass(0);
+    expect(log.attempts).toBe(1);
+  });
+});
+
+describe('memory', () => {
+  it('refuses the backlog of a blocked log and what needs it, but not other logs', async () => {
+    const { client, log, logs, send, pass, commit, errors } = setUp(2);
+    send(client, log, 64 * mib - kib, 3);
+    send(client, logs[1]!, kib);
+    await pass(0);
+    expect([errors, logs[1]!.attempts]).toEqual([['OVERLOADED'], 1]);
+    await commit(log, 2);
+    send(client, log, kib, 1, { needsPrevious: true });
+    await commit(logs[1]!);
+    expect([errors, client.memory.usedBytes]).toEqual([['OVERLOADED', 'NO_LEADER'], 0]);
+  });
+
+  it('limits all clients together', async () => {
+    const { scheduler, log, send, pass, errors } = setUp();
+    for (let count = 0; count < 6; count += 1) send(scheduler.client(), log, 100 * mib);
+    await pass(0);
+    expect(errors).toEqual(['OVERLOADED']);
+  });
+
+  it('lets the SDK keep its backlog', async () => {
+    const { client, log, send, pass, errors } = setUp();
+    log.refusal = overloaded;
+    send(client, log, 30 * mib, 3, { policy: policies.sdkBatch, hasProducer: true });
+    await pass(0);
+    expect(errors).toEqual(['OVERLOADED']);
+  });
+
+  it('pauses a front end until appends are answered', async () => {
+    const { client, log, send, commit } = setUp();
+    send(client, log, 8 * mib);
+    expect(client.memory.ready()).toBeUndefined();
+    send(client, log, 8 * mib);
+    const ready = client.memory.ready();
+    await commit(log);
+    await expect(ready).resolves.toBeUndefined();
+  });
+});
