@@ -10,6 +10,7 @@ export const onlyWeImplement: readonly string[] = [
   'Groups',
   'Logs',
   'PartitionedLog',
+  'PartitionedProducer',
   'Producer',
   'Reading',
   'Table',

@@ -191,6 +191,12 @@ export function rejected(error: unknown): Promise<never> {
   return promise;
 }
 
+/** The warning for failed records of `producer.write`. */
+export function writesFailed(log: string, cause: CommitlogError): CommitlogError {
+  const message = `a producer of log "${log}" has stopped before all records of \`write\` were acknowledged: ${cause.message}`;
+  return new CommitlogError(cause.code, message, { cause });
+}
+
 /** The warning for a program without the `callback` that reports skipped records. */
 export function skippedRecords(log: string, count: number, callback: string): CommitlogError {
   const message = `skipped ${count} ${count === 1 ? 'record' : 'records'} of log "${log}" that retention or a trim has removed. Keep records for longer, or handle this in \`${callback}\``;

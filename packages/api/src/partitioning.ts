@@ -22,7 +22,7 @@ export function isPartitionHash(hash: unknown): hash is PartitionHash {
 
 /** The number of the partition that has the records with this key. Text is encoded as UTF-8. */
 export function partitionOf(key: Uint8Array | string, { count, hash }: Partitioning): number {
-  if (hash === 'crc32') return (typeof key === 'string' ? crc32OfText(key) : crc32(key)) % count;
+  if (hash === 'crc32') return (typeof key === 'string' ? crc32OfText(key) : crc32OfBytes(key)) % count;
   return (murmur2(typeof key === 'string' ? Buffer.from(key) : key) & 0x7fff_ffff) % count;
 }
 
@@ -45,6 +45,13 @@ function crc32OfText(text: string): number {
     if (code >= 0x80) return crc32(text);
     crc = crcTable[(crc ^ code) & 0xff]! ^ (crc >>> 8);
   }
+  return ~crc >>> 0;
+}
+
+function crc32OfBytes(bytes: Uint8Array): number {
+  if (!(bytes instanceof Uint8Array) || bytes.length > loopLengthMax) return crc32(bytes);
+  let crc = -1;
+  for (let at = 0; at < bytes.length; at += 1) crc = crcTable[(crc ^ bytes[at]!) & 0xff]! ^ (crc >>> 8);
   return ~crc >>> 0;
 }
 

@@ -49,18 +49,18 @@ export function requireKeys(records: readonly RecordInput[]): void {
 }
 
 /** An upper limit for the size of an encoded record, in bytes. */
-export function sizeOf({ value, key, headers = [] }: RecordInput): number {
+export function sizeOf({ value, key, headers }: RecordInput): number {
   // A program without types may omit a value or a header's key. The producer refuses such a record.
-  const headerBytes = headers.reduce(
+  const headerBytes = headers?.reduce(
     (sum, header) => sum + 3 * (header.key?.length ?? 0) + (header.value?.length ?? 0) + 16,
     0,
   );
-  return (value?.length ?? 0) + (key?.length ?? 0) + headerBytes + 48;
+  return (value?.length ?? 0) + (key?.length ?? 0) + (headerBytes ?? 0) + 48;
 }
 
-export function isDeletion({ value, headers = [] }: RecordInput): boolean {
+export function isDeletion({ value, headers }: RecordInput): boolean {
   // A program without types may omit the value. The producer refuses such a record.
-  return value?.length === 0 && headers.some(({ key }) => key === nullHeader);
+  return value?.length === 0 && headers?.some(({ key }) => key === nullHeader) === true;
 }
 
 /** Refuses unknown fields: they are a misplaced option, or data that belongs in the value. */

@@ -4,6 +4,7 @@ import { CommitlogError } from '../errors.js';
 import { rejected } from '../failures.js';
 import type { InPartition } from '../public/reading.js';
 import type { Appended } from '../public/record.js';
+import type { PendingAppend } from './pending-batch.js';
 import type { Sender, SenderRouter } from './sender.js';
 import type { NewAppend } from './unsent.js';
 
@@ -69,6 +70,12 @@ export class KeyRouter implements SenderRouter {
     return this.senderOf(partition).append(record, expectedOffset, signal, partition) as Promise<Placed>;
   }
 
+  /** See {@link Sender.enqueue}. The record must have a key, and the router no {@link end}. */
+  enqueue(method: 'append' | 'write', record: RecordInput): PendingAppend {
+    const partition = this.#partitionOf(record.key!);
+    return this.senderOf(partition).enqueue(method, record, partition);
+  }
+
   /** Appends one batch to each partition that has any of the keys. @returns each record's place */
   appendBatch(records: readonly RecordInput[], signal?: AbortSignal): Promise<readonly Placed[]> {
     return this.#end === undefined ? this.#appendParts(records, signal) : rejected(this.#end);
@@ -84,7 +91,7 @@ export class KeyRouter implements SenderRouter {
     for (const [partition, sender] of current) {
       sender.recall((appends) => {
         this.#behind.delete(partition);
-        for (const append of appends) append.entry.resolve(this.#appendAgain(append, sender));
+        for (const append of appends) append.entry.follow(this.#appendAgain(append, sender));
       });
     }
   }
@@ -142,7 +149,8 @@ export class KeyRouter implements SenderRouter {
     { entry, records, expectedOffset }: NewAppend,
     former: Sender,
   ): Promise<Appended | readonly Placed[]> {
-    const { signal, wantsFirstOffset: isBatch } = entry;
+    const { signal } = entry;
+    const isBatch = entry.method === 'appendBatch';
     const [record] = records as [RecordInput];
     // The program has chosen the partition itself.
     if (entry.partition === undefined) {

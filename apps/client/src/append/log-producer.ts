@@ -20,8 +20,10 @@ type SenderState = 'pendingBytes' | 'hasRoom' | 'end' | 'failure';
 
 /** The sender of one log, or those of all partitions. */
 export interface ProducerSender<One, Many>
-  extends Pick<Sender, SenderState | 'open' | 'idle' | 'onProgress' | 'failed' | 'close' | 'abandon'> {
+  extends Pick<Sender, SenderState | 'open' | 'seal' | 'idle' | 'onProgress' | 'failed' | 'close' | 'abandon'> {
   append(record: RecordInput): Promise<One>;
+  /** See {@link Sender.write}. Call it only while there is no `end`. */
+  write(record: RecordInput, onFailed: (error: CommitlogError) => void): Promise<One>;
   appendBatch(records: readonly RecordInput[]): Promise<Many>;
   /** Resolves when the appends so far are settled. Absent if the last one settles last. */
   flushed?(): Promise<void>;
@@ -32,11 +34,14 @@ export interface LogProducerComponents<T, One, Many> {
   readonly codec: Codec<T>;
   readonly clock: Pick<Clock, 'wallMs'>;
   readonly unknownOptions?: OptionWarnings | undefined;
+  /** Called once if records of `write` fail. They have no promise that could report it. */
+  readonly onWriteFailed?: (error: CommitlogError) => void;
   /** Called when the producer is over and its connection can be closed. */
   readonly onOver: () => void;
 }
 
 const requireRecordOptions = optionsCheck<RecordOptions>('key', 'headers', 'producerTimeMs');
+const resolved = Promise.resolve();
 
 /** A producer with a sender of its own. */
 export class LogProducer<T, One extends Appended = Appended, Many extends One | readonly One[] = One & AppendedBatch> {
@@ -46,6 +51,7 @@ export class LogProducer<T, One extends Appended = Appended, Many extends One | 
   #ready: Promise<void> | undefined;
   #writable: WritableStream<T> | undefined;
   #closing: Promise<void> | undefined;
+  #hasWriteFailed = false;
 
   constructor(name: string | undefined, components: LogProducerComponents<T, One, Many>) {
     this.name = name;
@@ -57,6 +63,8 @@ export class LogProducer<T, One extends Appended = Appended, Many extends One | 
   }
 
   get ready(): Promise<void> {
+    const { end, hasRoom } = this.#with.sender;
+    if (this.#ready === undefined && end === undefined && hasRoom) return resolved;
     this.#ready ??= this.#whenReady().finally(() => {
       this.#ready = undefined;
     });
@@ -69,16 +77,27 @@ export class LogProducer<T, One extends Appended = Appended, Many extends One | 
   }
 
   append(value: T, options?: RecordOptions): Promise<One> {
-    const { sender, codec, clock, unknownOptions } = this.#with;
+    const { sender } = this.#with;
     if (sender.end?.code === 'CLOSED') return this.#refuseClosed(sender.end);
     try {
-      requireRecordOptions(options);
-      requireUnconditional(options);
-      unknownOptions?.check('producer.append', options);
-      return this.#asLast(sender.append(recordOf(codec, value, options, clock.wallMs())));
+      return this.#asLast(sender.append(this.#recordOf('producer.append', value, options)));
     } catch (error) {
       return this.#fail(error);
     }
+  }
+
+  write(value: T, options?: RecordOptions): boolean {
+    const { sender } = this.#with;
+    try {
+      if (sender.end === undefined)
+        this.#last = sender.write(this.#recordOf('producer.write', value, options), this.#writeFailed);
+    } catch (error) {
+      void this.#fail(error);
+      throw error;
+    }
+    if (sender.end === undefined) return sender.hasRoom;
+    if (sender.end.code === 'CLOSED') void this.#refuseClosed(sender.end);
+    throw this.#failure ?? sender.end;
   }
 
   appendBatch(records: readonly (NewRecord<T> | Tombstone)[], options?: unknown): Promise<Many> {
@@ -95,6 +114,7 @@ export class LogProducer<T, One extends Appended = Appended, Many extends One | 
 
   async flush(): Promise<One | undefined> {
     const last = this.#last;
+    this.#with.sender.seal();
     try {
       await this.#with.sender.flushed?.();
       const appended = await last;
@@ -134,6 +154,19 @@ export class LogProducer<T, One extends Appended = Appended, Many extends One | 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
+
+  #recordOf(call: string, value: T, options: RecordOptions | undefined): RecordInput {
+    const { codec, clock, unknownOptions } = this.#with;
+    requireRecordOptions(options);
+    requireUnconditional(options);
+    unknownOptions?.check(call, options);
+    return recordOf(codec, value, options, clock.wallMs());
+  }
+
+  readonly #writeFailed = (error: CommitlogError): void => {
+    if (!this.#hasWriteFailed) this.#with.onWriteFailed?.(this.#failure ?? error);
+    this.#hasWriteFailed = true;
+  };
 
   /** Remembers the append for which `flush` waits. */
   #asLast<Result extends One | Many>(appended: Promise<Result>): Promise<Result> {

@@ -5,6 +5,7 @@ import { isDeletion, requireKey, requireKeys, sizeOf } from './batch-records.js'
 import type { KeyRouter, Placed } from './key-router.js';
 import type { ProducerSender } from './log-producer.js';
 import { entriesMax, producerFailed } from './pending-appends.js';
+import type { PendingAppend } from './pending-batch.js';
 
 export interface PartitionSendersInit {
   /** For all partitions together. */
@@ -18,14 +19,22 @@ export interface PartitionSendersComponents {
   readonly deleteStrays?: ((records: readonly RecordInput[]) => Promise<unknown>) | undefined;
 }
 
+/** What the calls with one outcome take of the producer's limits. */
+interface Usage {
+  bytes: number;
+  calls: number;
+  /** Resolves when they have settled. */
+  readonly released: Promise<void>;
+}
+
 /** Makes the senders of all partitions one producer: they share a limit, and fail together. */
 export class PartitionSenders implements ProducerSender<Placed, readonly Placed[]> {
   pendingBytes = 0;
   failure: CommitlogError | undefined;
   readonly #init: PartitionSendersInit;
   readonly #with: PartitionSendersComponents;
-  /** Each resolves when its append has settled. */
-  readonly #pending: Set<Promise<void>> = new Set();
+  readonly #pending: Map<Promise<unknown>, Usage> = new Map();
+  #pendingCalls = 0;
   readonly #watchers: (() => void)[] = [];
   /** The number of partitions at the last `open`. */
   #openedCount = 0;
@@ -37,7 +46,7 @@ export class PartitionSenders implements ProducerSender<Placed, readonly Placed[
   }
 
   get hasRoom(): boolean {
-    return this.pendingBytes < this.#init.pendingBytesMax && this.#pending.size < entriesMax;
+    return this.pendingBytes < this.#init.pendingBytesMax && this.#pendingCalls < entriesMax;
   }
 
   get end(): CommitlogError | undefined {
@@ -56,7 +65,22 @@ export class PartitionSenders implements ProducerSender<Placed, readonly Placed[
 
   append(record: RecordInput): Promise<Placed> {
     const key = requireKey(record.key);
-    return this.#counted([record], (router) => router.append(key, record));
+    if (this.end !== undefined || isDeletion(record))
+      return this.#counted([record], (router) => router.append(key, record));
+    return this.#enqueue('append', record).nextPromise() as Promise<Placed>;
+  }
+
+  write(record: RecordInput, onFailed: (error: CommitlogError) => void): Promise<Placed> {
+    requireKey(record.key);
+    // A deletion has further steps, so it needs a promise of its own.
+    const entry = isDeletion(record) ? undefined : this.#enqueue('write', record);
+    const acknowledged = entry?.acknowledged ?? this.append(record);
+    if (entry === undefined || entry.count === 1) acknowledged.catch(onFailed);
+    return acknowledged as Promise<Placed>;
+  }
+
+  seal(): void {
+    for (const sender of this.#with.router.senders) sender.seal();
   }
 
   appendBatch(records: readonly RecordInput[]): Promise<readonly Placed[]> {
@@ -69,7 +93,7 @@ export class PartitionSenders implements ProducerSender<Placed, readonly Placed[
   }
 
   async flushed(): Promise<void> {
-    await Promise.all(this.#pending);
+    await Promise.all(Array.from(this.#pending.values(), ({ released }) => released));
   }
 
   idle(): Promise<void> {
@@ -112,19 +136,41 @@ export class PartitionSenders implements ProducerSender<Placed, readonly Placed[
         ? stored
         : stored.then(() => deleteStrays(records)).then(() => stored);
     const bytes = records.reduce((sum, record) => sum + sizeOf(record), 0);
-    const over = (): void => {
-      this.pendingBytes -= bytes;
-      this.#pending.delete(settled);
+    this.#count(appended, bytes);
+    return appended;
+  }
+
+  #enqueue(method: 'append' | 'write', record: RecordInput): PendingAppend {
+    this.#claimName();
+    const entry = this.#with.router.enqueue(method, record);
+    this.#count(entry.acknowledged, sizeOf(record));
+    return entry;
+  }
+
+  /** Counts a call until its outcome is known. */
+  #count(outcome: Promise<unknown>, bytes: number): void {
+    const usage = this.#pending.get(outcome) ?? this.#watch(outcome);
+    usage.bytes += bytes;
+    usage.calls += 1;
+    this.pendingBytes += bytes;
+    this.#pendingCalls += 1;
+  }
+
+  #watch(outcome: Promise<unknown>): Usage {
+    const release = (): void => {
+      this.pendingBytes -= usage.bytes;
+      this.#pendingCalls -= usage.calls;
+      this.#pending.delete(outcome);
       this.#claimName();
       this.#progressed();
     };
-    const settled = appended.then(over, (error: CommitlogError) => {
+    const released = outcome.then(release, (error: CommitlogError) => {
       this.failed(error);
-      over();
+      release();
     });
-    this.pendingBytes += bytes;
-    this.#pending.add(settled);
-    return appended;
+    const usage: Usage = { bytes: 0, calls: 0, released };
+    this.#pending.set(outcome, usage);
+    return usage;
   }
 
   /** A name that was opened in a partition much later could fence the producer's successor. */

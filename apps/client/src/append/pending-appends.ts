@@ -1,3 +1,4 @@
+import type { RecordInput } from '@commitlog/record';
 import { CommitlogError } from '../errors.js';
 import { aborted } from '../failures.js';
 import type { BatchPosition, PendingAppend } from './pending-batch.js';
@@ -22,7 +23,7 @@ export interface SenderSettings {
 }
 
 /**
- * Number of open appends above which a producer waits. An open append takes about 1 kB besides its
+ * Number of open appends above which a producer waits. An open append takes up to 1 kB besides its
  * record, so that many small records need more memory than `pendingBytesMax`.
  */
 export const entriesMax = 65_536;
@@ -103,37 +104,35 @@ export class PendingAppends {
     this.#bySignal.set(signal, entries.add(entry));
   }
 
+  /** Lets a further call join the newest append, if possible. See {@link Unsent.extend}. */
+  join(entry: PendingAppend, record: RecordInput): boolean {
+    if (this.#end !== undefined || entry.isOver || !this.#unsent.extend(entry, record)) return false;
+    this.#waiting += 1;
+    return true;
+  }
+
   /**
    * Gives each caller the position of its last record.
    *
    * @param entries all appends of the batch, in order
    */
-  resolve(entries: readonly PendingAppend[], { baseOffset, term, timeMs }: BatchPosition): void {
-    let offset = baseOffset - 1;
+  resolve(entries: readonly PendingAppend[], position: BatchPosition): void {
+    let offset = position.baseOffset;
     for (const entry of entries) {
-      const firstOffset = offset + 1;
+      if (this.#remove(entry)) entry.resolve(offset, position);
       offset += entry.count;
-      if (!this.#remove(entry)) continue;
-      const { resolve, partition } = entry;
-      if (partition !== undefined) resolve({ offset, term, timeMs, partition });
-      else resolve(entry.wantsFirstOffset ? { firstOffset, offset, term, timeMs } : { offset, term, timeMs });
     }
   }
 
   reject(entry: PendingAppend, error: CommitlogError): void {
     if (!this.#remove(entry)) return;
     this.remember(error);
-    // Avoid an unhandled rejection when the caller does not await this promise. Only now, because a
-    // handler costs as much as the promise.
-    entry.promise.catch(ignore);
     entry.reject(error);
   }
 
   /** Another sender will report the outcome. */
   passOn(entry: PendingAppend): void {
     this.#remove(entry);
-    // As in `reject`.
-    entry.promise.catch(ignore);
   }
 
   /** Notes the error of an append, which may become the {@link failure}. */
@@ -148,7 +147,7 @@ export class PendingAppends {
     if (entry.isOver) return false;
     entry.isOver = true;
     if (entry.signal !== undefined) this.#unlink(entry, entry.signal);
-    this.#waiting -= 1;
+    this.#waiting -= entry.calls;
     return true;
   }
 
@@ -173,5 +172,3 @@ export function producerFailed(cause: CommitlogError): CommitlogError {
   const message = `another append of this producer failed: ${cause.message}`;
   return new CommitlogError('PRODUCER_FAILED', message, { outcome: 'not-applied', cause });
 }
-
-function ignore(): void {}

@@ -24,8 +24,10 @@ export interface BatchPosition {
 
 /** Callbacks for tracing and diagnostics. */
 export interface SenderObserver {
-  /** Called within the caller's `append`. Returns the records, to which it may add headers. */
-  appending?(entry: PendingAppend, records: readonly RecordInput[]): readonly RecordInput[];
+  /** Called within the caller's `append`. Returns its context, if that has a span. */
+  activeTrace?(): Context | undefined;
+  /** Returns the record of such a caller, to which it may add headers. */
+  traced?(record: RecordInput, trace: Context): RecordInput;
   /** A batch is sent, for the first time or again. */
   sent?(batch: PendingBatch): void;
   /** The outcome of a batch is known. Without an error, the batch is in the log. */
@@ -34,56 +36,129 @@ export interface SenderObserver {
   retrying?(error: ApiError, delayMs: number): void;
 }
 
-/** One append and its caller. All its records are in the same batch. */
-export interface PendingAppend {
-  /** The caller's promise. */
-  readonly promise: Promise<Appended>;
-  /** A promise stands for an append that was routed again. */
-  readonly resolve: (appended: Appended | AppendedBatch | (Appended & InPartition) | Promise<unknown>) => void;
-  readonly reject: (error: CommitlogError) => void;
-  /** Number of records, at least 1. */
-  readonly count: number;
-  /** Whether the caller also gets the offset of the first record. */
-  readonly wantsFirstOffset: boolean;
-  /** The number of the partition, if a router has chosen it. The caller also gets that. */
+/** The method that the program has called. */
+export type AppendMethod = 'append' | 'write' | 'appendBatch';
+
+/**
+ * Consecutive records of one batch that share their outcome: those of an `appendBatch`, or those of
+ * like calls of `append` or `write` in one turn. So a further record costs only its caller's
+ * promise, and with `write` not even that.
+ */
+export class PendingAppend {
+  readonly method: AppendMethod;
+  /** The number of the partition, if a router has chosen it. The callers also get that. */
   readonly partition: number | undefined;
+  /** Number of records, at least 1. */
+  count: number;
   /** Start time by the monotonic clock. */
-  readonly sinceMs: number;
+  sinceMs: number;
   /** Cancels the append. */
   signal: AbortSignal | undefined;
-  /** Whether the promise has settled. */
-  isOver: boolean;
+  /** Whether its sender is done with it. */
+  isOver = false;
   /** The batch of the records, once there is room for them. */
   batch: PendingBatch | undefined;
-  /** The caller's context, if it has a span. */
+  /** The callers' context, if it has a span. */
   trace: Context | undefined;
-}
+  /** The position of the last record; `undefined` after {@link divide}. */
+  readonly #outcome: Promise<Appended | undefined>;
+  #resolve!: (last: Appended | Promise<Appended> | undefined) => void;
+  #reject!: (error: CommitlogError) => void;
+  /** All that depend on the outcome. */
+  readonly #promises: Promise<unknown>[] = [];
+  #answeredCalls = 0;
+  #acknowledged: Promise<Appended> | undefined;
+  #parts: readonly PendingAppend[] | undefined;
 
-export function pendingAppend(
-  count: number,
-  wantsFirstOffset: boolean,
-  partition: number | undefined,
-  sinceMs: number,
-): PendingAppend {
-  let resolve!: PendingAppend['resolve'];
-  let reject!: PendingAppend['reject'];
-  const promise = new Promise<Appended>((resolved, rejected) => {
-    resolve = resolved as PendingAppend['resolve'];
-    reject = rejected;
-  });
-  return {
-    promise,
-    resolve,
-    reject,
-    count,
-    wantsFirstOffset,
-    partition,
-    sinceMs,
-    signal: undefined,
-    isOver: false,
-    batch: undefined,
-    trace: undefined,
+  constructor(method: AppendMethod, count: number, partition: number | undefined, sinceMs: number) {
+    this.method = method;
+    this.count = count;
+    this.partition = partition;
+    this.sinceMs = sinceMs;
+    this.#outcome = new Promise((resolve, reject) => {
+      this.#resolve = resolve;
+      this.#reject = reject;
+    });
+  }
+
+  get calls(): number {
+    return this.method === 'appendBatch' ? 1 : this.count;
+  }
+
+  /** Settles after all records, with the position of the last one or with the first error. */
+  get acknowledged(): Promise<Appended> {
+    this.#acknowledged ??= this.#handOut(this.#outcome.then((last) => last ?? this.#lastOfParts()));
+    return this.#acknowledged;
+  }
+
+  /** The promise for the newest call. Take one for each call, or for none. */
+  nextPromise(): Promise<Appended> {
+    return this.#handOut(this.#outcome.then(this.#answerNext));
+  }
+
+  resolve(firstOffset: number, position: BatchPosition): void {
+    const last = this.#at(firstOffset + this.count - 1, position);
+    const hasFirst = this.method === 'appendBatch' && this.partition === undefined;
+    this.#resolve(hasFirst ? ({ firstOffset, ...last } as AppendedBatch) : last);
+  }
+
+  reject(error: CommitlogError): void {
+    this.#allowRejection();
+    this.#reject(error);
+  }
+
+  /** Gives a single call the outcome of the append that repeats it in another sender. */
+  follow(repeated: Promise<unknown>): void {
+    this.#allowRejection();
+    this.#resolve(repeated as Promise<Appended>);
+  }
+
+  /** Replaces this append with one for each call, so that their outcomes can differ. */
+  divide(): readonly PendingAppend[] {
+    if (this.isOver || this.calls === 1) return [this];
+    const { method, count, partition, sinceMs, batch, trace } = this;
+    this.#parts = Array.from({ length: count }, () =>
+      Object.assign(new PendingAppend(method, 1, partition, sinceMs), { batch, trace }),
+    );
+    this.isOver = true;
+    this.#allowRejection();
+    this.#resolve(undefined);
+    return this.#parts;
+  }
+
+  /** One function serves all calls, because a promise runs its handlers in their order. */
+  readonly #answerNext = (last: Appended | undefined): Appended | Promise<Appended> => {
+    const call = this.#answeredCalls++;
+    if (last === undefined) return this.#parts![call]!.#outcome as Promise<Appended>;
+    const later = this.calls - call - 1;
+    return later === 0 ? last : this.#at(last.offset - later, last);
   };
+
+  #at(offset: number, { term, timeMs }: Omit<Appended, 'offset'>): Appended | (Appended & InPartition) {
+    const { partition } = this;
+    return partition === undefined ? { offset, term, timeMs } : { offset, term, timeMs, partition };
+  }
+
+  async #lastOfParts(): Promise<Appended> {
+    const outcomes = this.#parts!.map((part) => part.#outcome);
+    await Promise.allSettled(outcomes);
+    return (await Promise.all(outcomes)).at(-1)!;
+  }
+
+  #handOut(promise: Promise<Appended>): Promise<Appended> {
+    this.#promises.push(promise);
+    // It has failed during the call.
+    if (this.isOver) this.#allowRejection();
+    return promise;
+  }
+
+  /**
+   * Avoids an unhandled rejection when a caller does not await its promise. Not done in advance,
+   * because a handler costs as much as the promise.
+   */
+  #allowRejection(): void {
+    for (const promise of [this.#outcome, ...this.#promises.splice(0)]) promise.catch(() => {});
+  }
 }
 
 interface Unpacked {
@@ -187,6 +262,18 @@ export class PendingBatch {
     return true;
   }
 
+  /** Adds a record to the last append. Returns and throws as {@link add} does. */
+  extend(record: RecordInput): boolean {
+    if (!this.#builder!.add(record)) return false;
+    this.entries[this.entries.length - 1]!.count += 1;
+    return true;
+  }
+
+  /** Gives each waiting call an entry of its own. */
+  divide(): void {
+    for (const entry of this.entries.splice(0)) for (const part of entry.divide()) this.entries.push(part);
+  }
+
   /**
    * Encodes the batch, without records whose caller has given up. At least one caller must be left.
    */
@@ -221,6 +308,7 @@ export class PendingBatch {
 
   /** The records of each caller that still waits. An unfinished batch is empty afterwards. */
   unpack(): readonly Unpacked[] {
+    this.divide();
     return this.hasWaiting ? unpacked(this.entries, this.#bytes ?? this.#builder!.build()) : [];
   }
 

@@ -19,6 +19,7 @@ const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 export function invalidAppendsOf(batch: PendingBatch): Map<PendingAppend, ApiError> {
   const { refusal } = batch;
   for (const rule of refusal === undefined ? [] : brokenRulesOf(refusal)) {
+    batch.divide();
     const invalid = appendsBreaking(rule, batch, refusal!);
     if (invalid.size > 0) return invalid;
   }

@@ -2,13 +2,19 @@ import { ApiError, growthIn, type Partitioning } from '@commitlog/api/client';
 import type { RecordInput } from '@commitlog/record';
 import type { Clock, Random, Timer } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
-import { closed, isWorthWaiting, refused, rejected, tooLarge, tooLate, unencodable } from '../failures.js';
+import { closed, isWorthWaiting, refused, tooLarge, tooLate, unencodable } from '../failures.js';
 import type { Appended, AppendedBatch } from '../public/record.js';
 import { Backoff } from '../waiting/backoff.js';
 import { Deadlines, fixedTimeouts, type Timeouts } from './deadlines.js';
 import { InFlight, type ProducerIdentity, type Transport } from './in-flight.js';
 import { PendingAppends, type SenderSettings } from './pending-appends.js';
-import { type BatchPosition, type PendingBatch, pendingAppend, type SenderObserver } from './pending-batch.js';
+import {
+  type AppendMethod,
+  type BatchPosition,
+  PendingAppend,
+  type PendingBatch,
+  type SenderObserver,
+} from './pending-batch.js';
 import { Refusals } from './refusals.js';
 import { type NewAppend, Unsent } from './unsent.js';
 
@@ -106,6 +112,8 @@ export class Sender {
   #seenMs = 0;
   #wasOpen = false;
   #isPumpDue = false;
+  /** The newest append, while further calls of this turn may join it. */
+  #joinable: PendingAppend | undefined;
   /**
    * Whether the producer must be given up once all responses have arrived, and the error that
    * caused it.
@@ -205,7 +213,37 @@ export class Sender {
    * @param partition is added to the result, which saves a second promise for each record
    */
   append(record: RecordInput, expectedOffset?: number, signal?: AbortSignal, partition?: number): Promise<Appended> {
-    return this.#append([record], false, expectedOffset, signal, partition);
+    if (expectedOffset === undefined && signal === undefined)
+      return this.enqueue('append', record, partition).nextPromise();
+    return this.#add('append', [record], partition, expectedOffset, signal).nextPromise();
+  }
+
+  /** As {@link append}, but many records share the promise, and one call of `onFailed`. */
+  write(record: RecordInput, onFailed: (error: CommitlogError) => void): Promise<Appended> {
+    const { acknowledged, count } = this.enqueue('write', record);
+    if (count === 1) acknowledged.catch(onFailed);
+    return acknowledged;
+  }
+
+  /** Adds a record to the newest append if their calls are alike, and otherwise to a new one. */
+  enqueue(method: 'append' | 'write', record: RecordInput, partition?: number): PendingAppend {
+    const newest = this.#joinable;
+    const isAlike =
+      newest?.method === method &&
+      newest.partition === partition &&
+      newest.trace === this.#with.observer?.activeTrace?.();
+    if (isAlike && this.#appends.join(newest, this.#traced(record, newest))) return newest;
+    const entry = this.#add(method, [record], partition);
+    if (entry.batch !== undefined) this.#joinable = entry;
+    return entry;
+  }
+
+  /** Lets no later record join the newest append. */
+  seal(): void {
+    const entry = this.#joinable;
+    this.#joinable = undefined;
+    // The calls that have joined did not read the clock, and must not time out early.
+    if (entry !== undefined && entry.count > 1) entry.sinceMs = this.#with.clock.monotonicMs();
   }
 
   /** Appends one or more records in the same batch, like {@link append}. */
@@ -215,7 +253,7 @@ export class Sender {
     signal?: AbortSignal,
     partition?: number,
   ): Promise<AppendedBatch> {
-    return this.#append(records, true, expectedOffset, signal, partition) as Promise<AppendedBatch>;
+    return this.#add('appendBatch', records, partition, expectedOffset, signal).nextPromise() as Promise<AppendedBatch>;
   }
 
   /**
@@ -388,26 +426,34 @@ export class Sender {
     this.#with.transport.reset();
   }
 
-  #append(
+  #add(
+    method: AppendMethod,
     records: readonly RecordInput[],
-    wantsFirstOffset: boolean,
+    partition: number | undefined,
     expectedOffset?: number,
     signal?: AbortSignal,
-    partition?: number,
-  ): Promise<Appended> {
+  ): PendingAppend {
+    this.seal();
+    const entry = new PendingAppend(method, records.length, partition, this.#with.clock.monotonicMs());
     const refusal = this.#appends.refusalOf(signal);
     if (refusal !== undefined) {
       // A later append would leave a gap in the stream.
       if (this.#settings.mode === 'stream' && this.end === undefined) this.failed(refusal);
       else this.#appends.remember(refusal);
-      return rejected(refusal);
+      entry.isOver = true;
+      entry.reject(refusal);
+      return entry;
     }
-    const entry = pendingAppend(records.length, wantsFirstOffset, partition, this.#with.clock.monotonicMs());
+    entry.trace = this.#with.observer?.activeTrace?.();
     this.#appends.add(entry, signal);
-    this.#unsent.add({ entry, records: this.#with.observer?.appending?.(entry, records) ?? records, expectedOffset });
+    this.#unsent.add({ entry, records: records.map((record) => this.#traced(record, entry)), expectedOffset });
     this.#schedulePump();
     this.#deadlines.watch();
-    return entry.promise;
+    return entry;
+  }
+
+  #traced(record: RecordInput, { trace }: PendingAppend): RecordInput {
+    return (trace && this.#with.observer?.traced?.(record, trace)) ?? record;
   }
 
   #refuseInvalid({ entry, records }: NewAppend, cause: unknown): void {
@@ -428,6 +474,7 @@ export class Sender {
    * @param isUrgent whether a small batch is sent while others are in flight
    */
   #pump(isUrgent = false): void {
+    this.seal();
     this.#unsent.removeEmpty();
     this.#dropIdleIdentity();
     if (this.#phase === 'closed' && (this.#unsent.batches.length > 0 || this.#deadlines.hasOpeners)) {

@@ -59,6 +59,24 @@ export class Unsent {
   }
 
   /**
+   * Adds a record to the newest append, which must be in an unsent batch.
+   *
+   * @returns false if the record needs an append of its own
+   */
+  extend({ batch }: PendingAppend, record: RecordInput): boolean {
+    if (!this.hasSpace) return false;
+    const before = batch!.byteLength;
+    try {
+      if (!batch!.extend(record)) return false;
+    } catch {
+      // `add` finds the same error, and fails only this record.
+      return false;
+    }
+    this.#bytes += batch!.byteLength - before;
+    return true;
+  }
+
+  /**
    * Moves waiting appends into batches while there is space. Those whose callers have given up are
    * dropped only when they come first, because a search for each would take quadratic time.
    */

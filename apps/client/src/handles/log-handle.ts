@@ -4,7 +4,7 @@ import { LogProducer } from '../append/log-producer.js';
 import type { Cluster } from '../cluster/directory.js';
 import type { LogScope } from '../connection/log-scope.js';
 import { CommitlogError } from '../errors.js';
-import { closed, invalidCall, rejected } from '../failures.js';
+import { closed, invalidCall, rejected, writesFailed } from '../failures.js';
 import { consumersOf } from '../group/consumers.js';
 import { GroupsClient } from '../group/groups-client.js';
 import { requireGroupName, wireFrom } from '../group/settings.js';
@@ -132,8 +132,15 @@ export class LogHandle<T> implements Commitlog<T> {
     const how = senderSettingsOf(settings, this.#scope);
     const { name } = settings;
     const { sender, release } = this.#scope.openSender(name, how);
-    const { clock, unknownOptions } = this.#scope.components;
-    return new LogProducer(name, { sender, codec: this.#encoder, clock, unknownOptions, onOver: release });
+    const { clock, unknownOptions, warn } = this.#scope.components;
+    return new LogProducer(name, {
+      sender,
+      codec: this.#encoder,
+      clock,
+      unknownOptions,
+      onWriteFailed: (error) => warn?.(writesFailed(this.name, error)),
+      onOver: release,
+    });
   }
 
   read(options: ReadOptions = {}): Reading<T> {

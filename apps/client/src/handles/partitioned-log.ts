@@ -6,7 +6,7 @@ import { allWritten, KeyRouter, type Placed } from '../append/key-router.js';
 import { LogProducer } from '../append/log-producer.js';
 import { PartitionSenders, type PartitionSendersComponents } from '../append/partition-senders.js';
 import type { LogScope } from '../connection/log-scope.js';
-import { closed, invalidCall, rejected } from '../failures.js';
+import { closed, invalidCall, rejected, writesFailed } from '../failures.js';
 import { withNullWarning } from '../logs/null-values.js';
 import { PartitionWatch } from '../logs/partition-watch.js';
 import type { OpenPartitions } from '../logs/partitions-client.js';
@@ -171,9 +171,16 @@ export class Partitions<T> implements PartitionedLog<T> {
       { pendingBytesMax: client.init.pendingBytesMax, isNamed: how.isNamed },
       { router, deleteStrays },
     );
-    const { clock, unknownOptions } = client.components;
+    const { clock, unknownOptions, warn } = client.components;
     return {
-      producer: new LogProducer(settings.name, { sender, codec: this.#encoder, clock, unknownOptions, onOver }),
+      producer: new LogProducer(settings.name, {
+        sender,
+        codec: this.#encoder,
+        clock,
+        unknownOptions,
+        onWriteFailed: (error) => warn?.(writesFailed(this.name, error)),
+        onOver,
+      }),
       appendStray: (partition, options) => sender.appendTo(partition, tombstoneOf(options, this.#nowMs)),
       hasGrown: () => router.partitioning.count > partitioning.count,
     };

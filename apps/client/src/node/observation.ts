@@ -27,11 +27,9 @@ interface UnderWay {
 export function observeAppends(log: string, hasTraceHeaders: boolean): SenderObserver {
   const underWay = new WeakMap<PendingBatch, UnderWay>();
   return {
-    appending(entry, records) {
-      const active = activeTrace();
-      entry.trace = active;
-      if (active === undefined || !hasTraceHeaders) return records;
-      return records.map((record) => ({ ...record, headers: withTraceHeaders(record.headers ?? [], active) }));
+    activeTrace,
+    traced(record, active) {
+      return hasTraceHeaders ? { ...record, headers: withTraceHeaders(record.headers ?? [], active) } : record;
     },
     sent(batch) {
       const known = underWay.get(batch);

@@ -52,6 +52,20 @@ export interface Producer<T> {
   append(value: T, options?: RecordOptions): Promise<Appended>;
 
   /**
+   * Appends a record like {@link append}, but without a promise, which takes less CPU and memory.
+   * The record is stored once a later {@link flush} or {@link close} has resolved. Do not change
+   * its bytes until then.
+   *
+   * If it fails, `write`, `ready`, `flush` and `close` throw the producer's first failure. The SDK
+   * also emits a process warning, in case the program calls none of them.
+   *
+   * @returns whether there is room for more. If not, this record is accepted, but await
+   * {@link ready} before the next
+   * @throws CommitlogError the first failure; `CLOSED`; `INVALID_ARGUMENT`, which ends the producer
+   */
+  write(value: T, options?: RecordOptions): boolean;
+
+  /**
    * Appends all of these records or none, with consecutive offsets, like `Commitlog.appendBatch`.
    * It takes less processor time than {@link append}, which makes a promise for each record.
    *
@@ -93,8 +107,10 @@ export type KeyedRecord<T> = (NewRecord<T> & { readonly key: Uint8Array | string
  * gap. The first failure ends the producer, and may stop the partitions at different records.
  * `pendingBytesMax` applies to all partitions together.
  */
-export interface PartitionedProducer<T> extends Omit<Producer<T>, 'append' | 'appendBatch' | 'flush' | 'writable'> {
+export interface PartitionedProducer<T>
+  extends Omit<Producer<T>, 'append' | 'write' | 'appendBatch' | 'flush' | 'writable'> {
   append(value: T, options: RecordOptions & { readonly key: Uint8Array | string }): Promise<Appended & InPartition>;
+  write(value: T, options: RecordOptions & { readonly key: Uint8Array | string }): boolean;
   /** As `PartitionedLog.appendBatch`. */
   appendBatch(records: readonly KeyedRecord<T>[]): Promise<readonly (Appended & InPartition)[]>;
   flush(): Promise<(Appended & InPartition) | undefined>;

@@ -26,6 +26,7 @@ interface OptionsOf {
   readonly delete: DeleteOptions;
   readonly producer: ProducerSettings;
   readonly 'producer.append': RecordOptions;
+  readonly 'producer.write': RecordOptions;
   readonly read: Omit<ReadOptions, 'withStubs'> & PartitionedReadOptions;
   readonly get: GetOptions;
   readonly lookup: LookupOptions<unknown>;
@@ -74,6 +75,7 @@ const known: { readonly [Call in keyof OptionsOf]: Record<keyof NonNullable<Opti
   delete: { headers: true, producerTimeMs: true, expectedOffset: true, signal: true },
   producer: { name: true, settleMs: true },
   'producer.append': { key: true, headers: true, producerTimeMs: true },
+  'producer.write': { key: true, headers: true, producerTimeMs: true },
   read: {
     from: true,
     offsets: true,
@@ -180,6 +182,7 @@ function hasNestedOptions(name: string): name is 'retention' | 'concurrency' | '
 
 /** Programs pass a record, with or without its value, to copy its key and its other fields. */
 function isRecordFor(call: keyof OptionsOf, options: object): boolean {
-  const writesRecord = call === 'append' || call === 'producer.append' || call === 'delete';
+  const writesRecord =
+    call === 'append' || call === 'producer.append' || call === 'producer.write' || call === 'delete';
   return writesRecord && ('value' in options || 'term' in options);
 }
