@@ -17,6 +17,7 @@
  */
 export { isNoSpace } from '@commitlog/log';
 export { AppendChain } from './append/append-chain.js';
+// oxlint-disable-next-line typescript/no-deprecated -- released programs use it
 export { AppendTurns } from './append/append-turns.js';
 export type { AppendResult } from './append/in-flight.js';
 export {

@@ -34,6 +34,7 @@ export class Logs {
   moves: LogMoves | undefined;
   /** Shared by all members. Set this before they start. */
   scrubPace: ScrubPace | undefined;
+  // oxlint-disable-next-line typescript/no-deprecated -- released programs use it
   turns: AppendTurns | undefined;
   /** Set this before the members start. */
   compaction: CompactionComponents | undefined;

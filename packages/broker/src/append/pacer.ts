@@ -1,5 +1,5 @@
 import type { ServedLog } from '@commitlog/replicated-log';
-import type { Clock, Timer } from '@commitlog/runtime';
+import type { Clock } from '@commitlog/runtime';
 
 const kib = 1024;
 /** Number of small sets in one turn of the event loop. They share a frame to each other node. */
@@ -75,7 +75,8 @@ export class ClientPace {
   windowBytes: number = windowBytes.min;
   fastestMs: number = fastestMsMax;
   stallMs: number = stallMs.min;
-  stallTimer: Timer | undefined;
+  /** Whether a timer will look for its stalled flows. */
+  isWatched = false;
 
   get hasRoom(): boolean {
     return this.usedBytes < this.windowBytes;
@@ -101,6 +102,8 @@ export class Pacer {
   /** The queues that join a set which has just begun. */
   readonly #joining: PacedQueue[] = [];
   #setsInFlight = 0;
+  /** Number of clients that wait for their windows. They share the minimum of one window. */
+  #delayedClients = 0;
   #weightOfTurn = 0;
   #run = 0;
   #isRunDue = false;
@@ -163,7 +166,9 @@ export class Pacer {
     if (flow.isStalled) pace.usedBytes += flow.bytes;
     flow.isStalled = false;
     flow.answeredMs = this.#clock.monotonicMs();
+    const bytesMin = Math.max(windowBytes.min / Math.max(this.#delayedClients, 1), grantedBytes);
     resizeWindow(pace, bytes, flow.answeredMs - sentMs, isStored);
+    pace.windowBytes = Math.min(Math.max(pace.windowBytes, bytesMin), windowBytes.max);
     flow.batches -= 1;
     flow.bytes -= bytes;
     pace.usedBytes -= bytes;
@@ -251,8 +256,12 @@ export class Pacer {
 
   /** A group without a quorum must not keep the window from the client's other logs. */
   #watchForStalls(pace: ClientPace): void {
-    pace.stallTimer ??= this.#clock.after(stallMs.min / 4, () => {
-      pace.stallTimer = undefined;
+    if (pace.isWatched) return;
+    pace.isWatched = true;
+    this.#delayedClients += 1;
+    this.#clock.after(stallMs.min / 4, () => {
+      pace.isWatched = false;
+      this.#delayedClients -= 1;
       if (pace.delayed.size === 0) return;
       for (const flow of pace.flows.values()) {
         if (flow.isStalled || this.#clock.monotonicMs() - flow.answeredMs < pace.stallMs) continue;
@@ -273,6 +282,6 @@ function resizeWindow(pace: ClientPace, bytes: number, tookMs: number, isStored:
   }
   // A window that grew while it was not needed would admit a whole burst later.
   const isNeeded = pace.delayed.size > 0 || 2 * pace.usedBytes > pace.windowBytes;
-  if (tookMs > pace.fastestMs + slowMs) pace.windowBytes = Math.max(pace.windowBytes - bytes / 2, windowBytes.min);
-  else if (isStored && isNeeded) pace.windowBytes = Math.min(pace.windowBytes + bytes, windowBytes.max);
+  if (tookMs > pace.fastestMs + slowMs) pace.windowBytes -= bytes / 2;
+  else if (isStored && isNeeded) pace.windowBytes += bytes;
 }

@@ -141,6 +141,14 @@ describe('pacing', () => {
     expect([log.inFlight.length, inFlight()]).toEqual([4, 8]);
   });
 
+  it('lets the connections of a slow node share the smallest window', async () => {
+    const { scheduler, log, send, commit, inFlight } = setUp();
+    for (let count = 0; count < 4; count += 1) send(scheduler.client(), log, 128 * kib, 80);
+    await commit(log, 1, 10);
+    await commit(log, 5, 400);
+    expect(inFlight()).toBe(8);
+  });
+
   it('begins 32 small sets in a turn, and serves the last client in the first turn', async () => {
     const { client, other, log, logs, send, pass, inFlight } = setUp(50);
     for (const each of logs.slice(1)) send(client, each, 100);

@@ -13,6 +13,7 @@ it.each([
     due.push(callback);
     return { cancel: () => {} };
   };
+  // oxlint-disable-next-line typescript/no-deprecated -- released programs use it
   const turns = new AppendTurns({ clock: { after, monotonicMs: () => 0, wallMs: () => 0 } });
   const proposed: number[] = [];
   const propose = async (log: number): Promise<void> => {
@@ -38,6 +39,7 @@ it.each([
   [1, 100],
 ])('lets a log propose %i sets while other logs have %i in flight', async (sets, ofOthers) => {
   const logs = new Logs('sets');
+  // oxlint-disable-next-line typescript/no-deprecated -- released programs use it
   logs.turns = new AppendTurns({ clock: logs.clock });
   logs.turns.setsInFlight = ofOthers;
   const leader = await (await logs.startAll()).leader();
