@@ -1,7 +1,15 @@
 import { integerFlag } from '../../../scripts/flags.mjs';
 import { anyText, type FlagValues, integer, parsed, someOf } from '../../../scripts/kit/flags.js';
 
-const systemNames = ['commitlog', 'commitlogByKafka', 'baseline', 'kafka', 'ownGroups', 'ownGroupsByKafka'] as const;
+const systemNames = [
+  'commitlog',
+  'commitlogByWrite',
+  'commitlogByKafka',
+  'baseline',
+  'kafka',
+  'ownGroups',
+  'ownGroupsByKafka',
+] as const;
 export type SystemName = (typeof systemNames)[number];
 
 /** Records per second. 0 is as fast as the group follows, and `lone` is one append at a time. */

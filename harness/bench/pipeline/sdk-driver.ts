@@ -1,6 +1,7 @@
 /**
  * The client of `pnpm bench pipeline` for Commitlog; KafkaPipeline.java does the same for Kafka.
- * Its arguments are the URL of an SDK, and the settings of `connect` as JSON. Commands:
+ * Its arguments are the URL of an SDK, the settings of `connect` as JSON, and `append` or `write`:
+ * the method for all but lone records. Commands:
  *
  * - `open NAME PARTITIONS` creates a log, and answers when a group has read a record of each key.
  * - `load RATE MS` appends for that time, and answers with its figures. The next `load` continues
@@ -12,7 +13,7 @@
 import { randomBytes } from 'node:crypto';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Commitlog, Consumer, PartitionedLog } from '@commitlog/client';
+import type { Commitlog, Consumer, PartitionedLog, PartitionedProducer } from '@commitlog/client';
 import { percentile, rounded } from '../../../scripts/kit/statistics.js';
 import { loadSdk } from '../../cluster/sdk.js';
 import { Arrivals, keyCount } from './arrivals.js';
@@ -30,7 +31,7 @@ const drainMsMax = 100_000;
 const minuteMs = 60_000;
 const noise = randomBytes(valueBytes);
 
-const [sdkUrl, settings] = process.argv.slice(2) as [string, string];
+const [sdkUrl, settings, method] = process.argv.slice(2) as [string, string, string];
 const sdk = await loadSdk(sdkUrl);
 
 /** A value starts with the time at which its record was due, and the record's number. */
@@ -41,6 +42,7 @@ class Pipeline {
   #writer!: Commitlog;
   #reader!: Commitlog;
   #log!: PartitionedLog<Uint8Array>;
+  #producer: PartitionedProducer<Uint8Array> | undefined;
   #group!: Consumer<Uint8Array>;
   #sent = 0;
   #acknowledged = 0;
@@ -62,11 +64,13 @@ class Pipeline {
     this.#writer = await sdk.connect(JSON.parse(settings));
     this.#reader = await sdk.connect(JSON.parse(settings));
     this.#log = await this.#writer.partitioned(this.#name, this.#partitions);
+    if (method === 'write') this.#producer = this.#log.producer();
     this.#group = this.#reader.consumer({ group: this.#name, logs: `${this.#name}/*`, from: 'start' });
     this.#group.runBatches((batch) => this.#handle(batch)).catch(this.#fail);
     while (this.#group.logs.length < this.#partitions) await this.#pause(50);
     // The first append to a partition creates its replicas.
     while (this.#sent < keyCount) this.#appendDue(0);
+    await this.#flush();
     while (Math.min(this.#arrivals.count, this.#acknowledged) < this.#sent) await this.#pause(50);
     this.#longestAppendMs = 0;
   }
@@ -88,14 +92,14 @@ class Pipeline {
       p50Ms: msAt(50),
       p99Ms: msAt(99),
       repeated: this.#arrivals.repeated - repeatedBefore,
-      minutes: this.#minutes,
-      longestAppendMs: Math.round(this.#longestAppendMs),
+      ...(method === 'append' && { minutes: this.#minutes, longestAppendMs: Math.round(this.#longestAppendMs) }),
     };
   }
 
   async drain(): Promise<void> {
     const untilMs = performance.now() + drainMsMax;
     this.#pace = { rate: 0, startMs: 0, first: 0 };
+    await this.#flush();
     while (Math.min(this.#arrivals.count, this.#acknowledged) < this.#sent) {
       if (performance.now() > untilMs) {
         throw new Error(
@@ -108,6 +112,7 @@ class Pipeline {
   }
 
   async close(): Promise<void> {
+    await this.#producer?.close();
     await this.#group.close();
     await this.#reader.close();
     const { logs } = this.#writer;
@@ -133,17 +138,17 @@ class Pipeline {
 
   async #appendOne(): Promise<void> {
     const sentMs = performance.now();
-    await this.#append(sentMs);
+    await this.#log.append(valueFor(this.#sent, sentMs), { key: keyFor(this.#sent) });
+    this.#sent += 1;
     this.#acknowledged += 1;
     this.#longestAppendMs = Math.max(this.#longestAppendMs, performance.now() - sentMs);
   }
 
-  #append(dueMs: number): Promise<unknown> {
-    const number = this.#sent++;
-    const value = Buffer.from(noise);
-    value.writeDoubleBE(dueMs);
-    value.writeDoubleBE(number, 8);
-    return this.#log.append(value, { key: `k${number % keyCount}` });
+  /** The records of `write` have no acknowledgements of their own. */
+  async #flush(): Promise<void> {
+    if (this.#producer === undefined) return;
+    await this.#producer.flush();
+    this.#acknowledged = this.#sent;
   }
 
   #appendDue(rate: number): void {
@@ -158,9 +163,12 @@ class Pipeline {
     const { startMs, first } = this.#pace;
     const due = rate === 0 ? this.#sent + burstMax : first + Math.floor(((performance.now() - startMs) * rate) / 1000);
     const end = Math.min(due, this.#arrivals.count + inFlightMax);
-    while (this.#sent < end) {
+    for (; this.#sent < end; this.#sent += 1) {
       const dueMs = rate === 0 ? performance.now() : startMs + ((this.#sent - first) * 1000) / rate;
-      this.#append(dueMs).then(acknowledge, this.#failAppend);
+      const value = valueFor(this.#sent, dueMs);
+      const key = keyFor(this.#sent);
+      if (this.#producer !== undefined) this.#producer.write(value, { key });
+      else this.#log.append(value, { key }).then(acknowledge, this.#failAppend);
     }
     const count = this.#sent - sentBefore;
   }
@@ -195,6 +203,17 @@ class Pipeline {
   readonly #fail = (error: Error): void => {
     this.#failure ??= error;
   };
+}
+
+function valueFor(number: number, dueMs: number): Buffer {
+  const value = Buffer.from(noise);
+  value.writeDoubleBE(dueMs);
+  value.writeDoubleBE(number, 8);
+  return value;
+}
+
+function keyFor(number: number): string {
+  return `k${number % keyCount}`;
 }
 
 /** Reads without allocating a view for each record. */

@@ -22,6 +22,8 @@ export function systemOf(name: SystemName, baseline: string | undefined): Pipeli
   switch (name) {
     case 'commitlog':
       return commitlogOf(root);
+    case 'commitlogByWrite':
+      return commitlogOf(root, 'write');
     case 'commitlogByKafka':
       return byKafka(commitlogOf(root));
     case 'baseline':
@@ -43,7 +45,7 @@ export function systemOf(name: SystemName, baseline: string | undefined): Pipeli
 }
 
 /** The nodes and the SDK of a checkout's build. */
-function commitlogOf(checkout: string): PipelineSystem {
+function commitlogOf(checkout: string, method: 'append' | 'write' = 'append'): PipelineSystem {
   const program = resolve(checkout, 'dist/lib/main.js');
   const sdk = pathToFileURL(resolve(checkout, 'dist/lib/index.js')).href;
   return {
@@ -57,7 +59,7 @@ function commitlogOf(checkout: string): PipelineSystem {
       await startNodes(cluster);
       const settings = { ...sdkSettingsOf(cluster), deadlineMs: 180_000 };
       const command = [process.execPath, ...process.execArgv, pathOf('sdk-driver.ts'), sdk, JSON.stringify(settings)];
-      return new Driver(command, cluster.stopped);
+      return new Driver([...command, method], cluster.stopped);
     },
   };
 }
