@@ -86,6 +86,7 @@ const kafkaGroupSeeds = 30;
 
 /** Each takes seconds. So few do not reach every rare state. */
 const clusterSeeds = 2;
+const appendSeeds = 2;
 
 const gossipSeeds = 15;
 
@@ -268,6 +269,14 @@ export const steps = [
     what: 'simulated clusters with many logs, whose nodes join, leave, are drained and fail',
     command: `${pnpm} sim cluster --seeds ${clusterSeeds} --cores 1 --json`,
     judged: everyRunHeld(clusterSeeds),
+    isSimulated: true,
+  },
+  {
+    name: 'appends',
+    of: 'client',
+    what: "the SDK's appends to simulated clusters, with faults, blocked logs and greedy clients",
+    command: `${pnpm} sim appends --seeds ${appendSeeds} --cores 1 --json`,
+    judged: everyRunHeld(appendSeeds),
     isSimulated: true,
   },
   {

@@ -34,6 +34,8 @@ export interface CallComponents {
 
 /** One gRPC call in memory, as its client sees it. Unary calls are streams of one message. */
 export class Call implements Duplex<unknown, unknown> {
+  /** Size of all requests that the client has streamed. */
+  writtenBytes = 0;
   readonly #init: CallInit;
   readonly #with: CallComponents;
   readonly #connection: Connection;
@@ -69,6 +71,7 @@ export class Call implements Duplex<unknown, unknown> {
   write(request: unknown): Promise<void> {
     if (this.#responses.isOver) return refused(this.#responses.error);
     const { copy, bytes } = copyOf(this.#init.method.requestType, request);
+    this.writtenBytes += bytes;
     return this.#requestWindow.write(bytes, (onRead) =>
       this.#send(this.#connection.toServer, () => this.#requests.add(copy, onRead)),
     );

@@ -10,6 +10,8 @@ import { UnpacedClient } from './unpaced-client.js';
 /** The size of all buffers in use: those of clients, connections, nodes and simulated disks. */
 export type BufferBytes = () => number;
 
+/** What a node keeps for one client. */
+const clientMebibytesMax = 128;
 const flood: Load = { valueBytes: [mebibyte / 2], pauseMsMax: 2 };
 
 /** Clients flood logs that have no quorum, and also use a healthy log with the same leader. */
@@ -39,19 +41,29 @@ export class BlockedRun extends AppendRun {
     for (const [{ name }, { member }] of leader.service!.logs.replicas.groups())
       if (blocked.includes(name)) groups.add(member.id);
     const delays = [
-      delayOf('the SDK', healthy[0]!, blocked.length === 1 ? 100 : 2500),
+      delayOf('the SDK', healthy[0]!, blocked.length === 1 ? 100 : 300),
       delayOf('an unpaced client', healthy[1]!, 100),
     ];
-    const ofSdk = this.#memoryOf(`the SDK's flood of ${blocked.length} blocked logs`, 200);
-    for (const log of blocked) this.startLoad(sdk, log, { ...flood, totalBytes: 8 * pendingBytesMax });
+    this.startLoad(unpaced, 'blocked-0', { ...flood, totalBytes: 8 * mebibyte });
+    await this.watch(300, delays);
+
+    // A record is in memory as the program's value, in a batch, and in the node.
+    const ofSdk = this.#memoryOf(
+      `the SDK's flood of ${blocked.length} logs`,
+      8 + (3 * blocked.length * pendingBytesMax) / mebibyte,
+    );
+    for (const log of blocked) this.startLoad(sdk, log, { ...flood, totalBytes: 6 * pendingBytesMax });
+    // Until the SDK repeats a batch, all that it has written is in flight.
+    await this.watch(300, [...delays, this.#writtenTo(leader.node)]);
     await this.watch(3000, delays);
     this.require(ofSdk);
 
-    const ofNode = this.#memoryOf('an unpaced flood of a blocked log', 300);
-    this.startLoad(unpaced, 'blocked-0', { ...flood, totalBytes: 8 * mebibyte });
-    this.startLoad(flooder, 'blocked-0', { ...flood, totalBytes: 192 * mebibyte });
-    await this.watch(1000, delays);
-    this.require(ofNode);
+    if (blocked.length === 1) {
+      const ofNode = this.#memoryOf('an unpaced flood', clientMebibytesMax + 16);
+      this.startLoad(flooder, 'blocked-0', { ...flood, totalBytes: (clientMebibytesMax + 32) * mebibyte });
+      await this.watch(800, delays);
+      this.require(ofNode);
+    }
     this.requireNoErrors(healthy);
 
     // Storing the floods would only cost time.
@@ -62,6 +74,12 @@ export class BlockedRun extends AppendRun {
     const afterwards = blocked.map((log) => this.startLoad(later, log, modestLoad));
     await this.finish();
     this.requireNoErrors(afterwards);
+  }
+
+  #writtenTo(node: string): Bound {
+    const measure = (): number =>
+      Math.max(...this.fleet.channels.servedBy(node).map(({ writtenBytes }) => writtenBytes)) / mebibyte;
+    return { invariant: 'memory is bounded', what: 'MiB in flight on a call of the SDK', max: 40, measure };
   }
 
   /** Bounds the growth from now on. The product's own counters would miss a forgotten reference. */

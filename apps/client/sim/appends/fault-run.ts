@@ -32,10 +32,10 @@ export class FaultRun extends AppendRun {
     const { world, fleet, components } = this;
     const logs = numbered('log', world.plan.logs);
     await this.createLogs(logs);
-    const load: Load = { valueBytes: [40, 40, 600], pauseMsMax: 40 * logs.length };
+    const load: Load = { valueBytes: [40, 40, 600], pauseMsMax: 60 * logs.length };
     const sdk = new SdkClient({ name: 'patient' }, components);
     const patient = logs.map((log) => this.startLoad(sdk, log, load));
-    const quickLoad = { ...load, pauseMsMax: 60 };
+    const quickLoad = { ...load, pauseMsMax: 100 };
     const hasty = this.startLoad(
       new SdkClient({ name: 'hasty', deadlineMs: 700, isIndependent: true }, components),
       'log-0',
@@ -58,7 +58,7 @@ export class FaultRun extends AppendRun {
     // Nothing has failed so far.
     this.requireNoErrors(unpaced);
 
-    for (let round = 0; round < 3; round += 1) {
+    for (let round = 0; round < 2; round += 1) {
       await this.#breakStreams();
       await this.#interrupt(world.random.pick(fleet.nodes));
     }

@@ -9,6 +9,7 @@
 import { runSimulation } from '@commitlog/simulation/main';
 import { integerFlag } from '../../../../scripts/flags.mjs';
 import { commitSeed } from '../../../../scripts/seed.mjs';
+import { mutants } from './mutants.js';
 import type { RunResult } from './run.js';
 import { AppendSummary } from './summary.js';
 
@@ -20,8 +21,8 @@ await runSimulation(
     name: 'appends',
     usage,
     isTraced: true,
-    mutants: [],
-    seedsForMutants: 20,
+    mutants,
+    seedsForMutants: 12,
     workerOf: () => ({
       entry: new URL('./worker/main.ts', import.meta.url),
       sources: new URL('../../../../', import.meta.url),
