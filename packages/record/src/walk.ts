@@ -23,15 +23,6 @@ const headerBytesMin = 2;
 export const none = -1;
 
 /**
- * The class of the results of `subarray`. Calling it directly takes a quarter of the time, because
- * `subarray` checks its arguments and looks up the memory for each view.
- */
-const BufferView: new (memory: ArrayBufferLike, at: number, length: number) => Buffer = Reflect.get(
-  Buffer,
-  Symbol.species,
-);
-
-/**
  * Base time of a data batch, in ms since the epoch. The records' time deltas are relative to it.
  * The batch must exist: with fewer than 72 bytes this throws the RangeError of Node.js.
  *
@@ -97,7 +88,8 @@ export class RecordWalk {
       this.memory = this.varints.bytes.buffer;
       this.memoryAt = this.varints.bytes.byteOffset;
     }
-    return new BufferView(this.memory, this.memoryAt + at, length);
+    // `subarray` would look up the memory for each view.
+    return Buffer.from(this.memory, this.memoryAt + at, length);
   }
 
   /**
