@@ -97,6 +97,7 @@ export class LogProducer<T, One extends Appended = Appended, Many extends One | 
     }
     if (sender.end === undefined) return sender.hasRoom;
     if (sender.end.code === 'CLOSED') void this.#refuseClosed(sender.end);
+    else sender.failed(sender.end);
     throw this.#failure ?? sender.end;
   }
 

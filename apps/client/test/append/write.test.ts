@@ -88,6 +88,16 @@ describe.each(['plain', 'partitioned'])('write of a %s producer', (kind) => {
     await expect(producer.close()).rejects.toEqual(invalid);
   });
 
+  test('throws why the producer could not be opened, as does close afterwards', async () => {
+    const { producer, first } = given(kind);
+    const denied = expect.objectContaining({ code: 'PERMISSION_DENIED' });
+    const opened = producer.open();
+    first.sender.openFailed(new ApiError('PERMISSION_DENIED', 'no grant'));
+    await expect(opened).rejects.toEqual(denied);
+    expect(() => producer.write('0', a)).toThrow(denied);
+    await expect(producer.close()).rejects.toEqual(denied);
+  });
+
   test('throws after close', async () => {
     const { producer } = given(kind);
     await producer.close();
