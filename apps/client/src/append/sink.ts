@@ -93,8 +93,11 @@ export class Sink {
   #bytes = 0;
   #pulling: SinkSource | undefined;
   #fastest = { ms: Number.POSITIVE_INFINITY, atMs: 0 };
-  /** Whether a request has succeeded since the last check. */
-  #hasAnswer = false;
+  /**
+   * Served requests minus blocked ones, since the last check that found progress. A few healthy
+   * logs among many blocked ones must not prevent a stall: the others would wait for seconds.
+   */
+  #progress = 0;
   /** The server has had its extra time, and has not answered since. */
   #isStalled = false;
   #timer: Timer | undefined;
@@ -148,10 +151,14 @@ export class Sink {
     const nowMs = this.#with.clock.monotonicMs();
     const room = this.#limit - this.#inFlight.size;
     this.#bytes -= request.bytes;
-    this.#inFlight.delete(request);
+    const isLate = !this.#inFlight.delete(request);
     if (isServed) this.answerTime.note(nowMs - request.sentMs);
     if (!request.isFirst) return;
-    if (isServed) this.#adaptLimit(nowMs - request.sentMs, nowMs);
+    if (isServed) {
+      // A late answer shows that the server is slow, and its logs only seemed to be blocked.
+      this.#progress += isLate ? Number.POSITIVE_INFINITY : 1;
+      this.#adaptLimit(nowMs - request.sentMs, nowMs);
+    }
     // The answers of a starved server make no room. It waits for a refill.
     if (this.isStarved) this.#limit = this.#inFlight.size + Math.min(room, refill.size);
     this.#advance();
@@ -165,7 +172,6 @@ export class Sink {
   #adaptLimit(tookMs: number, nowMs: number): void {
     const fastestMs = this.#fastest.ms + forgetting * (nowMs - this.#fastest.atMs);
     if (tookMs < fastestMs) this.#fastest = { ms: tookMs, atMs: nowMs };
-    this.#hasAnswer = true;
     this.#isStalled = false;
     const { slowMs, limitMin } = this.#settings;
     // The high limit after a stall would keep the batches small.
@@ -180,6 +186,7 @@ export class Sink {
     for (const request of this.#inFlight) {
       if (request.sentMs >= sentBeforeMs) return;
       this.#inFlight.delete(request);
+      this.#progress -= 1;
     }
   }
 
@@ -214,15 +221,15 @@ export class Sink {
     }
   }
 
-  /** @param silentBefore number of checks in a row that have found no answer */
+  /** @param silentBefore number of checks in a row that have found no progress */
   #watchSilence(silentBefore = 0): void {
     if (this.#timer !== undefined) return;
-    this.#hasAnswer = false;
+    if (silentBefore === 0) this.#progress = 0;
     this.#timer = this.#with.clock.after(this.stallMs / checksMax, () => {
       this.#timer = undefined;
       if (this.#waiting.size === 0) return;
       // A server that has answered everything is not silent. Its logs wait for a refill.
-      const isSilent = !this.#hasAnswer && this.#inFlight.size > 0 && !this.#with.expectsSilence?.();
+      const isSilent = this.#progress <= 0 && this.#inFlight.size > 0 && !this.#with.expectsSilence?.();
       const silent = isSilent ? silentBefore + 1 : 0;
       this.#watchSilence(silent % checksMax);
       if (silent === checksMax) this.#stalled();

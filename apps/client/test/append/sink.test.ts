@@ -45,6 +45,12 @@ test('logs without an answer do not use up the limit', async () => {
   expect(state.served[8]).toBeGreaterThan(50);
 });
 
+test('healthy logs among very many blocked ones wait for one stall at most', async () => {
+  const state = load(1000, (log) => (log % 20 === 19 ? 1 : 60_000));
+  await state.clock.pass(1200);
+  expect(state.served.filter((count) => count > 0)).toHaveLength(50);
+});
+
 test('a silent server does not delay the appends to another', () => {
   const all = new ClientSinks(new VirtualClock());
   for (let log = 0; log < 8; log += 1) all.of('n1').begin(0, true);
@@ -104,6 +110,16 @@ test.each([
   const ahead = offer(all.of('n2'), 100);
   for (const request of ahead) all.of('n2').end(request, true);
   expect(ahead).toHaveLength(served);
+});
+
+test('a server that answers late does not get all waiting requests', async () => {
+  const clock = new VirtualClock();
+  const sink = new ClientSinks(clock).of('n1');
+  const begun = offer(sink, 1000);
+  await clock.pass(750);
+  sink.end(begun[0]!, true);
+  await clock.pass(750);
+  expect(begun.length).toBeLessThan(200);
 });
 
 test('a starved server gets its requests together', () => {
