@@ -77,9 +77,26 @@ export class ClientPace {
   stallMs: number = stallMs.min;
   /** Whether a timer will look for its stalled flows. */
   isWatched = false;
+  /** Number of flows in the window that exceed the granted bytes. */
+  #largeFlows = 0;
 
+  /** Small flows never wait for the window, so they alone must not keep it full. */
   get hasRoom(): boolean {
-    return this.usedBytes < this.windowBytes;
+    return this.usedBytes < this.windowBytes || this.#largeFlows === 0;
+  }
+
+  /** Changes a flow, and its part of the window. */
+  update(flow: Flow, addedBytes: number, isStalled: boolean): void {
+    this.#count(flow, -1);
+    flow.bytes += addedBytes;
+    flow.isStalled = isStalled;
+    this.#count(flow, 1);
+  }
+
+  #count({ bytes, isStalled }: Flow, sign: 1 | -1): void {
+    if (isStalled) return;
+    this.usedBytes += sign * bytes;
+    if (bytes > grantedBytes) this.#largeFlows += sign;
   }
 }
 
@@ -156,22 +173,19 @@ export class Pacer {
     const flow = pace.flows.get(set.group) ?? { batches: 0, bytes: 0, answeredMs: sentMs, isStalled: false };
     pace.flows.set(set.group, flow);
     flow.batches += 1;
-    flow.bytes += bytes;
-    if (!flow.isStalled) pace.usedBytes += bytes;
+    pace.update(flow, bytes, flow.isStalled);
     return { set, bytes, sentMs };
   }
 
   answered({ pace }: PacedQueue, { set, bytes, sentMs }: PacedBatch, isStored: boolean): void {
     const flow = pace.flows.get(set.group)!;
-    if (flow.isStalled) pace.usedBytes += flow.bytes;
-    flow.isStalled = false;
+    if (flow.isStalled) pace.update(flow, 0, false);
     flow.answeredMs = this.#clock.monotonicMs();
     const bytesMin = Math.max(windowBytes.min / Math.max(this.#delayedClients, 1), grantedBytes);
     resizeWindow(pace, bytes, flow.answeredMs - sentMs, isStored);
     pace.windowBytes = Math.min(Math.max(pace.windowBytes, bytesMin), windowBytes.max);
     flow.batches -= 1;
-    flow.bytes -= bytes;
-    pace.usedBytes -= bytes;
+    pace.update(flow, -bytes, false);
     if (flow.batches === 0) pace.flows.delete(set.group);
     if (pace.delayed.size > 0) this.#wake(pace);
     // The client's next logs may be on more distant nodes.
@@ -265,8 +279,7 @@ export class Pacer {
       if (pace.delayed.size === 0) return;
       for (const flow of pace.flows.values()) {
         if (flow.isStalled || this.#clock.monotonicMs() - flow.answeredMs < pace.stallMs) continue;
-        flow.isStalled = true;
-        pace.usedBytes -= flow.bytes;
+        pace.update(flow, 0, true);
       }
       this.#wake(pace);
       this.#watchForStalls(pace);

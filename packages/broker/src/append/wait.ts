@@ -61,6 +61,8 @@ export class QueueWait {
   #watched: { readonly obstacle: Obstacle; readonly stop: () => void } | undefined;
   /** Whether an event has fired since the last attempt began. */
   #hasNews = false;
+  /** Number of consecutive attempts that have each met another obstacle. */
+  #changesInARow = 0;
   #timer: Timer | undefined;
   /** Since when most nodes of the log seem to be down. */
   #doubtSinceMs: number | undefined;
@@ -100,8 +102,9 @@ export class QueueWait {
     if (this.#watched === undefined || !hasSameEvents(this.#watched.obstacle, obstacle)) {
       this.#watched?.stop();
       this.#watched = { obstacle, stop: watchEvents(obstacle, this.#caller.signal, this.wake, this.#with) };
-      this.#hasNews = obstacle.reason !== 'remote';
-    }
+      this.#changesInARow += 1;
+      this.#hasNews = !this.#needsPolling(obstacle);
+    } else this.#changesInARow = 0;
     if (!this.#hasNews) this.#timer = this.#with.clock.after(this.#sleepMs(obstacle), this.wake);
     this.#hasNews = false;
   }
@@ -118,8 +121,17 @@ export class QueueWait {
     this.#watched?.stop();
   }
 
-  #sleepMs({ reason, endsMs = Number.POSITIVE_INFINITY }: Obstacle): number {
-    if (reason === 'remote') {
+  /**
+   * A node without a replica tries the log's nodes in turn, and all their streams may be full.
+   * Attempts without a pause would then block the event loop, so that no stream could drain.
+   */
+  #needsPolling({ reason }: Obstacle): boolean {
+    return reason === 'remote' || this.#changesInARow > 1;
+  }
+
+  #sleepMs(obstacle: Obstacle): number {
+    const { endsMs = Number.POSITIVE_INFINITY } = obstacle;
+    if (this.#needsPolling(obstacle)) {
       const delayMs = this.#remoteDelayMs;
       this.#remoteDelayMs = Math.min(2 * delayMs, remoteDelayMs.max);
       return delayMs;

@@ -133,6 +133,15 @@ describe('pacing', () => {
     expect(log.attempts).toBe(3);
   });
 
+  it('sends large batches while small ones for other logs keep the window full', async () => {
+    const { client, log, logs, send, pass, commit } = setUp(21);
+    for (const each of logs.slice(1)) send(client, each, 64 * kib);
+    send(client, log, 100 * kib, 3);
+    await pass(0);
+    await commit(log);
+    expect([log.attempts, log.inFlight.length]).toEqual([2, 1]);
+  });
+
   it('gives a client with many logs no more than a client with one', async () => {
     const { client, other, log, logs, send, pass, inFlight } = setUp(21);
     for (const each of logs.slice(1)) send(client, each, 256 * kib, 4);
@@ -222,6 +231,21 @@ describe('waits', () => {
     send(client, log, 100, 1, { send: refuseAndFree });
     await pass(0);
     expect(inFlight()).toBe(1);
+  });
+
+  it('pauses when it finds the full streams to several nodes in turn', async () => {
+    const { client, log, send, pass } = setUp();
+    const streams = [new Promise<void>(() => {}), new Promise<void>(() => {})];
+    let checks = 0;
+    const obstacleBefore = (): Obstacle | undefined => {
+      checks += 1;
+      return checks > 100 ? undefined : { reason: 'capacity', error: overloaded, settled: streams[checks % 2]! };
+    };
+    send(client, log, 100, 1, { obstacleBefore });
+    await pass(0);
+    expect(checks).toBe(2);
+    await pass(5);
+    expect(checks).toBe(3);
   });
 
   it.each(['fence', 'full stream'])('makes no attempt until the end of a %s', async (kind) => {
