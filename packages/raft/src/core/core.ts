@@ -1,6 +1,7 @@
 import type { Random } from '@commitlog/runtime';
 import { sendRead } from './appends.js';
 import type { PlacedConfiguration } from './configuration.js';
+import type { CoreStatus } from './core-status.js';
 import { persisted, storageFull, storageReady, writeFailed } from './durability.js';
 import type { Effect, Input, Role, StoredState } from './effect.js';
 import { doubtLeader, found, handlePeerLost, hurryElections, tickElection } from './election.js';
@@ -12,7 +13,7 @@ import { type MemberSync, syncOfMembers } from './in-sync.js';
 import { invariant } from './invariant.js';
 import { isVoterLagging } from './lag.js';
 import type { MemberId } from './member.js';
-import { type MemberStatus, memberStatuses, noteLost } from './member-status.js';
+import { memberStatuses, noteLost } from './member-status.js';
 import { proposeMembership } from './membership.js';
 import { propose } from './propose.js';
 import { Raft } from './raft.js';
@@ -28,35 +29,6 @@ import type { SnapshotMeta } from './snapshot-meta.js';
 import { stepMessage } from './step.js';
 import type { TraceEvent, TraceSink } from './trace.js';
 import { handOver, isHeldUpByDisk, tickTransfer, transfer } from './transfer.js';
-
-/** State of a core. */
-export interface CoreStatus {
-  readonly self: MemberId;
-  readonly role: Role;
-  readonly term: Term;
-  readonly vote: MemberId | null;
-  readonly leader: MemberId | null;
-  readonly firstIndex: Index;
-  readonly lastIndex: Index;
-  readonly lastTerm: Term;
-  readonly durableIndex: Index;
-  readonly commitIndex: Index;
-  readonly configuration: PlacedConfiguration;
-  /** Number of entries that the disk cannot read, and the lowest of them. */
-  readonly unreadable: number;
-  readonly firstUnreadable: Index | null;
-  /** The disk is full, and data is refused. */
-  readonly isStorageRefusing: boolean;
-  /**
-   * This member is the leader and refuses data, because its own disk or those of a quorum are full.
-   */
-  readonly isRefusingData: boolean;
-  readonly isHalted: boolean;
-  /** The group has no work, and its members exchange no messages. */
-  readonly isAsleep: boolean;
-  /** The members, as the leader sees them. Empty on other members. */
-  readonly members: readonly MemberStatus[];
-}
 
 /**
  * One member of one Raft group, as a synchronous state machine. It takes inputs with the time at

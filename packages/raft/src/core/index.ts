@@ -10,7 +10,8 @@ export {
   membersOf,
   type PlacedConfiguration,
 } from './configuration.js';
-export { type CoreStatus, RaftCore } from './core.js';
+export { RaftCore } from './core.js';
+export type { CoreStatus } from './core-status.js';
 export {
   type Effect,
   emptyState,
