@@ -97,15 +97,18 @@ export class MoveCopy {
     const waiting = new AbortController();
     const { signal } = waiting;
     const watch = async (): Promise<void> => {
-      while (!signal.aborted && !this.signal.aborted && !isOverdue()) await sleep(checkEveryMs, clock, this.signal);
+      while (!signal.aborted && !this.signal.aborted && !isOverdue()) await sleep(checkEveryMs, clock, signal);
       waiting.abort();
     };
+    const stop = (): void => waiting.abort();
+    this.signal.addEventListener('abort', stop);
     void watch();
     try {
       await budget.run({ kind: 'moving', urgency, signal }, () => this.#step());
     } catch (error) {
       if (error !== signal.reason) throw error;
     } finally {
+      this.signal.removeEventListener('abort', stop);
       waiting.abort();
     }
     this.signal.throwIfAborted();
