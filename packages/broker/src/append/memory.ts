@@ -3,10 +3,12 @@ import type { AppendPolicy } from './policy.js';
 
 const mib = 2 ** 20;
 const nodeBytesMax = 512 * mib;
+/** A blocked log with many clients leaves the rest to the other logs. */
+const logBytesMax = 256 * mib;
 const clientBytesMax = 128 * mib;
 /** A front end that can slow its client down stops reading at this size. */
 const pauseBytes = 16 * mib;
-/** Logs that use little may exceed both limits, so that a blocked log cannot shut them out. */
+/** Logs that use little may exceed the limits, so that blocked logs cannot shut them out. */
 const reserve = { logBytesMax: mib, factor: 1.25 };
 /** What an append needs besides its records. */
 const feeBytes = 1024;
@@ -48,8 +50,10 @@ export class AppendMemory {
   /** Counts an append until {@link free}. @returns the error if it does not fit */
   take(client: ClientMemory, use: MemoryUse): ApiError | undefined {
     const bytes = use.bytes + feeBytes;
-    const factor = (this.#byLog.get(use.log) ?? 0) < reserve.logBytesMax ? reserve.factor : 1;
+    const logBytes = this.#byLog.get(use.log) ?? 0;
+    const factor = logBytes < reserve.logBytesMax ? reserve.factor : 1;
     if (client.usedBytes + bytes > factor * clientBytesMax) return overloaded('stream');
+    if (logBytes + bytes > logBytesMax) return overloaded('log');
     if (this.#usedBytes + bytes > factor * nodeBytesMax) return overloaded('node');
     this.#add(client, use, bytes);
     return undefined;

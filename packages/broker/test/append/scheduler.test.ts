@@ -280,10 +280,17 @@ describe('memory', () => {
   });
 
   it('limits all clients together', async () => {
-    const { scheduler, log, send, pass, errors } = setUp();
-    for (let count = 0; count < 6; count += 1) send(scheduler.client(), log, 100 * mib);
+    const { scheduler, logs, send, pass, errors } = setUp(3);
+    for (const log of [...logs, ...logs]) send(scheduler.client(), log, 100 * mib);
     await pass(0);
     expect(errors).toEqual(['OVERLOADED']);
+  });
+
+  it('leaves memory to a busy log while many clients flood a blocked one', async () => {
+    const { scheduler, client, log, logs, send } = setUp(2);
+    for (let count = 0; count < 5; count += 1) send(scheduler.client(), log, 100 * mib);
+    send(client, logs[1]!, 10 * mib - kib, 5);
+    expect(client.memory.usedBytes).toBe(50 * mib);
   });
 
   it('lets the SDK keep its backlog', async () => {
