@@ -79,7 +79,12 @@ test('an append creates a purged log again while its former leader is down', asy
   await client.logs.purge('purged');
   await three.stopNode(directory.servers.find(({ isLeader }) => isLeader)!.id);
   await until('the connection has ended', () => !first.connections.cluster.connected.has(directory.leader!));
-  expect(await client.log('purged').append('b')).toMatchObject({ offset: 0 });
+  const append = () => client.log('purged').append('b');
+  // If the leader changes while a copy is unanswered, the SDK cannot tell which log has got that.
+  const isInDoubt = ({ outcome, cause }: { outcome: string; cause?: { code: string } }) =>
+    outcome === 'unknown' && cause?.code === 'UNKNOWN_PRODUCER';
+  const appended = await append().catch((error) => (isInDoubt(error) ? append() : Promise.reject(error)));
+  expect(appended).toMatchObject({ offset: 0 });
 });
 
 test('an idle log frees its sender, and continues its producer and sequence', async () => {
