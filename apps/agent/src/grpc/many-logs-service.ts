@@ -63,13 +63,17 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
     const led = whole ? this.#with.followers.report() : [];
     const inSyncByGroup = new Map(led.map(({ group, inSync }) => [group, { ids: inSync }]));
     return {
-      ...{ servers, batchBytesMax, acceptsLz4 },
+      servers,
+      batchBytesMax,
+      acceptsLz4,
       logs: located.map((location) =>
         location instanceof ApiError
           ? { serverIds: [], leaderId: '', term: 0n, error: toStatus(location) }
           : {
-              ...{ serverIds: [...location.nodes], leaderId: location.leader ?? '' },
-              ...{ term: BigInt(location.term), error: undefined },
+              serverIds: [...location.nodes],
+              leaderId: location.leader ?? '',
+              term: BigInt(location.term),
+              error: undefined,
               inSync: inSyncByGroup.get(location.group ?? ''),
             },
       ),

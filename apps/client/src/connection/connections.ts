@@ -96,7 +96,9 @@ export class Connections {
       components.openChannel?.(this.cluster) ??
       new ApiChannel(
         {
-          ...{ target: this.#target.target, deadlineMs: init.deadlineMs, silentMsMax },
+          target: this.#target.target,
+          deadlineMs: init.deadlineMs,
+          silentMsMax,
           // A new connection would make a busy server receive all unanswered batches again.
           silenceGraceMs: () => 2 * this.sinks.overdueMs,
           options: { 'grpc.enable_http_proxy': 0, 'grpc.max_reconnect_backoff_ms': reconnectMsMax },
