@@ -3,6 +3,7 @@ import { ClassicMembers, emptyRoster, type Reply, unknownMember } from './classi
 import type { Topics } from './kafka-holdings.js';
 import { requireAssignable } from './kafka-profiles.js';
 import {
+  GroupRefusal,
   type JoinRequest,
   type MemberClaim,
   type MemberHeartbeat,
@@ -90,6 +91,13 @@ export class KafkaMembers {
     if (this.#members instanceof AssignedMembers) return this.#members.acceptCommit(claim, nowMs, logs);
     this.#members.requireCommitter(claim, nowMs);
     return logs;
+  }
+
+  /** @deprecated Use {@link acceptCommit}. This refuses the logs which that leaves out. */
+  requireCommitter(claim: MemberClaim, nowMs: number, logs: readonly string[] = []): void {
+    const accepted = new Set(this.acceptCommit(claim, nowMs, logs));
+    const foreign = logs.filter((log) => !accepted.has(log));
+    if (foreign.length > 0) throw new GroupRefusal('UNKNOWN_MEMBER_ID', 'another member has the partition', foreign);
   }
 
   /** Only the new protocol checks a member that reads offsets. */
