@@ -20,6 +20,7 @@ export class LetterHistory {
   readonly #inherited: Set<string> = new Set();
   /** Inherited letters whose records a handler has begun with in this epoch. */
   readonly #repeated: Map<string, number> = new Map();
+  readonly #deleted: Set<string> = new Set();
 
   constructor({ world, sometimes }: { readonly world: World; readonly sometimes: Sometimes }) {
     this.#world = world;
@@ -36,6 +37,11 @@ export class LetterHistory {
 
   reset(logId: string): void {
     this.#resets.set(logId, (this.#resets.get(logId) ?? 0) + 1);
+  }
+
+  /** The letters of a log are deleted with it, although its owner may work on for a moment. */
+  deleted(logId: string): void {
+    this.#deleted.add(logId);
   }
 
   written({ value, headers }: RecordView, letterOffset: number): void {
@@ -67,6 +73,7 @@ export class LetterHistory {
 
   /** The coordinator has stored a cursor. */
   stored(logId: string, before: StoredCursor, now: StoredCursor): void {
+    if (this.#deleted.has(logId)) return;
     const isNewEpoch = now.epoch !== before.epoch;
     if (isNewEpoch) for (const record of this.pendingOf(logId)) this.#inherited.add(record);
     for (const [record, letter] of this.#repeated) {

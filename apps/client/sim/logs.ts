@@ -54,6 +54,7 @@ export class Logs {
     this.#byName.delete(log.name);
     this.describe(log);
     this.#with.history.keys.deleted(log.id);
+    this.#with.history.letters.deleted(log.id);
     for (const letters of this.all) if (letters.deadLettersOf === log.id) this.delete(letters);
   }
 
