@@ -30,8 +30,12 @@ async function run(name: string): Promise<string> {
   return stdout;
 }
 
-it.concurrent.each(['journey.ts', 'two-workers.ts', 'webhooks.ts'])('%s prints what the README shows', async (name) => {
+it.concurrent.each(['journey.ts', 'two-workers.ts'])('%s prints what the README shows', async (name) => {
   expect(readme).toContain(`\`\`\`\n${await run(name)}\`\`\``);
+});
+
+it.concurrent('webhooks.ts prints what the guide to workers shows', async () => {
+  expect(read('../../docs/workers.md')).toContain(`\`\`\`\n${await run('webhooks.ts')}\`\`\``);
 });
 
 it.concurrent('the test in the README at the top passes', async () => {
