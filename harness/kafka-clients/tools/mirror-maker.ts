@@ -50,12 +50,11 @@ export async function checkMirrorMaker(trial: Trial, classPath: string): Promise
   }
 }
 
-/** The first block of code with this language in the manual's section. */
+/** The first block of code with this language in the migration guide. */
 async function documented(language: string): Promise<string> {
-  const page = await readFile(pathOf('../../docs/kafka.md'), 'utf8');
-  const section = page.split(/^## /m).find((text) => text.startsWith('Moving from Kafka\n'));
-  const block = section?.split('```').find((text) => text.startsWith(`${language}\n`));
-  assert(block !== undefined, `expected a block of ${language} under "Moving from Kafka" in docs/kafka.md`);
+  const page = await readFile(pathOf('../../docs/moving-from-kafka.md'), 'utf8');
+  const block = page.split('```').find((text) => text.startsWith(`${language}\n`));
+  assert(block !== undefined, `expected a block of ${language} in docs/moving-from-kafka.md`);
   return block.slice(language.length + 1);
 }
 
