@@ -20,6 +20,7 @@ const codes: Partial<Record<ApiErrorCode, CommitlogErrorCode>> = {
   UNIMPLEMENTED: 'UNSUPPORTED',
   FAILED_PRECONDITION: 'UNSUPPORTED',
   UNKNOWN_PRODUCER: 'PRODUCER_FORGOTTEN',
+  SEQUENCE_GAP: 'PRODUCER_FORGOTTEN',
   PRODUCER_FENCED: 'PRODUCER_FENCED',
   MESSAGE_TOO_LARGE: 'TOO_LARGE',
   PERMISSION_DENIED: 'PERMISSION_DENIED',
@@ -70,12 +71,16 @@ export function isFinal({ code }: CommitlogError): boolean {
 }
 
 /** Converts an error of a server. */
-export function toCommitlogError(cause: ApiError, values: CommitlogErrorValues = {}): CommitlogError {
+export function toCommitlogError(
+  cause: ApiError,
+  values: CommitlogErrorValues = {},
+  message: string = cause.message,
+): CommitlogError {
   const numberOf = (name: string): number | undefined => {
     const text = cause.metadata[name];
     return text === undefined ? undefined : Number(text);
   };
-  return new CommitlogError(codes[cause.code] ?? 'INTERNAL', cause.message, {
+  return new CommitlogError(codes[cause.code] ?? 'INTERNAL', message, {
     offset: numberOf('offset'),
     expected: numberOf('expected'),
     actual: numberOf('actual'),
@@ -89,7 +94,16 @@ export function toCommitlogError(cause: ApiError, values: CommitlogErrorValues =
 
 /** The error for an append that a server refused. */
 export function refused(cause: ApiError, outcome: AppendOutcome): CommitlogError {
-  return toCommitlogError(cause, { outcome, retryable: outcome === 'not-applied' && isPassing(cause) });
+  const reason =
+    cause.code === 'SEQUENCE_GAP'
+      ? 'the log has lost earlier records of this producer, as after `log recover`'
+      : cause.message;
+  // The server's "nothing was appended" holds only for the attempt that it has refused.
+  const doubt =
+    outcome === 'unknown'
+      ? 'the append may be in the log, because one attempt got no response; the last one failed: '
+      : '';
+  return toCommitlogError(cause, { outcome, retryable: outcome === 'not-applied' && isPassing(cause) }, doubt + reason);
 }
 
 /** The error for an append whose records cannot be encoded. */

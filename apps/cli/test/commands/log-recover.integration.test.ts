@@ -1,7 +1,7 @@
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
-import { connect, text } from '@commitlog/client';
+import { type CommitlogError, connect, text } from '@commitlog/client';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { lastLine, scratch, type TypedOptions, typed } from '../command-line.js';
 
@@ -82,7 +82,12 @@ it('an operator verifies a cluster, loses two of five nodes, and recovers a log'
     status: 0,
     err: expect.stringMatching(/are lost, even if they were acknowledged.*transform.*group reset/s),
   });
-  await client.log('orders').append('milk', { key: 'new' });
+  const appendMilk = () => client.log('orders').append('milk', { key: 'new' });
+  // If leader changes interrupted both this append and the lost one, its outcome is unknown.
+  await appendMilk().catch((error: CommitlogError) => {
+    if (error.code !== 'PRODUCER_FORGOTTEN' || error.outcome !== 'unknown') throw error;
+    return appendMilk();
+  });
   expect((await run('consume --log orders')).out).toBe('tea\nmilk\n');
   await expect(records.next()).rejects.toMatchObject({ code: 'OFFSET_OUT_OF_RANGE', logWentBack: true });
   await expect.poll(() => [...table.keys()], patiently).toEqual(['new']);

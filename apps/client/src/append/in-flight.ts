@@ -82,6 +82,8 @@ export class InFlight {
   /** The batches that are on the current stream, without a response. */
   #onStream: PendingBatch[] = [];
   #nextSequence = 0;
+  /** Whether every copy of the last acknowledged batch was answered, so none can arrive late. */
+  #isPredecessorSettled = false;
 
   /** @param unsent where the batches come from */
   constructor(unsent: Unsent, components: InFlightComponents) {
@@ -110,6 +112,7 @@ export class InFlight {
   /** Call this for each new epoch of the producer, and to continue the epoch of another sender. */
   restartSequences(nextSequence = 0): void {
     this.#nextSequence = nextSequence;
+    this.#isPredecessorSettled = false;
   }
 
   /**
@@ -156,8 +159,17 @@ export class InFlight {
 
   /** Removes a batch that is in the log. */
   remove(batch: PendingBatch): void {
+    this.#isPredecessorSettled = !batch.isMaybe;
     if (this.#batches[0] === batch) this.#batches.shift();
     else this.#batches.splice(this.#batches.indexOf(batch), 1);
+  }
+
+  /**
+   * Notes that the log lacks the last acknowledged batch, as after `log recover`. So it has none of
+   * the batches in flight, and refuses their late copies, unless a late copy closes that gap first.
+   */
+  predecessorLost(): void {
+    if (this.#isPredecessorSettled) for (const batch of this.#batches) batch.isMaybe = false;
   }
 
   /** Removes and returns all batches. Their sequences stay used. */

@@ -621,6 +621,7 @@ export class Sender {
    * sent under a new epoch, which prevents late copies.
    */
   #abandonIdentity(error: ApiError): void {
+    if (error.code === 'SEQUENCE_GAP') this.#inFlight.predecessorLost();
     const { again, failure } = this.#refusals.rejectInFlight(this.#inFlight.takeAll(), error);
     this.#isAbandoning = false;
     this.#identity = undefined;

@@ -121,6 +121,42 @@ describe('a conditional append of which one copy was lost', () => {
   });
 });
 
+describe('a batch without a response, in a log that has lost the batch before it', () => {
+  async function given({ isPredecessorRepeated }: { isPredecessorRepeated: boolean }) {
+    const { sender, transport, clock, opened } = openSender();
+    outcomeOf(sender.append({ value: Buffer.from('lost') }));
+    await clock.pass(0);
+    opened();
+    if (isPredecessorRepeated) sender.broke(lost());
+    await clock.pass(100);
+    sender.answered(place(0));
+    const result = sender.append({ value: Buffer.from('next') }).catch((error: unknown) => error);
+    await clock.pass(0);
+    sender.broke(lost());
+    await clock.pass(100);
+    sender.answered(new ApiError('SEQUENCE_GAP', 'nothing was appended'));
+    await clock.pass(500);
+    return { sender, transport, opened, result };
+  }
+
+  test('is sent again in a new epoch', async () => {
+    const { sender, transport, opened, result } = await given({ isPredecessorRepeated: false });
+    opened();
+    expect(transport.sent.at(-1)).toEqual({ values: ['next'], sequence: 0, count: 1 });
+    sender.answered(place(0));
+    expect(await result).toMatchObject({ offset: 0 });
+  });
+
+  test('is unknown if a late copy of the lost batch could close the gap', async () => {
+    const { result } = await given({ isPredecessorRepeated: true });
+    expect(await result).toMatchObject({
+      code: 'PRODUCER_FORGOTTEN',
+      outcome: 'unknown',
+      message: expect.stringMatching(/^the append may be in the log.*has lost earlier records/),
+    });
+  });
+});
+
 test('reports at once that records after a failure were refused', async () => {
   const { sender, transport, clock, opened } = openSender({ mode: 'stream' });
   const first = outcomeOf(sender.append({ value: big('a') }));
