@@ -11,7 +11,7 @@ export const kafka: Peer = {
     'KRaft; one partition with three replicas, `min.insync.replicas=2`, `acks=all`; `linger.ms=0` for single appends, `linger.ms=5` and `batch.size=1048576` for batches; its Java client',
   sync: 'in the memory of all replicas in sync at the acknowledgement; the system writes it to disk later',
   // The JVM compiles for over a minute on two cores, and its rate can pause on the way.
-  warmUp: { minMs: 90_000, maxMs: 150_000 },
+  warmUp: { minMs: 300_000, maxMs: 360_000 },
   prepare: prepareKafka,
   async start(cluster) {
     await startKafka(cluster);

@@ -34,7 +34,7 @@ export function systemOf(name: SystemName, baseline: string | undefined): Pipeli
       return byKafka(inOwnGroups());
     case 'kafka':
       return {
-        firstWarmUpMsMin: 90_000,
+        firstWarmUpMsMin: 300_000,
         prepare: prepareKafka,
         async start(cluster) {
           await startKafka(cluster);

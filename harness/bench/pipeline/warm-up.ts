@@ -10,6 +10,7 @@ export interface Pass {
 }
 
 export interface WarmUpPlan {
+  /** Overrides `maxMs`, unless that is 0. */
   readonly minMs: number;
   /** Counts from the last move. With moves, the whole warm-up may take four times as long. */
   readonly maxMs: number;
@@ -43,8 +44,9 @@ export async function warmUp(plan: WarmUpPlan, runPass: () => Promise<Pass>): Pr
 
     const elapsedMs = rates.length * passMs;
     const steady = rates.slice(passesUntilMoved);
-    const isLevel = elapsedMs >= plan.minMs && areLevel(steady);
-    const isLate = elapsedMs >= 4 * plan.maxMs || steady.length * passMs >= plan.maxMs;
+    const isEarly = elapsedMs < plan.minMs && plan.maxMs > 0;
+    const isLevel = !isEarly && areLevel(steady);
+    const isLate = !isEarly && (elapsedMs >= 4 * plan.maxMs || steady.length * passMs >= plan.maxMs);
     if (isLevel || isLate || pass.diskLastsMs < 1.5 * plan.measuredMs) {
       const latest = rates.slice(-comparedPasses);
       return { seconds: elapsedMs / 1000, isLevel, recordsPerSecond: Math.round(sum(latest) / latest.length) };

@@ -15,8 +15,8 @@ it('ends when the rate has stopped growing', async () => {
   expect(result).toEqual({ seconds: 60, isLevel: true, recordsPerSecond: 40_000 });
 });
 
-it('lasts for its minimum although the rate is level', async () => {
-  expect(await run({ minMs: 90_000 }, () => ({}))).toMatchObject({ seconds: 90, isLevel: true });
+it('lasts for its minimum although the rate is level and the limit has passed', async () => {
+  expect(await run({ minMs: 300_000 }, () => ({}))).toMatchObject({ seconds: 300, isLevel: true });
 });
 
 it.each([
