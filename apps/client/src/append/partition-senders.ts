@@ -118,7 +118,10 @@ export class PartitionSenders implements ProducerSender<Placed, readonly Placed[
 
   abandon(error: CommitlogError): void {
     this.#close(error);
-    for (const sender of this.#with.router.senders) sender.abandon(error);
+    const { senders } = this.#with.router;
+    // Each cancelled request makes room in a sink, which then pulls from the next partition.
+    for (const sender of senders) sender.stopSending();
+    for (const sender of senders) sender.abandon(error);
   }
 
   #close(error: CommitlogError): void {

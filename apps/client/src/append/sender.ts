@@ -298,6 +298,11 @@ export class Sender {
     this.#tellWatchers();
   }
 
+  /** Makes no further request, even if the sink pulls. Call {@link abandon} in the same turn. */
+  stopSending(): void {
+    this.#phase = 'over';
+  }
+
   /** Ends the sender at once. Appends that were sent are `unknown`, all others `not-applied`. */
   abandon(error: CommitlogError): void {
     this.#appends.close(error);

@@ -1,10 +1,13 @@
 import { notLeader } from '@commitlog/api';
 import { ApiError, type logV1, type ServiceClient } from '@commitlog/api/client';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
+import { KeyRouter } from '../../src/append/key-router.js';
+import { PartitionSenders } from '../../src/append/partition-senders.js';
 import { Sender } from '../../src/append/sender.js';
 import { ClientSinks } from '../../src/append/sink.js';
 import { ProducerTransport } from '../../src/append/transport.js';
 import { Directory } from '../../src/cluster/directory.js';
+import { CommitlogError } from '../../src/errors.js';
 import { ownAppendStream } from '../../src/shared/append-streams.js';
 import { SeededRandom, VirtualClock } from './network.js';
 
@@ -247,6 +250,28 @@ test('blocked logs with many unanswered bytes do not hold up another', async () 
   expect([writes, sink.isFull]).toEqual([2, true]);
   blocked.transport.close();
   expect(sink.isFull).toBe(false);
+});
+
+test.each([
+  { kind: 'batches', count: 20, limit: 8, unknown: 8 },
+  { kind: 'openings', count: 140, limit: 128, unknown: 0 },
+])('an aborted producer sends none of the $kind that wait in a sink', async ({ kind, count, limit, unknown }) => {
+  const clock = new VirtualClock();
+  const sinks = new ClientSinks(clock);
+  const request = vi.fn<typeof never>(never);
+  const append = () => ({ ...streamWith(undefined), write: request });
+  const client = { openProducer: kind === 'openings' ? request : opens, append };
+  const router = new KeyRouter({ count, hash: 'crc32' }, () => senderOf(client, clock, { sinks }).sender);
+  const senders = new PartitionSenders({ pendingBytesMax: 1_048_576, isNamed: true }, { router });
+  const outcomes = Array.from({ length: count }, (_, partition) =>
+    senders.appendTo(partition, { value: Buffer.from('tea') }).catch(({ outcome }: CommitlogError) => outcome),
+  );
+  await clock.pass(1);
+
+  senders.abandon(new CommitlogError('ABORTED', 'the producer was aborted'));
+
+  expect(request).toHaveBeenCalledTimes(limit);
+  expect((await Promise.all(outcomes)).filter((outcome) => outcome === 'not-applied')).toHaveLength(count - unknown);
 });
 
 test('seeks no other leader while a busy one answers, but when it stops', async () => {
