@@ -119,8 +119,8 @@ export class Sink {
   }
 
   /**
-   * Whether each sender may have only one batch in flight. More would make the server stop reading
-   * a shared call, and a log without a quorum would then hold up the others.
+   * Whether each sender may have only one batch in flight. More could use up the server's memory
+   * for this client. The batches of blocked logs count, because the server keeps them too.
    */
   get isFull(): boolean {
     return this.#bytes >= bytesMax;
