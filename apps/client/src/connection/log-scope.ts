@@ -39,6 +39,8 @@ export interface LogScopeComponents extends ConnectionsComponents {
   readonly unknownOptions?: OptionWarnings;
   /** Reports a problem that fails no call. A repeated message is ignored. */
   readonly warn?: (problem: CommitlogError) => void;
+  /** As `warn`, but ignores no message. For records that may be lost. */
+  readonly warnAlways?: (problem: CommitlogError) => void;
   /** Called when the servers or the leader of the client's first log have changed. */
   readonly onCluster?: (directory: Directory) => void;
   /** Releases the resources that the client was given. */

@@ -132,13 +132,13 @@ export class LogHandle<T> implements Commitlog<T> {
     const how = senderSettingsOf(settings, this.#scope);
     const { name } = settings;
     const { sender, release } = this.#scope.openSender(name, how);
-    const { clock, unknownOptions, warn } = this.#scope.components;
+    const { clock, unknownOptions, warnAlways } = this.#scope.components;
     return new LogProducer(name, {
       sender,
       codec: this.#encoder,
       clock,
       unknownOptions,
-      onWriteFailed: (error) => warn?.(writesFailed(this.name, error)),
+      onWriteFailed: (error) => warnAlways?.(writesFailed(this.name, error)),
       onOver: release,
     });
   }

@@ -171,14 +171,14 @@ export class Partitions<T> implements PartitionedLog<T> {
       { pendingBytesMax: client.init.pendingBytesMax, isNamed: how.isNamed },
       { router, deleteStrays },
     );
-    const { clock, unknownOptions, warn } = client.components;
+    const { clock, unknownOptions, warnAlways } = client.components;
     return {
       producer: new LogProducer(settings.name, {
         sender,
         codec: this.#encoder,
         clock,
         unknownOptions,
-        onWriteFailed: (error) => warn?.(writesFailed(this.name, error)),
+        onWriteFailed: (error) => warnAlways?.(writesFailed(this.name, error)),
         onOver,
       }),
       appendStray: (partition, options) => sender.appendTo(partition, tombstoneOf(options, this.#nowMs)),

@@ -78,6 +78,7 @@ export async function connect<T = Uint8Array>(settings: ConnectSettings<T>): Pro
       readObserver: observeReads,
       unknownOptions,
       warn,
+      warnAlways,
       onCluster: observeCluster,
       onClosed: close,
     },
@@ -98,9 +99,13 @@ const mebibyte = 1024 * 1024;
 const warned = new Set<string>();
 const warningsMax = 100;
 
-function warn({ code, message }: CommitlogError): void {
-  if (warned.has(message) || warned.size === warningsMax) return;
-  warned.add(message);
+function warn(problem: CommitlogError): void {
+  if (warned.has(problem.message) || warned.size === warningsMax) return;
+  warned.add(problem.message);
+  warnAlways(problem);
+}
+
+function warnAlways({ code, message }: CommitlogError): void {
   process.emitWarning(message, { type: 'CommitlogWarning', code });
 }
 

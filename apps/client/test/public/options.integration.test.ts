@@ -133,3 +133,14 @@ test.each<Call>(['append', 'producer.append', 'delete'])('%s takes a record as i
   expect(await warningsOf(name, { key: 'a', value })).toEqual([]);
   expect(await warningsOf(name, { key: 'a', offset: 0, term: 1, timeMs: 0 })).toEqual([]);
 });
+
+test('warns for each producer whose writes fail, also with the same message', async () => {
+  using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  await using log = await connect(unconnected);
+  for (const producer of [log.producer(), log.producer()]) {
+    producer.write(value);
+    expect(() => producer.write(value, { producerTimeMs: 0.5 })).toThrow('time');
+    await expect(producer.close()).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
+  }
+  expect(warn.mock.calls.filter(([message]) => `${message}`.includes('records of `write`'))).toHaveLength(2);
+});
