@@ -17,6 +17,13 @@ describe('records', () => {
     expect(first!.headers[0]!.value!.buffer).toBe(batch.buffer);
   });
 
+  it('finds the keys and values of a batch in the middle of its memory', () => {
+    const [empty, tea] = [Buffer.alloc(0), Buffer.from('tea')];
+    const given = [{ key: tea, value: empty }, { key: empty, value: tea }, { value: tea }];
+    const batch = Buffer.concat([Buffer.alloc(7), encodeBatch(given), Buffer.alloc(7)]).subarray(7, -7);
+    expect([...records(batch)].map(({ key, value }) => ({ key, value }))).toEqual(given);
+  });
+
   it('can be iterated again, and stopped early', () => {
     const iterable = records(goldenStamped);
     for (const { offset } of iterable) {
