@@ -124,7 +124,7 @@ function obstaclesOf(
   const found: string[] = [];
   for (const { host, silentMs } of members) {
     if (silentMs !== undefined)
-      found.push(`${host} has been silent for ${seconds(silentMs)}: it is blocked or cut off.`);
+      found.push(`${host} has sent no heartbeat for ${seconds(silentMs)}: it is blocked or unreachable.`);
   }
   for (const { log, slowHandler: slow, deaths, unreadAncestor } of logs) {
     if (unreadAncestor)
@@ -133,7 +133,7 @@ function obstaclesOf(
       );
     if (slow)
       found.push(`The handler for offset ${slow.offset} of ${log} has been running for ${seconds(slow.runningMs)}.`);
-    if (deaths) found.push(`Processes that have died at offset ${deaths.offset} of ${log}: ${deaths.count}.`);
+    if (deaths) found.push(`Worker crashes at offset ${deaths.offset} of ${log}: ${deaths.count}.`);
   }
   return found;
 }

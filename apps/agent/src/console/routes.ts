@@ -82,7 +82,7 @@ export function consoleRoutes({
           const quickMs = hasLeader() ? deadlineMs : leaderlessDeadlineMs;
           const timeoutMs = isQuick ? quickMs : longDeadlineMs;
           const timer = clock.after(timeoutMs, () =>
-            ended.abort(new ApiError('DEADLINE_EXCEEDED', 'no answer in time')),
+            ended.abort(new ApiError('DEADLINE_EXCEEDED', 'the request timed out')),
           );
           reply.raw.once('close', () => ended.abort(new ApiError('CANCELLED', 'the visitor has left')));
           const caller = httpCaller(

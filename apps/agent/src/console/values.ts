@@ -31,7 +31,7 @@ interface Partition {
 }
 
 /**
- * The values of up to `limit` keys that contain the parameter `key`, the last changed first.
+ * The values of up to `limit` keys that contain the parameter `key`, most recently updated first.
  *
  * @throws ApiError
  */
@@ -39,7 +39,7 @@ export async function valuesOf(request: ConsoleRequest): Promise<ValuesAnswer> {
   const log = await namedLog(request, 'consume');
   const found = await request.session.names.find(log.name, 'confirmed');
   if (found !== undefined && found.settings.compaction === undefined)
-    throw invalid('log', `expected a compacted log, but "${log.name}" is none: look at its records`);
+    throw invalid('log', `expected a compacted log, but "${log.name}" is not compacted: open the Records tab`);
   const attempt = (): Promise<ValuesAnswer> => new ValueScan(log, request).run();
   return await request.searches.run(() =>
     attempt().catch((error: unknown) => (hasErrorCode(error, 'UNAVAILABLE') ? attempt() : Promise.reject(error))),

@@ -59,10 +59,7 @@ class ActionDialog {
       controls[0]!.closest('label')!.hidden = isHidden?.() ?? false;
     }
     const command = commandOf(this.#action);
-    this.#command.replaceChildren(
-      element('p', { class: 'hint' }, 'The same on the command line:'),
-      commandLine(command),
-    );
+    this.#command.replaceChildren(element('p', { class: 'hint' }, 'Equivalent command:'), commandLine(command));
     this.#command.hidden = command === '';
     this.#say('');
   }

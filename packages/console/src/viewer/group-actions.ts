@@ -12,25 +12,25 @@ export function resetGroup(group: string): Action {
   const log = element('input', { placeholder: 'all logs of the group', autocomplete: 'off' });
   return {
     name: 'reset-group',
-    title: `Let ${group} continue at another place`,
+    title: `Reset offsets of ${group}`,
     subject: group,
     fields: [
-      placeField('to', 'Continue at', ['start', 'end', 'offset', 'time']),
+      placeField('to', 'Reset to', ['start', 'end', 'offset', 'time']),
       { option: 'log', label: 'Log', controls: [log], value: () => log.value.trim() },
     ],
-    label: 'Move',
+    label: 'Reset',
     warning: async ({ parameters, server, signal }) => {
       const { logs } = await server.act('reset-group', { ...parameters, 'dry-run': 'true' }, signal);
-      if (logs.length === 0) return 'The group has no such log.';
+      if (logs.length === 0) return 'None of the logs of this group matches.';
       const moves = logs.slice(0, namedMax).map(({ log: name, from, to }) => {
         return `${name} ${from === undefined ? '' : `from ${countText(from)} `}to ${countText(to)}`;
       });
       const others = logs.length > namedMax ? `, and ${countText(logs.length - namedMax)} other logs` : '';
-      return `The group will move in ${moves.join(', ')}${others}.`;
+      return `Offsets will be reset: ${moves.join(', ')}${others}.`;
     },
     run: async ({ parameters, server, signal }) => {
       const { logs } = await server.act('reset-group', parameters, signal);
-      return `Moved ${group} in ${logs.length === 1 ? '1 log' : `${countText(logs.length)} logs`}.`;
+      return `Reset the offsets of ${group} in ${logs.length === 1 ? '1 log' : `${countText(logs.length)} logs`}.`;
     },
   };
 }
@@ -43,9 +43,10 @@ export function deleteGroup(group: string): Action {
     label: 'Delete',
     warning: async ({ server, signal }) => {
       const { logs, members, next } = await server.get('group', { group }, signal);
-      if (members.length > 0) throw new Error(`The group has ${countText(members.length, 'member')}: stop all first.`);
+      if (members.length > 0)
+        throw new Error(`The group has ${countText(members.length, 'member')}. Stop its consumers first.`);
       const where = `${next === '' ? '' : 'more than '}${countText(logs.length, 'log')}`;
-      return `The group's cursors in ${where} will be deleted for good. The records stay, and a new group with this name may process them again.`;
+      return `The group's committed offsets in ${where} will be permanently deleted. The records stay, and a new group with this name may process them again.`;
     },
     run: async ({ parameters, server, signal }) => {
       await server.act('delete-group', parameters, signal);
@@ -62,7 +63,7 @@ export function replayGroup(group: string): Action {
     subject: group,
     label: 'Replay',
     warning: async () =>
-      `${group} gets the records that it could not process again, each once. If its members run an earlier release, the records are appended to their logs, where other groups get them again, too.`,
+      `Each dead letter will be redelivered to ${group} once. If its members run an older release, the records are appended to their source logs instead, so other groups also receive them again.`,
     run: async ({ parameters, server, signal, onProgress }) => {
       let replayed = 0;
       let skipped = 0;

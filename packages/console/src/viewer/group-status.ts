@@ -7,13 +7,13 @@ import { type Row, Table } from './table.js';
 /** The logs in which a group waits or has failed. It is hidden if there are none. */
 export class GroupStatus {
   readonly #table = new Table(
-    ['Log', 'Last failure', 'Waits because', { number: 'Front' }, { number: 'Waiting lanes' }],
+    ['Log', 'Last failure', 'Reason for waiting', { number: 'Read position' }, { number: 'Pending retries' }],
     '',
   );
   readonly root: HTMLElement = element(
     'div',
     { class: 'group-status', hidden: true },
-    element('h2', {}, 'Failures and waits'),
+    element('h2', {}, 'Failures and retries'),
     this.#table.root,
   );
 

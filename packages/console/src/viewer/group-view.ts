@@ -23,11 +23,11 @@ export class GroupView implements View {
   readonly #actions: HTMLElement;
   readonly #obstacles = element('div', {});
   readonly #logs = new Table(
-    ['Log', 'Read by', { number: 'Next offset' }, { trend: 'Lag' }, { number: 'Pending dead letters' }],
-    'The group has read no log yet.',
+    ['Log', 'Assigned to', { number: 'Committed offset' }, { trend: 'Lag' }, { number: 'Pending dead letters' }],
+    'The group has not read any logs yet.',
   );
   readonly #status = new GroupStatus();
-  readonly #members = new Table(['Host', 'Subject', { number: 'Logs' }], 'The group has no members at present.');
+  readonly #members = new Table(['Host', 'Subject', { number: 'Logs' }], 'The group has no active members.');
 
   constructor(name: string, address: Address, components: ActionDialogComponents) {
     this.#name = name;
@@ -36,9 +36,9 @@ export class GroupView implements View {
     this.#actions = element(
       'div',
       { class: 'bar', hidden: true },
-      actionButton('Continue elsewhere', () => resetGroup(name), components),
+      actionButton('Reset offsets', () => resetGroup(name), components),
       actionButton('Replay dead letters', () => replayGroup(name), components),
-      actionButton('Delete the group', () => deleteGroup(name), components),
+      actionButton('Delete group', () => deleteGroup(name), components),
     );
     this.root = element(
       'section',

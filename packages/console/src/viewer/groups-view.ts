@@ -18,7 +18,7 @@ export class GroupsView implements View {
   readonly #pages: Pages;
   readonly #table = new Table(
     ['Group', { number: 'Members' }, { number: 'Logs' }, { trend: 'Lag' }],
-    'There are no groups that you may use.',
+    'There are no groups that you have access to.',
   );
 
   constructor(address: Address, server: Server) {

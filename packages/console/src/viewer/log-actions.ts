@@ -21,7 +21,7 @@ export function createLog(prefix: string): Action {
     max: `${partitionsMax}`,
     placeholder: 'none',
   });
-  const compact = flagField('compact', 'Compact it by key');
+  const compact = flagField('compact', 'Enable compaction');
   return {
     name: 'create-log',
     title: 'New log',
@@ -29,16 +29,16 @@ export function createLog(prefix: string): Action {
     fields: [
       count,
       {
-        ...choiceField('hash', 'Hash that chooses a partition', { '': 'CRC-32', murmur2: 'murmur2, as in Kafka' }),
+        ...choiceField('hash', 'Partition hash', { '': 'CRC-32', murmur2: 'murmur2, as in Kafka' }),
         isHidden: () => count.value() === '',
       },
-      { option: 'content-type', label: 'Type of the values', controls: [type, list], value: () => type.value.trim() },
-      choiceField('replicas', 'Nodes that store it', { '': 'default', ...replicas }),
+      { option: 'content-type', label: 'Content type', controls: [type, list], value: () => type.value.trim() },
+      choiceField('replicas', 'Replication factor', { '': 'default', ...replicas }),
       compact,
-      limitField('retention', 'Keep records for'),
-      limitField('max-bytes', 'Maximum size on a node'),
+      limitField('retention', 'Retention time'),
+      limitField('max-bytes', 'Retention size per replica'),
       {
-        ...limitField('ttl', 'Delete it when unused for', { none: 'never' }),
+        ...limitField('ttl', 'Delete log if idle for (TTL)', { none: 'never' }),
         isHidden: () => count.value() !== '' || compact.value() !== '',
       },
     ],
@@ -55,23 +55,23 @@ export function changeLog(log: string, settings: ShownSettings): Action {
   const before = (text: string | undefined) => (text === undefined ? {} : { before: text });
   return {
     name: 'change-log',
-    title: settings.hash === undefined ? `Change ${log}` : `Change all partitions of ${log}`,
+    title: settings.hash === undefined ? `Settings of ${log}` : `Settings of all partitions of ${log}`,
     subject: log,
     fields: [
-      choiceField('replicas', 'Nodes that store it', replicas, String(settings.replicas)),
-      limitField('retention', 'Keep records for', before(settings.retention)),
+      choiceField('replicas', 'Replication factor', replicas, String(settings.replicas)),
+      limitField('retention', 'Retention time', before(settings.retention)),
       limitField(
         'max-bytes',
-        settings.hash === undefined ? 'Maximum size on a node' : 'Maximum size of a partition',
+        settings.hash === undefined ? 'Retention size per replica' : 'Retention size per partition',
         before(settings.maxBytes),
       ),
     ],
-    label: 'Change',
+    label: 'Save',
     needsWarning: (parameters) => lossesOf(parameters).length > 0,
     warning: async ({ parameters }) => lossesOf(parameters).join(' '),
     run: async ({ parameters, server, signal }) => {
       await server.act('change-log', withLogId(parameters, settings.logId), signal);
-      return `Changed the log ${log}.`;
+      return `Saved the settings of ${log}.`;
     },
   };
 }
@@ -79,8 +79,8 @@ export function changeLog(log: string, settings: ShownSettings): Action {
 /** Says what each new limit deletes. */
 function lossesOf({ retention = 'unlimited', 'max-bytes': maxBytes = 'unlimited' }: Parameters): string[] {
   const losses: string[] = [];
-  if (retention !== 'unlimited') losses.push(`Records older than ${retention} will be deleted for good.`);
-  if (maxBytes !== 'unlimited') losses.push(`The oldest records beyond ${maxBytes} will be deleted for good.`);
+  if (retention !== 'unlimited') losses.push(`Records older than ${retention} will be permanently deleted.`);
+  if (maxBytes !== 'unlimited') losses.push(`The oldest records beyond ${maxBytes} will be permanently deleted.`);
   return losses;
 }
 
@@ -89,12 +89,12 @@ export function growLog(log: string, { logId }: ShownSettings, before: number): 
   const range = { min: `${before + 1}`, max: `${partitionsMax}`, value: `${Math.min(2 * before, partitionsMax)}` };
   const count = requiredField('partitions', `Partitions (now ${countText(before)})`, { type: 'number', ...range });
   const isMultiple = (): boolean => Number(count.value()) % before === 0;
-  const disorder = `This is no multiple of ${before}, so a consumer can get a key's new records before its earlier ones.`;
+  const disorder = `This is not a multiple of ${before}, so a consumer may receive the records of a key out of order.`;
   const warnings = [
-    'No record moves, and the number cannot be lowered again. A log that has grown cannot become compacted.',
-    "Kafka's clients get no order across the change. Access rules and tokens that name single partitions do not cover the new ones.",
+    'Existing records stay in their partitions. Afterwards, you cannot reduce the partition count or enable compaction.',
+    'Kafka clients have no ordering guarantee across the change. Access rules and tokens that name individual partitions do not cover the new ones.',
     '',
-    'Upgrade programs with an SDK up to 0.1.0 first. Their groups continue, but:',
+    'First upgrade programs that use SDK 0.1.0 or older. Their consumer groups keep working, but:',
     '• their running reads and tables miss the new partitions, without an error',
     '• their producers and transforms fail until they are restarted',
   ];
@@ -102,7 +102,7 @@ export function growLog(log: string, { logId }: ShownSettings, before: number): 
     name: 'change-log',
     title: `Add partitions to ${log}`,
     subject: log,
-    fields: [count, { ...flagField('unordered', 'Give up the order of each key'), isHidden: isMultiple }],
+    fields: [count, { ...flagField('unordered', 'Give up per-key ordering'), isHidden: isMultiple }],
     label: 'Add',
     warning: async ({ parameters, server, signal }) => {
       if (!isMultiple() && !parameters.unordered) throw new Error(`${disorder} Enter a multiple, or check the box.`);
@@ -118,25 +118,26 @@ export function growLog(log: string, { logId }: ShownSettings, before: number): 
 
 export function enableCompaction(log: string, { logId, retention, maxBytes }: ShownSettings): Action {
   const warnings = [
-    'Compaction removes each record whose key has a newer one, also if a group has not read it yet. It may begin at once, and cannot be turned off. Earlier records without a key stay.',
+    'Compaction removes all but the newest record of each key, even if a group has not read them yet. It may start immediately and cannot be disabled. Existing records without a key are kept.',
     '',
-    'From then on, these are refused:',
+    'A compacted log rejects:',
     '• reads and forks by the Durable Streams protocol (HTTP)',
-    "• reads and groups of SDKs and commands from before compaction, and gRPC's Consume and ConsumeStream",
+    "• readers and groups whose SDK or command line is too old to support compaction, and gRPC's Consume and ConsumeStream",
     '• new records without a key, and dead letters',
-    '• more partitions',
+    '• requests to add partitions',
   ];
-  if (retention ?? maxBytes) warnings.push('', 'The limits of this log still remove the newest record of a key.');
+  if (retention ?? maxBytes)
+    warnings.push('', 'The retention limits of this log can still remove the newest record of a key.');
   return {
     name: 'change-log',
-    title: `Keep only the newest record of each key in ${log}`,
+    title: `Enable compaction for ${log}`,
     subject: log,
-    label: 'Turn on',
+    label: 'Enable',
     command: () => commandText('log', 'change', log, '--compact'),
     warning: async () => warnings.join('\n'),
     run: async ({ server, signal }) => {
       await server.act('change-log', withLogId({ log, compact: 'true' }, logId), signal);
-      return `Turned on compaction for the log ${log}.`;
+      return `Enabled compaction for the log ${log}.`;
     },
   };
 }
@@ -147,10 +148,11 @@ export function compactLog(log: string, { logId }: ShownSettings): Action {
     title: `Compact ${log} now`,
     subject: log,
     label: 'Compact',
-    warning: async () => 'Replaced and deleted values will be removed for good, also if a group has not read them yet.',
+    warning: async () =>
+      'Replaced and deleted values will be permanently removed, even if a group has not read them yet.',
     run: async ({ parameters, server, signal }) => {
       await server.act('compact-log', withLogId(parameters, logId), signal);
-      return `Asked for a run of compaction on ${log}. "Last compaction" shows its result.`;
+      return `Requested compaction of ${log}. The result will appear under "Last compaction".`;
     },
   };
 }
@@ -169,11 +171,12 @@ export function trimLog(log: string, settings: ShownSettings): Action {
         keys = ' That deletes each key whose newest record is among them. To keep all keys, use commitlog log compact.';
       if (hasGrown)
         keys =
-          ' The log has grown, so older values of their keys may stay in other partitions. commitlog log trim --dry-run names those.';
-      if (end === undefined) return `All records before offset ${parameters.before} will be deleted for good.${keys}`;
+          ' Partitions were added to this log, so older values of these keys may remain in other partitions. To list those partitions, use commitlog log trim --dry-run.';
+      if (end === undefined)
+        return `All records before offset ${parameters.before} will be permanently deleted.${keys}`;
       const count = Math.max(Math.min(Number(parameters.before), end) - start, 0);
       if (count === 0) return `The log starts at offset ${countText(start)}, so nothing will be deleted.`;
-      return `Up to ${recordsText(count)} will be deleted for good.${keys}`;
+      return `Up to ${recordsText(count)} will be permanently deleted.${keys}`;
     },
     run: async ({ parameters, server, signal }) => {
       const { start } = await server.act('trim-log', withLogId(parameters, settings.logId), signal);
@@ -205,14 +208,16 @@ export function deleteLog(log: string, settings: ShownSettings): Action {
           : ` Its forks keep its records and block its name until you run: ${commandText('log', 'purge', log)}`;
       const parts = partitions === undefined ? '' : `${countText(partitions.length, 'partition')} and `;
       if (end === undefined) {
-        return `The log with all its ${parts}records will be deleted. Its size is unknown: no node with the log answers.${readers}${kept}`;
+        return `The log and all its ${parts}records will be deleted. Its size is unknown because none of its replicas is responding.${readers}${kept}`;
       }
-      return `The log with its ${parts}${isCompacted ? 'records' : recordsText(end - start)} (${sizeText(bytes)}) will be deleted.${readers}${kept}`;
+      return `The log and its ${parts}${isCompacted ? 'records' : recordsText(end - start)} (${sizeText(bytes)}) will be deleted.${readers}${kept}`;
     },
     run: async ({ parameters, server, signal }) => {
       const { isPending } = await server.act('delete-log', withLogId(parameters, settings.logId), signal);
-      const pending = isPending ? ' Its name is free once a majority of its replicas has confirmed that.' : '';
-      return `Deleted the log ${log}.${pending} Unless it is a fork, this brings it back for 24 hours: commitlog log undelete ${log}`;
+      const pending = isPending
+        ? ' You can reuse its name once a majority of its replicas has confirmed the deletion.'
+        : '';
+      return `Deleted the log ${log}.${pending} Unless it is a fork, you can undo this within 24 hours: commitlog log undelete ${log}`;
     },
     goTo: () => addressOf([]),
   };

@@ -16,9 +16,10 @@ import { Polling } from './view.js';
 const everyMs = 3000;
 
 const risks: Readonly<Record<NonNullable<LogAnswer['risk']>, string>> = {
-  stopped: 'cannot take appends: most of its nodes are down or not in sync. What this node has can be read.',
-  fragile: 'is one failure away from stopping: some of its nodes are down or not in sync.',
-  'under-replicated': 'has fewer replicas than its settings ask for.',
+  stopped:
+    'cannot accept appends: a majority of its replicas are down or not in sync. You can still read the records on this node.',
+  fragile: 'is one failure away from losing its quorum: some of its replicas are down or not in sync.',
+  'under-replicated': 'is under-replicated: it has fewer replicas than its replication factor.',
 };
 
 interface LogFactsComponents extends ActionDialogComponents {
@@ -94,17 +95,17 @@ export class LogFacts {
     return [
       offer(mayAppend, 'Append', appendRecord),
       offer(mayRead, 'Download', (log) => downloadRecords(log, this.#with.filter())),
-      offer(mayChange, 'Change', (log) => changeLog(name, log.settings!)),
+      offer(mayChange, 'Edit settings', (log) => changeLog(name, log.settings!)),
       offer(mayChange && !isCompacted && partitions !== undefined, 'Add partitions', (log) =>
         growLog(name, log.settings!, log.partitions!.length),
       ),
       offer(mayChange && isCompacted, 'Compact now', (log) => compactLog(name, log.settings!)),
-      offer(mayChange && !isCompacted && partitionOf === undefined, 'Turn on compaction', (log) =>
+      offer(mayChange && !isCompacted && partitionOf === undefined, 'Enable compaction', (log) =>
         enableCompaction(name, log.settings!),
       ),
       offer(isAdmin && partitions === undefined, 'Delete old records', (log) => trimLog(name, log.settings!)),
       // Without one of its partitions, a log could not take some keys.
-      offer(mayChange && partitionOf === undefined, 'Delete the log', (log) => deleteLog(name, log.settings!)),
+      offer(mayChange && partitionOf === undefined, 'Delete log', (log) => deleteLog(name, log.settings!)),
     ];
   }
 }
@@ -114,7 +115,7 @@ function figuresOf(log: LogAnswer): Cell[] {
   return [
     fact('Records', recordCountOf(log)),
     fact('Size', bytes === undefined ? '' : sizeText(bytes)),
-    fact('Per second', end === undefined ? '' : rateTrend(name, end) || '…'),
+    fact('Records/s', end === undefined ? '' : rateTrend(name, end) || '…'),
     fact('Lag', lagTrend(`log ${name}`, lag)),
   ];
 }
@@ -125,25 +126,23 @@ function factsOf(log: LogAnswer): Cell[] {
   const relations = [
     fact('Partition of', partitionOf === undefined ? '' : logLink(partitionOf)),
     fact('Dead letters of', lettersOf === undefined ? '' : logLink(lettersOf)),
-    fact('Read by', ...groups.flatMap(readerOf)),
+    fact('Consumer groups', ...groups.flatMap(readerOf)),
     fact('Dead letters', deadLettersOf(log)),
     fact('Forks', ...forkLinks, forks?.hasMore ? ' and more' : ''),
   ];
   if (settings === undefined) return relations;
   const { retention, maxBytes, ttl = '', hash = '', nodes, contentType } = settings;
-  const limits = [
-    compaction && 'the newest record of each key',
-    retention && `for ${retention}`,
-    maxBytes && `up to ${maxBytes}`,
-  ].filter(Boolean);
+  const limits = [compaction && 'the newest record of each key', retention, maxBytes && `up to ${maxBytes}`].filter(
+    Boolean,
+  );
   return [
     ...relations,
-    fact('Kept', limits.join(', ') || 'all'),
+    fact('Retention', limits.join(', ') || 'unlimited'),
     ...(compaction === undefined ? [] : compactionFactsOf(compaction)),
-    fact('Deleted when unused for', ttl),
-    fact('Stored by', nodes.join(', ') || 'no node yet'),
-    fact('Type', contentType),
-    fact('Hash', hash),
+    fact('Idle TTL', ttl),
+    fact('Replicas', nodes.join(', ') || 'not assigned yet'),
+    fact('Content type', contentType),
+    fact('Partition hash', hash),
   ];
 }
 
@@ -159,8 +158,8 @@ function compactionFactsOf({
     last &&
     `${timeText(last.timeMs)}: kept ${countText(last.recordsAfter)} of ${recordsText(last.recordsBefore)}, ${keptSizeText(last)}`;
   return [
-    fact('Compacted after', minAge),
-    fact('Tombstones kept for', tombstoneAge),
+    fact('Minimum compaction lag', minAge),
+    fact('Tombstone retention', tombstoneAge),
     fact('Last compaction', isKnown ? (gain ?? 'none yet') : 'unknown', isRunning ? '; one is running now' : ''),
     fact('Compaction failed', problem),
   ];
@@ -174,7 +173,7 @@ function fact(name: string, ...value: readonly Cell[]): Cell {
 
 function readerOf({ name, lag }: LogAnswer['groups'][number], at: number): (Node | string)[] {
   const link = element('a', { href: addressOf(['group', name]) }, name);
-  return [at === 0 ? '' : ', ', link, lag === undefined ? '' : ` (${countText(lag)} behind)`];
+  return [at === 0 ? '' : ', ', link, lag === undefined ? '' : ` (lag ${countText(lag)})`];
 }
 
 /** Copies have headers of their own, so the size may have grown. */

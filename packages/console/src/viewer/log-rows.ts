@@ -9,7 +9,7 @@ export const logColumns: readonly Column[] = [
   'Log',
   { number: 'Records' },
   { number: 'Size' },
-  { trend: 'Per second' },
+  { trend: 'Records/s' },
   { trend: 'Lag' },
   { number: 'Dead letters' },
   'Last append',

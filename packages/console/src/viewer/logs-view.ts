@@ -18,7 +18,7 @@ export class LogsView implements View {
   readonly #polling = new Polling(everyMs);
   readonly #pages: Pages;
   readonly #create: HTMLButtonElement;
-  readonly #table = new Table(logColumns, 'There are no logs that you may use.');
+  readonly #table = new Table(logColumns, 'There are no logs that you have access to.');
 
   constructor(address: Address, components: ActionDialogComponents) {
     this.#with = components;
@@ -35,7 +35,7 @@ export class LogsView implements View {
     return this.#polling.run(signal, async (current) => {
       const answer = await server.get('logs', this.#pages.wanted, current);
       const isEmpty = answer.logs.length === 0 && !answer.mayCreate && this.#pages.search === '';
-      if (isEmpty && !server.hasToken) throw new AccessError('Without a token, you may not use any log.');
+      if (isEmpty && !server.hasToken) throw new AccessError('Enter a token to see the logs.');
       this.#show(answer);
     });
   }

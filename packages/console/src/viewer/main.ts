@@ -34,7 +34,7 @@ const access = element(
   },
   element('p', {}, 'Create a token on the command line, and enter it here:'),
   element('p', {}, element('code', {}, "commitlog token create --log '*' --allow consume,produce,admin --ttl 8h")),
-  element('div', { class: 'bar' }, token, element('button', { type: 'submit' }, 'Use')),
+  element('div', { class: 'bar' }, token, element('button', { type: 'submit' }, 'Use token')),
 );
 let view: View | undefined;
 let stop = new AbortController();

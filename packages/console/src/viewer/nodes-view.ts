@@ -43,7 +43,7 @@ export class NodesView implements View {
       element(
         'p',
         { class: 'note' },
-        'Replicas and leaders count the logs and partitions that a node stores and leads. The role is that in the log "default".',
+        'Replicas and leaders count the logs and partitions that a node stores and leads. Role is its Raft role in the log "default".',
       ),
       this.#atRisk,
       element('p', {}, this.#timeline),

@@ -4,7 +4,7 @@ import type { Parameters } from './server.js';
 import { countText } from './shown.js';
 
 /** How a list is searched: the name of the parameter, and what visitors read. */
-const searches = { contains: 'Name contains', prefix: 'Name begins with' };
+const searches = { contains: 'Name contains', prefix: 'Name starts with' };
 
 /** Chooses a page of a long list: by a part of the names, and with "Previous" and "Next". */
 export class Pages {

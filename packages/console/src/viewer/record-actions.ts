@@ -37,7 +37,7 @@ export function appendRecord({ name: log, partitions, logId, isCompacted = false
         return `Appended the record to ${appended.log} at offset ${countText(appended.offset)}.`;
       } catch (cause) {
         if (cause instanceof RequestError || cause instanceof AccessError) throw cause;
-        const advice = 'The record may have been appended: look at the log before you try again.';
+        const advice = 'The record may have been appended: check the log before you try again.';
         throw new Error(`${advice} Cause: ${(cause as Error).message}`, { cause });
       }
     },
@@ -52,9 +52,9 @@ export function downloadRecords({ name: log, partitions }: LogAnswer, filter: Fi
     subject: log,
     fields: [
       placeField('from', 'From', partitions === undefined ? ['start', 'offset', 'time'] : ['start', 'time']),
-      textField('text', 'Key or text contains', { value: filter.text, placeholder: 'anything' }),
+      textField('text', 'Key, value or header contains', { value: filter.text, placeholder: 'anything' }),
       textField('fields', 'JSON fields', { value: filter.fields, placeholder: 'anything' }),
-      requiredField('limit', 'Records at most', { value: '100000', inputmode: 'numeric', pattern: '[1-9][0-9]*' }),
+      requiredField('limit', 'Maximum records', { value: '100000', inputmode: 'numeric', pattern: '[1-9][0-9]*' }),
     ],
     label: 'Download',
     command: ({ from = 'start', text, fields, limit = 'NUMBER' }) => {
@@ -65,13 +65,13 @@ export function downloadRecords({ name: log, partitions }: LogAnswer, filter: Fi
     },
     run: async (call) => {
       const { file, count, isComplete } = await collect(log, call);
-      if (count === 0) throw new Error('There are no such records.');
+      if (count === 0) throw new Error('No records match.');
       const name = `${log.replaceAll(/[^\w.-]/g, '-')}.ndjson`;
       const href = URL.createObjectURL(file);
       element('a', { href, download: name }).click();
       // Some browsers read the file after the click has returned.
       setTimeout(() => URL.revokeObjectURL(href), 60_000);
-      const rest = isComplete ? '' : ' The download has stopped at this limit, before the end of the log.';
+      const rest = isComplete ? '' : ' The download reached the maximum number of records before the end of the log.';
       return `Downloaded ${recordsText(count)} as ${name} (${sizeText(file.size)}).${rest}`;
     },
   };

@@ -30,8 +30,8 @@ export class RecordList {
   readonly #time = element('input', { type: 'datetime-local', step: 1, 'aria-label': 'Time' });
   readonly #filter = element('input', {
     type: 'search',
-    placeholder: 'Key or text contains…',
-    'aria-label': 'Key or text contains',
+    placeholder: 'Key, value or header contains…',
+    'aria-label': 'Key, value or header contains',
     'data-search': true,
   });
   readonly #fields = element('input', {
@@ -130,7 +130,7 @@ export class RecordList {
     const isSearch = text !== '' || fields !== '';
     const from = this.#from.value === '' ? undefined : this.#start();
     this.#search = isSearch ? new RecordSearch({ log: this.#log, text, fields }, from, this.#server) : undefined;
-    this.#more.textContent = isSearch ? 'Search further' : 'More';
+    this.#more.textContent = isSearch ? 'Continue search' : 'Load more';
     this.#details.hidden = true;
     this.#next = undefined;
     this.#isComplete = false;
@@ -149,7 +149,7 @@ export class RecordList {
   async #find(search: RecordSearch, signal: AbortSignal): Promise<void> {
     const report = (): void => {
       const isCut = this.#records.childElementCount === rowsMax;
-      fill(this.#status, search.summary, isCut ? ` The page keeps ${recordsText(rowsMax)}.` : '');
+      fill(this.#status, search.summary, isCut ? ` The page shows at most ${recordsText(rowsMax)}.` : '');
       fill(this.#ranges, ...search.details.map((text) => element('li', {}, text)));
       this.#details.hidden = search.details.length === 0;
       this.#more.hidden = !search.hasMore;
@@ -195,9 +195,7 @@ export class RecordList {
       const reached = { offset: String(offsets ?? next), ...(lineage && { lineage }) };
       place = withLogId({ ...reached, ...(isBehind && { last: String(pageRecords) }) }, logId);
       this.#next = place;
-      const extent = offsets
-        ? ` from ${countText(offsets.length, 'partition')}`
-        : `; the log ends at ${countText(end)}`;
+      const extent = offsets ? ` from ${countText(offsets.length, 'partition')}` : `; end offset ${countText(end)}`;
       fill(this.#status, `${recordsText(this.#records.childElementCount)}${extent}`);
       const isAtEnd = next >= end;
       // A busy log is never read to its very end.

@@ -54,7 +54,7 @@ function contentOf({ offset, timeMs, key, value, headers, partition }: ShownReco
     { class: 'record' },
     element('dl', {}, ...fields.flatMap(([name, text]) => [element('dt', {}, name), element('dd', {}, text)])),
     element('pre', { tabindex: 0 }, foldedOut(value)),
-    ...(value.isCut ? [element('p', {}, 'Only the beginning is shown.')] : []),
+    ...(value.isCut ? [element('p', {}, 'Only the beginning of this value is shown.')] : []),
     commandLine(commandText('consume', '--log', log, '--from', `${offset}`, '--limit', '1')),
   );
 }

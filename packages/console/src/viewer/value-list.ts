@@ -21,7 +21,7 @@ export class ValueList {
   readonly #status = element('p', { role: 'status' });
   readonly #time = element('p', { class: 'note' });
   readonly #list = element('ol', { class: 'records' });
-  readonly #more = button('More', { press: () => this.#ask(this.#key, rows.max) });
+  readonly #more = button('Load more', { press: () => this.#ask(this.#key, rows.max) });
   /** By their records. A row that stays keeps its focus, and stays open. */
   #rows = new Map<string, HTMLElement>();
   #key: string;
@@ -99,7 +99,7 @@ export class ValueList {
     const rest = hasMore ? 'There are more.' : `Not searched: up to ${countText(unread, 'older record')}.`;
     const advice = isKeyUnknown
       ? `This key may be in older records: ${commandText('get', '--log', this.#log, '--max-bytes', '4GiB', '--', this.#key)}`
-      : 'A search for a whole key also finds an older one.';
-    return `${keys}, the last changed first. ${rest} ${advice}`;
+      : 'To find an older key, search for the exact key.';
+    return `${keys}, most recently updated first. ${rest} ${advice}`;
   }
 }

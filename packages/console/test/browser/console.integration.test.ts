@@ -165,7 +165,7 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
   async function open(): Promise<Page> {
     const page = await browser.context.newPage();
     await page.goto(url);
-    await page.getByRole('alert').getByText('Without a token, you may not use any log.').waitFor();
+    await page.getByRole('alert').getByText('Enter a token to see the logs.').waitFor();
     await page.keyboard.type('secret');
     await page.keyboard.press('Enter');
     await page.getByRole('link', { name: 'chat/42' }).waitFor();
@@ -245,7 +245,9 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     expect(await page.getByRole('row', { name: 'n2' }).textContent()).toContain('not in sync');
     await page.getByText('Logs at risk: chat/42 and 7 more').waitFor();
     await page.getByRole('link', { name: 'chat/42' }).press('Enter');
-    await page.getByText('This log cannot take appends: most of its nodes are down or not in sync.').waitFor();
+    await page
+      .getByText('This log cannot accept appends: a majority of its replicas are down or not in sync.')
+      .waitFor();
     await page.getByRole('link', { name: 'Logs' }).press('Enter');
     await page.getByRole('row', { name: 'chat/42 no quorum' }).waitFor();
     log.isWell = true;
@@ -259,17 +261,17 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.getByRole('button', { name: 'New log' }).press('Enter');
     await page.getByLabel('Name', { exact: true }).fill('chat/44');
     await page.getByLabel('Partitions').fill('8');
-    await page.getByLabel('Hash').selectOption('murmur2');
+    await page.getByLabel('Partition hash').selectOption('murmur2');
     await page.getByText('commitlog log create chat/44 --partitions 8 --hash murmur2').waitFor();
     await page.getByLabel('Partitions').fill('');
-    await page.getByLabel('Keep records for').fill('30d');
+    await page.getByLabel('Retention time').fill('30d');
     await page.getByText('commitlog log create chat/44 --retention 30d').waitFor();
     await picture(page, 'console-create');
     await page.keyboard.press('Enter');
     await page.getByText('Created the log chat/44.').waitFor();
     await page.getByRole('heading', { name: 'chat/44' }).waitFor();
 
-    await page.getByRole('button', { name: 'Delete the log' }).press('Enter');
+    await page.getByRole('button', { name: 'Delete log' }).press('Enter');
     await page.getByText('commitlog log delete chat/44').waitFor();
     await page.getByRole('button', { name: 'Delete…', exact: true }).press('Enter');
     await page.getByText('will be deleted. Groups that read it: mailer.').waitFor();
@@ -277,7 +279,7 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.keyboard.press('Enter');
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     expect(log.actions.splice(0)).toEqual(['create-log?log=chat/44&retention=30d']);
-    await page.getByRole('button', { name: 'Delete the log' }).press('Enter');
+    await page.getByRole('button', { name: 'Delete log' }).press('Enter');
     await page.getByRole('button', { name: 'Delete…', exact: true }).press('Enter');
     await page.getByRole('button', { name: 'Delete', exact: true }).press('Enter');
     await page.getByText('commitlog log undelete chat/44').waitFor();
@@ -286,15 +288,15 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.close();
   });
 
-  test('moves a group, and replays its dead letters', async () => {
+  test('resets the offsets of a group, and replays its dead letters', async () => {
     const page = await open();
     await page.goto(`${url}#/group/mailer`);
-    await page.getByRole('button', { name: 'Continue elsewhere' }).click();
+    await page.getByRole('button', { name: 'Reset offsets' }).click();
     await page.getByText('commitlog group reset mailer --to start').waitFor();
-    await page.getByRole('button', { name: 'Move…' }).click();
-    await page.getByText('The group will move in chat/42 from 1 to 0.').waitFor();
-    await page.getByRole('button', { name: 'Move', exact: true }).click();
-    await page.getByText('Moved mailer in 1 log.').waitFor();
+    await page.getByRole('button', { name: 'Reset…' }).click();
+    await page.getByText('Offsets will be reset: chat/42 from 1 to 0.').waitFor();
+    await page.getByRole('button', { name: 'Reset', exact: true }).click();
+    await page.getByText('Reset the offsets of mailer in 1 log.').waitFor();
     await page.getByRole('button', { name: 'Replay dead letters' }).click();
     await page.getByRole('button', { name: 'Replay…' }).click();
     await page.getByRole('button', { name: 'Replay', exact: true }).click();
@@ -347,7 +349,7 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     const members = [{ host: 'worker-3', subject: 'shop', logs: 3 }];
     await answer(page, 'group', { name: 'billing', members, logs, next: '', isAdmin: true } satisfies GroupAnswer);
     await page.goto(`${url}#/group/billing`);
-    await page.getByRole('heading', { name: 'Failures and waits' }).waitFor();
+    await page.getByRole('heading', { name: 'Failures and retries' }).waitFor();
     expect(await page.locator('.group-status tbody tr').allInnerTexts()).toEqual([
       expect.stringMatching(/valeu.*attempt 4.*Next retry: 2026-01-31 12:00:08.*not due.*1,250\s+3/s),
       expect.stringContaining(`${markup}\\u{202e}`),
@@ -399,7 +401,7 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page
       .getByText('Found 1 record. Searched offsets 5,000 to 8,999. Not searched: 5,000 older records.')
       .waitFor();
-    await page.getByRole('button', { name: 'Search further' }).click();
+    await page.getByRole('button', { name: 'Continue search' }).click();
     await page.getByText('Found 2 records. Searched offsets 0 to 8,999: the whole log.').waitFor();
     expect(await page.locator('.records .offset').allTextContents()).toEqual(['0', '7000']);
     expect(asked).toEqual(['?log=chat/42&text=ALICE', '?log=chat/42&text=ALICE&before=5000']);
@@ -439,7 +441,7 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
 
     const appended = await answer(page, 'append-log', { log: 'chat/42', offset: 1 });
     await page.getByRole('button', { name: 'Append' }).click();
-    await page.getByLabel('Value').fill("it's\u202e");
+    await page.getByRole('dialog').getByLabel('Value').fill("it's\u202e");
     await page.getByText("printf %s $'it\\'s\\xe2\\x80\\xae' | commitlog produce --log chat/42").waitFor();
     await page.getByLabel('Key', { exact: true }).press('Enter');
     await page.getByText('Appended the record to chat/42 at offset 1.').waitFor();
@@ -449,7 +451,7 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     const asked = await answer(page, 'download', ...parts);
     const download = page.waitForEvent('download');
     await page.getByRole('button', { name: 'Download' }).click();
-    await page.getByLabel('Records at most').press('Enter');
+    await page.getByLabel('Maximum records').press('Enter');
     const file = readFileSync(await (await download).path(), 'utf8');
     expect(file).toBe('{"value":"a\\u202eb\\u009b\\udb40\\udc41"}\n'.repeat(2));
     expect(asked[1]).toContain('offset=1&before=2');
@@ -459,7 +461,7 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
   test('deletes a group after a warning, unless it has members', async () => {
     const page = await open();
     await page.goto(`${url}#/group/mailer`);
-    await page.getByRole('button', { name: 'Delete the group' }).click();
+    await page.getByRole('button', { name: 'Delete group' }).click();
     await page.getByRole('button', { name: 'Delete…' }).click();
     await page.getByText('The group has 1 member').waitFor();
     await answer(page, 'group', {
@@ -470,7 +472,7 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
       isAdmin: true,
     });
     await page.getByRole('button', { name: 'Delete…' }).click();
-    await page.getByText('cursors in 1 log will be deleted for good').waitFor();
+    await page.getByText('committed offsets in 1 log will be permanently deleted').waitFor();
     await page.getByRole('button', { name: 'Delete', exact: true }).click();
     await page.getByText('Deleted the group mailer.').waitFor();
     expect(log.actions.splice(0)).toEqual(['delete-group?group=mailer']);
@@ -482,7 +484,7 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.getByRole('link', { name: 'chat/42' }).click();
     await page.locator('.records li').nth(1).waitFor();
     await page.route('**/console/records?*', (route) => route.abort());
-    await page.getByText('The server does not answer.').waitFor();
+    await page.getByText('The server is not responding.').waitFor();
     await page.getByLabel('From').selectOption('offset');
     await page.getByLabel('Offset').fill('1');
     await page.getByRole('button', { name: 'Read' }).click();
@@ -501,13 +503,13 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
       return route.fulfill({ json: { records, next: from + 100, end: 1000 } });
     });
     await page.goto(`${url}#/log/chat%2F42?from=offset&offset=0&live=no`);
-    await page.getByRole('button', { name: 'More' }).waitFor();
+    await page.getByRole('button', { name: 'Load more' }).waitFor();
     await enterToken(page, 'secret');
     // The view has started again when it repeats this request.
     await page.waitForResponse('**/console/log?*');
     await page.waitForResponse('**/console/log?*');
     expect(asked).toEqual([0]);
-    await page.getByRole('button', { name: 'More' }).click();
+    await page.getByRole('button', { name: 'Load more' }).click();
     await page.getByText('200 records').waitFor();
     await page.close();
   });
@@ -516,7 +518,7 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     const page = await open();
     const asReader = (): Promise<unknown> =>
       page.route('**/console/log?*', (route) => route.fulfill({ json: { name: 'chat/42', bytes: 7, groups: [] } }));
-    const change = page.getByRole('button', { name: 'Change' });
+    const change = page.getByRole('button', { name: 'Edit settings' });
     await asReader();
     await page.getByRole('link', { name: 'chat/42' }).click();
     await page.getByText('7 B').waitFor();
@@ -537,10 +539,10 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.route(/console\/log\?/, (route) => route.fulfill({ json }));
     await page.route(/console\/records\?/, (route) => route.fulfill({ status: 401, body: 'may not consume' }));
     await page.getByRole('link', { name: 'chat/42' }).click();
-    await page.getByText('for 30d').waitFor();
+    await page.getByText('30d', { exact: true }).waitFor();
     groups[0]!.lag = 8;
-    await page.getByText('(8 behind)').waitFor();
-    expect(await page.getByRole('button', { name: /Change|Delete|Download/ }).count()).toBe(0);
+    await page.getByText('(lag 8)').waitFor();
+    expect(await page.getByRole('button', { name: /Edit settings|Delete|Download/ }).count()).toBe(0);
     expect(await page.getByText('may not consume').count()).toBe(0);
     await page.close();
   });
@@ -561,10 +563,10 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.route(/console\/(log|records)\?/, (route) => route.fulfill({ status: 400, body: 'there is no log' }));
     await page.getByText('there is no log').waitFor();
     expect(await records.count()).toBe(0);
-    await page.getByRole('button', { name: 'Delete the log' }).waitFor({ state: 'hidden' });
+    await page.getByRole('button', { name: 'Delete log' }).waitFor({ state: 'hidden' });
     await page.unrouteAll();
     await expect.poll(() => records.count()).toBe(log.records.length);
-    await page.getByRole('button', { name: 'Delete the log' }).waitFor();
+    await page.getByRole('button', { name: 'Delete log' }).waitFor();
     await page.close();
   });
 
@@ -591,7 +593,7 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     });
     await page.getByRole('link', { name: 'chat/42' }).click();
     await page.getByText('no records').waitFor();
-    await page.getByRole('button', { name: 'Delete the log' }).waitFor();
+    await page.getByRole('button', { name: 'Delete log' }).waitFor();
     await page.close();
   });
 
@@ -605,7 +607,7 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
   test('closes a dialog when the visitor goes back', async () => {
     const page = await open();
     await page.getByRole('link', { name: 'chat/42' }).click();
-    await page.getByRole('button', { name: 'Delete the log' }).click();
+    await page.getByRole('button', { name: 'Delete log' }).click();
     await page.goBack();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     await page.close();
@@ -619,13 +621,13 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     const page = await open();
     await page.getByRole('link', { name: 'chat/42' }).click();
     const warning = page.getByRole('dialog').locator('.problem');
-    await page.getByRole('button', { name: 'Delete the log' }).click();
+    await page.getByRole('button', { name: 'Delete log' }).click();
     await page.getByRole('button', { name: 'Delete…', exact: true }).click();
-    expect(await warning.textContent()).toMatch(/^The log with all its records will be deleted\. Its size is unknown/);
+    expect(await warning.textContent()).toMatch(/^The log and all its records will be deleted\. Its size is unknown/);
     await page.keyboard.press('Escape');
     await page.getByRole('button', { name: 'Delete old records' }).click();
     await page.keyboard.type('5\n');
-    expect(await warning.textContent()).toBe('All records before offset 5 will be deleted for good.');
+    expect(await warning.textContent()).toBe('All records before offset 5 will be permanently deleted.');
     await page.getByRole('button', { name: 'Delete', exact: true }).click();
     await page.getByText('now starts at offset 1.').waitFor();
     expect(log.actions.splice(0)).toEqual(['trim-log?log=chat/42&before=5&log-id=a1']);
@@ -635,18 +637,20 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
   test('warns before it sets a limit that deletes records', async () => {
     const page = await open();
     await page.getByRole('link', { name: 'chat/42' }).click();
-    await page.getByRole('button', { name: 'Change' }).click();
-    await page.getByLabel('Keep records for').fill('');
+    await page.getByRole('button', { name: 'Edit settings' }).click();
+    await page.getByLabel('Retention time').fill('');
     await page.keyboard.press('Enter');
-    await page.getByText('Changed the log chat/42.').waitFor();
+    await page.getByText('Saved the settings of chat/42.').waitFor();
     expect(log.actions.splice(0)).toEqual(['change-log?log=chat/42&retention=unlimited&log-id=a1']);
-    await page.getByRole('button', { name: 'Change' }).click();
-    await page.getByLabel('Keep records for').fill('30s');
-    await page.getByLabel('Maximum size').fill('1GiB');
+    await page.getByRole('button', { name: 'Edit settings' }).click();
+    await page.getByLabel('Retention time').fill('30s');
+    await page.getByLabel('Retention size').fill('1GiB');
     await page.keyboard.press('Enter');
-    await page.getByText(/older than 30s will be deleted.*beyond 1GiB will be deleted/).waitFor();
+    await page
+      .getByText(/older than 30s will be permanently deleted.*beyond 1GiB will be permanently deleted/)
+      .waitFor();
     expect(log.actions).toEqual([]);
-    await page.getByRole('dialog').getByRole('button', { name: 'Change', exact: true }).click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Save', exact: true }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     expect(log.actions.splice(0)).toEqual(['change-log?log=chat/42&retention=30s&max-bytes=1GiB&log-id=a1']);
     await page.close();
@@ -658,7 +662,7 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.getByText('No name matches the search.').waitFor();
     await page.route('**/console/groups?*', (route) => route.fulfill({ json: { groups: [], next: '' } }));
     await page.getByRole('link', { name: 'Groups' }).click();
-    await page.getByText('There are no groups that you may use.').waitFor();
+    await page.getByText('There are no groups that you have access to.').waitFor();
     await page.getByRole('searchbox').fill('missing');
     await page.getByText('No name matches the search.').waitFor();
     await page.close();
@@ -715,8 +719,8 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.goto(`${url}#/log/chat%2F42?show=values`);
     await page.getByText(markup).click();
     records = records.slice(1);
-    await page.getByRole('button', { name: 'More' }).click();
-    await page.getByText('1 key, the last changed first.').waitFor();
+    await page.getByRole('button', { name: 'Load more' }).click();
+    await page.getByText('1 key, most recently updated first.').waitFor();
     expect(await page.locator('.records .key').allTextContents()).toEqual(['bob']);
     expect(await page.locator('.records pre').isVisible()).toBe(true);
     records = [];
@@ -728,12 +732,12 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
   test('warns about readers before it turns on compaction', async () => {
     const page = await open();
     await page.getByRole('link', { name: 'chat/42' }).click();
-    await page.getByRole('button', { name: 'Turn on compaction' }).click();
-    await page.getByRole('button', { name: 'Turn on…' }).click();
-    await page.getByText(/these are refused.*limits of this log/s).waitFor();
+    await page.getByRole('button', { name: 'Enable compaction' }).click();
+    await page.getByRole('button', { name: 'Enable…' }).click();
+    await page.getByText(/compacted log rejects.*retention limits of this log/s).waitFor();
     expect(log.actions).toEqual([]);
-    await page.getByRole('button', { name: 'Turn on', exact: true }).click();
-    await page.getByText('Turned on compaction').waitFor();
+    await page.getByRole('button', { name: 'Enable', exact: true }).click();
+    await page.getByText('Enabled compaction').waitFor();
     expect(log.actions.splice(0)).toEqual(['change-log?log=chat/42&compact=true&log-id=a1']);
     await page.close();
   });
@@ -745,7 +749,7 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.route('**/console/log?*', (route) => route.fulfill({ json: answer }));
     await page.goto(`${url}#/log/o`);
     await page.getByRole('button', { name: 'Add partitions' }).click();
-    const choice = page.getByLabel('Give up the order');
+    const choice = page.getByLabel('Give up per-key ordering');
     expect(await choice.isVisible()).toBe(false);
     await page.getByLabel('Partitions (now 2)').fill('3');
     await page.keyboard.press('Enter');
@@ -753,7 +757,7 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await choice.check();
     expect(await page.locator('dialog code').textContent()).toBe('commitlog log change o --partitions 3 --unordered');
     await page.getByRole('button', { name: 'Add…' }).click();
-    await page.getByText(/no multiple of 2.*miss the new partitions/s).waitFor();
+    await page.getByText(/not a multiple of 2.*miss the new partitions/s).waitFor();
     expect(log.actions.splice(0)).toEqual(['grow-log?log=o&partitions=3&unordered=true&dry-run=true&log-id=a1']);
     await page.getByRole('button', { name: 'Add', exact: true }).click();
     await page.getByText('now has 3 partitions').waitFor();
@@ -773,7 +777,7 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
       return route.fulfill({ json: { records, next: Math.max(offset + 1, first), end: 5001 } });
     });
     await page.goto(`${url}#/log/chat%2F42`);
-    await page.getByText('2 records; the log ends at 5,001').waitFor();
+    await page.getByText('2 records; end offset 5,001').waitFor();
     expect(await page.locator('.records .offset').allTextContents()).toEqual(['0', '5000']);
     await page.close();
   });
