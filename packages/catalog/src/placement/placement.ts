@@ -78,7 +78,7 @@ export function nextChange(entry: CatalogEntry, nodes: Nodes, zones: Zones = noZ
     grow(view) ??
     separate(view) ??
     replace(view, ['draining']) ??
-    shrink(log.settings.replicas, wanted, nodes) ??
+    shrink(view) ??
     replaceUncreated(view);
   return change !== undefined && replicas.length + change.added.length <= replicasMax ? change : undefined;
 }
@@ -108,14 +108,14 @@ const reasons = { removed: 'was removed', gone: 'is gone', draining: 'is drained
  * given up: the others that join would wait for it.
  */
 function replace(view: View, states: readonly (keyof typeof reasons)[]): PlacementChange | undefined {
-  const { entry, wanted, nodes, zones } = view;
+  const { entry, wanted, nodes } = view;
   const { replicas } = entry;
   for (const state of states) {
     const away = wanted.filter(({ node }) => nodes.get(node) === state);
     const leaving = away.find(({ isJoining }) => isJoining) ?? away[0];
     if (leaving === undefined) continue;
     const staying = nodesOf(wanted.filter((replica) => replica !== leaving));
-    const added = spread(freeNodes(replicas, nodes), 1, staying, zones);
+    const added = chooseReceivers(view, 1, staying);
     const mustWait = added.length === 0 && freeNodes(replicas, nodes, 'busy').length > 0;
     const canGo = wanted.length > 1 && (leaving.isJoining || (state === 'removed' && !mustWait));
     if (added.length === 0 && !canGo) return undefined;
@@ -128,22 +128,24 @@ function replace(view: View, states: readonly (keyof typeof reasons)[]): Placeme
  * Replaces a replica that a full node has not created, if another node is free. A log that leaves
  * its carrier can have one, because its founders must be on the carrier's nodes.
  */
-function replaceUncreated({ entry, wanted, nodes, zones }: View): PlacementChange | undefined {
+function replaceUncreated(view: View): PlacementChange | undefined {
+  const { entry, wanted, nodes } = view;
   const leaving = wanted.find(({ node, disk }) => disk === undefined && nodes.get(node) === 'full');
   // A new replica must learn the log from another one.
   if (leaving === undefined || entry.replicas.every(({ disk }) => disk === undefined)) return undefined;
   const staying = nodesOf(wanted.filter((replica) => replica !== leaving));
-  const added = spread(freeNodes(entry.replicas, nodes), 1, staying, zones);
+  const added = chooseReceivers(view, 1, staying);
   if (added.length === 0) return undefined;
   return { added, leaving: [leaving], why: `node "${leaving.node}" has no space for a new replica` };
 }
 
 /** Adds replicas up to the next odd number. */
-function grow({ entry, wanted, nodes, zones }: View): PlacementChange | undefined {
-  const { log, replicas } = entry;
+function grow(view: View): PlacementChange | undefined {
+  const { entry, wanted } = view;
+  const { log } = entry;
   const count = nextOdd(wanted.length) - wanted.length;
   if (wanted.length + count > log.settings.replicas) return undefined;
-  const added = spread(freeNodes(replicas, nodes), count, nodesOf(wanted), zones);
+  const added = chooseReceivers(view, count, nodesOf(wanted));
   if (added.length < count) return undefined;
   return { added, leaving: [], why: `${log.settings.replicas} replicas are wanted` };
 }
@@ -171,13 +173,37 @@ const worths: Readonly<Record<NodeState, number>> = {
   removed: 0,
 };
 
-/** Gives up surplus replicas: first those without data, then those whose nodes are not up. */
-function shrink(count: number, wanted: readonly CatalogReplica[], nodes: Nodes): PlacementChange | undefined {
+/**
+ * Gives up surplus replicas: first those without data, then those whose nodes are not up, then
+ * those in the zones with the most.
+ */
+function shrink({ entry, wanted, nodes, zones }: View): PlacementChange | undefined {
+  const count = entry.log.settings.replicas;
   if (wanted.length <= count) return undefined;
   const worth = ({ disk, node }: CatalogReplica): number =>
     (disk === undefined ? 0 : 3) + worths[nodes.get(node) ?? 'gone'];
-  const leaving = [...wanted].sort((one, other) => worth(one) - worth(other)).slice(0, wanted.length - count);
+  const staying: CatalogReplica[] = [...wanted];
+  const leaving: CatalogReplica[] = [];
+  while (staying.length > count) {
+    const on = nodesOf(staying);
+    const inZone = ({ node }: CatalogReplica): number => countInZone(node, on, zones);
+    staying.sort((one, other) => worth(one) - worth(other) || inZone(other) - inZone(one));
+    leaving.push(staying.shift()!);
+  }
   return { added: [], leaving, why: `${count} replicas are enough` };
+}
+
+/**
+ * Chooses the nodes for new replicas, or returns an empty list if the log must wait for a busy
+ * node. Using an idle node in a worse zone instead could put a majority into one zone, and the
+ * replica would have to be copied a second time.
+ *
+ * @param others the nodes that keep their replicas
+ */
+function chooseReceivers({ entry, nodes, zones }: View, count: number, others: readonly string[]): readonly string[] {
+  const candidates = [...freeNodes(entry.replicas, nodes), ...freeNodes(entry.replicas, nodes, 'busy')];
+  const chosen = spread(candidates, count, others, zones);
+  return chosen.some((node) => nodes.get(node) === 'busy') ? [] : chosen;
 }
 
 /**

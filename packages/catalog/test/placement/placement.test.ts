@@ -88,6 +88,22 @@ describe('zones', () => {
     expect(change(log('a'), nodes('abcde'), zones)).toBe('+de -');
   });
 
+  const pairs = new Map(Object.entries({ a: '1', b: '1', c: '2', d: '2', e: '3', f: '3' }));
+
+  it.each(['draining', 'gone', 'removed'] as const)('waits for a busy node in the zone of one that is %s', (state) => {
+    expect(change(log('ace'), nodes('abcd', { e: state, f: 'busy' }), pairs)).toBeUndefined();
+    expect(change(log('ace'), nodes('acdf', { e: state, b: 'busy' }), pairs)).toBe('+f -e');
+  });
+
+  it('waits to add replicas while all nodes of an unused zone are busy', () => {
+    expect(change(log('a'), nodes('abcd', { e: 'busy', f: 'busy' }), pairs)).toBeUndefined();
+    expect(change(log('a'), nodes('abcdf', { e: 'busy' }), pairs)).toBe('+cf -');
+  });
+
+  it('keeps a replica in each zone when it gives up surplus ones', () => {
+    expect(change(log('eabcd'), nodes('abcdef'), pairs)).toBe('+ -ac');
+  });
+
   it('moves a replica from a zone with several to one with fewer', () => {
     expect(change(log('abd'), nodes('abcde'), zones)).toBe('+e -a');
     expect(change(log('abd'), nodes('abcd'), zones)).toBeUndefined();
