@@ -130,6 +130,17 @@ it('ignores a commit of the present epoch for the partitions of other members', 
   expect(group.commit('b', group.epochOf('b'), 'o/2', 'o/3')).toEqual(['o/2', 'o/3']);
 });
 
+it('refuses the partitions of other members in the deprecated requireCommitter', () => {
+  const group = revoking();
+  group.beat('a', owning(0, 1));
+  group.beat('b');
+  const claim = { memberId: 'a', generation: group.epochOf('a') };
+  // oxlint-disable-next-line typescript/no-deprecated -- released programs call it
+  const commit = (...logs: string[]): void => group.clients.requireCommitter(claim, 0, logs);
+  expect(() => commit('o/0')).not.toThrow();
+  expect(() => commit('o/0', 'o/3')).toThrow(expect.objectContaining({ code: 'UNKNOWN_MEMBER_ID', logs: ['o/3'] }));
+});
+
 it('keeps the last offsets of a member that has left, also with a new coordinator', () => {
   const group = revoking();
   group.beat('a', owning(0, 1));

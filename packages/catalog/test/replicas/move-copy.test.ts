@@ -1,0 +1,24 @@
+import { getEventListeners, once } from 'node:events';
+import { SimulatedClock } from '@commitlog/simulation';
+import { expect, it } from 'vitest';
+import { MoveCopy } from '../../src/replicas/move-copy.js';
+
+/** Copies a log in one step. @param run stands for the budget of background work */
+function startCopy(run: (work: { readonly signal: AbortSignal }) => Promise<unknown>) {
+  const [clock, move] = [new SimulatedClock(), new AbortController()];
+  const log = { isFrozen: false, moveSource: () => ({ stepsLeft: () => 0 }) };
+  const copy = new MoveCopy({ stepBytes: 1024 }, { log, budget: { run }, clock, signal: move.signal } as never);
+  return { clock, move, copied: copy.catchUpInBudget(0, () => false) };
+}
+
+it('leaves no timer and no listener behind after a quick step', async () => {
+  const { clock, move, copied } = startCopy(async () => {});
+  await copied;
+  expect([clock.nextTimerMs(), getEventListeners(move.signal, 'abort')]).toEqual([undefined, []]);
+});
+
+it('stops waiting for its turn as soon as the move is aborted', async () => {
+  const { move, copied } = startCopy(({ signal }) => once(signal, 'abort'));
+  move.abort(new Error('the node stops'));
+  await expect(copied).rejects.toThrow('the node stops');
+});
