@@ -23,6 +23,8 @@ const fastestMsMax = 300;
  * took. With a fixed time, all groups behind a slow link would leave the window.
  */
 const stallMs = { min: 500, max: 5000 };
+/** While batches wait, this is how often the pacer looks for stalled groups and full disks. */
+const checkMs = 125;
 
 export interface PacedQueue {
   readonly pace: ClientPace;
@@ -53,8 +55,9 @@ interface BatchSet {
 interface Flow {
   batches: number;
   bytes: number;
-  answeredMs: number;
-  /** Until its next answer, it does not count for the window, and does not grow. */
+  /** When it began, or the group last stored one of its batches. */
+  progressMs: number;
+  /** Until the group stores one of its batches, it is outside the window and does not grow. */
   isStalled: boolean;
 }
 
@@ -124,6 +127,7 @@ export class Pacer {
   #weightOfTurn = 0;
   #run = 0;
   #isRunDue = false;
+  #isWatchingDisks = false;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -149,6 +153,7 @@ export class Pacer {
       group.stopWatching ??= replica.watchAppends(() => {
         if (!member.isLeader) this.#scheduleWaiting(group);
       });
+      this.#watchForFullDisks();
       return 'commit';
     }
     if (pace.hasRoom || (flow?.bytes ?? 0) + bytes <= grantedBytes) return undefined;
@@ -170,7 +175,7 @@ export class Pacer {
     const set = this.#currentSetOf(member);
     set.unanswered += 1;
     this.#addWeight(set, bytes / setWeight.bytesPerUnit);
-    const flow = pace.flows.get(set.group) ?? { batches: 0, bytes: 0, answeredMs: sentMs, isStalled: false };
+    const flow = pace.flows.get(set.group) ?? { batches: 0, bytes: 0, progressMs: sentMs, isStalled: false };
     pace.flows.set(set.group, flow);
     flow.batches += 1;
     pace.update(flow, bytes, flow.isStalled);
@@ -179,13 +184,17 @@ export class Pacer {
 
   answered({ pace }: PacedQueue, { set, bytes, sentMs }: PacedBatch, isStored: boolean): void {
     const flow = pace.flows.get(set.group)!;
-    if (flow.isStalled) pace.update(flow, 0, false);
-    flow.answeredMs = this.#clock.monotonicMs();
+    const nowMs = this.#clock.monotonicMs();
+    // A refusal is no progress: a group with full disks refuses new batches and keeps the old ones.
+    if (isStored) {
+      if (flow.isStalled) pace.update(flow, 0, false);
+      flow.progressMs = nowMs;
+    }
     const bytesMin = Math.max(windowBytes.min / Math.max(this.#delayedClients, 1), grantedBytes);
-    resizeWindow(pace, bytes, flow.answeredMs - sentMs, isStored);
+    resizeWindow(pace, bytes, nowMs - sentMs, isStored);
     pace.windowBytes = Math.min(Math.max(pace.windowBytes, bytesMin), windowBytes.max);
     flow.batches -= 1;
-    pace.update(flow, -bytes, false);
+    pace.update(flow, -bytes, flow.isStalled);
     if (flow.batches === 0) pace.flows.delete(set.group);
     if (pace.delayed.size > 0) this.#wake(pace);
     // The client's next logs may be on more distant nodes.
@@ -268,17 +277,31 @@ export class Pacer {
     this.#groups.delete(member);
   }
 
+  /** No event reports a full disk, and the batches that wait for a commit need their refusal. */
+  #watchForFullDisks(): void {
+    if (this.#isWatchingDisks) return;
+    this.#isWatchingDisks = true;
+    this.#clock.after(checkMs, () => {
+      this.#isWatchingDisks = false;
+      for (const group of this.#groups.values()) {
+        if (group.waiting.size === 0) continue;
+        if (group.member.status.isRefusingData) this.#scheduleWaiting(group);
+        this.#watchForFullDisks();
+      }
+    });
+  }
+
   /** A group without a quorum must not keep the window from the client's other logs. */
   #watchForStalls(pace: ClientPace): void {
     if (pace.isWatched) return;
     pace.isWatched = true;
     this.#delayedClients += 1;
-    this.#clock.after(stallMs.min / 4, () => {
+    this.#clock.after(checkMs, () => {
       pace.isWatched = false;
       this.#delayedClients -= 1;
       if (pace.delayed.size === 0) return;
       for (const flow of pace.flows.values()) {
-        if (flow.isStalled || this.#clock.monotonicMs() - flow.answeredMs < pace.stallMs) continue;
+        if (flow.isStalled || this.#clock.monotonicMs() - flow.progressMs < pace.stallMs) continue;
         pace.update(flow, 0, true);
       }
       this.#wake(pace);

@@ -335,19 +335,19 @@ export class AppendQueue implements PacedQueue {
 
   /** Puts the failed attempts back at the front of the queue, or fails their appends. */
   #requeue(first: Sent, isHeld: boolean): void {
-    const { error } = first.failure!;
-    const isCommon = !isHeld && concernsAll(error);
+    const endsAll = (sent: Sent): boolean => (sent === first ? concernsAll(sent.failure!.error) : !isRefused(sent));
+    const cause = isHeld ? undefined : [...this.#sent].find(endsAll);
     const again: Entry[] = [];
     for (const sent of this.#sent) {
-      const isFinal = sent === first ? !isHeld : isCommon || sent.isOvertaken || !isRefused(sent);
+      const isFinal = sent === first ? !isHeld : cause !== undefined || sent.isOvertaken;
       if (isFinal || sent.entry.isGivenUp) this.#fail(sent.entry, sent.failure!.error);
       else again.push(sent.entry);
     }
     // The caller will send the failed append again, and these must not overtake it.
     for (const entry of this.#waiting) {
       entry.found = undefined;
-      if (isCommon && !entry.append.hasProducer) this.#fail(entry, isRefused(first) ? error : earlierFailed());
-      else again.push(entry);
+      if (cause === undefined || entry.append.hasProducer) again.push(entry);
+      else this.#fail(entry, isRefused(cause) ? cause.failure!.error : earlierFailed());
     }
     this.#endDelay();
     this.#waiting = again;

@@ -34,19 +34,22 @@ export class ScheduledClient implements QueueOwner {
   /** The other logs whose last append has failed, the oldest first. */
   readonly #failed = new Set<string>();
   #isClosed = false;
+  #stopWatching: (() => void) | undefined;
 
   constructor(components: QueueComponents) {
     this.#with = components;
   }
 
+  /** @param append if it is ordered, it has the same caller as the client's other ordered ones */
   submit<Result>(append: Append<Result>): Promise<Result> {
     const { log, policy, caller } = append;
-    if (this.#isClosed && policy.isOrdered) return Promise.reject(closed());
-    const refusal = this.#with.memory.take(this.memory, append);
-    if (policy.isOrdered) return refusal === undefined ? this.#queueOf(log).add(append) : this.refuse(log, refusal);
-    if (refusal !== undefined) return Promise.reject(refusal);
-    const queue = new AppendQueue(log, this, this.#with);
     const { signal } = caller;
+    if (this.#isClosed && policy.isOrdered) return Promise.reject(closed());
+    if (signal.aborted) return Promise.reject(signal.reason);
+    const refusal = this.#with.memory.take(this.memory, append);
+    if (refusal !== undefined) return policy.isOrdered ? this.refuse(log, refusal) : Promise.reject(refusal);
+    if (policy.isOrdered) return this.#queueOf(log, signal).add(append);
+    const queue = new AppendQueue(log, this, this.#with);
     return queue.add(append).finally(watchAbort(signal, () => queue.giveUp(signal.reason)));
   }
 
@@ -74,17 +77,24 @@ export class ScheduledClient implements QueueOwner {
   /** Fails all ordered appends that still wait, and all later ones. */
   close(): void {
     this.#isClosed = true;
-    for (const queue of this.#queues.values()) queue.giveUp(closed());
+    if (this.#queues.size > 0) this.#giveUpAll(closed());
   }
 
   onIdle(queue: AppendQueue): void {
     // A search for an append that was given up may end after its queue.
     if (this.#queues.get(queue.log) !== queue) return;
     this.#queues.delete(queue.log);
+    if (this.#queues.size === 0) this.#stopWatching?.();
     if (queue.hasLastFailed) this.#rememberFailure(queue.log);
   }
 
-  #queueOf(log: string): AppendQueue {
+  #giveUpAll(error: unknown): void {
+    for (const queue of this.#queues.values()) queue.giveUp(error);
+  }
+
+  #queueOf(log: string, signal: AbortSignal): AppendQueue {
+    // A front end that has stopped reading notices the end of its call only after the next answer.
+    if (this.#queues.size === 0) this.#stopWatching = watchAbort(signal, () => this.#giveUpAll(signal.reason));
     let queue = this.#queues.get(log);
     if (queue === undefined) {
       queue = new AppendQueue(log, this, this.#with);

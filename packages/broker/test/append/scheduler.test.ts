@@ -1,3 +1,4 @@
+import { getEventListeners } from 'node:events';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { ApiError } from '@commitlog/api';
 import { LogChanges } from '@commitlog/catalog/internal';
@@ -40,6 +41,11 @@ class Replica {
   watchAppends(listener: () => void): () => void {
     this.watchers.add(listener);
     return () => void this.watchers.delete(listener);
+  }
+
+  fillDisk(): void {
+    this.member.status.isRefusingData = true;
+    this.refusal = new ApiError('NO_SPACE', 'the disk is full');
   }
 
   notify(): void {
@@ -177,6 +183,29 @@ describe('pacing', () => {
     expect(logs.map(({ attempts }) => attempts)).toEqual([1, 2, 1]);
   });
 
+  it('keeps a group with full disks out of the window while it refuses batches', async () => {
+    const { client, log, logs, send, pass } = setUp(2);
+    send(client, log, mib);
+    await pass(0);
+    log.fillDisk();
+    send(client, log, kib, 1, { log: 'another log of the group' });
+    await pass(500);
+    send(client, logs[1]!, mib);
+    await pass(0);
+    expect(logs.map(({ attempts }) => attempts)).toEqual([2, 1]);
+  });
+
+  it('refuses a batch that waits for a commit when the disks become full', async () => {
+    const { client, other, log, logs, send, pass, errors } = setUp(4);
+    for (const each of logs) send(client, each, kib);
+    await pass(0);
+    send(other, log, kib);
+    await pass(1000);
+    log.fillDisk();
+    await pass(125);
+    expect(errors).toEqual(['NO_SPACE']);
+  });
+
   it('keeps logs in the window that are as slow as the others', async () => {
     const { client, log, logs, send, pass, commit, inFlight } = setUp(3);
     send(client, log, mib);
@@ -201,6 +230,17 @@ describe('pacing', () => {
     expect([log.attempts, waitedMs]).toEqual([5, { commit: 4 + 3 + 2 + 1 }]);
     await commit(log);
     expect(log.watchers.size).toBe(0);
+  });
+});
+
+describe('order', () => {
+  it('sends nothing behind an unknown outcome that follows an invalid batch', async () => {
+    const { client, log, send, pass, errors } = setUp();
+    const codes = ['INVALID_REQUEST', 'OUTCOME_UNKNOWN'] as const;
+    for (const code of codes) send(client, log, mib / 2, 1, { send: () => Promise.reject(new ApiError(code, code)) });
+    send(client, log, kib);
+    await pass(0);
+    expect([log.attempts, errors]).toEqual([0, [...codes, 'NO_LEADER']]);
   });
 });
 
@@ -277,6 +317,24 @@ describe('memory', () => {
     send(client, log, kib, 1, { needsPrevious: true });
     await commit(logs[1]!);
     expect([errors, client.memory.usedBytes]).toEqual([['OVERLOADED', 'NO_LEADER'], 0]);
+  });
+
+  it('frees the backlog of a blocked log when its call ends', async () => {
+    const { client, log, send, pass } = setUp();
+    const call = new AbortController();
+    send(client, log, 2 * mib - kib, 8, { caller: { ...caller, signal: call.signal } });
+    await pass(1000);
+    call.abort();
+    await pass(1000);
+    expect(client.memory.usedBytes).toBe(2 * mib);
+  });
+
+  it('leaves no listener on the signal of an idle client', async () => {
+    const { client, logs, send, commit } = setUp(2);
+    const { signal } = new AbortController();
+    for (const log of logs) send(client, log, kib, 1, { caller: { ...caller, signal } });
+    for (const log of logs) await commit(log);
+    expect(getEventListeners(signal, 'abort')).toEqual([]);
   });
 
   it('limits all clients together', async () => {
