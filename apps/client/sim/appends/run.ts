@@ -24,7 +24,8 @@ export async function runSeed(seed: string, components: RunComponents, bufferByt
   const runs = [
     { name: 'faults', plan: drawFaultPlan(seed), Run: FaultRun },
     { name: 'blocked logs', plan: drawAppendPlan(seed), Run: BlockedRun },
-    { name: 'fairness', plan: drawAppendPlan(seed), Run: FairnessRun },
+    // Varying delays reorder packets, unlike a connection. Raft would then send its backlog twice.
+    { name: 'fairness', plan: { ...drawAppendPlan(seed), networkMsMax: 1 }, Run: FairnessRun },
   ];
   let total: RunResult = {
     seed,
