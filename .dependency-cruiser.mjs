@@ -1,6 +1,6 @@
 /**
  * The layer table. The sources of a package may import only the packages in its row, so imports go
- * down only. scripts/layers.mjs checks these rules.
+ * down only. scripts/lint/layers.mjs checks these rules.
  *
  * @type {Record<string, string[]>}
  */

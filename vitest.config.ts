@@ -2,7 +2,7 @@ import { defineConfig } from 'vitest/config';
 
 /**
  * All suites in one run, for editors, coverage and `vitest run <part of a path>`. `npm test` uses
- * scripts/all-tests.config.ts.
+ * scripts/test-runner/all-tests.config.ts.
  */
 export default defineConfig({
   test: {

@@ -1,12 +1,12 @@
 import { fileURLToPath } from 'node:url';
 import { defineConfig, type ViteUserConfig } from 'vitest/config';
-import { TestResults } from './scripts/test-results.js';
+import { TestResults } from './scripts/test-runner/results.js';
 
 /** Shared test settings: tests run from source, and each suite writes its results as JSON. */
 const shared: ViteUserConfig = defineConfig({
   ssr: { resolve: { conditions: ['@commitlog/source'] } },
   test: {
-    // Both tiers: see scripts/test-tiers.mjs.
+    // Both tiers: see scripts/test-runner/tiers.mjs.
     include: ['test/**/*.test.ts'],
     pool: 'forks',
     // Loading the modules again for each test file takes longer than many of the tests.
@@ -18,7 +18,7 @@ const shared: ViteUserConfig = defineConfig({
     // Tests of the HTTP protocol wait at the same time until their streams expire.
     maxConcurrency: 50,
     setupFiles: ['seed-tests.ts', 'equal-bytes.ts'].map((name) =>
-      fileURLToPath(new URL(`./scripts/${name}`, import.meta.url)),
+      fileURLToPath(new URL(`./scripts/test-setup/${name}`, import.meta.url)),
     ),
     reporters: ['default', new TestResults({ outputFile: '.results/vitest.json' })],
   },

@@ -29,7 +29,7 @@ jobs:
           node-version: "20.20"
       - run: npm run -s setup
       - id: list
-        run: echo "packages=$(node scripts/affected.mjs "$BASE")" >> "$GITHUB_OUTPUT"
+        run: echo "packages=$(node scripts/ci/affected.mjs "$BASE")" >> "$GITHUB_OUTPUT"
         env:
           BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
 

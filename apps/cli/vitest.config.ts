@@ -4,7 +4,7 @@ import shared from '../../vitest.shared.js';
 
 export default mergeConfig(shared, {
   test: {
-    globalSetup: [fileURLToPath(new URL('../../scripts/build-program.ts', import.meta.url))],
+    globalSetup: [fileURLToPath(new URL('../../scripts/test-setup/build-program.ts', import.meta.url))],
     setupFiles: [fileURLToPath(new URL('test/setup.ts', import.meta.url))],
     // Most of the time these tests wait for other processes.
     maxWorkers: 2,

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { createAgent, createTestCluster } from '@commitlog/agent';
 import { type Commitlog, connect, text } from '@commitlog/client';
-import { temporaryDirectory } from '../../scripts/temporary.mjs';
+import { temporaryDirectory } from '../../scripts/kit/temporary.mjs';
 import { repository } from './isolated.js';
 
 const run = promisify(execFile);

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { diesWithParent, whyNotIsolated } from '../../harness/cluster/isolation.js';
-import { temporaryDirectory } from '../../scripts/temporary.mjs';
+import { temporaryDirectory } from '../../scripts/kit/temporary.mjs';
 import { MissingTool } from './tools.js';
 
 /** The root of the repository. */

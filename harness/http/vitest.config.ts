@@ -8,7 +8,7 @@ const config: ViteUserConfig = defineConfig({
   test: {
     ...shared.test,
     include: ['http/*.suite.ts'],
-    globalSetup: [fileURLToPath(new URL('../../scripts/build-program.ts', import.meta.url))],
+    globalSetup: [fileURLToPath(new URL('../../scripts/test-setup/build-program.ts', import.meta.url))],
     reporters: ['verbose', ['json', { outputFile: '.results/http.json' }]],
     maxConcurrency: 8,
     runner: fileURLToPath(new URL('./long-tests-first.ts', import.meta.url)),

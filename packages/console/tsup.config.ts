@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { defineConfig } from 'tsup';
-import { viewerModule } from '../../scripts/viewers.mjs';
+import { viewerModule } from '../../scripts/build/viewers.mjs';
 
 export default defineConfig({
   entry: ['src/index.ts'],

@@ -5,7 +5,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { temporaryDirectory } from '../temporary.mjs';
+import { temporaryDirectory } from '../kit/temporary.mjs';
 import { root, workspacePackages } from '../workspace.mjs';
 
 const compared = ['*/package.json', '*/src/*', 'packages/api/proto', 'packages/api/buf.yaml'];

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { brokenLinksOf, codeBlocksOf } from '../markdown.mjs';
+import { brokenLinksOf, codeBlocksOf } from '../lint/markdown.mjs';
 import { root } from '../workspace.mjs';
 import { environment, makeFolder, run, tarball } from './projects.mjs';
 import { Terminal } from './terminal.mjs';

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { temporaryDirectory } from '../temporary.mjs';
+import { temporaryDirectory } from '../kit/temporary.mjs';
 import { root } from '../workspace.mjs';
 
 export const top = temporaryDirectory('commitlog-install-').path;

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { transformSync } from 'esbuild';
-import { codeBlocksOf } from '../markdown.mjs';
+import { codeBlocksOf } from '../lint/markdown.mjs';
 import { root } from '../workspace.mjs';
 import { makeFolder, run } from './projects.mjs';
 
@@ -24,7 +24,7 @@ export function checkSinglePackages(whole) {
 
   for (const name of names) {
     const project = makeFolder(`packages/${name}`, { 'package.json': '{}' });
-    run(root, process.execPath, 'scripts/pack-package.mjs', name, '--out', join(project, 'vendor'));
+    run(root, process.execPath, 'scripts/release/pack-package.mjs', name, '--out', join(project, 'vendor'));
     run(project, 'sh', '-c', 'npm install ./vendor/*.tgz');
     checkExample(project, name, whole);
   }

@@ -1,6 +1,6 @@
 /** The flags of a program, as a table. The key `roundMs` is the flag `--round-ms`. */
 import { parseArgs } from 'node:util';
-import { integerFlag } from '../flags.mjs';
+import { integerFlag } from './integer-flag.mjs';
 
 export interface Flag<T> {
   /** A `toggle` has no value. `operands` are the arguments without a flag. */

@@ -2,12 +2,12 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { benchmarks } from '../benchmarks.mjs';
+import { benchmarks } from '../bench/benchmarks.mjs';
 import { root, workspacePackages } from '../workspace.mjs';
 import { plantTree } from './planted-tree.js';
 
 const bench = (...args: string[]) =>
-  spawnSync(process.execPath, ['scripts/bench.mjs', ...args], { cwd: root, encoding: 'utf8' });
+  spawnSync(process.execPath, ['scripts/bench/main.mjs', ...args], { cwd: root, encoding: 'utf8' });
 
 it('lists the benchmarks when no name is given', () => {
   const { status, stdout } = bench();
@@ -25,10 +25,10 @@ it('refuses an unknown name, and lists the known ones', () => {
 it('builds first, passes the flags on, and exits with the status of the benchmark', () => {
   const tree = plantTree();
   onTestFinished(() => tree.remove());
-  for (const path of ['scripts/bench.mjs', 'scripts/benchmarks.mjs']) cpSync(join(root, path), join(tree.folder, path));
+  cpSync(join(root, 'scripts/bench'), join(tree.folder, 'scripts/bench'), { recursive: true });
   tree.write('package.json', JSON.stringify({ scripts: { prepare: 'echo built' } }));
   tree.write('harness/bench/cluster.ts', 'console.log(process.argv.slice(2).join()); process.exitCode = 7;');
-  const { exitCode, output } = tree.run('node', 'scripts/bench.mjs', 'cluster', '--dir', 'a b');
+  const { exitCode, output } = tree.run('node', 'scripts/bench/main.mjs', 'cluster', '--dir', 'a b');
   expect(output).toContain('built\n--dir,a b\n');
   expect(exitCode).toBe(7);
 });
@@ -51,7 +51,7 @@ it('scripts such as bench:cluster are aliases of names in the table', () => {
   const names = [ofRoot, ...workspacePackages().map(({ scripts }) => scripts)]
     .flatMap((scripts) => Object.entries<string>(scripts))
     .filter(([name]) => name.startsWith('bench'))
-    .map(([, command]) => command.replace(/^node \S*scripts\/bench\.mjs /, ''));
+    .map(([, command]) => command.replace(/^node \S*scripts\/bench\/main\.mjs /, ''));
   expect(names).toContain('cluster');
   expect(Object.keys(benchmarks)).toEqual(expect.arrayContaining(names));
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { findingsIn } from '../language.mjs';
+import { findingsIn } from '../lint/language.mjs';
 
 const linesOf = (path: string, text: string): number[] => findingsIn(path, text).map(({ line }) => line);
 const long = 'word '.repeat(25);

@@ -9,7 +9,7 @@ const plant = (): PlantedTree => {
   planted.push(tree);
   return tree;
 };
-const checkLayers = (tree: PlantedTree) => tree.run('node', 'scripts/layers.mjs');
+const checkLayers = (tree: PlantedTree) => tree.run('node', 'scripts/lint/layers.mjs');
 
 interface Violation {
   readonly what: string;

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { brokenLinksOf, proseOf } from '../markdown.mjs';
+import { brokenLinksOf, proseOf } from '../lint/markdown.mjs';
 import { root } from '../workspace.mjs';
 
 const pages = execFileSync('git', ['ls-files', '*.md'], { cwd: root, encoding: 'utf8' })

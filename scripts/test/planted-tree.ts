@@ -18,8 +18,6 @@ const rules = [
   '.dependency-cruiser.mjs',
   '.oxlintrc.json',
   'package.json',
-  'scripts/folder-cycles.mjs',
-  'scripts/layers.mjs',
   'scripts/lint',
   'scripts/workspace.mjs',
   'tsconfig.base.json',

@@ -2,13 +2,13 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { temporaryDirectory } from '../temporary.mjs';
+import { temporaryDirectory } from '../kit/temporary.mjs';
 import { root, workspacePackages } from '../workspace.mjs';
 
 it('a release raises the versions of the packages, and of the root and the chart with them', () => {
   const { path: copy, remove } = temporaryDirectory('commitlog-release-');
   const manifests = workspacePackages().map(({ folder }) => `${folder}/package.json`);
-  const others = ['package.json', 'pnpm-workspace.yaml', 'scripts/copy-version.mjs', 'scripts/workspace.mjs'];
+  const others = ['package.json', 'pnpm-workspace.yaml', 'scripts/release/copy-version.mjs', 'scripts/workspace.mjs'];
   const chart = 'deploy/helm/commitlog/Chart.yaml';
   for (const path of [...manifests, ...others, chart, '.changeset/config.json'])
     cpSync(join(root, path), join(copy, path));

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { testFiles, tierOf } from '../test-tiers.mjs';
+import { testFiles, tierOf } from '../test-runner/tiers.mjs';
 import { root, testedFolders } from '../workspace.mjs';
 
 function sourcesIn(folder: string): string[] {

@@ -10,8 +10,8 @@
  * a wrong flag.
  */
 import { runSimulation } from '@commitlog/simulation/main';
-import { integerFlag } from '../../../scripts/flags.mjs';
-import { commitSeed } from '../../../scripts/seed.mjs';
+import { integerFlag } from '../../../scripts/kit/integer-flag.mjs';
+import { commitSeed } from '../../../scripts/kit/seed.mjs';
 import { mutants } from './mutants/mutants.js';
 import type { RunResult } from './run.js';
 import { ClusterSummary } from './summary.js';

@@ -10,8 +10,8 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { integerFlag } from '../../../scripts/flags.mjs';
 import { anyText, integer, readFlags } from '../../../scripts/kit/flags.js';
+import { integerFlag } from '../../../scripts/kit/integer-flag.mjs';
 import { forEachNumber } from '../../../scripts/kit/load.js';
 import { printResult } from '../../../scripts/kit/output.js';
 import { sum } from '../../../scripts/kit/statistics.js';

@@ -1,5 +1,5 @@
-import { integerFlag } from '../../../scripts/flags.mjs';
 import { anyText, type FlagValues, integer, parsed, someOf } from '../../../scripts/kit/flags.js';
+import { integerFlag } from '../../../scripts/kit/integer-flag.mjs';
 
 const systemNames = [
   'commitlog',

@@ -17,7 +17,7 @@ const program = `
 `;
 
 it('a node keeps a record across a restart under the file rules of Windows', async () => {
-  const args = ['--import', './scripts/like-windows.mjs', '--input-type=module', '--eval', program];
+  const args = ['--import', './scripts/test-setup/like-windows.mjs', '--input-type=module', '--eval', program];
   const options = { cwd: new URL('../../..', import.meta.url), timeout: 90_000 };
   expect((await promisify(execFile)(process.execPath, args, options)).stdout).toBe('tea\n');
 });

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { ApiChannel, ClientTls, logV1, type ServiceClient } from '@commitlog/api';
 import { membershipV1, raftV1 } from '@commitlog/api/peer';
 import { nodeClock, nodeFiles, nodeRandom } from '@commitlog/runtime/node';
-import { temporaryDirectory } from '../../../scripts/temporary.mjs';
+import { temporaryDirectory } from '../../../scripts/kit/temporary.mjs';
 import { type Authority, createAuthority, defaultModelPath, openAuthority, saveIssued } from '../src/index.js';
 import { type Forgery, forgeBy, type Signer } from '../test/forge.js';
 import type { Memory, Report, ServerFiles } from './server/report.js';

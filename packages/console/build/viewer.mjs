@@ -1,4 +1,4 @@
-import { viewerOf } from '../../../scripts/viewers.mjs';
+import { viewerOf } from '../../../scripts/build/viewers.mjs';
 
 /** `#viewer`, when the package runs from its sources. */
 export const viewer = () => viewerOf('console');

@@ -91,7 +91,7 @@ it.each(queries)('ends an unread response to %s with an error after some minutes
 });
 
 it('goes on when it loses a connection with unsent responses', async () => {
-  const limits = new URL('../../../scripts/process-limits.mjs', import.meta.url).href;
+  const limits = new URL('../../../scripts/test-setup/process-limits.mjs', import.meta.url).href;
   const args = ['--conditions=@commitlog/source', '--import', limits, '--import', 'tsx', 'lost-connection.ts'];
   const cwd = fileURLToPath(new URL('.', import.meta.url));
   expect(await promisify(execFile)(process.execPath, args, { cwd })).toMatchObject({ stdout: 'done\n' });

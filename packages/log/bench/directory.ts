@@ -1,4 +1,4 @@
-import { temporaryDirectory } from '../../../scripts/temporary.mjs';
+import { temporaryDirectory } from '../../../scripts/kit/temporary.mjs';
 
 /** Runs a function in a temporary directory and removes the directory afterwards. */
 export async function inFreshDirectory<T>(parent: string, run: (dir: string) => Promise<T>): Promise<T> {

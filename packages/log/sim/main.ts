@@ -17,9 +17,9 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { type Fault, faults } from '@commitlog/simulation';
 import { bundleWorker } from '@commitlog/simulation/mutants';
-import { integerFlag } from '../../../scripts/flags.mjs';
-import { commitSeed } from '../../../scripts/seed.mjs';
-import { temporaryDirectory } from '../../../scripts/temporary.mjs';
+import { integerFlag } from '../../../scripts/kit/integer-flag.mjs';
+import { commitSeed } from '../../../scripts/kit/seed.mjs';
+import { temporaryDirectory } from '../../../scripts/kit/temporary.mjs';
 import type { ShardProgress, ShardReport, ShardRequest } from './shard.js';
 
 const usage = 'usage: test:crash [--seed N] [--variants N] [--jobs N] [--no-flips] [--pairs] [--json]';

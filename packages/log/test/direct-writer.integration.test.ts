@@ -6,7 +6,7 @@ import { directBlockBytes } from '@commitlog/runtime';
 import { nodeClock, nodeFiles } from '@commitlog/runtime/node';
 import { SeededRandom } from '@commitlog/simulation';
 import { expect, it, onTestFinished } from 'vitest';
-import { hasDirectIo } from '../../../scripts/direct-io.mjs';
+import { hasDirectIo } from '../../../scripts/test-setup/direct-io.mjs';
 import { appendBig, appendEach, batchOf, big, refused, valuesIn, valuesOf, World, words } from './world.js';
 
 /** Every group is written directly, until the log is read. */

@@ -11,7 +11,7 @@ import {
   seedsFrom,
 } from '@commitlog/simulation';
 import { it } from 'vitest';
-import { testSeed } from '../../../scripts/seed.mjs';
+import { testSeed } from '../../../scripts/kit/seed.mjs';
 import { nextTurn, SlowFiles } from './slow-files.js';
 import { batchOf, dir, valuesIn } from './world.js';
 

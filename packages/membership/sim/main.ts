@@ -10,8 +10,8 @@
  * Exits 1 when something did not hold, 2 on a wrong flag.
  */
 import { runSimulation } from '@commitlog/simulation/main';
-import { integerFlag } from '../../../scripts/flags.mjs';
-import { commitSeed } from '../../../scripts/seed.mjs';
+import { integerFlag } from '../../../scripts/kit/integer-flag.mjs';
+import { commitSeed } from '../../../scripts/kit/seed.mjs';
 import type { SlowInit } from './false-positives.js';
 import { mutants } from './mutants/mutants.js';
 import type { RunResult } from './run.js';

@@ -10,8 +10,8 @@
  */
 import { runSimulation } from '@commitlog/simulation/main';
 import { timelinePage } from '@commitlog/timeline';
-import { integerFlag } from '../../../scripts/flags.mjs';
-import { commitSeed } from '../../../scripts/seed.mjs';
+import { integerFlag } from '../../../scripts/kit/integer-flag.mjs';
+import { commitSeed } from '../../../scripts/kit/seed.mjs';
 import type { Mutant } from './mutants/mutant.js';
 import { mutants } from './mutants/mutants.js';
 import type { RunResult } from './run.js';

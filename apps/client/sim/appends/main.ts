@@ -7,8 +7,8 @@
  * 2 on a wrong flag.
  */
 import { runSimulation } from '@commitlog/simulation/main';
-import { integerFlag } from '../../../../scripts/flags.mjs';
-import { commitSeed } from '../../../../scripts/seed.mjs';
+import { integerFlag } from '../../../../scripts/kit/integer-flag.mjs';
+import { commitSeed } from '../../../../scripts/kit/seed.mjs';
 import { mutants } from './mutants.js';
 import type { RunResult } from './run.js';
 import { AppendSummary } from './summary.js';

@@ -2,7 +2,7 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { hasLoopbackRange } from '../../../../scripts/loopback.mjs';
+import { hasLoopbackRange } from '../../../../scripts/test-setup/loopback.mjs';
 import { ApiServer, ChannelCredentials, ClientTls, defaultLog, logV1, ServerCredentials } from '../../src/index.js';
 import type { TestCa } from '../certificates.js';
 import {

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { it } from 'vitest';
 
-const limits = new URL('../../../../scripts/process-limits.mjs', import.meta.url).href;
+const limits = new URL('../../../../scripts/test-setup/process-limits.mjs', import.meta.url).href;
 const cwd = fileURLToPath(new URL('.', import.meta.url));
 
 it.for([

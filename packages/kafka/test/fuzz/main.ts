@@ -5,8 +5,8 @@
  *     pnpm --filter @commitlog/kafka test:fuzz [--cases N] [--seed N] [--json]
  */
 import { parseArgs } from 'node:util';
-import { integerFlag } from '../../../../scripts/flags.mjs';
-import { commitSeed } from '../../../../scripts/seed.mjs';
+import { integerFlag } from '../../../../scripts/kit/integer-flag.mjs';
+import { commitSeed } from '../../../../scripts/kit/seed.mjs';
 import { fuzz } from './cases.js';
 
 const { cases, seed, isJson } = readFlags();

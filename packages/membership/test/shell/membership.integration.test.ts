@@ -4,7 +4,7 @@ import { nodeDatagrams, nodeStreams } from '@commitlog/runtime/node';
 import { SimulatedDisk } from '@commitlog/simulation';
 import { until } from '@commitlog/simulation/test/until.js';
 import { expect, onTestFinished, test } from 'vitest';
-import { hasLoopbackRange } from '../../../../scripts/loopback.mjs';
+import { hasLoopbackRange } from '../../../../scripts/test-setup/loopback.mjs';
 import { profiles } from '../../src/core/index.js';
 import { FileStore, Keyring, type Membership, type MembershipEvent } from '../../src/index.js';
 import { alive, key, loopback, member, startMember } from './world.js';

@@ -1,6 +1,6 @@
 import { seedsFrom } from '@commitlog/simulation';
 import { expect, test } from 'vitest';
-import { testSeed } from '../../../../scripts/seed.mjs';
+import { testSeed } from '../../../../scripts/kit/seed.mjs';
 import { stalledOfThree } from '../../sim/drills/stalled.js';
 import { falsePositives } from '../../sim/false-positives.js';
 import { drawPlan } from '../../sim/plan.js';

@@ -8,8 +8,8 @@
  * 2 on a wrong flag. The bugs planted in the driver are hunted with Raft's.
  */
 import { runSimulation } from '@commitlog/simulation/main';
-import { integerFlag } from '../../../../scripts/flags.mjs';
-import { commitSeed } from '../../../../scripts/seed.mjs';
+import { integerFlag } from '../../../../scripts/kit/integer-flag.mjs';
+import { commitSeed } from '../../../../scripts/kit/seed.mjs';
 import type { RunResult } from '../run.js';
 import { DriverSummary } from './summary.js';
 

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { seedsFrom } from '@commitlog/simulation';
 import { expect, test } from 'vitest';
-import { testSeed } from '../../../../scripts/seed.mjs';
+import { testSeed } from '../../../../scripts/kit/seed.mjs';
 import { runSeed } from '../../sim/run.js';
 import { leaveTimelineOfSeed } from './leave-timeline.js';
 

@@ -9,8 +9,8 @@
 import { fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { integerFlag } from '../../../../scripts/flags.mjs';
-import { commitSeed } from '../../../../scripts/seed.mjs';
+import { integerFlag } from '../../../../scripts/kit/integer-flag.mjs';
+import { commitSeed } from '../../../../scripts/kit/seed.mjs';
 import { type Assignment, casesPerTally, type Failure, type Tally } from './assignment.js';
 
 const usage = 'usage: test:fuzz [--cases N] [--seed N] [--first N] [--json]';

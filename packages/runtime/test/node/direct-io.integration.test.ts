@@ -3,7 +3,7 @@ import { mkdtemp, readFile, rename, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { hasDirectIo } from '../../../../scripts/direct-io.mjs';
+import { hasDirectIo } from '../../../../scripts/test-setup/direct-io.mjs';
 import { directBlockBytes, type OpenFile } from '../../src/index.js';
 import { nodeFiles } from '../../src/node/index.js';
 

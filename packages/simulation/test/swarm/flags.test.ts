@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { integerFlag } from '../../../../scripts/flags.mjs';
+import { integerFlag } from '../../../../scripts/kit/integer-flag.mjs';
 import { type Flags, readFlags } from '../../src/swarm/index.js';
 
 const read = (args: readonly string[], isTraced = true, mutants = ['one', 'other']): Flags =>

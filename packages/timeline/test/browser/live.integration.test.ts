@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { type Browser, listen, openBrowser, whyNoBrowser } from '@commitlog/web-page/test/browser/chromium.js';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { hasLoopbackRange } from '../../../../scripts/loopback.mjs';
+import { hasLoopbackRange } from '../../../../scripts/test-setup/loopback.mjs';
 import { livePage, type TraceEvent } from '../../src/index.js';
 import type { Inspection } from '../../src/viewer/inspection.js';
 

@@ -1,5 +1,5 @@
 /** A minimal simulation, for tests of `pnpm sim NAME`. */
-import { integerFlag } from '../../../../../scripts/flags.mjs';
+import { integerFlag } from '../../../../../scripts/kit/integer-flag.mjs';
 import { runSimulation } from '../../../src/main.js';
 import { Summary, type Took } from '../../../src/swarm/index.js';
 import type { ToyResult } from './run.js';

@@ -18,7 +18,7 @@ const folders = {
   cluster: 'apps/agent/sim',
   appends: 'apps/client/sim/appends',
 };
-const main = fileURLToPath(new URL(`../${folders[name]}/main.ts`, import.meta.url));
+const main = fileURLToPath(new URL(`../../${folders[name]}/main.ts`, import.meta.url));
 if (!Object.hasOwn(folders, name)) {
   console.error(`usage: pnpm sim ${Object.keys(folders).join('|')} …   (there is no simulation of "${name}")`);
   process.exit(2);

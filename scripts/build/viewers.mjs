@@ -1,7 +1,7 @@
 /** Bundles the part of a package that runs in a browser: its folder `src/viewer`. */
 import { join } from 'node:path';
 import { buildSync } from 'esbuild';
-import { root } from './workspace.mjs';
+import { root } from '../workspace.mjs';
 
 /** @type {Map<string, { script: string, style: string }>} */
 const built = new Map();

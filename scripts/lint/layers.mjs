@@ -6,9 +6,9 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cruise } from 'dependency-cruiser';
-import config, { forbidden } from '../.dependency-cruiser.mjs';
+import config, { forbidden } from '../../.dependency-cruiser.mjs';
+import { packageFolders, root, workspacePackages } from '../workspace.mjs';
 import { folderCycles } from './folder-cycles.mjs';
-import { packageFolders, root, workspacePackages } from './workspace.mjs';
 
 /**
  * @returns {string[]} every TypeScript and JavaScript file of the workspace, as a path from the

@@ -10,8 +10,8 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, wri
 import { isBuiltin } from 'node:module';
 import { isAbsolute, join, posix, relative, sep } from 'node:path';
 import { build } from 'esbuild';
+import { root, workspacePackages } from '../workspace.mjs';
 import { viewerModule } from './viewers.mjs';
-import { root, workspacePackages } from './workspace.mjs';
 
 const { version, engines, peerDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
 
@@ -180,13 +180,13 @@ function checkDynamicImports({ inputs }) {
 
 /**
  * The licences of the packages to which these files belong, with the versions of the packages. Of a
- * package without a licence file, scripts/third-party-licenses.txt has the text, or its manifest
- * names the licence.
+ * package without a licence file, scripts/build/third-party-licenses.txt has the text, or its
+ * manifest names the licence.
  *
  * @param {readonly string[]} paths
  */
 function licensesOf(paths) {
-  const others = readFileSync(join(root, 'scripts/third-party-licenses.txt'), 'utf8');
+  const others = readFileSync(join(root, 'scripts/build/third-party-licenses.txt'), 'utf8');
   /** @type {Map<string, string[]>} the packages with the same text */
   const packagesOf = new Map();
   for (const folder of new Set(paths.flatMap((path) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? []))) {
@@ -238,9 +238,9 @@ function isUpToDate(built) {
   const others = [
     'package.json',
     'pnpm-lock.yaml',
-    'scripts/prepare.mjs',
-    'scripts/viewers.mjs',
-    'scripts/third-party-licenses.txt',
+    'scripts/build/prepare.mjs',
+    'scripts/build/viewers.mjs',
+    'scripts/build/third-party-licenses.txt',
   ].map((path) => join(root, path));
   return existsSync(built) && [...inputs, ...others].every((path) => statSync(path).mtimeMs < statSync(built).mtimeMs);
 }

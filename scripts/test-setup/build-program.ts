@@ -3,5 +3,5 @@ import { fileURLToPath } from 'node:url';
 
 /** Builds the program that users install, unless it is up to date. Runs once, before all tests. */
 export function setup(): void {
-  execFileSync(process.execPath, [fileURLToPath(new URL('./prepare.mjs', import.meta.url)), '--no-types']);
+  execFileSync(process.execPath, [fileURLToPath(new URL('../build/prepare.mjs', import.meta.url)), '--no-types']);
 }

@@ -7,11 +7,11 @@
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
-import { steps, stepsOf } from './ci-steps.mjs';
-import { testSeed } from './seed.mjs';
-import { root, testedFolders, workspacePackages } from './workspace.mjs';
+import { testSeed } from '../kit/seed.mjs';
+import { root, testedFolders, workspacePackages } from '../workspace.mjs';
+import { steps, stepsOf } from './steps.mjs';
 
-/** @import { Step, Verdict } from './ci-steps.mjs' */
+/** @import { Step, Verdict } from './steps.mjs' */
 
 const packages = workspacePackages();
 const [chosen] = process.argv.slice(2);

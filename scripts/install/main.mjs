@@ -14,11 +14,11 @@ import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { build as esbuild } from 'esbuild';
 import { build as vite } from 'vite';
-import { checkCommands, checkExamples, checkLinks } from './install/manual.mjs';
-import { makeFolder, once, run, tarball, top } from './install/projects.mjs';
-import { checkSinglePackages } from './install/single-packages.mjs';
-import { checkJest, checkTestRunners } from './install/test-runners.mjs';
-import { root } from './workspace.mjs';
+import { root } from '../workspace.mjs';
+import { checkCommands, checkExamples, checkLinks } from './manual.mjs';
+import { makeFolder, once, run, tarball, top } from './projects.mjs';
+import { checkSinglePackages } from './single-packages.mjs';
+import { checkJest, checkTestRunners } from './test-runners.mjs';
 
 /** The limit for the package with its dependencies, as `du` counts it. */
 const megabytesMax = 40;

@@ -1,8 +1,8 @@
-/** The checks that `ci.mjs` runs, and what each must report to pass. */
+/** The checks that `.ci/run` runs, and what each must report to pass. */
 import { readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { testFiles } from './test-tiers.mjs';
-import { root } from './workspace.mjs';
+import { testFiles } from '../test-runner/tiers.mjs';
+import { root } from '../workspace.mjs';
 
 /** The first step installs it. npx would add seconds to each step. */
 const pnpm = 'node_modules/.bin/pnpm -s';
@@ -357,7 +357,7 @@ export const steps = [
   },
 ];
 
-/** @type {(of: import('./workspace.mjs').Package) => Step[]} */
+/** @type {(of: import('../workspace.mjs').Package) => Step[]} */
 export function stepsOf({ name, folder, isPrivate }) {
   /** @type {Step[]} */
   const published = [

@@ -3,8 +3,8 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { constants } from 'node:os';
 import { join } from 'node:path';
+import { root } from '../workspace.mjs';
 import { benchmarks, fromSources } from './benchmarks.mjs';
-import { root } from './workspace.mjs';
 
 function usage() {
   const width = Math.max(...Object.keys(benchmarks).map((name) => name.length));

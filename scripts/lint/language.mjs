@@ -67,7 +67,7 @@ function files() {
     '*.md',
     '*.proto',
     ':!**/generated/**',
-    ':!scripts/language.mjs',
+    ':!scripts/lint/language.mjs',
     ':!scripts/test/language.integration.test.ts',
   ];
   const options = ['ls-files', '--cached', '--others', '--exclude-standard', '--', ...patterns];

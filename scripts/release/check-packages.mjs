@@ -11,8 +11,8 @@ import { join } from 'node:path';
 import { checkPackage, createPackageFromTarballData } from '@arethetypeswrong/core';
 import { publint } from 'publint';
 import { formatMessage } from 'publint/utils';
-import { temporaryDirectory } from './temporary.mjs';
-import { root, workspacePackages } from './workspace.mjs';
+import { temporaryDirectory } from '../kit/temporary.mjs';
+import { root, workspacePackages } from '../workspace.mjs';
 
 const packed = temporaryDirectory('commitlog-pack-').path;
 
@@ -31,7 +31,7 @@ async function problemsOfTypes(archive) {
     .map((problem) => `attw: ${JSON.stringify(problem)}`);
 }
 
-/** @type {(published: import('./workspace.mjs').Package) => Promise<string[]>} */
+/** @type {(published: import('../workspace.mjs').Package) => Promise<string[]>} */
 async function problemsOf({ folder, name, exports }) {
   const path = join(packed, `${name.replace('@', '').replace('/', '-')}-${manifestOf(folder).version}.tgz`);
   if (!existsSync(path)) return ['pnpm packed nothing'];

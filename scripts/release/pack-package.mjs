@@ -6,10 +6,10 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, delimiter, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { temporaryDirectory } from './temporary.mjs';
-import { root, workspacePackages } from './workspace.mjs';
+import { temporaryDirectory } from '../kit/temporary.mjs';
+import { root, workspacePackages } from '../workspace.mjs';
 
-/** @typedef {import('./workspace.mjs').Package} Package */
+/** @typedef {import('../workspace.mjs').Package} Package */
 
 const packages = workspacePackages().filter(({ isPrivate }) => !isPrivate);
 

@@ -11,7 +11,7 @@ const simulations = ['raft', 'membership', 'log', 'kv', 'groups', 'kafka-groups'
 const named = simulations.filter((name) => process.argv.includes(name));
 const args = process.argv.slice(2).filter((arg) => !named.includes(arg));
 const isJson = args.includes('--json');
-const sim = fileURLToPath(new URL('./sim.mjs', import.meta.url));
+const sim = fileURLToPath(new URL('./main.mjs', import.meta.url));
 
 let exitCode = 0;
 const mutants = [];

@@ -4,4 +4,4 @@
  */
 const { INIT_CWD: folder = '.' } = process.env;
 process.chdir(folder);
-await import(new URL('../dist/lib/main.js', import.meta.url).href);
+await import(new URL('../../dist/lib/main.js', import.meta.url).href);

@@ -9,7 +9,7 @@
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { delimiter, dirname, join } from 'node:path';
-import { root } from './workspace.mjs';
+import { root } from '../workspace.mjs';
 
 const [version = '', ...options] = process.argv.slice(2);
 if (!/^\d+(\.\d+){0,2}$/.test(version)) {

@@ -8,7 +8,7 @@
  */
 import { readdirSync } from 'node:fs';
 import { join, sep } from 'node:path';
-import { root, testedFolders } from './workspace.mjs';
+import { root, testedFolders } from '../workspace.mjs';
 
 /** @typedef {'quick' | 'integration'} Tier */
 

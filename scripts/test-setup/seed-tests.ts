@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { testSeed } from './seed.mjs';
+import { testSeed } from '../kit/seed.mjs';
 
 /** Property tests always run the same cases, unless `--seed` or COMMITLOG_SEED asks for others. */
 fc.configureGlobal({ seed: testSeed() });

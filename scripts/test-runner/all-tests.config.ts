@@ -1,5 +1,5 @@
 /**
- * The tests of all packages, as `test.mjs` runs them. Vitest transforms, loads and compiles a
+ * The tests of all packages, as `main.mjs` runs them. Vitest transforms, loads and compiles a
  * module again for each project, so there are only three.
  */
 import { readFileSync } from 'node:fs';
@@ -7,10 +7,10 @@ import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { defineConfig, mergeConfig, type TestUserConfig, type ViteUserConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
-import shared from '../vitest.shared.js';
-import { TestResults } from './test-results.js';
-import { isWaiting, testFiles, usesProgram } from './test-tiers.mjs';
-import { root } from './workspace.mjs';
+import shared from '../../vitest.shared.js';
+import { root } from '../workspace.mjs';
+import { TestResults } from './results.js';
+import { isWaiting, testFiles, usesProgram } from './tiers.mjs';
 
 /** A file that replaces modules, or measures or watches its process, needs a process of its own. */
 const needsProcess = /vi\.(mock|doMock|hoisted)\(|memoryUsage|getHeapStatistics|\/proc\/self\/fd|process\.on\(/;

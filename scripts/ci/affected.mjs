@@ -1,11 +1,11 @@
 /**
- * `node scripts/affected.mjs COMMIT` prints the packages that changed since a commit, and those
+ * `node scripts/ci/affected.mjs COMMIT` prints the packages that changed since a commit, and those
  * that depend on them, as a JSON list of names for `pnpm ci:package`. Prints all packages if the
  * commit is unknown, such as after a forced push.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { basename, join } from 'node:path';
-import { root, workspacePackages } from './workspace.mjs';
+import { root, workspacePackages } from '../workspace.mjs';
 
 const [base = ''] = process.argv.slice(2);
 const isKnown = spawnSync('git', ['cat-file', '-e', `${base}^{commit}`], { cwd: root, stdio: 'ignore' }).status === 0;

@@ -15,11 +15,11 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, normalize } from 'node:path';
 import { parseArgs } from 'node:util';
-import { integerFlag } from './flags.mjs';
-import { testSeed } from './seed.mjs';
-import { temporaryDirectory } from './temporary.mjs';
-import { isWaiting, testFiles, usesProgram } from './test-tiers.mjs';
-import { root, testedFolders } from './workspace.mjs';
+import { integerFlag } from '../kit/integer-flag.mjs';
+import { testSeed } from '../kit/seed.mjs';
+import { temporaryDirectory } from '../kit/temporary.mjs';
+import { root, testedFolders } from '../workspace.mjs';
+import { isWaiting, testFiles, usesProgram } from './tiers.mjs';
 
 /** @typedef {{ name: string, status: string, assertionResults: { status: string }[] }} TestFile */
 
@@ -48,7 +48,7 @@ const env = { ...process.env, COMMITLOG_SEED: `${seed}`, TEST_NODE_VERSION: proc
 async function run(...projects) {
   const report = join(temporaryDirectory('commitlog-results-').path, 'vitest.json');
   const args = [
-    ...['run', ...paths, '--config=scripts/all-tests.config.ts', `--outputFile=${report}`],
+    ...['run', ...paths, '--config=scripts/test-runner/all-tests.config.ts', `--outputFile=${report}`],
     ...projects.map((name) => `--project=${name}`),
   ];
   // With a terminal as their output, both runs would redraw it.
@@ -72,7 +72,7 @@ function countsOf(/** @type {TestFile[]} */ files) {
 
 const wanted = testFiles(tier).filter((file) => paths.length === 0 || paths.some((path) => file.includes(path)));
 if (wanted.some(usesProgram)) {
-  execFileSync(process.execPath, [join(root, 'scripts/prepare.mjs'), '--no-types'], { stdio: 'inherit' });
+  execFileSync(process.execPath, [join(root, 'scripts/build/prepare.mjs'), '--no-types'], { stdio: 'inherit' });
 }
 const runs = await Promise.all([
   ...(wanted.some(isWaiting) ? [run('waiting')] : []),
