@@ -117,7 +117,8 @@ it('reports a lack of file descriptors, and opens once some are free', async () 
 
 // Several kill -9 in a row, during start-up too: nats-server 6888.
 it('creates the log after kills at every operation of the first start', async () => {
-  for (let at = 1; ; at += 1) {
+  let at = 1;
+  for (; ; at += 1) {
     const world = new World();
     let count = 0;
     world.disk.onOperation = () => {
@@ -142,11 +143,13 @@ it('creates the log after kills at every operation of the first start', async ()
     await appendEach(after, 'a');
     expect(await valuesOf(after)).toEqual(['a']);
   }
+  expect(at).toBeGreaterThan(1);
 });
 
 // A directory that was not synced after a rename, then a power cut: etcd 22340.
 it('creates the log after a power cut at any operation of the first start', async () => {
-  for (let at = 1; ; at += 1) {
+  let at = 1;
+  for (; ; at += 1) {
     const world = new World();
     let count = 0;
     world.disk.onOperation = () => {
@@ -163,4 +166,5 @@ it('creates the log after a power cut at any operation of the first start', asyn
       expect(await valuesOf(after)).toEqual(['a']);
     }
   }
+  expect(at).toBeGreaterThan(1);
 });

@@ -75,7 +75,8 @@ describe('acknowledged batches after a power cut', () => {
 
   // A crash during retention must not decrease positions: etcd 17780.
   it('trims completely or not at all when the power is cut, and keeps the end', async () => {
-    for (let at = 1; ; at += 1) {
+    let at = 1;
+    for (; ; at += 1) {
       const world = new World();
       const log = await world.open();
       await appendBig(log, 1, 12);
@@ -98,11 +99,13 @@ describe('acknowledged batches after a power cut', () => {
       }
       if (isDone && count < at) break;
     }
+    expect(at).toBeGreaterThan(1);
   });
 
   // A truncation is lost in a power cut and the next segment starts lower: raft-wal.
   it('has no index twice after a truncation, new appends and a power cut', async () => {
-    for (let at = 1; ; at += 1) {
+    let at = 1;
+    for (; ; at += 1) {
       const world = new World();
       const log = await world.open();
       await appendBig(log, 1, 12);
@@ -130,6 +133,7 @@ describe('acknowledged batches after a power cut', () => {
       }
       if (isDone && count < at) break;
     }
+    expect(at).toBeGreaterThan(1);
   });
 });
 

@@ -53,13 +53,15 @@ describe('a disk that fails a read only once', () => {
       await refused(log.read({ from: { index: 2 } }), 'damaged');
     }
     const { next } = await log.read({ from: { index: 8 }, maxBytes: 1 });
-    world.disk.inject({ method: 'read', path: /\.log$/, code: 'EIO', times: 3 });
+    const failing = world.disk.inject({ method: 'read', path: /\.log$/, code: 'EIO', times: 3 });
     expect(valuesIn((await log.read({ from: next, maxBytes: 1 })).bytes)).toEqual(['b9']);
+    expect(failing.failedCount).toBeGreaterThan(0);
     expect(log.damage.map(({ firstIndex, lastIndex }) => [firstIndex, lastIndex])).toEqual(isDamaged ? [[2, 2]] : []);
   });
 
   // A header that cannot be read must not be taken for zeros.
   it('truncates the log when the look-up of the truncation hits the failed read', async () => {
+    let failedInTruncation = 0;
     for (let after = 0; ; after += 1) {
       const world = new World();
       const log = await world.open({ segmentBytes: 2 ** 20 });
@@ -67,9 +69,11 @@ describe('a disk that fails a read only once', () => {
       // One read of the whole header, then block by block those of a header that spans two blocks.
       const failing = world.disk.inject({ method: 'read', path: /\.log$/, code: 'EIO', after, times: 3 });
       await log.truncateAfter(4);
+      failedInTruncation += failing.failedCount;
       expect(await valuesOf(log)).toEqual(words(1, 4));
       if (failing.failedCount === 0) break;
     }
+    expect(failedInTruncation).toBeGreaterThan(0);
   });
 });
 

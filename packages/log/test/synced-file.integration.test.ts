@@ -100,7 +100,8 @@ it('keeps the batches after a damaged one when a power cut interrupts opening', 
   await quiet();
   world.damage(log, 2, 'body');
   const random = new SeededRandom('decayed');
-  for (let step = 1; ; step += 1) {
+  let step = 1;
+  for (; ; step += 1) {
     const next = new World(world.disk.clone());
     let steps = 0;
     next.disk.onOperation = ({ method }) => {
@@ -115,6 +116,7 @@ it('keeps the batches after a damaged one when a power cut interrupts opening', 
     if (steps < step) break;
     expect(step).toBeLessThan(100);
   }
+  expect(step).toBeGreaterThan(1);
 });
 
 // A torn slot must not count as written, or the next group would go to disk without a mark.

@@ -31,7 +31,8 @@ describe('a disk that fails reads while the log is opened', () => {
   // A failed read must not be taken for zeros, which would overwrite good batches or count as a
   // torn write.
   it.each([1, 2, 3, 4, 5])('loses no batch when %d consecutive reads fail, at any point', async (times) => {
-    for (let after = 0; ; after += 1) {
+    let after = 0;
+    for (; ; after += 1) {
       const world = await behindTheMark(20);
       const failing = world.disk.inject({ method: 'read', path: /\/log\//, code: 'EIO', after, times });
       const log = await world.open({ segmentBytes }).catch((error: unknown) => {
@@ -41,8 +42,9 @@ describe('a disk that fails reads while the log is opened', () => {
       await log?.close();
       const again = await new World(world.disk.clone()).open({ segmentBytes });
       expect(await readAround(again), `${times} from ${after}`).toEqual({ values: words(1, 20), holes: [] });
-      if (failing.failedCount < times) break;
+      if (failing.failedCount === 0) break;
     }
+    expect(after).toBeGreaterThan(0);
   });
 
   it.each([
