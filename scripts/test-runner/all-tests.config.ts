@@ -9,6 +9,7 @@ import { defineConfig, mergeConfig, type TestUserConfig, type ViteUserConfig } f
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import shared from '../../vitest.shared.js';
 import { root } from '../workspace.mjs';
+import { Progress } from './progress.js';
 import { TestResults } from './results.js';
 import { isWaiting, testFiles, usesProgram } from './tiers.mjs';
 
@@ -45,7 +46,7 @@ const cores = availableParallelism();
 const all: ViteUserConfig = defineConfig({
   root,
   test: {
-    reporters: ['default', new TestResults({})],
+    reporters: ['minimal', new Progress(), new TestResults({})],
     sequence: { sequencer: ServersFirst },
     projects: [
       project('waiting', waiting, { maxWorkers: Math.min(cores + 1, 8) }),

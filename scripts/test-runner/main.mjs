@@ -19,9 +19,10 @@ import { integerFlag } from '../kit/integer-flag.mjs';
 import { testSeed } from '../kit/seed.mjs';
 import { temporaryDirectory } from '../kit/temporary.mjs';
 import { root, testedFolders } from '../workspace.mjs';
+import { skippedIn } from './skipped.mjs';
 import { isWaiting, testFiles, usesProgram } from './tiers.mjs';
 
-/** @typedef {{ name: string, status: string, assertionResults: { status: string }[] }} TestFile */
+/** @import { TestFile } from './skipped.mjs' */
 
 function argumentsOf() {
   try {
@@ -86,11 +87,13 @@ for (const folder of testedFolders()) {
   writeFileSync(join(root, folder, '.results/vitest.json'), JSON.stringify({ ...countsOf(testResults), testResults }));
 }
 
+for (const line of files.flatMap(skippedIn)) console.log(line);
 for (const { name, status } of files) if (status === 'failed') console.log(`FAILED ${name.slice(root.length)}`);
 if (files.length === 0) console.log('no test file has run: expected parts of paths, such as packages/log/');
 const hasPassed = files.length > 0 && runs.every((each) => each.hasPassed);
-const { numPassedTests, numFailedTests } = countsOf(files);
-const ran = `${tier ?? 'all'} tests, seed 0x${seed.toString(16)}: ${files.length} files, ${numPassedTests} passed, ${numFailedTests} failed`;
+const { numTotalTests, numPassedTests, numFailedTests } = countsOf(files);
+const skipped = numTotalTests - numPassedTests - numFailedTests;
+const ran = `${tier ?? 'all'} tests, seed 0x${seed.toString(16)}: ${files.length} files, ${numPassedTests} passed, ${numFailedTests} failed, ${skipped} skipped`;
 const rest = {
   quick: `; \`npm run test:integration\` runs the other ${testFiles('integration').length} files`,
   integration: `; \`npm test\` runs the other ${testFiles('quick').length} files`,
