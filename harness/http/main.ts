@@ -11,8 +11,8 @@
  * `.results/http.log` in the folder of the package shows each test as it ends.
  *
  * The last line of standard output is `{ "passed", "failed", "skipped", "total" }`. With --json it
- * is the only one, unless tests fail. The exit status is 0 if no test failed. The skipped tests are
- * about subscriptions, which Commitlog does not have.
+ * is the only one, unless tests fail or are skipped. The exit status is 0 if no test failed. The
+ * skipped tests are about subscriptions, which Commitlog does not have.
  */
 
 import { spawn } from 'node:child_process';
@@ -65,6 +65,7 @@ for (const { message, assertionResults } of report.testResults) {
 }
 const { numPassedTests: passed, numFailedTests: failed, numPendingTests: skipped, numTotalTests: total } = report;
 if (!flags.json) console.log(`${passed} of ${total} tests passed`);
+if (skipped > 0) console.log(`skipped ${skipped} of ${total} conformance tests of the HTTP protocol`);
 console.log(JSON.stringify({ passed, failed, skipped, total }));
 const isWhole = report.testResults.every(({ message }) => message === '');
 process.exit(failed === 0 && passed > 0 && isWhole ? 0 : 1);

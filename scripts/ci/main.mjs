@@ -2,26 +2,28 @@
  * Runs all checks, and continues after a failure so that one run shows all failures. The last line
  * is `N passed, N failed`: each test counts, and each other step counts as one.
  *
- * `pnpm ci:package NAME` runs the checks of one package only.
+ * `.ci/run STEP …` runs only these steps, and `pnpm ci:package NAME` the checks of one package.
  */
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
 import { testSeed } from '../kit/seed.mjs';
-import { root, testedFolders, workspacePackages } from '../workspace.mjs';
-import { steps, stepsOf } from './steps.mjs';
+import { root } from '../workspace.mjs';
+import { choose } from './choice.mjs';
 
+/** @import { TestFile } from '../test-runner/skipped.mjs' */
 /** @import { Step, Verdict } from './steps.mjs' */
 
-const packages = workspacePackages();
-const [chosen] = process.argv.slice(2);
-/** The only package to check; by default the whole repository is checked. */
-const only = packages.find(({ name, folder }) => name === chosen || basename(folder) === chosen);
-if (chosen !== undefined && only === undefined) {
-  const names = packages.map(({ folder }) => basename(folder)).join(', ');
-  console.error(`expected the name of a package (${names}); found "${chosen}"`);
-  process.exit(2);
+function choiceOf(/** @type {string[]} */ args) {
+  try {
+    return choose(args);
+  } catch (error) {
+    console.error(`${/** @type {Error} */ (error).message}\nusage: .ci/run [STEP …], or pnpm ci:package NAME`);
+    process.exit(2);
+  }
 }
+
+const { steps: all, folders } = choiceOf(process.argv.slice(2));
 
 /**
  * `failures` has a line for each failed test, so that the end of the output says what to look for.
@@ -40,7 +42,6 @@ const environment = {
 
 /** The result file of each suite. */
 function suites() {
-  const folders = only === undefined ? testedFolders() : [only.folder];
   return folders.map((folder) => ({ folder, results: join(root, folder, '.results/vitest.json') }));
 }
 
@@ -55,14 +56,6 @@ function countOf(/** @type {{ folder: string, results: string }} */ { folder, re
   const failures = testResults.flatMap(failuresOf);
   return { passed: numPassedTests, failed: failures.length, failures };
 }
-
-/**
- * @typedef {object} TestFile
- * @property {string} name
- * @property {string} status
- * @property {string} [message]
- * @property {{ fullName: string, status: string, failureMessages: string[] }[]} assertionResults
- */
 
 /**
  * A file that failed without a failed test, because it could not be loaded or set up, counts as
@@ -120,23 +113,23 @@ function judge(step, exitCode, output) {
  *
  * @type {(step: Step) => Promise<{ exitCode: number | null, output: string }>}
  */
-function run({ name, what, command, judged, isSimulated = false }) {
+function run({ name, what, command, judged, isBackground = false }) {
   // Tests run again, although turbo has cached their results. Other steps share one build.
   const env = judged === 'tests' ? { ...environment, TURBO_FORCE: 'true' } : environment;
   const title = `\n=== ${name}: ${what}\n$ ${command}\n`;
-  if (!isSimulated) process.stdout.write(title);
+  if (!isBackground) process.stdout.write(title);
   return new Promise((resolve, reject) => {
-    const line = isSimulated ? `nice -n 19 ${command}` : command;
+    const line = isBackground ? `nice -n 19 ${command}` : command;
     const child = spawn(line, { cwd: root, env, shell: true, stdio: ['ignore', 'pipe', 'inherit'] });
     let output = '';
     child.stdout.on('data', (/** @type {Buffer} */ chunk) => {
-      if (!isSimulated) process.stdout.write(chunk);
+      if (!isBackground) process.stdout.write(chunk);
       // The end matters most, so the output's start is dropped.
       output = (output + chunk).slice(-65_536);
     });
     child.on('error', reject);
     child.on('close', (exitCode) => {
-      if (isSimulated) process.stdout.write(title + output);
+      if (isBackground) process.stdout.write(title + output);
       resolve({ exitCode, output });
     });
   });
@@ -145,9 +138,10 @@ function run({ name, what, command, judged, isSimulated = false }) {
 const seconds = (/** @type {number} */ since) => `${((performance.now() - since) / 1000).toFixed(1)} s`;
 
 /**
- * Runs steps one after the other.
+ * Runs steps one after the other. A step reports a check that it has left out in a line that begins
+ * with `skipped`.
  *
- * @type {(steps: Iterable<Step>) => Promise<{ count: Count, line: string }[]>}
+ * @type {(steps: Iterable<Step>) => Promise<{ count: Count, line: string, skipped: string[] }[]>}
  */
 async function runInTurn(steps) {
   const results = [];
@@ -159,20 +153,20 @@ async function runInTurn(steps) {
     const count = judge(step, exitCode, output);
     const line = `${count.failed === 0 ? 'ok    ' : 'FAILED'} ${step.name.padEnd(13)} ${seconds(stepStarted).padStart(8)}  ${count.passed} passed, ${count.failed} failed`;
     console.log(line);
-    results.push({ count, line });
+    results.push({ count, line, skipped: output.match(/^skipped .*/gim) ?? [] });
   }
   return results;
 }
 
 const started = performance.now();
-const all = only === undefined ? steps : stepsOf(only);
 // The first step installs the dependencies.
 const first = await runInTurn(all.slice(0, 1));
-const real = runInTurn(all.slice(1).filter(({ isSimulated }) => !isSimulated));
+const real = runInTurn(all.slice(1).filter(({ isBackground }) => !isBackground));
 // Two runners share this iterator. The second starts when the steps in real time have ended.
-const simulated = all.filter(({ isSimulated }) => isSimulated).values();
-const others = await Promise.all([real, runInTurn(simulated), real.then(() => runInTurn(simulated))]);
+const background = all.filter(({ isBackground }) => isBackground).values();
+const others = await Promise.all([real, runInTurn(background), real.then(() => runInTurn(background))]);
 const results = [first, ...others].flat();
+for (const { skipped } of results) if (skipped.length > 0) console.log(`\n${skipped.join('\n')}`);
 const summary = results.flatMap(({ count, line }) => [line, ...count.failures.map((failure) => `       ${failure}`)]);
 const total = sum(results.map(({ count }) => count));
 console.log(`\n${summary.join('\n')}\ntotal ${seconds(started)}`);

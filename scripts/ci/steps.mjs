@@ -17,9 +17,11 @@ const suiteOf = (/** @type {string} */ name) => `${pnpm} --filter ${name} --fail
  *
  * `tested` names the packages whose tests a step runs. Default: all, and the rules.
  *
- * `isSimulated` marks a step that needs no build, and whose result does not depend on real time.
+ * `isBackground` marks a step that needs no build, and whose result does not depend on real time.
  * Such steps run in the background at the lowest priority, while the others wait for their servers.
- * Each uses one core, because a second one would compile the same code again.
+ * A simulation uses one core, because a second one would compile the same code again.
+ *
+ * `needsBuild` marks a step that uses the output of the step `build`.
  *
  * @typedef {object} Step
  * @property {string} name
@@ -28,7 +30,8 @@ const suiteOf = (/** @type {string} */ name) => `${pnpm} --filter ${name} --fail
  * @property {'tests' | 'exit' | Verdict} judged
  * @property {string} [of]
  * @property {string[]} [tested]
- * @property {boolean} [isSimulated]
+ * @property {boolean} [isBackground]
+ * @property {boolean} [needsBuild]
  * @typedef {(report: any) => boolean} Verdict
  */
 
@@ -144,14 +147,15 @@ export const steps = [
   {
     name: 'integration',
     what: 'the tests that need sockets, processes or time',
-    command: 'npm run test:integration',
+    // The npm scripts of this step and the next would run the setup again.
+    command: 'node scripts/test-runner/main.mjs --tier integration',
     tested: withIntegrationTests,
     judged: 'tests',
   },
   {
     name: 'newest',
     what: 'runs the tests that depend most on Node.js on its newest supported version',
-    command: `${pnpm} test:node ${newestNode} ${testedOnNewest.map((name) => `packages/${name}/`).join(' ')}`,
+    command: `node scripts/test-runner/node-version.mjs ${newestNode} ${testedOnNewest.map((name) => `packages/${name}/`).join(' ')}`,
     tested: testedOnNewest,
     judged: 'tests',
   },
@@ -164,6 +168,7 @@ export const steps = [
     what: 'the packages as they would be published',
     command: `${pnpm} check:packages`,
     judged: 'exit',
+    needsBuild: true,
   },
   {
     name: 'release',
@@ -173,30 +178,10 @@ export const steps = [
   },
   { name: 'knip', what: 'no unused code, no undeclared dependency', command: `${pnpm} knip`, judged: 'exit' },
   {
-    name: 'proto',
-    of: 'api',
-    what: '.proto files: format and style; generated code is up to date',
-    command: `${suiteOf('@commitlog/api')} proto:check`,
-    judged: 'exit',
-  },
-  {
-    name: 'compatibility',
-    what: 'the declarations, RPCs, commands, settings, error codes and metrics of each release still exist',
-    command: `${pnpm} test:compatibility --json`,
-    judged: noReleaseBreaks,
-  },
-  {
     name: 'fuzz',
     of: 'record',
     what: 'mutated record batches',
     command: `${suiteOf('@commitlog/record')} test:fuzz --json`,
-    judged: nothingFailed,
-  },
-  {
-    name: 'kafka-fuzz',
-    of: 'kafka',
-    what: 'mutated Kafka requests and batches',
-    command: `${suiteOf('@commitlog/kafka')} test:fuzz --json`,
     judged: nothingFailed,
   },
   {
@@ -205,7 +190,7 @@ export const steps = [
     what: 'the log recovers from every disk fault at every file operation',
     command: `${suiteOf('@commitlog/log')} test:crash --variants 1 --no-flips --jobs 1 --json`,
     judged: nothingFailed,
-    isSimulated: true,
+    isBackground: true,
   },
   {
     name: 'scenarios',
@@ -213,7 +198,7 @@ export const steps = [
     what: "named scenarios from Raft's paper and from other implementations",
     command: `${pnpm} raft:scenarios --json`,
     judged: everyScenarioPassed,
-    isSimulated: true,
+    isBackground: true,
   },
   {
     name: 'swarm',
@@ -221,7 +206,7 @@ export const steps = [
     what: 'simulated Raft clusters',
     command: `${pnpm} sim raft --seeds ${swarmSeeds} --cores 1 --json`,
     judged: everySeedHeld(swarmSeeds),
-    isSimulated: true,
+    isBackground: true,
   },
   {
     name: 'driver',
@@ -229,7 +214,7 @@ export const steps = [
     what: "Raft's driver on simulated disks, networks and clocks",
     command: `${pnpm} sim raft-driver --seeds ${driverSeeds} --cores 1 --json`,
     judged: everySeedHeld(driverSeeds),
-    isSimulated: true,
+    isBackground: true,
   },
   {
     name: 'logs',
@@ -237,7 +222,7 @@ export const steps = [
     what: 'simulated clusters of replicated logs, with clients',
     command: `${pnpm} sim log --seeds ${logSeeds} --cores 1 --json`,
     judged: everySeedHeld(logSeeds),
-    isSimulated: true,
+    isBackground: true,
   },
   {
     name: 'stores',
@@ -245,7 +230,7 @@ export const steps = [
     what: 'simulated clusters of key-value stores, with clients',
     command: `${pnpm} sim kv --seeds ${kvSeeds} --cores 1 --json`,
     judged: everySeedHeld(kvSeeds),
-    isSimulated: true,
+    isBackground: true,
   },
   {
     name: 'groups',
@@ -253,7 +238,7 @@ export const steps = [
     what: 'simulated consumer groups, with members and coordinators that fail',
     command: `${pnpm} sim groups --seeds ${groupSeeds} --cores 1 --json`,
     judged: everySeedHeld(groupSeeds),
-    isSimulated: true,
+    isBackground: true,
   },
   {
     name: 'kafka-groups',
@@ -261,7 +246,7 @@ export const steps = [
     what: "simulated groups of Kafka's clients, with members and coordinators that fail",
     command: `${pnpm} sim kafka-groups --seeds ${kafkaGroupSeeds} --cores 1 --json`,
     judged: everySeedHeld(kafkaGroupSeeds),
-    isSimulated: true,
+    isBackground: true,
   },
   {
     name: 'clusters',
@@ -269,7 +254,7 @@ export const steps = [
     what: 'simulated clusters with many logs, whose nodes join, leave, are drained and fail',
     command: `${pnpm} sim cluster --seeds ${clusterSeeds} --cores 1 --json`,
     judged: everyRunHeld(clusterSeeds),
-    isSimulated: true,
+    isBackground: true,
   },
   {
     name: 'appends',
@@ -277,14 +262,14 @@ export const steps = [
     what: "the SDK's appends to simulated clusters, with faults, blocked logs and greedy clients",
     command: `${pnpm} sim appends --seeds ${appendSeeds} --cores 1 --json`,
     judged: everyRunHeld(appendSeeds),
-    isSimulated: true,
+    isBackground: true,
   },
   {
     name: 'mutants',
     what: 'the simulations catch the planted bugs that take few seeds',
     command: `${pnpm} sim:mutants membership log --quick --cores 1 --json`,
     judged: everyMutantWasCaught,
-    isSimulated: true,
+    isBackground: true,
   },
   {
     name: 'gossip',
@@ -292,7 +277,30 @@ export const steps = [
     what: 'simulated clusters of membership; Lifeguard compared with plain SWIM',
     command: `${pnpm} sim membership --seeds ${gossipSeeds} --cores 1 --json`,
     judged: everyClusterHeld,
-    isSimulated: true,
+    isBackground: true,
+  },
+  {
+    name: 'compatibility',
+    what: 'the declarations, RPCs, commands, settings, error codes and metrics of each release still exist',
+    command: `${pnpm} test:compatibility --json`,
+    judged: noReleaseBreaks,
+    isBackground: true,
+  },
+  {
+    name: 'proto',
+    of: 'api',
+    what: '.proto files: format and style; generated code is up to date',
+    command: `${suiteOf('@commitlog/api')} proto:check`,
+    judged: 'exit',
+    isBackground: true,
+  },
+  {
+    name: 'kafka-fuzz',
+    of: 'kafka',
+    what: 'mutated Kafka requests and batches',
+    command: `${suiteOf('@commitlog/kafka')} test:fuzz --json`,
+    judged: nothingFailed,
+    isBackground: true,
   },
   {
     name: 'packets',
@@ -300,6 +308,7 @@ export const steps = [
     what: 'mutated gossip packets and exchanges',
     command: `${suiteOf('@commitlog/membership')} test:fuzz --json`,
     judged: nothingFailed,
+    isBackground: true,
   },
   {
     name: 'hostile',
@@ -334,6 +343,7 @@ export const steps = [
     what: 'clusters of released commits are upgraded to this source tree, under load',
     command: `node --conditions=@commitlog/source --import tsx harness/upgrade/main.ts ${upgradedFrom.join(' ')} --json`,
     judged: everyUpgradePassed,
+    needsBuild: true,
   },
   {
     name: 'deploy',
@@ -341,6 +351,7 @@ export const steps = [
     // `pnpm test:deploy` would bundle again what the step `build` has built.
     command: `${installIproute} ${pnpm} exec node --conditions=@commitlog/source --import tsx deploy/test/main.ts systemd dashboards backup`,
     judged: 'exit',
+    needsBuild: true,
   },
   {
     name: 'install',
@@ -350,7 +361,7 @@ export const steps = [
   },
   { name: 'demo', of: 'cli', what: 'the demo, from the command line', command: 'npm run demo', judged: 'exit' },
   {
-    name: `demo ${newestNode}`,
+    name: `demo-${newestNode}`,
     what: 'the demo on the newest supported version of Node.js',
     command: `npx -y --package=node@${newestNode} -- node dist/lib/main.js demo`,
     judged: 'exit',

@@ -6,7 +6,7 @@ import { root, workspacePackages } from '../workspace.mjs';
 const run = (...args: string[]) => spawnSync(process.execPath, args, { cwd: root, encoding: 'utf8' });
 
 it('the checks of one package refuse an unknown name, and list the known ones', () => {
-  const { status, stderr } = run('scripts/ci/main.mjs', 'rafts');
+  const { status, stderr } = run('scripts/ci/main.mjs', '--package', 'rafts');
   expect(status).toBe(2);
   expect(stderr).toContain('raft, record, replicated-log');
   expect(stderr).toContain('found "rafts"');
