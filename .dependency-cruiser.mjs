@@ -50,6 +50,7 @@ export const layers = {
   'replicated-log': ['raft', 'log', 'record', 'runtime'],
   raft: ['record', 'runtime'],
   log: ['record', 'runtime'],
+  bucket: ['record', 'runtime'],
   membership: ['runtime'],
   auth: ['runtime'],
   api: ['record', 'runtime'],

@@ -101,6 +101,17 @@ async function buildPrograms() {
         },
       },
       {
+        // AWS's CommonJS files have all commands of S3, and load each other with `import()`.
+        name: 'aws-as-es-modules',
+        setup(build) {
+          build.onResolve({ filter: /^@(aws-sdk|smithy)\// }, async ({ path, kind, resolveDir, pluginData }) => {
+            if (pluginData === 'nested') return undefined;
+            const found = await build.resolve(path, { kind, resolveDir, pluginData: 'nested' });
+            return { ...found, path: found.path.replace(`${sep}dist-cjs${sep}`, `${sep}dist-es${sep}`) };
+          });
+        },
+      },
+      {
         // Where `crc32` is missing, its import would fail before any statement can say why.
         name: 'zlib',
         setup(build) {

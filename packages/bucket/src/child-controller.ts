@@ -1,0 +1,12 @@
+/**
+ * Returns a controller that is also aborted by `parent`. Abort it after use: that removes its
+ * listener. In Node.js 20, `AbortSignal.any` leaks memory for as long as the parent lives.
+ */
+export function childController(parent: AbortSignal | undefined): AbortController {
+  const child = new AbortController();
+  const abort = (): void => child.abort(parent?.reason);
+  parent?.addEventListener('abort', abort);
+  child.signal.addEventListener('abort', () => parent?.removeEventListener('abort', abort));
+  if (parent?.aborted) abort();
+  return child;
+}

@@ -1,0 +1,136 @@
+import type { Buffer } from 'node:buffer';
+import { type Clock, type Random, randomBelow, sleep, untilAborted } from '@commitlog/runtime';
+import {
+  type Bucket,
+  type ByteRange,
+  type ListOptions,
+  type Page,
+  type PutOptions,
+  type RequestOptions,
+  urlOf,
+} from './bucket.js';
+import { childController } from './child-controller.js';
+import { BucketError, isBucketError } from './errors.js';
+import { objectBytesMax } from './limits.js';
+
+export interface RetrySettings {
+  /** Maximum number of attempts for one call. Default: 8. */
+  readonly attempts?: number | undefined;
+  /** Deadline of an attempt, without the time for its bytes. Default: 10 s. */
+  readonly requestMs?: number | undefined;
+  /** The slowest transfer that meets the deadline. Default: 256 KiB. */
+  readonly bytesPerSecondMin?: number | undefined;
+  /** Called with each error that is retried, for logs and metrics. */
+  readonly onRetry?: ((error: BucketError) => void) | undefined;
+}
+
+export interface BucketComponents {
+  readonly clock: Clock;
+  readonly random: Random;
+}
+
+interface Request extends RequestOptions {
+  readonly key: string;
+  /** Size of the transfer, for the deadline. */
+  readonly bytes: number;
+}
+
+type Send<T> = (signal: AbortSignal) => Promise<T>;
+
+const firstDelayMs = 200;
+const delayMsMax = 10_000;
+
+/**
+ * Gives each request a deadline, and retries `temporary` errors with growing delays. If `bucket` is
+ * itself a result of this function, the new bucket uses only the new settings.
+ */
+export function withRetries(bucket: Bucket, settings: RetrySettings, components: BucketComponents): Bucket {
+  return new RetryingBucket(bucket, settings, components);
+}
+
+class RetryingBucket implements Bucket {
+  readonly url: string;
+  readonly #bucket: Bucket;
+  readonly #settings: RetrySettings;
+  readonly #clock: Clock;
+  readonly #random: Random;
+
+  constructor(bucket: Bucket, settings: RetrySettings, { clock, random }: BucketComponents) {
+    this.url = bucket.url;
+    this.#bucket = bucket instanceof RetryingBucket ? bucket.#bucket : bucket;
+    this.#settings = settings;
+    this.#clock = clock;
+    this.#random = random;
+  }
+
+  async put(key: string, content: Uint8Array, { ifAbsent, signal }: PutOptions = {}): Promise<void> {
+    let attempts = 0;
+    try {
+      await this.#retry({ key, bytes: content.length, signal }, (signal) => {
+        attempts += 1;
+        return this.#bucket.put(key, content, { ifAbsent, signal });
+      });
+    } catch (error) {
+      // An earlier attempt may have stored the object, and lost only its answer.
+      const mayBeOurs = attempts > 1 && isBucketError(error, 'conflict');
+      if (!mayBeOurs || !(await this.#hasContent(key, content, { signal }))) throw error;
+    }
+  }
+
+  get(key: string, { signal }: RequestOptions = {}): Promise<Buffer> {
+    return this.#retry({ key, bytes: objectBytesMax, signal }, (signal) => this.#bucket.get(key, { signal }));
+  }
+
+  getRange(key: string, range: ByteRange, { signal }: RequestOptions = {}): Promise<Buffer> {
+    return this.#retry({ key, bytes: range.bytes, signal }, (signal) => this.#bucket.getRange(key, range, { signal }));
+  }
+
+  list(options: ListOptions = {}): Promise<Page> {
+    const { prefix = '', signal } = options;
+    return this.#retry({ key: prefix, bytes: 0, signal }, (signal) => this.#bucket.list({ ...options, signal }));
+  }
+
+  delete(key: string, { signal }: RequestOptions = {}): Promise<void> {
+    return this.#retry({ key, bytes: 0, signal }, (signal) => this.#bucket.delete(key, { signal }));
+  }
+
+  async #hasContent(key: string, content: Uint8Array, options: RequestOptions): Promise<boolean> {
+    try {
+      return (await this.get(key, options)).equals(content);
+    } catch (error) {
+      if (isBucketError(error, 'missing')) return false;
+      throw error;
+    }
+  }
+
+  async #retry<T>(request: Request, send: Send<T>): Promise<T> {
+    const { attempts = 8, onRetry } = this.#settings;
+    for (let attempt = 1; ; attempt += 1) {
+      request.signal?.throwIfAborted();
+      try {
+        return await this.#withDeadline(request, send);
+      } catch (error) {
+        if (!isBucketError(error, 'temporary') || attempt >= attempts) throw error;
+        onRetry?.(error);
+      }
+      const delayMs = Math.min(firstDelayMs * 2 ** (attempt - 1), delayMsMax);
+      await sleep(delayMs - randomBelow(this.#random, delayMs / 2), this.#clock, request.signal);
+    }
+  }
+
+  async #withDeadline<T>({ key, bytes, signal }: Request, send: Send<T>): Promise<T> {
+    const { requestMs = 10_000, bytesPerSecondMin = 256 * 1024 } = this.#settings;
+    const deadlineMs = requestMs + Math.floor((1000 * bytes) / bytesPerSecondMin);
+    const timer = this.#clock.after(deadlineMs, () => {
+      const problem = `no complete answer within ${deadlineMs} ms: check the endpoint and the network`;
+      attempt.abort(new BucketError('temporary', urlOf(this, key), problem));
+    });
+    const attempt = childController(signal);
+    try {
+      return await untilAborted(send(attempt.signal), attempt.signal);
+    } finally {
+      timer.cancel();
+      attempt.abort();
+    }
+  }
+}

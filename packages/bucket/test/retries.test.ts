@@ -1,0 +1,59 @@
+import { getEventListeners } from 'node:events';
+import { expect, it } from 'vitest';
+import { withRetries } from '../src/index.js';
+import { simulate } from './world.js';
+
+const ours = Buffer.from('ours');
+
+it('waits longer before each retry, and gives up after eight attempts', async () => {
+  const { store, clock, components, run } = simulate();
+  const times: number[] = [];
+  store.faultOf = () => {
+    times.push(clock.monotonicMs());
+    return 'fail-before';
+  };
+  await expect(run(withRetries(store, {}, components).list())).rejects.toMatchObject({ code: 'temporary' });
+  expect(times).toHaveLength(8);
+  for (const [at, delayMs] of [200, 400, 800, 1600, 3200, 6400, 10_000].entries()) {
+    expect(times[at + 1]! - times[at]!).toBeGreaterThan(delayMs / 2);
+    expect(times[at + 1]! - times[at]!).toBeLessThanOrEqual(delayMs);
+  }
+});
+
+it('does not retry other errors', async () => {
+  const { store, components, run } = simulate({}, ['deny']);
+  await expect(run(withRetries(store, {}, components).list())).rejects.toMatchObject({ code: 'settings' });
+});
+
+it('retries at a deadline that grows with the size, and leaves no timers or listeners', async () => {
+  const { store, clock, components, run } = simulate({}, ['hang']);
+  const times: number[] = [];
+  const { signal } = new AbortController();
+  const bucket = withRetries(store, { onRetry: () => times.push(clock.monotonicMs()) }, components);
+  await run(bucket.put('a', Buffer.alloc(1024 * 1024), { signal }));
+  expect(times).toEqual([14_000]);
+  expect(clock.nextTimerMs()).toBeUndefined();
+  expect(getEventListeners(signal, 'abort')).toEqual([]);
+});
+
+it.each(['hang', 'fail-before'] as const)('stops at once when aborted after the fault %s', async (fault) => {
+  const { store, clock, components, run } = simulate({}, [fault]);
+  const stop = new AbortController();
+  clock.after(5, () => stop.abort(new Error('stopped')));
+  await expect(run(withRetries(store, {}, components).list({ signal: stop.signal }))).rejects.toThrow('stopped');
+  expect([clock.monotonicMs(), clock.nextTimerMs(), store.requests.list]).toEqual([5, undefined, 1]);
+});
+
+it('recognizes its own conditional put after a lost answer', async () => {
+  const { store, components, run } = simulate({}, ['fail-after']);
+  const put = () => run(withRetries(store, {}, components).put('a', ours, { ifAbsent: true }));
+  await put();
+  await expect(put()).rejects.toMatchObject({ code: 'conflict' });
+});
+
+it("reports another writer's object after a lost answer", async () => {
+  const { store, components, run } = simulate({}, ['fail-after']);
+  store.objects.set('a', Buffer.from('them'));
+  const put = withRetries(store, {}, components).put('a', ours, { ifAbsent: true });
+  await expect(run(put)).rejects.toMatchObject({ code: 'conflict' });
+});

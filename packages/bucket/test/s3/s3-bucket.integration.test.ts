@@ -1,0 +1,166 @@
+/** The answers that a real server does not give on request, from a mock on loopback. */
+import { execFile } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { inspect, promisify } from 'node:util';
+import { beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import { withRetries } from '../../src/index.js';
+import { S3Bucket, type S3Components, type S3Settings } from '../../src/s3/index.js';
+import { simulate } from '../world.js';
+import { clearAwsVariables, environmentFor } from './environment.js';
+
+beforeAll(clearAwsVariables);
+
+async function mock(answer: (response: ServerResponse) => unknown = (response) => response.end()) {
+  const requests: IncomingMessage[] = [];
+  const server = createServer((request, response) => {
+    requests.push(request);
+    request.resume().on('end', () => answer(response));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => server.close().closeAllConnections());
+  const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const environment = { ...environmentFor(endpoint), AWS_SESSION_TOKEN: 'test-token' };
+  const credentialChain = vi.fn<NonNullable<S3Components['credentialChain']>>(async () => ({
+    accessKeyId: 'of-chain',
+    secretAccessKey: 'secret',
+  }));
+  const open = (settings: Partial<S3Settings> = {}) =>
+    new S3Bucket({ url: 's3://acme/p', ...settings }, { environment, credentialChain });
+  const usedKeys = () => requests.map(({ headers }) => /Credential=([^/]+)/.exec(headers.authorization!)![1]);
+  return { open, requests, usedKeys, endpoint, environment, credentialChain };
+}
+
+const failure = (code: string, text: string) => ({ code, message: expect.stringContaining(text) });
+
+it.each([
+  [404, 'NoSuchKey', 'missing', 'does not exist'],
+  [404, 'NoSuchBucket', 'settings', 'the bucket does not exist'],
+  [403, 'AccessDenied', 'settings', 'allow s3:GetObject'],
+  [403, 'SignatureDoesNotMatch', 'settings', 'secret key'],
+  [400, 'ExpiredToken', 'settings', 'has expired'],
+  [403, 'RequestTimeTooSkewed', 'settings', 'clock'],
+  [403, 'InvalidObjectState', 'settings', 'storage class'],
+  [301, 'PermanentRedirect', 'settings', 'set the region to eu-west-1'],
+  [400, 'AuthorizationHeaderMalformed', 'settings', 'set the region to eu-west-1'],
+  [400, 'BadDigest', 'temporary', 'intact'],
+  [409, 'ConditionalRequestConflict', 'temporary', 'busy'],
+  [500, 'InternalError', 'temporary', 'failing'],
+  [503, 'SlowDown', 'temporary', 'SlowDown'],
+  [501, 'NotImplemented', 'unsupported', 'does not implement'],
+])('reports %i %s as %s, without credentials', async (status, name, code, text) => {
+  const { open, requests } = await mock((response) => {
+    const echo = JSON.stringify(response.req.headers);
+    response.writeHead(status, { 'x-amz-bucket-region': 'eu-west-1' });
+    response.end(`<Error><Code>${name}</Code><Message>${echo}</Message></Error>`);
+  });
+  const error = await open()
+    .get('a')
+    .catch((error: unknown) => error);
+  expect(error).toMatchObject({ ...failure(code, text), url: 's3://acme/p/a' });
+  expect(inspect(error, { depth: null, showHidden: true })).not.toMatch(/test-(access|secret|token)/);
+  expect(requests).toHaveLength(1);
+});
+
+it.each(['', 'hello', '<html><body>hello</body></html>', '<!doctype html><p>hello<br>'])(
+  'takes the page "%s" neither for an empty bucket nor for a missing object',
+  async (page) => {
+    const openWith = async (status: number) => (await mock((response) => response.writeHead(status).end(page))).open();
+    await expect((await openWith(200)).list()).rejects.toMatchObject(failure('settings', 'check the endpoint'));
+    await expect((await openWith(404)).get('a')).rejects.toMatchObject(failure('settings', 'check the endpoint'));
+    await expect((await openWith(502)).get('a')).rejects.toMatchObject({ code: 'temporary' });
+  },
+);
+
+it('names the protocol if the endpoint has no TLS', async () => {
+  const { open, endpoint } = await mock();
+  await expect(open({ endpoint: endpoint.replace('http', 'https') }).list()).rejects.toMatchObject(
+    failure('settings', 'http://'),
+  );
+});
+
+it('refuses a listing that cannot be continued, and an ignored range', async () => {
+  const { open } = await mock((response) =>
+    response.end('<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>'),
+  );
+  await expect(open().list()).rejects.toMatchObject({ code: 'unsupported' });
+  await expect(open().getRange('a', { at: 1, bytes: 500 })).rejects.toMatchObject({ code: 'unsupported' });
+});
+
+it('reports a broken body as temporary', async () => {
+  const { open } = await mock((response) =>
+    response.writeHead(200, { 'content-length': 99 }).write('<List', () => response.destroy()),
+  );
+  await expect(open().get('a')).rejects.toMatchObject({ code: 'temporary' });
+  await expect(open().list()).rejects.toMatchObject({ code: 'temporary' });
+});
+
+it('ends a stalled body and its connection at the deadline', async () => {
+  const { clock, components } = simulate();
+  // This is more than the sockets buffer, so the callback runs while the client reads the body.
+  const { open, requests } = await mock((response) => response.write(Buffer.alloc(2 ** 24), () => clock.runNext()));
+  await expect(withRetries(open(), { attempts: 1 }, components).get('a')).rejects.toThrow('no complete answer');
+  await expect.poll(() => requests[0]!.socket.destroyed).toBe(true);
+});
+
+it('uploads with a signed Content-MD5, and without newer checksums', async () => {
+  const { open, requests } = await mock();
+  const content = Buffer.alloc(3_000_000, 'abc');
+  await open().put('a', content);
+  const { url, headers } = requests[0]!;
+  expect(url).toMatch(/^\/acme\/p\/a\b/);
+  expect(headers['content-md5']).toBe(createHash('md5').update(content).digest('base64'));
+  expect(headers.authorization).toContain('content-md5');
+  expect(Object.keys(headers).join()).not.toMatch(/checksum|expect/);
+});
+
+it('uses the chain only on request, and does not quote its errors', async () => {
+  const { open, environment, credentialChain, usedKeys } = await mock();
+  environment.AWS_SECRET_ACCESS_KEY = '';
+  await expect(open().get('a')).rejects.toMatchObject(failure('settings', 'set AWS_SECRET_ACCESS_KEY'));
+  expect(credentialChain).not.toHaveBeenCalled();
+  await open({ credentials: 'aws' }).get('a');
+  expect(usedKeys()).toEqual(['of-chain']);
+  credentialChain.mockRejectedValue(new Error('secret'));
+  await expect(open({ credentials: 'aws' }).get('a')).rejects.toThrow(/^(?!.*secret).*found no credentials/);
+});
+
+it('follows the changes of a credentials file', async () => {
+  const { open, usedKeys } = await mock();
+  const dir = await mkdtemp(`${tmpdir()}/commitlog-credentials-`);
+  onTestFinished(() => rm(dir, { recursive: true }));
+  const file = `${dir}/credentials`;
+  const bucket = open({ credentials: { file } });
+  const getWith = (text: string) => writeFile(file, text, { mode: 0o600 }).then(() => bucket.get('a'));
+  const profile = '[default]\r\naws_access_key_id = first\r\naws_secret_access_key = a/b=\r\n';
+  await expect(bucket.get('a')).rejects.toMatchObject(failure('settings', file));
+  await expect(getWith(profile + profile)).rejects.toMatchObject(failure('settings', 'one profile'));
+  await getWith(profile);
+  await expect(getWith('')).rejects.toMatchObject({ code: 'temporary' });
+  await getWith('export AWS_ACCESS_KEY_ID="second"\nAWS_SECRET_ACCESS_KEY=c');
+  expect(usedKeys()).toEqual(['first', 'second']);
+  await chmod(file, 0o644);
+  await expect(bucket.get('a')).rejects.toThrow('accessible to all users');
+});
+
+it('loads the library at the first request, and prints no warning', async () => {
+  const { environment } = await mock();
+  const program = `
+    import { createRequire } from 'node:module';
+    import { S3Bucket } from '@commitlog/bucket/s3';
+    const isLoaded = () => Object.keys(createRequire(import.meta.url).cache).some((path) => path.includes('@aws-sdk'));
+    const bucket = new S3Bucket({ url: 's3://acme' }, { environment: process.env });
+    const before = isLoaded();
+    await bucket.get('a');
+    console.log(before + ' ' + isLoaded());`;
+  clearAwsVariables();
+  const args = ['--conditions=@commitlog/source', '--import=tsx', '--input-type=module', '--eval', program];
+  const options = { cwd: import.meta.dirname, env: { ...process.env, ...environment } };
+  const { stdout, stderr } = await promisify(execFile)(process.execPath, args, options);
+  expect(stdout).toBe('false true\n');
+  expect(stderr).not.toMatch(/aws/i);
+});
