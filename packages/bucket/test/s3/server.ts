@@ -20,13 +20,20 @@ export interface S3Server {
   readonly readOnlyEnvironment: Readonly<Record<string, string>>;
   /** Returns the address of an unused prefix. */
   newUrl(): string;
-  /** Kills the server, and keeps its data. */
+  /** Kills the process that answers S3 requests. The objects stay. */
   stop(): Promise<void>;
   /** Starts a stopped server on the same port, and waits until it stores objects. */
   start(): Promise<void>;
   /** Stops the server, and removes its data. */
   close(): Promise<void>;
 }
+
+interface Ports {
+  readonly http: number;
+  readonly grpc: number;
+}
+
+type Services = Readonly<Record<'master' | 'volume' | 'filer', Ports>>;
 
 interface Running {
   hasEnded(): boolean;
@@ -35,21 +42,27 @@ interface Running {
 }
 
 const bucketUrl = 's3://commitlog-test';
-const services = ['s3', 'master', 'volume', 'filer'];
 const startMsMax = 120_000;
 
-/** Installs and starts SeaweedFS. It also removes all `AWS_*` settings from this process. */
+/**
+ * Installs and starts SeaweedFS. It also removes all `AWS_*` settings from this process.
+ *
+ * Share one server between tests, because its storage holds back writes for its first 15 s. The S3
+ * gateway is a process of its own, so that a restart does not wait for that again.
+ */
 export async function startS3Server(): Promise<S3Server> {
   clearAwsVariables();
   const program = await installSeaweedFs();
-  const ports = await freePorts(2 * services.length);
+  const s3 = await newPorts();
+  const services = { master: await newPorts(), volume: await newPorts(), filer: await newPorts() };
   const dir = await mkdtemp(join(tmpdir(), 'commitlog-s3-'));
-  const endpoint = `http://127.0.0.1:${ports[0]}`;
+  const endpoint = `http://127.0.0.1:${s3.http}`;
   const environment = environmentFor(endpoint);
   const readOnlyEnvironment = { ...environment, AWS_ACCESS_KEY_ID: 'test-reader-key' };
   const identities = [identityOf(environment, ['Admin']), identityOf(readOnlyEnvironment, ['Read', 'List'])];
   await writeFile(join(dir, 's3.json'), JSON.stringify({ identities }));
-  let running: Running | undefined;
+  const storage = run([program, ...storageArguments(dir, services)], dir);
+  let gateway: Running | undefined;
   let prefixes = 0;
   const server: S3Server = {
     endpoint,
@@ -57,19 +70,19 @@ export async function startS3Server(): Promise<S3Server> {
     readOnlyEnvironment,
     newUrl: () => `${bucketUrl}/test-${++prefixes}`,
     async start() {
-      running ??= run([program, ...argumentsOf(dir, ports)], dir);
-      await untilReady(running, environment);
+      gateway ??= run([program, ...gatewayArguments(dir, s3, services)], dir);
+      await untilReady([storage, gateway], environment);
     },
     async stop() {
-      await running?.kill();
-      running = undefined;
-      // No flag moves these sockets into the server's directory.
-      for (const [at, name] of services.entries()) {
-        await rm(`/tmp/seaweedfs-${name}-grpc-${ports[2 * at + 1]}.sock`, { force: true });
-      }
+      await gateway?.kill();
+      gateway = undefined;
     },
     async close() {
-      await server.stop();
+      await Promise.all([server.stop(), storage.kill()]);
+      // No flag moves these sockets into the server's directory.
+      for (const [name, { grpc }] of Object.entries(services)) {
+        await rm(`/tmp/seaweedfs-${name}-grpc-${grpc}.sock`, { force: true });
+      }
       await rm(dir, { recursive: true, force: true });
     },
   };
@@ -85,7 +98,12 @@ function identityOf(environment: S3Server['environment'], actions: readonly stri
   return { name: accessKey, credentials: [{ accessKey, secretKey }], actions };
 }
 
-function argumentsOf(dir: string, ports: readonly number[]): string[] {
+async function newPorts(): Promise<Ports> {
+  const [http, grpc] = await freePorts(2);
+  return { http: http!, grpc: grpc! };
+}
+
+function storageArguments(dir: string, services: Services): string[] {
   return [
     '-logtostderr',
     'server',
@@ -99,12 +117,26 @@ function argumentsOf(dir: string, ports: readonly number[]): string[] {
     '-master.volumeSizeLimitMB=1024',
     '-volume.max=100',
     '-volume.minFreeSpace=0',
+    '-filer',
     `-filer.localSocket=${dir}/filer.sock`,
-    '-s3',
-    `-s3.config=${dir}/s3.json`,
-    `-s3.localSocket=${dir}/s3.sock`,
-    '-s3.port.iceberg=0',
-    ...services.flatMap((name, at) => [`-${name}.port=${ports[2 * at]}`, `-${name}.port.grpc=${ports[2 * at + 1]}`]),
+    ...Object.entries(services).flatMap(([name, { http, grpc }]) => [
+      `-${name}.port=${http}`,
+      `-${name}.port.grpc=${grpc}`,
+    ]),
+  ];
+}
+
+function gatewayArguments(dir: string, { http, grpc }: Ports, { filer }: Services): string[] {
+  return [
+    '-logtostderr',
+    's3',
+    '-ip.bind=127.0.0.1',
+    `-port=${http}`,
+    `-port.grpc=${grpc}`,
+    '-port.iceberg=0',
+    `-filer=127.0.0.1:${filer.http}.${filer.grpc}`,
+    `-config=${dir}/s3.json`,
+    `-localSocket=${dir}/s3.sock`,
   ];
 }
 
@@ -131,18 +163,19 @@ function run(command: readonly string[], dir: string): Running {
   };
 }
 
-async function untilReady(running: Running, environment: S3Server['environment']): Promise<void> {
+async function untilReady(processes: readonly Running[], environment: S3Server['environment']): Promise<void> {
   const bucket = new S3Bucket({ url: bucketUrl }, { environment });
   const signal = AbortSignal.timeout(startMsMax);
   for (;;) {
     try {
-      // The first write creates the bucket and its volumes.
-      await bucket.put('ready', Buffer.alloc(4096), { signal });
+      // The first write creates the bucket. Only the second waits for the end of the warm-up.
+      for (const key of ['created', 'ready']) await bucket.put(key, Buffer.alloc(4096), { signal });
       await bucket.get('ready', { signal });
       return;
     } catch (cause) {
-      if (running.hasEnded() || signal.aborted)
-        throw new Error(`SeaweedFS did not start:\n${running.output()}`, { cause });
+      if (signal.aborted || processes.some((each) => each.hasEnded())) {
+        throw new Error(`SeaweedFS did not start:\n${processes.map((each) => each.output()).join('\n')}`, { cause });
+      }
     } finally {
       bucket.close();
     }
