@@ -131,7 +131,11 @@ export class SimulatedBucket implements Bucket {
     if (latencyMs === 0) return await this.#serve(request, fault, effect);
     const outboundMs = randomBelow(this.#random, Math.ceil(latencyMs));
     await sleep(outboundMs, this.#clock);
-    return await this.#serve(request, fault, effect).finally(() => sleep(latencyMs - outboundMs, this.#clock));
+    try {
+      return await this.#serve(request, fault, effect);
+    } finally {
+      await sleep(latencyMs - outboundMs, this.#clock);
+    }
   }
 
   async #serve<T>({ key }: BucketRequest, fault: BucketFault | undefined, effect: Effect<T>): Promise<T> {
