@@ -66,7 +66,7 @@ export function checkExamples(installed) {
 const forClone = /^npm (test|run demo)\b/;
 
 /** These commands run until Ctrl-C, so each gets a terminal of its own. */
-const lasting = /^(npx )?commitlog dev\b|^curl -N /;
+const lasting = /^(npx )?commitlog dev\b|^curl -N |^npx tsx orders\.mts/;
 
 /** The ports that the pages use. */
 const ports = [7654, 7655, 7656, 7664, 7665, 7674, 7675];
@@ -79,10 +79,11 @@ const ports = [7654, 7655, 7656, 7664, 7665, 7674, 7675];
  */
 export async function checkCommands(installed) {
   const readme = join(installed, 'README.md');
-  const [firstTest = ''] = codeBlocksOf(readme, 'ts');
-  const folder = makeFolder('manual', { 'package.json': '{}', 'first.test.mts': firstTest });
+  const [program = '', firstTest = ''] = codeBlocksOf(readme, 'ts');
+  const folder = makeFolder('manual', { 'package.json': '{}', 'orders.mts': program, 'first.test.mts': firstTest });
   await followPage(readme, folder, [
     [/commitlog dev/, ':7656/console'],
+    [/orders\.mts/, 'one tea for table 4\none coffee for table 7'],
     [/first\.test\.mts/, 'pass 1'],
   ]);
 
