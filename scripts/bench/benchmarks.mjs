@@ -37,7 +37,7 @@ export const benchmarks = {
   },
   peers: {
     measures: 'Commitlog compared with etcd, NATS and Kafka',
-    minutes: 12,
+    minutes: 16,
     main: 'harness/bench/peers/main.ts',
     builds: ['prepare'],
   },
