@@ -4,7 +4,7 @@
  *
  * @packageDocumentation
  */
-export { type AccessOptions, checkAccess, hasConditionalPut, probePrefix } from './access.js';
+export { type AccessOptions, checkAccess, hasConditionalPut, probePrefix, putAndCompare } from './access.js';
 export { type BucketAddress, isBucketAddress, parseAddress } from './address.js';
 export {
   type Bucket,
@@ -15,11 +15,13 @@ export {
   type Page,
   type PutOptions,
   type RequestOptions,
+  urlOf,
 } from './bucket.js';
+export { childController } from './child-controller.js';
 export { BucketError, type BucketErrorCode, isBucketError } from './errors.js';
-export { objectBytesMax } from './limits.js';
+export { contentBytesMax, objectBytesMax } from './limits.js';
 export type { StoredObject } from './objects/object-index.js';
 export { ObjectReader, type ReadOptions } from './objects/object-reader.js';
 export { type FinishedObject, ObjectWriter, uploadObject } from './objects/object-writer.js';
-export { readObjects, type ScanOptions } from './objects/scan.js';
+export { ObjectScan, readObjects, type ScanOptions } from './objects/scan.js';
 export { type BucketComponents, type RetrySettings, withRetries } from './retries.js';

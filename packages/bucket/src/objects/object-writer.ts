@@ -12,6 +12,8 @@ const blockBytesMin = 256 * 1024;
 export interface FinishedObject {
   /** The caller owns it. */
   readonly content: Buffer;
+  /** The part of `content` after the index. */
+  readonly batches: Buffer;
   /** See {@link StoredObject.checksum}. */
   readonly checksum: string;
   readonly firstOffset: number;
@@ -26,6 +28,12 @@ export class ObjectWriter {
   #blockAt = indexBytesMax;
   #blocks: BlockEntry[] = [];
   #nextOffset = 0;
+  readonly #bytesMax: number;
+
+  /** @param bytesMax size of an object's batches, unless it has only one. Default: nearly 16 MiB */
+  constructor({ bytesMax = objectBytesMax }: { readonly bytesMax?: number } = {}) {
+    this.#bytesMax = Math.min(bytesMax, objectBytesMax - indexBytesMax);
+  }
 
   /** Size of the batches in the unfinished object. */
   get bytes(): number {
@@ -44,7 +52,7 @@ export class ObjectWriter {
     if (baseOffsetOf(batch) < this.#nextOffset) {
       throw new RangeError(`expected a batch at offset ${this.#nextOffset} or later, found ${baseOffsetOf(batch)}`);
     }
-    if (this.#end + length > objectBytesMax) return false;
+    if (this.bytes > 0 && this.bytes + length > this.#bytesMax) return false;
     this.#reserve(this.#end + length);
     this.#end += batch.copy(this.#buffer, this.#end);
     this.#nextOffset = nextOffsetOf(batch);
@@ -64,7 +72,8 @@ export class ObjectWriter {
     const index = encodeIndex(firstOffset, this.#blocks);
     const content = this.#buffer.subarray(indexBytesMax - index.length, this.#end);
     index.copy(content);
-    const object = { content, checksum: checksumOf(index), firstOffset, nextOffset: this.#nextOffset };
+    const batches = content.subarray(index.length);
+    const object = { content, batches, checksum: checksumOf(index), firstOffset, nextOffset: this.#nextOffset };
     this.#buffer = Buffer.alloc(0);
     this.#end = indexBytesMax;
     this.#blockAt = indexBytesMax;
@@ -75,7 +84,7 @@ export class ObjectWriter {
 
   #reserve(bytes: number): void {
     if (bytes <= this.#buffer.length) return;
-    const larger = Buffer.allocUnsafe(Math.min(4 * bytes, objectBytesMax));
+    const larger = Buffer.allocUnsafe(Math.max(bytes, Math.min(4 * bytes, indexBytesMax + this.#bytesMax)));
     this.#buffer.copy(larger);
     this.#buffer = larger;
   }

@@ -25,8 +25,8 @@ export interface ScanOptions extends RequestOptions {
 }
 
 interface Requested {
-  readonly bytes: number;
   readonly download: Promise<Download>;
+  readonly request: AbortController;
 }
 
 const requestsMax = 16;
@@ -42,25 +42,74 @@ export async function* readObjects(
   objects: Iterable<StoredObject>,
   options: ScanOptions = {},
 ): AsyncGenerator<Buffer, void> {
-  const { aheadBytes = 3 * objectBytesMax } = options;
-  const scan = childController(options.signal);
-  setMaxListeners(0, scan.signal);
-  const queue: Requested[] = [];
-  const hasRoomFor = ({ bytes }: StoredObject): boolean =>
-    queue.length < requestsMax && queue.reduce((sum, queued) => sum + queued.bytes, bytes) <= aheadBytes;
+  const all = [...objects];
+  const scan = new ObjectScan(bucket, all, options);
   try {
-    let { from } = options;
-    for (const object of objects) {
-      while (queue.length > 0 && !hasRoomFor(object)) yield* slicesOf(queue.shift()!, options);
-      const download = downloadFrom(bucket, object, from, scan.signal);
-      // The error is thrown when the scan reaches this object, which it may never do.
-      download.catch(() => {});
-      queue.push({ bytes: object.bytes, download });
-      from = undefined;
-    }
-    while (queue.length > 0) yield* slicesOf(queue.shift()!, options);
+    for (const position of all.keys()) yield* scan.read(position, options);
   } finally {
-    scan.abort();
+    scan.close();
+  }
+}
+
+/** Reads one object at a time, and meanwhile downloads those that follow it. */
+export class ObjectScan {
+  readonly #bucket: Bucket;
+  readonly #objects: readonly StoredObject[];
+  readonly #options: Omit<ScanOptions, 'onDamage'>;
+  readonly #scan: AbortController;
+  /** The downloads that no read has taken yet, by position. */
+  readonly #ahead: Map<number, Requested> = new Map();
+
+  /** @param objects in the order in which they will probably be read */
+  constructor(bucket: Bucket, objects: readonly StoredObject[], options: Omit<ScanOptions, 'onDamage'> = {}) {
+    this.#bucket = bucket;
+    this.#objects = objects;
+    this.#options = options;
+    this.#scan = childController(options.signal);
+    setMaxListeners(0, this.#scan.signal);
+  }
+
+  /** Like {@link readObjects}, for the object at any position. Reads may overlap. */
+  async *read(position: number, { onDamage }: Pick<ScanOptions, 'onDamage'> = {}): AsyncGenerator<Buffer, void> {
+    this.#moveTo(position);
+    const requested = this.#ahead.get(position)!;
+    this.#ahead.delete(position);
+    try {
+      yield* slicesOf(requested, { ...this.#options, onDamage });
+    } finally {
+      requested.request.abort();
+    }
+  }
+
+  /** Aborts the requests in flight. */
+  close(): void {
+    this.#scan.abort();
+    this.#ahead.clear();
+  }
+
+  #moveTo(first: number): void {
+    const { aheadBytes = 3 * objectBytesMax } = this.#options;
+    const window = this.#objects.slice(first, first + requestsMax);
+    if (first < 0 || window.length === 0) throw new RangeError(`the scan has no object at position ${first}`);
+    while (window.length > 1 && window.reduce((sum, { bytes }) => sum + bytes, 0) > aheadBytes) window.pop();
+    const end = first + window.length;
+    for (const [position, { request }] of this.#ahead) {
+      if (position >= first && position < end) continue;
+      request.abort();
+      this.#ahead.delete(position);
+    }
+    for (let position = first; position < end; position += 1) {
+      if (!this.#ahead.has(position)) this.#ahead.set(position, this.#request(position));
+    }
+  }
+
+  #request(position: number): Requested {
+    const request = childController(this.#scan.signal);
+    const from = position === 0 ? this.#options.from : undefined;
+    const download = downloadFrom(this.#bucket, this.#objects[position]!, from, request.signal);
+    // The error is thrown when this object is read, which may never happen.
+    download.catch(() => {});
+    return { download, request };
   }
 }
 
