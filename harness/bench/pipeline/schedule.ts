@@ -55,7 +55,8 @@ export class Schedule {
 
   async #runOnNewLogs(names: readonly SystemName[], partitions: number): Promise<void> {
     const systems = new Map<SystemName, Running>();
-    for (const name of names) {
+    // The reference is first: Kafka's warm-up takes minutes, and an idle Node.js process gets cold.
+    for (const name of names.toReversed()) {
       const system = await this.#turns.warm(name, async () => undefined);
       systems.set(name, system);
       const warmUp = await system.openLog(partitions);
@@ -69,7 +70,7 @@ export class Schedule {
   async #alternate(systems: ReadonlyMap<SystemName, Running>, load: Case): Promise<void> {
     const measuredMs = measuredMsOf(this.#flags, load.rate);
     const count = systems.size === 1 ? 1 : Math.ceil(measuredMs / (1000 * this.#flags.slice));
-    const order = [...systems];
+    const order = [...systems].reverse();
     for (let done = 0; done < count; done += 1) {
       const slices = new Map<SystemName, Slice>();
       for (const [name, system] of order) {

@@ -51,14 +51,14 @@ async function compare(args: string, fatal?: string) {
 it('warms up both systems, and then alternates them in slices', async () => {
   const { steps } = await compare('--cases 12,12@lone --seconds 8 --fixed-rate-seconds 3');
   expect(steps).toBe(
-    'commitlog 12, kafka 12, commitlog@0 4000, kafka@0 4000, kafka@0 4000, commitlog@0 4000, ' +
+    'kafka 12, commitlog 12, commitlog@0 4000, kafka@0 4000, kafka@0 4000, commitlog@0 4000, ' +
       'commitlog@lone 3000, kafka@lone 3000, delete, delete, stop commitlog',
   );
 });
 
 it('stops a system before it compares the next one with the reference', async () => {
   const { steps, pairs } = await compare('--systems commitlog,commitlogByKafka,kafka --cases 1 --seconds 4');
-  expect(steps).toContain('stop commitlog, commitlogByKafka 1, kafka 1');
+  expect(steps).toContain('stop commitlog, kafka 1, commitlogByKafka 1');
   expect(pairs).toEqual([1]);
 });
 
