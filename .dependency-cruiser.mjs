@@ -13,6 +13,7 @@ export const layers = {
     'replicated-log',
     'raft',
     'log',
+    'bucket',
     'membership',
     'auth',
     'api',

@@ -213,6 +213,9 @@ importers:
       '@commitlog/auth':
         specifier: workspace:^
         version: link:../../packages/auth
+      '@commitlog/bucket':
+        specifier: workspace:^
+        version: link:../../packages/bucket
       '@commitlog/client':
         specifier: workspace:^
         version: link:../client

@@ -1,20 +1,20 @@
 import type { Finding, Verification } from '@commitlog/log';
 import { CommandError } from '../errors.js';
-import type { World } from '../world.js';
-import { type BackedUpLog, type BackupContents, directoryOf } from './backup-contents.js';
-import { copyInBackup } from './log-copy.js';
+import type { BackedUpLog, BackupContents } from './backup-contents.js';
+import { type BackupPlace, copyNamed, type FoundContents } from './backup-place.js';
+import { changedError, copyInBackup } from './log-copy.js';
 
 /**
  * Compares BACKUP.json with the directories of a backup.
  *
- * @param verified the result for each existing directory, by its path
+ * @param verified the result for each existing copy, by its name followed by `/`
  * @returns damage for each log whose records are missing, and for each conflict between entries;
  *   and the number of records in compacted logs, which `verified` lacks
  */
 export async function checkContents(
-  { dir, logs, damage }: Pick<BackupContents, 'logs'> & { readonly dir: string; readonly damage?: Error },
+  { logs, damage }: FoundContents,
   verified: ReadonlyMap<string, Verification>,
-  components: Pick<World, 'files'>,
+  place: BackupPlace,
 ): Promise<{ readonly findings: readonly Finding[]; readonly records: number }> {
   const findings: Finding[] = [];
   let records = 0;
@@ -26,13 +26,15 @@ export async function checkContents(
   for (const conflict of conflictsIn(logs)) report('BACKUP.json', conflict);
   for (const log of logs) {
     if (log.directory === undefined) continue;
-    const [file, path] = [`logs/${log.directory}`, directoryOf(dir, log.directory)];
-    const found = verified.get(path);
+    const file = copyNamed(log.directory);
+    const found = verified.get(`${file}/`);
     if (found === undefined) report(file, `the directory of the log "${log.name}" is missing`);
     // A damaged log has its own findings. A directory without records does not store the offset at
     // which its log continues.
     if (found === undefined || !found.isSound || found.batches === 0) continue;
-    const { nextOffset: end, summary } = await copyInBackup(path, components);
+    const stored = await place.read(file);
+    if (stored === undefined) throw changedError(place.pathOf(file));
+    const { nextOffset: end, summary } = await copyInBackup(stored, place.pathOf(file));
     records += summary?.records ?? 0;
     // An interrupted run leaves more records than BACKUP.json states.
     if (end < log.nextOffset) report(file, endsEarly(log, end));

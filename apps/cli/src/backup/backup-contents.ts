@@ -1,11 +1,7 @@
-import { basename, join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { hasHyphenPart, isClassicLogName } from '@commitlog/api';
 import type { GroupSubscription, LogDescription } from '@commitlog/client';
-import { hasErrorCode, replaceFile } from '@commitlog/runtime';
 import { CommandError } from '../errors.js';
-import { makeDirectory, readText, unwritable } from '../small-file.js';
-import type { World } from '../world.js';
 
 /** What backups of earlier releases do not have. */
 type LaterSettings = Pick<
@@ -75,7 +71,7 @@ export interface BackupContents {
 }
 
 /** The content of the file. */
-interface StoredContents extends BackupContents {
+export interface StoredContents extends BackupContents {
   /** Covers all other fields. Earlier releases neither write nor read it. */
   readonly checksum?: number;
   readonly version: number;
@@ -86,63 +82,13 @@ interface StoredContents extends BackupContents {
   readonly deletedLogs?: readonly BackedUpLog[];
 }
 
-const fileName = 'BACKUP.json';
-/** Replaces a damaged list. It may be older, because earlier releases do not update it. */
-const copyName = `${fileName}.copy`;
-const fileBytesMax = 256 * 1024 * 1024;
+export const listName = 'BACKUP.json';
 /** Maximum number of earlier lists in a backup. */
 const keptMax = 10;
 const keptName = /^BACKUP-(\d+)\.json$/;
 
-/** The directory of a log's records in the backup of a cluster. */
-export function directoryOf(backup: string, directory: string): string {
-  return join(backup, 'logs', directory);
-}
-
-/** Every directory of records, also of logs that the cluster has no longer. */
-export async function directoriesIn(backup: string, { files }: Pick<World, 'files'>): Promise<readonly string[]> {
-  try {
-    return await files.list(directoryOf(backup, ''));
-  } catch (error) {
-    if (hasErrorCode(error, 'ENOENT')) return [];
-    throw error;
-  }
-}
-
-/**
- * @returns `undefined` if the directory is not the backup of a cluster
- * @throws CommandError `wrong-file`, `unreadable-file`
- */
-export function readContents(dir: string, world: Pick<World, 'files'>): Promise<BackupContents | undefined> {
-  return readList(join(dir, fileName), world);
-}
-
-/**
- * Like {@link readContents}, but returns the copy of a damaged list. If that is unusable too, the
- * list is empty.
- */
-export async function salvageContents(
-  dir: string,
-  world: Pick<World, 'files'>,
-): Promise<(BackupContents & { readonly damage?: CommandError }) | undefined> {
-  try {
-    return await readContents(dir, world);
-  } catch (damage) {
-    if (!(damage instanceof CommandError && damage.cause instanceof SyntaxError)) throw damage;
-    const copy = await readList(join(dir, copyName), world).catch(() => undefined);
-    return { logs: [], groups: [], ...copy, damage };
-  }
-}
-
-/** The cause of the error for a damaged file is a SyntaxError. */
-async function readList(path: string, world: Pick<World, 'files'>): Promise<BackupContents | undefined> {
-  let text: string;
-  try {
-    text = await readText(path, { bytesMax: fileBytesMax }, world);
-  } catch (error) {
-    if (error instanceof CommandError && hasErrorCode(error.cause, 'ENOENT', 'ENOTDIR')) return undefined;
-    throw error;
-  }
+/** @throws CommandError `wrong-file`, whose cause is a SyntaxError if the text is damaged */
+export function parseContents(text: string, path: string): BackupContents {
   try {
     const { checksum, ...stored } = JSON.parse(text) as StoredContents;
     if (checksum !== undefined && checksum !== checksumOf(stored)) {
@@ -160,75 +106,8 @@ async function readList(path: string, world: Pick<World, 'files'>): Promise<Back
   }
 }
 
-/**
- * Replaces the list. The records must be synced before.
- *
- * @throws CommandError `unwritable-file`
- */
-export async function writeContents(dir: string, contents: BackupContents, world: Pick<World, 'files'>): Promise<void> {
-  await makeDirectory(dir, world);
-  for (const name of [fileName, copyName]) await writeList(join(dir, name), contents, world);
-}
-
-/**
- * Saves a list under a name with the current time, so that later runs do not replace it. Beyond
- * {@link keptMax} such files, it removes older ones. The oldest stays: it precedes all rollbacks.
- *
- * @returns the path of the file
- * @throws CommandError `unwritable-file`
- */
-export async function keepContents(
-  dir: string,
-  contents: BackupContents,
-  world: Pick<World, 'files' | 'clock'>,
-): Promise<string> {
-  const pathAt = (timeMs: number | string): string => join(dir, `BACKUP-${timeMs}.json`);
-  // List first, so that the new file stays even if the clock was set back.
-  const times = (await world.files.list(dir)).flatMap((name) => keptName.exec(name)?.[1] ?? []);
-  const [_oldest, ...later] = times.sort((one, other) => Number(one) - Number(other)).map(pathAt);
-  const path = pathAt(world.clock.wallMs());
-  await writeList(path, contents, world);
-  for (const surplus of later.slice(0, -(keptMax - 2))) {
-    await world.files.remove(surplus).catch((error: unknown) => {
-      throw unwritable(error, surplus);
-    });
-  }
-  return path;
-}
-
-/** The readable lists that {@link keepContents} has saved. */
-export async function* readKeptContents(dir: string, world: Pick<World, 'files'>): AsyncGenerator<BackupContents> {
-  for (const name of (await world.files.list(dir)).filter((each) => keptName.test(each))) {
-    // No restore needs these lists, so a damaged one must not stop a run.
-    const contents = await readList(join(dir, name), world).catch(() => undefined);
-    if (contents !== undefined) yield contents;
-  }
-}
-
-/**
- * Moves a file or a directory that cannot be read out of use. It may have the only copy of records.
- *
- * @returns its new path
- * @throws CommandError `unwritable-file`
- */
-export async function setAside(dir: string, path: string, world: Pick<World, 'files' | 'clock'>): Promise<string> {
-  const parent = join(dir, 'damaged');
-  const kept = join(parent, `${world.clock.wallMs()}-${basename(path)}`);
-  await makeDirectory(parent, world);
-  try {
-    await world.files.rename(path, kept);
-    await world.files.syncDirectory(parent);
-  } catch (error) {
-    throw unwritable(error, kept);
-  }
-  return kept;
-}
-
-async function writeList(
-  path: string,
-  { clusterId, logs, groups, partitioned, only }: BackupContents,
-  { files }: Pick<World, 'files'>,
-): Promise<void> {
+/** The list as it is stored, with its version and checksum. */
+export function storedContents({ clusterId, logs, groups, partitioned, only }: BackupContents): StoredContents {
   const stored: StoredContents = {
     version: logs.reduce((highest, log) => Math.max(highest, versionFor(log)), 1),
     clusterId,
@@ -238,10 +117,21 @@ async function writeList(
     partitioned,
     only,
   };
-  const text = `${JSON.stringify({ checksum: checksumOf(stored), ...stored }, undefined, 2)}\n`;
-  await replaceFile(files, { path, text, permissions: 0o666 }).catch((error: unknown) => {
-    throw unwritable(error, path);
-  });
+  return { checksum: checksumOf(stored), ...stored };
+}
+
+export function keptNameAt(timeMs: number): string {
+  return `BACKUP-${timeMs}.json`;
+}
+
+export function isKeptName(name: string): boolean {
+  return keptName.test(name);
+}
+
+/** The kept lists to remove when one is added. The oldest stays: it precedes all rollbacks. */
+export function surplusKept(names: readonly string[]): readonly string[] {
+  const timeOf = (name: string): number => Number(keptName.exec(name)![1]);
+  return [...names].sort((one, other) => timeOf(one) - timeOf(other)).slice(1, -(keptMax - 2));
 }
 
 /** Earlier releases refuse a later version. They would drop its settings, or not find its names. */

@@ -1,25 +1,11 @@
 import { ApiError } from '@commitlog/api';
 import type { Commitlog, CommitlogError, RecordBatch } from '@commitlog/client';
-import { type LogError, slicesAndDamage } from '@commitlog/log';
-import {
-  batchBytesMaxLargest,
-  batches,
-  compressBatch,
-  countOf,
-  encodeBatch,
-  nextOffsetOf,
-  stampBatch,
-} from '@commitlog/record';
+import type { LogError } from '@commitlog/log';
+import { batchBytesMaxLargest, compressBatch, encodeBatch, stampBatch } from '@commitlog/record';
 import { CommandError } from '../errors.js';
-import type { World } from '../world.js';
-import { BackupWriter } from './backup-writer.js';
+import type { OpenBackup } from './backup-place.js';
 import { isCompactedBackup } from './compacted-copy.js';
-import type { Draft } from './drafts.js';
-
-type Components = Pick<World, 'files' | 'clock'>;
-
-/** The storage id of a backup that has no id of its source. */
-const unknownSource = '0'.repeat(32);
+import type { CopyWriter } from './copy-writer.js';
 
 /**
  * A log of the cluster does not continue its backup: retention has deleted the next records
@@ -59,8 +45,8 @@ export interface UpdateOptions {
   /** The id of the log, so that no other log with its name is copied. Default: any. */
   readonly logId?: string | undefined;
   /**
-   * Identifies the log among those of all clusters, in 32 hexadecimal digits. It is saved as the
-   * storage id of the directory. Default: unknown, which matches and keeps any saved id.
+   * Identifies the log among those of all clusters, in 32 hexadecimal digits. It is saved with the
+   * copy. Default: unknown, which matches and keeps any saved id.
    */
   readonly sourceId?: string | undefined;
   /** Default: reads what a server has, and then fails unless the leader confirms the end. */
@@ -76,38 +62,33 @@ export interface UpdateOptions {
 /** A deleted log is read as long as forks need its records. */
 const forkSource = true;
 
-/**
- * The records of a log in a directory, in the format of `@commitlog/log`. They keep their offsets,
- * terms and append times.
- */
+/** The records of a log in a backup. They keep their offsets, terms and append times. */
 export class BackupLog {
-  readonly #dir: string;
-  readonly #with: Components;
-  #writer: BackupWriter;
+  readonly #path: string;
+  readonly #writer: CopyWriter;
 
-  private constructor(dir: string, writer: BackupWriter, components: Components) {
-    this.#dir = dir;
+  private constructor(path: string, writer: CopyWriter) {
+    this.#path = path;
     this.#writer = writer;
-    this.#with = components;
   }
 
-  /** See {@link BackupWriter.open}. */
-  static async open(dir: string, world: Components, draft?: Draft): Promise<BackupLog> {
-    return new BackupLog(dir, await BackupWriter.open(dir, world, draft), world);
+  /** @throws LogError if the copy is too damaged to open */
+  static async open(copy: string, { place, change }: OpenBackup): Promise<BackupLog> {
+    return new BackupLog(place.pathOf(copy), await change.open(copy));
   }
 
   get isEmpty(): boolean {
-    return this.#writer.log.tail.index === this.#writer.log.start.index;
+    return this.#writer.tail.index === this.#writer.start.index;
   }
 
   /** Offset of the first record. */
   get firstOffset(): number {
-    return this.#writer.log.start.nextOffset;
+    return this.#writer.start.nextOffset;
   }
 
   /** Offset after the last record. */
   get nextOffset(): number {
-    return this.#writer.log.tail.nextOffset;
+    return this.#writer.tail.nextOffset;
   }
 
   /**
@@ -119,30 +100,31 @@ export class BackupLog {
   async update(log: Commitlog, options: UpdateOptions): Promise<Update> {
     const { logId, sourceId, consistency, untilOffset = Number.POSITIVE_INFINITY, signal, onBatch } = options;
     await this.#requireContinuedBy(log, logId, sourceId);
-    const { hardState } = this.#writer.log;
-    if (sourceId !== undefined && sourceId !== hardState.storageId)
-      await this.#writer.log.saveHardState({ ...hardState, storageId: sourceId });
+    if (sourceId !== undefined && sourceId !== this.#writer.sourceId) await this.#writer.saveSourceId(sourceId);
     const repair = await this.#repair(log, options);
     const before = this.isEmpty ? undefined : this.nextOffset;
     const from = before === undefined ? 'start' : { offset: before };
     const reading = log.read({ from, logId, forkSource, signal, ...(consistency && { consistency }) });
+    let isLastAdded = false;
     try {
       for await (const batch of reading.batches()) {
         if (reading.compaction?.generation) {
           throw new ApiError('ABORTED', 'the log became compacted during the backup: run the command again');
         }
+        isLastAdded = false;
         await this.#add(batch);
+        isLastAdded = true;
         onBatch(batch, reading.lag ?? 0);
         if (batch.nextOffset >= untilOffset) break;
       }
     } catch (error) {
-      // A log without a quorum returns its records before the error.
-      if (this.#writer.hasUnwritten) await this.#writer.sync();
+      // A log without a quorum returns its records before the error. A failed write is final.
+      if (isLastAdded) await this.#writer.sync();
       throw error;
     }
     await this.#writer.sync();
     signal.throwIfAborted();
-    const added = await this.#verifiedFrom(before ?? this.firstOffset);
+    const added = await this.#writer.verified(before ?? this.firstOffset);
     const isClosed = reading.logClosed && reading.caughtUp;
     const end = reading.nextOffset ?? this.nextOffset;
     const [firstOffset, nextOffset] = this.isEmpty ? [end, end] : [this.firstOffset, this.nextOffset];
@@ -151,18 +133,14 @@ export class BackupLog {
 
   /** Replaces damaged batches, as far as the cluster still has their records. */
   async #repair(log: Commitlog, { logId, repairs, signal }: UpdateOptions): Promise<Repair> {
-    const own = this.#writer.log;
-    const all = { first: own.start.index + 1, last: own.tail.index };
-    // A log remembers the damage that a read finds.
-    if (repairs) for await (const _ of slicesAndDamage(own, all)) signal.throwIfAborted();
     let repaired = 0;
     const damage: string[] = [];
-    for (const [segmentId, file] of new Map(own.damage.map((hole) => [hole.segmentId, hole.file]))) {
+    for (const file of await this.#writer.damage({ readsAll: repairs, signal })) {
       let [fetched, offset] = [0, 0];
       try {
-        await own.mend(segmentId, async function* (firstIndex, lastIndex) {
-          offset = (await own.positionAt(firstIndex - 1)).nextOffset;
-          let index = firstIndex;
+        await file.mend(async function* (before, lastIndex) {
+          offset = before.nextOffset;
+          let index = before.index + 1;
           for await (const batch of log.read({ from: { offset }, logId, forkSource, signal }).batches()) {
             yield storedBatch(batch, index);
             fetched += batch.records.length;
@@ -174,7 +152,7 @@ export class BackupLog {
       } catch (error) {
         const { code } = error as CommitlogError | LogError;
         if (code !== 'OFFSET_OUT_OF_RANGE' && code !== 'mend') throw error;
-        damage.push(`${this.#dir}/${file} is damaged at offset ${offset}, and the cluster no longer has these records`);
+        damage.push(`${file.path} is damaged at offset ${offset}, and the cluster no longer has these records`);
       }
     }
     return { repaired, damage };
@@ -183,7 +161,7 @@ export class BackupLog {
   /** Stores where the log continues, if the backup has no records that show it. */
   async saveEnd(nextOffset: number, term: number): Promise<void> {
     if (this.isEmpty && nextOffset !== this.nextOffset)
-      await this.#writer.log.reset({ index: 1, term, nextOffset, appendTime: 0 });
+      await this.#writer.reset({ index: 1, term, nextOffset, appendTime: 0 });
   }
 
   /**
@@ -192,14 +170,14 @@ export class BackupLog {
    */
   async #requireContinuedBy(log: Commitlog, logId: string | undefined, sourceId: string | undefined): Promise<void> {
     if (this.isEmpty) return await this.#requireEndReachedBy(log, logId);
-    const { start, tail } = this.#writer.log;
+    const { start, tail } = this.#writer;
     // The cluster was restored from a time before the log became compacted.
     if (isCompactedBackup({ start, end: tail })) throw this.#brokenOff('gap', 'is the copy of a compacted log');
     const offset = this.nextOffset - 1;
     const { term, appendTime } = tail;
     const found = await log.get(offset, { logId, forkSource }).catch((error: unknown) => this.#withoutLast(error));
     if (found === undefined) {
-      if (sourceId === undefined || [unknownSource, sourceId].includes(this.#writer.log.hardState.storageId)) return;
+      if (sourceId === undefined || [undefined, sourceId].includes(this.#writer.sourceId)) return;
       throw this.#brokenOff('other-records', 'the log that starts there is not the one that was copied');
     }
     if (found.term === term && found.timeMs === appendTime) return;
@@ -227,40 +205,18 @@ export class BackupLog {
   }
 
   #brokenOff(reason: BrokenOff['reason'], why: string): BrokenOff {
-    const message = `${this.#dir} ends at offset ${this.nextOffset}, and ${why}: start another backup in an empty directory`;
-    return new BrokenOff(reason, message, this.#dir);
+    const message = `${this.#path} ends at offset ${this.nextOffset}, and ${why}: start another backup in an empty directory`;
+    return new BrokenOff(reason, message, this.#path);
   }
 
   /** Adds the next records of the log. */
   async #add(read: RecordBatch<Uint8Array>): Promise<void> {
     const { firstOffset, term, timeMs } = read;
-    const isFirst = this.isEmpty && !this.#writer.hasUnwritten;
     // The term of `saveEnd` may be higher than that of the first record.
-    if (isFirst && (firstOffset !== this.nextOffset || term < this.#writer.log.tail.term)) {
-      await this.#writer.log.reset({ index: 1, term, nextOffset: firstOffset, appendTime: Math.max(timeMs, 0) });
+    if (this.isEmpty && (firstOffset !== this.nextOffset || term < this.#writer.tail.term)) {
+      await this.#writer.reset({ index: 1, term, nextOffset: firstOffset, appendTime: Math.max(timeMs, 0) });
     }
-    await this.#writer.add(storedBatch(read, this.#writer.nextIndex));
-    if (this.#writer.hasUnwritten || !this.#writer.isDraft) return;
-    // So that the next run continues a long copy after a crash.
-    await this.close();
-    this.#writer = await BackupWriter.open(this.#dir, this.#with);
-  }
-
-  /**
-   * Reads the records from an offset again, which verifies their checksums. @returns their number
-   */
-  async #verifiedFrom(offset: number): Promise<number> {
-    if (offset >= this.nextOffset) return 0;
-    let count = 0;
-    let expected = offset;
-    for await (const { bytes } of this.#writer.log.slices({ from: { offset } })) {
-      for (const batch of batches(bytes, { batchBytesMax: batchBytesMaxLargest })) {
-        count += countOf(batch);
-        expected = nextOffsetOf(batch);
-      }
-    }
-    if (expected === this.nextOffset) return count;
-    throw new CommandError('wrong-file', `${this.#dir} ends at offset ${expected}, expected ${this.nextOffset}`);
+    await this.#writer.add(storedBatch(read, this.#writer.tail.index + 1));
   }
 
   close(): Promise<void> {

@@ -16,7 +16,7 @@ export interface Outcome {
   error?: ExpectedError;
 }
 
-interface Settings extends Pick<LogToUpdate, 'dir' | 'owned' | 'mayHaveGap' | 'isSameCluster' | 'signal'> {
+interface Settings extends Pick<LogToUpdate, 'owned' | 'mayHaveGap' | 'isSameCluster' | 'signal'> {
   /** The entries of the last run, by the id that their log has in the cluster. */
   readonly entries: ReadonlyMap<string, BackedUpLog>;
   readonly repairs: boolean;

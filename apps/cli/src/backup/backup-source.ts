@@ -1,23 +1,12 @@
 import type { GroupToRestore, ListedLog } from '@commitlog/agent';
 import type { LogDescription } from '@commitlog/client';
-import { hasErrorCode } from '@commitlog/runtime';
 import { CommandError } from '../errors.js';
-import { logDirectoryIn } from '../log-directory.js';
-import { unreadable } from '../small-file.js';
-import type { World } from '../world.js';
 import { mapAtOnce } from './at-once.js';
 import { endsEarly, requireDistinct } from './backup-check.js';
-import {
-  type BackedUpGroup,
-  type BackedUpLog,
-  directoriesIn,
-  directoryOf,
-  salvageContents,
-} from './backup-contents.js';
+import type { BackedUpGroup, BackedUpLog } from './backup-contents.js';
+import { type BackupPlace, copyNamed, directoriesIn, onlyCopy } from './backup-place.js';
 import type { FoundCluster, FoundRecords } from './found-cluster.js';
-import { copyIn, copyInBackup, isDamage } from './log-copy.js';
-
-type Components = Pick<World, 'files'>;
+import { copyInBackup, isDamage, plainCopyOf } from './log-copy.js';
 
 /** Number of logs that are opened at a time. */
 const openedMax = 16;
@@ -28,16 +17,13 @@ const unused: FoundRecords = { copies: [], isUnused: true };
  *
  * @throws CommandError `wrong-file`, `unreadable-file`; LogError
  */
-export async function clusterInBackup(
-  dir: string,
-  components: Components,
-): Promise<FoundCluster & { readonly isOneLog?: true }> {
-  const contents = await salvageContents(dir, components);
-  if (contents === undefined)
-    return { isOneLog: true, first: await onlyLogIn(dir, components), others: [], groups: [] };
+export async function clusterInBackup(place: BackupPlace): Promise<FoundCluster & { readonly isOneLog?: true }> {
+  const dir = place.name;
+  const contents = await place.contents();
+  if (contents === undefined) return { isOneLog: true, first: await onlyLogIn(place), others: [], groups: [] };
   const { damage } = contents;
   const isListLost = damage !== undefined && contents.logs.length === 0;
-  const listed = isListLost ? (await directoriesIn(dir, components)).map(unlistedLog) : contents.logs;
+  const listed = isListLost ? (await directoriesIn(place)).map(unlistedLog) : contents.logs;
   const substitute = isListLost
     ? 'Each directory, also that of a deleted log, becomes a log with the name of the directory'
     : 'Its copy is intact, but may be of an earlier run';
@@ -50,7 +36,7 @@ export async function clusterInBackup(
   const logs = await mapAtOnce(listed, openedMax, async (log) => {
     return {
       log: { ...listedOf(log), ...partitionOf(log, partitioned) },
-      found: await recordsOf(log, dir, components),
+      found: await recordsOf(log, place),
     };
   });
   return {
@@ -95,23 +81,25 @@ function unlistedLog(directory: string): BackedUpLog {
   };
 }
 
-async function onlyLogIn(dir: string, components: Components): Promise<FoundRecords> {
-  const logDir = await logDirectoryIn(dir, components);
-  if (await isLog(logDir, components)) return { copies: [await copyIn(logDir, components)] };
+async function onlyLogIn(place: BackupPlace): Promise<FoundRecords> {
+  const dir = place.name;
+  const stored = await place.read(onlyCopy);
+  if (stored !== undefined) return { copies: [plainCopyOf(stored, dir)] };
   const message = `${dir} is neither a backup nor the data directory of a node: expected BACKUP.json, MANIFEST or IDENTITY in it`;
   throw new CommandError('wrong-file', message, { path: dir });
 }
 
-async function recordsOf(log: BackedUpLog, backup: string, components: Components): Promise<FoundRecords> {
+async function recordsOf(log: BackedUpLog, place: BackupPlace): Promise<FoundRecords> {
   const { name, directory, nextOffset, term, isClosed = false } = log;
   if (directory === undefined) return unused;
-  const path = directoryOf(backup, directory);
-  if (!(await isLog(path, components))) {
-    const message = `the backup lacks the records of the log "${name}": expected them in ${path}`;
-    return { copies: [], unreadable: [new CommandError('wrong-file', message, { path })] };
-  }
+  const path = place.pathOf(copyNamed(directory));
   try {
-    const { summary, ...copy } = { ...(await copyInBackup(path, components)), isClosed };
+    const stored = await place.read(copyNamed(directory));
+    if (stored === undefined) {
+      const message = `the backup lacks the records of the log "${name}": expected them in ${path}`;
+      return { copies: [], unreadable: [new CommandError('wrong-file', message, { path })] };
+    }
+    const { summary, ...copy } = { ...(await copyInBackup(stored, path)), isClosed };
     if (summary !== undefined) {
       // Missing offsets count as damage: their records may be the only ones of their keys.
       const isEndLost = summary.isEndLost && copy.nextOffset >= nextOffset;
@@ -166,14 +154,4 @@ function streamOf(log: BackedUpLog): Pick<ListedLog, 'stream'> {
       ...(fork && { fork: { source: fork.source, offset: fork.offset, asked: fork.requested } }),
     },
   };
-}
-
-/** @throws CommandError `unreadable-file` */
-async function isLog(dir: string, { files }: Components): Promise<boolean> {
-  try {
-    return (await files.list(dir)).includes('MANIFEST');
-  } catch (error) {
-    if (hasErrorCode(error, 'ENOENT')) return false;
-    throw unreadable(error, dir);
-  }
 }

@@ -1,22 +1,12 @@
-import { join } from 'node:path';
 import { ApiError } from '@commitlog/api';
 import type { Commitlog, CommitlogError, LogDescription } from '@commitlog/client';
 import { untilAborted } from '@commitlog/runtime';
 import { CommandError, type ExpectedError } from '../errors.js';
 import { listLogs, partitionNames } from '../log-lists.js';
-import type { World } from '../world.js';
 import { requireDistinct } from './backup-check.js';
-import {
-  type BackedUpGroup,
-  type BackedUpLog,
-  type BackupContents,
-  keepContents,
-  salvageContents,
-  setAside,
-  writeContents,
-} from './backup-contents.js';
+import { type BackedUpGroup, type BackedUpLog, type BackupContents, listName } from './backup-contents.js';
+import type { OpenBackup } from './backup-place.js';
 import { BackupRun, type Outcome } from './backup-run.js';
-import { Drafts } from './drafts.js';
 import { withEarlierCopies } from './earlier-copies.js';
 import { checkCluster, earlierEntries, entryIds, withCursorIds, withSourceIds } from './log-identity.js';
 import { settingsOf, type UpdatedLog } from './log-update.js';
@@ -54,28 +44,27 @@ interface Options {
 }
 
 interface Components {
-  readonly world: World;
   readonly onWarning: (message: string) => void;
   readonly askClusterId: () => Promise<string | undefined>;
-  /** Called before a list with losses replaces the last one, which is kept in a file. */
-  readonly onRollback: (losses: readonly string[], keptPath: string) => void;
+  /** Called before a list with losses replaces the last one, which is kept under a name. */
+  readonly onRollback: (losses: readonly string[], keptName: string) => void;
 }
 
 /**
- * Adds the new records of all logs to the backup of a cluster. The first run creates it. Lock the
- * directory first: of two overlapping runs, the last to end overwrites the list of logs.
+ * Adds the new records of all logs to the backup of a cluster. The first run creates it.
  *
  * @throws CommitlogError if the cluster does not answer; BrokenOff if the backup belongs to
  *   another cluster; CommandError `wrong-file` if two logs share a directory
  */
 export async function updateBackup(
-  dir: string,
+  { place, change }: OpenBackup,
   client: Commitlog,
   options: Options & Components,
 ): Promise<UpdatedBackup> {
-  const { world, askClusterId, onRollback, signal, repairs } = options;
+  const dir = place.name;
+  const { askClusterId, onRollback, signal, repairs } = options;
   const answerTo = <T>(request: Promise<T>): Promise<T> => untilAborted(request, signal);
-  const before = await openContents(dir, options);
+  const before = await openContents({ place, change }, options);
   const { only } = before;
   // Before the records, so that the backup has all records that the groups have processed.
   let groups = only !== undefined ? [] : await answerTo(groupsOf(client));
@@ -95,11 +84,9 @@ export async function updateBackup(
   const mayHaveGap = checkCluster(dir, before, { clusterId, entries }) === 'accepted';
   const isSameCluster = clusterId !== undefined && clusterId === before.clusterId;
   const owned = new Set(before.logs.flatMap(({ directory }) => directory ?? []));
-  const drafts = new Drafts(dir, world.files);
-  await drafts.start();
   const run = new BackupRun(
-    { dir, entries, owned, mayHaveGap, isSameCluster, repairs, signal },
-    { ...options, client, drafts, askCluster: askClusterId },
+    { entries, owned, mayHaveGap, isSameCluster, repairs, signal },
+    { ...options, client, place, change, askCluster: askClusterId },
   );
   await run.copy(listed);
   const listAgain = async () => withoutRenamed(await answerTo(logsOf(client)), listed, before.logs);
@@ -112,7 +99,6 @@ export async function updateBackup(
   const partitioned = hasPartitions
     ? (await answerTo(listLogs(client.logs, { partitioned: true }))).filter(({ name }) => isWanted(name))
     : undefined;
-  await drafts.finish();
   const { contents, failures, known } = await answerTo(entriesAfter(run.outcomes, { before, entries }, client));
   const deniedGroups = await deniedOf(before.groups, groups, ({ name }) => answerTo(client.groups.describe(name)));
   const idOf = entryIds(contents, entries);
@@ -126,15 +112,15 @@ export async function updateBackup(
   const kept = deniedGroups.map(({ earlier }) => withIds(earlier));
   const after = {
     clusterId: clusterId ?? before.clusterId,
-    logs: await withEarlierCopies(withSourceIds(contents, before.logs, idOf), { dir, before: before.logs }, world),
+    logs: await withEarlierCopies(withSourceIds(contents, before.logs, idOf), before.logs, place),
     groups: [...saved, ...kept],
     partitioned,
     only,
   };
   requireDistinct(dir, after.logs);
   const losses = lossesOf(before, after, entries);
-  if (losses.length > 0) onRollback(losses, await keepContents(dir, before, world));
-  await writeContents(dir, after, world);
+  if (losses.length > 0) onRollback(losses, await change.keep(before));
+  await change.publish(after);
   const logs = outcomes.flatMap(({ updated }) => updated ?? []);
   const partialForks = logs.filter(({ entry: { fork }, firstOffset }) => {
     // A fork whose own first records were trimmed no longer has those of its source.
@@ -144,22 +130,23 @@ export async function updateBackup(
     ...{ logs, groups: groups.length, failures, groupFailures: deniedGroups, only },
     partialForks: partialForks.map(({ entry }) => entry.name),
     earlierCopies: after.logs.flatMap(({ name, earlierCopies = [] }) =>
-      earlierCopies.map((path) => ({ log: name, path: join(dir, path) })),
+      earlierCopies.map((path) => ({ log: name, path: place.pathOf(path) })),
     ),
   };
 }
 
 /** The list of the last run. A repair replaces a damaged one. */
 async function openContents(
-  dir: string,
-  { world, repairs, only, onWarning }: Options & Components,
+  { place, change }: OpenBackup,
+  { repairs, only, onWarning }: Options & Components,
 ): Promise<BackupContents> {
-  const found = await salvageContents(dir, world);
+  const dir = place.name;
+  const found = await place.contents();
   const damage = found?.damage;
   if (damage !== undefined) {
     const path = damage.path!;
     if (!repairs) throw new CommandError('wrong-file', `${damage.message}: add --repair to replace it`, { path });
-    onWarning(`the list of logs is written again. The damaged one is ${await setAside(dir, path, world)}`);
+    onWarning(`the list of logs is written again. The damaged one is ${await change.setAside(listName)}`);
   }
   const isNew = found === undefined || (damage !== undefined && found.logs.length === 0);
   const contents = isNew ? { logs: [], groups: [], only } : found;
@@ -173,8 +160,8 @@ async function openContents(
   }
   // A run repairs duplicate ids and names, but cannot separate the records of two logs.
   requireDistinct(dir, contents.logs, ['directory']);
-  // From now on, the directory is the backup of a cluster, also if this run is interrupted.
-  if (found === undefined || damage !== undefined) await writeContents(dir, contents, world);
+  // From now on, this is the backup of a cluster, also if this run is interrupted.
+  if (found === undefined || damage !== undefined) await change.begin(contents);
   return contents;
 }
 

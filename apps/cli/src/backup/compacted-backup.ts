@@ -1,9 +1,7 @@
 import { ApiError } from '@commitlog/api';
 import type { Commitlog, CommitlogError, Reading, RecordBatch } from '@commitlog/client';
-import { type LogPosition, slicesAndDamage } from '@commitlog/log';
+import type { LogPosition } from '@commitlog/log';
 import {
-  batchBytesMaxLargest,
-  batches,
   type CompactionView,
   KeptWriter,
   keepableBatches,
@@ -12,11 +10,10 @@ import {
   stampBatch,
 } from '@commitlog/record';
 import { CommandError } from '../errors.js';
-import type { World } from '../world.js';
 import { BrokenOff, storedBatch, type Update, type UpdateOptions } from './backup-log.js';
-import { BackupWriter } from './backup-writer.js';
-import { type CopySummary, encodeHead, endOf, isCompactedBackup, summaryOf } from './compacted-copy.js';
-import type { Draft } from './drafts.js';
+import type { OpenBackup } from './backup-place.js';
+import { type CopySummary, encodeHead, endOf, isCompactedBackup } from './compacted-copy.js';
+import type { CopyWriter } from './copy-writer.js';
 
 type Options = UpdateOptions & { readonly logId: string };
 
@@ -32,29 +29,29 @@ const attemptsMax = 3;
  * may be gone, and erased values must leave the backup too.
  */
 export class CompactedBackup {
-  readonly #dir: string;
-  readonly #writer: BackupWriter;
-  /** A new log gets its directory only when its first copy is complete. */
+  readonly #path: string;
+  readonly #writer: CopyWriter;
+  /** A new log joins the backup only when its first copy is complete. */
   #isComplete = false;
 
-  private constructor(dir: string, writer: BackupWriter) {
-    this.#dir = dir;
+  private constructor(path: string, writer: CopyWriter) {
+    this.#path = path;
     this.#writer = writer;
   }
 
-  /** See {@link BackupWriter.open}. */
-  static async open(dir: string, world: Pick<World, 'files' | 'clock'>, draft?: Draft): Promise<CompactedBackup> {
-    return new CompactedBackup(dir, await BackupWriter.open(dir, world, draft));
+  /** @throws LogError if the copy is too damaged to open */
+  static async open(copy: string, { place, change }: OpenBackup): Promise<CompactedBackup> {
+    return new CompactedBackup(place.pathOf(copy), await change.open(copy));
   }
 
   /**
-   * Brings the backup up to date, and verifies all of it. A damaged copy is replaced.
+   * Brings the backup up to date, and verifies it. A damaged copy is replaced.
    *
    * @throws BrokenOff unless the log continues this backup; ApiError `UNAVAILABLE` if no copy can
    *   be completed; CommandError `wrong-file`
    */
   async update(log: Commitlog, options: Options): Promise<Update> {
-    const old = this.#writer.isDraft ? undefined : await this.#openCopy();
+    const old = this.#writer.isNew ? undefined : await this.#openCopy(options);
     const extended = old && (await this.#extend(old, log, options));
     const { reading, summary: now, added } = extended ?? (await this.#replace(old, log, options));
     this.#isComplete = true;
@@ -69,12 +66,12 @@ export class CompactedBackup {
     return this.#writer.close({ isUsable: this.#isComplete });
   }
 
-  /** Reads the complete copy, and removes what an interrupted run has left after it. */
-  async #openCopy(): Promise<CopySummary> {
-    const { start, tail } = this.#writer.log;
+  /** Describes the complete copy, and removes what an interrupted run has left after it. */
+  async #openCopy({ repairs }: Options): Promise<CopySummary> {
+    const { start, tail } = this.#writer;
     if (!isCompactedBackup({ start, end: tail })) throw this.#brokenOff('gap', 'is not that of a compacted log');
-    const old = await this.#summaryFrom(start);
-    if (!old.isEndLost) await this.#writer.log.truncateAfter(old.lastIndex);
+    const old = await this.#writer.summary(start, { readsAll: repairs });
+    if (!old.isEndLost) await this.#writer.truncateAfter(old.lastIndex);
     return old;
   }
 
@@ -92,7 +89,7 @@ export class CompactedBackup {
     };
     if (last === undefined) return withoutLast();
     const reading = read(log, { offset: last.nextOffset - 1 }, options);
-    const kept = new KeptWriter({ run: this.#writer.log.start.index + 1 });
+    const kept = new KeptWriter({ run: this.#writer.start.index + 1 });
     let isContinued = false;
     try {
       for await (const batch of reading.batches()) {
@@ -122,17 +119,17 @@ export class CompactedBackup {
     }
     options.signal.throwIfAborted();
     if (!isContinued) throw this.#endsLater(last.nextOffset);
-    const summary = await this.#verified(this.#writer.log.start);
+    const summary = await this.#verified(this.#writer.start);
     return { reading, summary, added: summary.records - old.records };
   }
 
   /** Writes a new copy after the old one, verifies it, and only then removes the old one. */
   async #replace(old: CopySummary | undefined, log: Commitlog, options: Options): Promise<Copied> {
-    // A trim frees only whole segments.
-    await this.#writer.log.seal();
+    // A trim frees only whole segments or objects.
+    await this.#writer.seal();
     const oldEnd = old === undefined ? 0 : endOf(old);
     for (let attempt = 1; attempt <= attemptsMax; attempt += 1) {
-      const start = this.#writer.log.tail;
+      const start = this.#writer.tail;
       let added = 0;
       const onBatch = (batch: RecordBatch<Uint8Array>, recordsLeft: number): void => {
         if (batch.firstOffset >= oldEnd) added += batch.records.length;
@@ -149,7 +146,7 @@ export class CompactedBackup {
         const summary = await this.#verified(start);
         if (endOf(summary) < oldEnd) throw this.#endsLater(oldEnd);
         isSound = true;
-        await this.#writer.log.trimBefore(start.index + 1, start);
+        await this.#writer.trimThrough(start);
         return { reading, summary, added };
       } catch (error) {
         if ((error as CommitlogError).code !== 'OFFSET_OUT_OF_RANGE') throw error;
@@ -163,7 +160,7 @@ export class CompactedBackup {
 
   /** @returns whether the copy has the last value of each key, and no deleted one */
   async #copy(reading: Reading<Uint8Array>, { logId, untilOffset, signal, onBatch }: Options): Promise<boolean> {
-    const kept = new KeptWriter({ run: this.#writer.log.tail.index + 1 });
+    const kept = new KeptWriter({ run: this.#writer.tail.index + 1 });
     let before: CompactionView | undefined;
     let [nextOffset, historyEnd] = [0, 0];
     for await (const batch of reading.batches()) {
@@ -188,9 +185,8 @@ export class CompactedBackup {
   }
 
   async #discardAfter({ index }: LogPosition): Promise<void> {
-    this.#writer.takeUnwritten();
     // Damage or a failed disk may prevent it. Readers ignore the rest, and a later run removes it.
-    await this.#writer.log.truncateAfter(index).catch(() => {});
+    await this.#writer.truncateAfter(index).catch(() => {});
   }
 
   async #keep(batch: RecordBatch<Uint8Array>, kept: KeptWriter): Promise<void> {
@@ -199,24 +195,14 @@ export class CompactedBackup {
 
   async #add(entry: Buffer | undefined): Promise<void> {
     if (entry === undefined) return;
-    stampBatch(entry, { index: this.#writer.nextIndex, term: 1, baseOffset: 0, appendTime: 0 });
+    stampBatch(entry, { index: this.#writer.tail.index + 1, term: 1, baseOffset: 0, appendTime: 0 });
     await this.#writer.add(entry);
   }
 
   async #verified(start: LogPosition): Promise<CopySummary> {
-    const summary = await this.#summaryFrom(start);
+    const summary = await this.#writer.summary(start, { readsAll: false });
     if (!summary.isDamaged) return summary;
-    throw new CommandError('wrong-file', `${this.#dir} does not return what was written to it: check the disk`);
-  }
-
-  #summaryFrom(start: LogPosition): Promise<CopySummary> {
-    const log = this.#writer.log;
-    const entries = async function* (): AsyncGenerator<Buffer> {
-      for await (const found of slicesAndDamage(log, { first: start.index + 1, last: log.tail.index })) {
-        if (Buffer.isBuffer(found)) yield* batches(found, { isChecked: true, batchBytesMax: batchBytesMaxLargest });
-      }
-    };
-    return summaryOf({ start, end: log.tail, entries: entries() });
+    throw new CommandError('wrong-file', `${this.#path} does not return what was written to it: check its storage`);
   }
 
   #endsLater(offset: number): BrokenOff {
@@ -224,7 +210,7 @@ export class CompactedBackup {
   }
 
   #brokenOff(reason: BrokenOff['reason'], why: string): BrokenOff {
-    return new BrokenOff(reason, `the backup in ${this.#dir} ${why}: start another in an empty directory`, this.#dir);
+    return new BrokenOff(reason, `the backup in ${this.#path} ${why}: start another in an empty directory`, this.#path);
   }
 }
 

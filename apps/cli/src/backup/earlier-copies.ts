@@ -1,7 +1,6 @@
-import { join } from 'node:path';
 import { hasErrorCode } from '@commitlog/runtime';
-import type { World } from '../world.js';
-import { type BackedUpLog, directoriesIn, readKeptContents } from './backup-contents.js';
+import type { BackedUpLog } from './backup-contents.js';
+import { type BackupPlace, copyNamed } from './backup-place.js';
 
 /*
  * After a restore, a recovery or a repair, a compacted log may start again in another directory.
@@ -18,17 +17,23 @@ import { type BackedUpLog, directoriesIn, readKeptContents } from './backup-cont
  */
 export async function withEarlierCopies(
   logs: readonly BackedUpLog[],
-  { dir, before }: { readonly dir: string; readonly before: readonly BackedUpLog[] },
-  world: Pick<World, 'files'>,
+  before: readonly BackedUpLog[],
+  place: BackupPlace,
 ): Promise<readonly BackedUpLog[]> {
   if (!logs.some(isCompacted)) return logs;
-  const unused = indexed(await unusedPaths(dir, logs, world), idIn);
+  const unused = indexed(await unusedCopies(logs, place), idIn);
   if (unused.size === 0) return logs;
   // A log keeps its creation time when it is restored, or becomes compacted.
   const createTimes = new Set(logs.filter(isCompacted).map(({ createTimeMs }) => createTimeMs));
   const earlier = before.filter((log) => isCompacted(log) || createTimes.has(log.createTimeMs));
   // Earlier releases have no `earlierCopies`, but keep the list when a restored log starts again.
-  for await (const kept of readKeptContents(dir, world)) earlier.push(...kept.logs.filter(isCompacted));
+  for (const name of await place.keptNames()) {
+    const kept = await place.keptContents(name).catch((error: unknown) => {
+      // No restore needs these lists, so a damaged one must not stop a run.
+      if (!hasErrorCode(error, 'wrong-file', 'unreadable-file')) throw error;
+    });
+    if (kept !== undefined) earlier.push(...kept.logs.filter(isCompacted));
+  }
   const [byId, byName] = [indexed(earlier, ({ id }) => id), indexed(earlier, ({ name }) => name)];
   return logs.map((entry) => {
     const { earlierCopies: _, ...log } = entry;
@@ -40,15 +45,10 @@ export async function withEarlierCopies(
   });
 }
 
-/** The directories of records that no entry uses, relative to the backup. */
-async function unusedPaths(dir: string, logs: readonly BackedUpLog[], world: Pick<World, 'files'>): Promise<string[]> {
-  const used = new Set(logs.map(({ directory }) => directory));
-  const left = (await directoriesIn(dir, world)).filter((name) => !used.has(name));
-  const damaged = await world.files.list(join(dir, 'damaged')).catch((error: unknown) => {
-    if (hasErrorCode(error, 'ENOENT')) return [];
-    throw error;
-  });
-  return [...left.map((name) => `logs/${name}`), ...damaged.map((name) => `damaged/${name}`)];
+/** The copies that no entry uses. */
+export async function unusedCopies(logs: readonly BackedUpLog[], place: BackupPlace): Promise<readonly string[]> {
+  const used = new Set(logs.map(({ directory }) => directory && copyNamed(directory)));
+  return (await place.copies()).filter((copy) => !used.has(copy));
 }
 
 /** The name of each directory contains the id that its log had at first. */

@@ -3,6 +3,7 @@ import { type FoundLog, LogError, readLog } from '@commitlog/log';
 import { batchBytesMaxLargest, batches, batchTypes, typeOf } from '@commitlog/record';
 import { CommandError } from '../errors.js';
 import type { World } from '../world.js';
+import type { StoredCopy } from './backup-place.js';
 import { type CopySummary, endOf, isCompactedBackup, partsOf, summaryOf } from './compacted-copy.js';
 import type { CopiedHistory } from './history-parts.js';
 
@@ -34,36 +35,32 @@ interface LogPlace {
 }
 
 /**
- * Opens a directory below `logs` in the backup of a cluster. A compacted log is read to its end.
+ * Opens the directory of a log for reading.
  *
  * @throws LogError if it cannot be read
  */
-export async function copyInBackup(dir: string, components: Components): Promise<BackedUpCopy> {
+export async function storedIn(dir: string, components: Components): Promise<StoredCopy> {
   const log = await readLog({ dir }, components);
-  if (!isCompactedBackup(log)) return plainCopyOf(log, dir, components);
-  const entries = { start: log.start, end: log.end, entries: entriesIn({ dir }, components, log) };
-  const summary = await summaryOf(entries);
+  return { start: log.start, end: log.end, entries: entriesIn({ dir }, components, log) };
+}
+
+/** A log in the backup of a cluster. A compacted log without a summary is read to its end. */
+export async function copyInBackup(stored: StoredCopy, dir: string): Promise<BackedUpCopy> {
+  if (!isCompactedBackup(stored)) return plainCopyOf(stored, dir);
+  const summary = stored.summary ?? (await summaryOf(stored));
   const [firstOffset, nextOffset] = [summary.head?.firstOffset ?? 0, endOf(summary)];
   return {
     ...{ dir, firstOffset, nextOffset, term: summary.last?.term ?? 1, isClosed: false, summary },
     batches: { async *[Symbol.asyncIterator]() {} },
-    history: { endOffset: nextOffset, parts: { [Symbol.asyncIterator]: () => partsOf(entries, firstOffset) } },
+    history: { endOffset: nextOffset, parts: { [Symbol.asyncIterator]: () => partsOf(stored, firstOffset) } },
   };
 }
 
-/**
- * Opens the directory of a single log, which must not be compacted.
- *
- * @throws LogError if it cannot be read
- */
-export async function copyIn(dir: string, components: Components): Promise<LogCopy> {
-  return plainCopyOf(await readLog({ dir }, components), dir, components);
-}
-
-function plainCopyOf(log: FoundLog, dir: string, components: Components): LogCopy {
-  const { start, end } = log;
+/** A log that must not be compacted. */
+export function plainCopyOf(stored: StoredCopy, dir: string): LogCopy {
+  const { start, end } = stored;
   const entries = async function* (): AsyncGenerator<Buffer> {
-    for await (const entry of entriesIn({ dir }, components, log)) {
+    for await (const entry of stored.entries) {
       if (typeOf(entry) === batchTypes.kept || typeOf(entry) === batchTypes.switch) {
         const message = `${dir} has a compacted log, which cannot become "default": name the whole backup or data directory, and add --log NAME`;
         throw new CommandError('wrong-file', message, { path: dir });

@@ -1,10 +1,9 @@
 import type { Commitlog, LogDescription } from '@commitlog/client';
 import { CommandError } from '../errors.js';
-import type { World } from '../world.js';
-import { type BackedUpLog, directoryOf, setAside } from './backup-contents.js';
+import type { BackedUpLog } from './backup-contents.js';
 import { BackupLog, BrokenOff, type Update, type UpdateOptions } from './backup-log.js';
+import { copyNamed, type OpenBackup } from './backup-place.js';
 import { CompactedBackup } from './compacted-backup.js';
-import type { Drafts } from './drafts.js';
 import { isDamage } from './log-copy.js';
 
 /** A log whose new records were added. */
@@ -14,8 +13,6 @@ export interface UpdatedLog extends Omit<Update, 'nextOffset' | 'isClosed'> {
 }
 
 export interface LogToUpdate extends Omit<UpdateOptions, 'logId' | 'sourceId'> {
-  /** The directory of the cluster's backup. */
-  readonly dir: string;
   readonly log: LogDescription;
   /** Its last entry. */
   readonly old: BackedUpLog | undefined;
@@ -27,10 +24,8 @@ export interface LogToUpdate extends Omit<UpdateOptions, 'logId' | 'sourceId'> {
   readonly isSameCluster: boolean;
 }
 
-export interface LogUpdateComponents {
+export interface LogUpdateComponents extends OpenBackup {
   readonly client: Commitlog;
-  readonly drafts: Drafts;
-  readonly world: Pick<World, 'files' | 'clock'>;
   readonly onWarning: (message: string) => void;
 }
 
@@ -75,23 +70,22 @@ export function settingsOf(log: LogDescription): Omit<BackedUpLog, 'nextOffset' 
 /** A repair replaces a directory that cannot be opened with an empty one. */
 async function open(
   directory: string,
-  { dir, log, repairs }: LogToUpdate,
-  { world, drafts, onWarning }: LogUpdateComponents,
+  { log, repairs }: LogToUpdate,
+  { place, change, onWarning }: LogUpdateComponents,
 ): Promise<BackupLog | CompactedBackup> {
-  const path = directoryOf(dir, directory);
+  const copy = copyNamed(directory);
+  const path = place.pathOf(copy);
   const format = log.compaction === undefined ? BackupLog : CompactedBackup;
   try {
-    return await format.open(path, world, drafts.of(directory));
+    return await format.open(copy, { place, change });
   } catch (cause) {
     if (!isDamage(cause)) throw cause;
     if (!repairs) {
       const message = `${cause.path ?? path} is damaged or missing: add --repair to copy the log again`;
       throw new CommandError('wrong-file', message, { path, cause });
     }
-    onWarning(`the log "${log.name}" is copied again. Its damaged files are in ${await setAside(dir, path, world)}`);
-    // If the copy fails, an empty directory would pass for a log whose records were all trimmed.
-    drafts.forget(directory);
-    return await format.open(path, world, drafts.of(directory));
+    onWarning(`the log "${log.name}" is copied again. Its damaged files are in ${await change.setAside(copy)}`);
+    return await format.open(copy, { place, change });
   }
 }
 

@@ -2,7 +2,9 @@ import { CommandError } from '../errors.js';
 import { isDataDirectory, logDirectoryIn } from '../log-directory.js';
 import { requireDirectory } from '../small-file.js';
 import type { World } from '../world.js';
+import type { BackupPlace } from './backup-place.js';
 import { clusterInBackup } from './backup-source.js';
+import { DirectoryPlace } from './directory/directory-place.js';
 import type { FoundCluster, FoundRecords } from './found-cluster.js';
 import { clusterInNodes, ownerOfSetAside, requireSameCluster } from './node-source.js';
 
@@ -21,13 +23,12 @@ export interface RestoreSource extends FoundCluster {
  *
  * @throws CommandError `usage`, `wrong-file`, `unreadable-file`; LogError
  */
-export async function sourceIn(dirs: readonly string[], components: Components): Promise<RestoreSource> {
+export async function sourceIn(places: readonly BackupPlace[], components: Components): Promise<RestoreSource> {
   const nodeDirs: string[] = [];
   const backups: (FoundCluster & { readonly dir: string })[] = [];
-  for (const dir of new Set(dirs)) {
-    await requireDirectory(dir, components);
-    if (ownerOfSetAside(dir) !== undefined || (await isNode(dir, components))) nodeDirs.push(dir);
-    else backups.push({ ...(await clusterInBackup(dir, components)), dir });
+  for (const [dir, place] of new Map(places.map((each) => [each.name, each]))) {
+    if (place instanceof DirectoryPlace && (await isNode(dir, components))) nodeDirs.push(dir);
+    else backups.push({ ...(await clusterInBackup(place)), dir });
   }
   const [backup, second] = backups;
   if (second !== undefined) {
@@ -45,6 +46,8 @@ export async function sourceIn(dirs: readonly string[], components: Components):
 }
 
 async function isNode(dir: string, components: Components): Promise<boolean> {
+  await requireDirectory(dir, components);
+  if (ownerOfSetAside(dir) !== undefined) return true;
   const names = await components.files.list(dir);
   if (names.includes('BACKUP.json')) return false;
   return names.includes('IDENTITY') || isDataDirectory(dir, await logDirectoryIn(dir, components));

@@ -1,11 +1,13 @@
 import type { Commitlog } from '@commitlog/client';
 import { untilAborted } from '@commitlog/runtime';
 import type { Command } from 'commander';
-import { BackupLog, type Repair } from '../backup/backup-log.js';
+import type { Repair } from '../backup/backup-log.js';
+import type { BackupChange, BackupPlace } from '../backup/backup-place.js';
 import { type UpdatedBackup, updateBackup } from '../backup/cluster-backup.js';
+import { DirectoryPlace } from '../backup/directory/directory-place.js';
 import { identify } from '../backup/log-identity.js';
+import { updateOneLog } from '../backup/one-log-backup.js';
 import { type ConnectionOptions, withConnection } from '../connection.js';
-import { whileLocked } from '../directory-lock.js';
 import { CommandError, exitStatus, statusOf } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { nonEmpty } from '../kinds.js';
@@ -21,7 +23,7 @@ interface BackupOptions extends ConnectionOptions {
 }
 
 interface OneLogOptions extends BackupOptions {
-  readonly dir: string;
+  readonly place: BackupPlace;
   readonly hint: string;
   readonly logId: string | undefined;
   readonly signal: AbortSignal;
@@ -57,25 +59,25 @@ Examples:
   commitlog backup /backup/cluster --repair`,
     )
     .action(async (named: string, { log, ...options }: BackupOptions) => {
-      const dir = invocation.pathOf(named);
-      const names = await invocation.world.files.list(dir).catch((): string[] => []);
-      if (names.includes('IDENTITY')) {
+      const place = new DirectoryPlace(invocation.pathOf(named), invocation.world);
+      const dir = place.name;
+      const kind = await place.kind();
+      if (kind === 'node') {
         const message = `${dir} is the data directory of a node: name the directory that the backup is written to`;
         throw new CommandError('wrong-file', message, { path: dir });
       }
-      // Backups of earlier releases have one log, and go on as they are. Concurrent runs with and
-      // without `--log` can leave both files. BACKUP.json decides then, as it does for `restore`.
-      const isOneLog = log !== undefined || (names.includes('MANIFEST') && !names.includes('BACKUP.json'));
-      if (!isOneLog) return await backUpCluster(dir, options, invocation);
+      // Backups of earlier releases have one log, and go on as they are.
+      const isOneLog = log !== undefined || kind === 'one-log';
+      if (!isOneLog) return await backUpCluster(place, options, invocation);
       const hint = log === undefined ? onlyOne('default') : '';
       const chosen = { ...options, log: log ?? 'default' };
       await withTarget(chosen, invocation, async ({ logs: [first], partitioned }, signal) => {
         if (partitioned === undefined) {
           // `default` has the same id in every cluster.
           const { logId, isCompacted = false } = chosen.log === 'default' ? {} : await identify(first!, signal);
-          if (!isCompacted) return await backUpLog(first!, { ...chosen, dir, hint, logId, signal }, invocation);
+          if (!isCompacted) return await backUpLog(first!, { ...chosen, place, hint, logId, signal }, invocation);
         }
-        if (names.includes('MANIFEST')) {
+        if (kind === 'one-log') {
           const why = partitioned ? 'has partitions' : 'is compacted';
           throw new CommandError(
             'wrong-file',
@@ -83,19 +85,20 @@ Examples:
             { path: dir },
           );
         }
-        await backUpCluster(dir, chosen, invocation);
+        await backUpCluster(place, chosen, invocation);
       });
     });
 }
 
-async function backUpCluster(dir: string, options: BackupOptions, invocation: Invocation): Promise<void> {
+async function backUpCluster(place: BackupPlace, options: BackupOptions, invocation: Invocation): Promise<void> {
   const { world, print } = invocation;
+  const dir = place.name;
   const progress = new Progress(world.err, world.clock);
   const onProgress = (log: string, left: number): void =>
     progress.show(() => `backing up ${log}: ${some(left, 'record')} left`);
-  const onRollback = (losses: readonly string[], keptPath: string): void => {
+  const onRollback = (losses: readonly string[], keptName: string): void => {
     progress.end();
-    world.err.write(rollbackWarning(losses, keptPath));
+    world.err.write(rollbackWarning(losses, place.pathOf(keptName)));
   };
   const onWarning = (message: string): void => {
     progress.end();
@@ -104,9 +107,8 @@ async function backUpCluster(dir: string, options: BackupOptions, invocation: In
   const repairs = options.repair === true;
   await withClient(options, invocation, async (client, signal) => {
     const askClusterId = () => clusterIdOf(options, invocation, signal);
-    const update = () =>
-      updateBackup(dir, client, {
-        world,
+    const update = (change: BackupChange): Promise<UpdatedBackup> =>
+      updateBackup({ place, change }, client, {
         signal,
         repairs,
         only: options.log,
@@ -115,7 +117,7 @@ async function backUpCluster(dir: string, options: BackupOptions, invocation: In
         onRollback,
         onWarning,
       });
-    const updated = await whileLocked({ dir, waitMs: 0 }, world, update).finally(() => progress.end());
+    const updated = await place.change(update, { isOneLog: false, repairs }).finally(() => progress.end());
     const { groups, failures, earlierCopies } = updated;
     const logs = updated.logs.map(({ entry: { name, nextOffset }, added, firstOffset }) => ({
       name,
@@ -216,29 +218,23 @@ Records were removed only where a compacted log has replaced them. If this is th
 
 async function backUpLog(
   log: Commitlog,
-  { dir, hint, logId, signal, ...options }: OneLogOptions,
+  { place, hint, logId, signal, ...options }: OneLogOptions,
   invocation: Invocation,
 ): Promise<void> {
   const { world, print } = invocation;
+  const dir = place.name;
   const progress = new Progress(world.err, world.clock);
   const onBatch = (_: unknown, left: number): void => progress.show(() => `backing up: ${some(left, 'record')} left`);
   const sourceId = options.log === 'default' ? await clusterIdOf(options, invocation, signal) : logId;
-  const backup = await BackupLog.open(dir, world);
-  try {
-    const update = await backup.update(log, { logId, sourceId, repairs: options.repair === true, signal, onBatch });
-    const { added, repaired, damage } = update;
-    await backup.saveEnd(update.nextOffset, Math.max(log.cluster.term, 1));
-    const { firstOffset, nextOffset } = backup;
-    const whole = `${dir} has ${some(nextOffset - firstOffset, 'record')}, offsets ${range(firstOffset, nextOffset - 1)}`;
-    print({
-      json: { dir, log: options.log, added, firstOffset, nextOffset, repaired, damage },
-      text: `added and verified ${count(added)}${andRepaired(update)}: ${whole}\n${hint}`,
-    });
-    reportDamage(update, invocation);
-  } finally {
-    progress.end();
-    await backup.close();
-  }
+  const settings = { logId, sourceId, repairs: options.repair === true, signal, onBatch };
+  const update = await updateOneLog(place, log, settings).finally(() => progress.end());
+  const { added, repaired, damage, firstOffset, nextOffset } = update;
+  const whole = `${dir} has ${some(nextOffset - firstOffset, 'record')}, offsets ${range(firstOffset, nextOffset - 1)}`;
+  print({
+    json: { dir, log: options.log, added, firstOffset, nextOffset, repaired, damage },
+    text: `added and verified ${count(added)}${andRepaired(update)}: ${whole}\n${hint}`,
+  });
+  reportDamage(update, invocation);
 }
 
 function clusterIdOf(

@@ -1,10 +1,10 @@
-import { basename, dirname } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { inspectLog, type LogDescription, LogError } from '@commitlog/log';
 import type { Command } from 'commander';
-import { directoryOf, readContents } from '../backup/backup-contents.js';
 import { isCompactedBackup } from '../backup/compacted-copy.js';
+import { readContents } from '../backup/directory/list-files.js';
 import type { OffsetRange } from '../backup/history-parts.js';
-import { copyInBackup } from '../backup/log-copy.js';
+import { copyInBackup, storedIn } from '../backup/log-copy.js';
 import type { Invocation } from '../invocation.js';
 import { logDirectoryIn } from '../log-directory.js';
 import { filesTable, segmentsTable } from '../presentation/log-files.js';
@@ -21,7 +21,7 @@ export function inspectCommand(parent: Command, { world, pathOf, print }: Invoca
       const description = await inspectLog({ dir }, world).catch(async (cause: unknown) => {
         const isNoLog = cause instanceof LogError && cause.code === 'wrong-directory';
         if (!isNoLog || (await readContents(dir, world).catch(() => undefined)) === undefined) throw cause;
-        const message = `${dir} is the backup of a cluster: name the directory of one log in ${directoryOf(dir, '')}. BACKUP.json lists the directory of each log`;
+        const message = `${dir} is the backup of a cluster: name the directory of one log in ${join(dir, 'logs')}. BACKUP.json lists the directory of each log`;
         throw new LogError('wrong-directory', message, { path: dir, cause });
       });
       const compacted = await compactedRange(description, world);
@@ -41,7 +41,7 @@ async function compactedRange(
     return await savedHistory(dirname(dir), world);
   }
   if (!isCompactedBackup({ start, end: segments.at(-1)!.end })) return undefined;
-  const { firstOffset, nextOffset, summary } = await copyInBackup(dir, world);
+  const { firstOffset, nextOffset, summary } = await copyInBackup(await storedIn(dir, world), dir);
   return summary?.last && { firstOffset, nextOffset };
 }
 

@@ -5,6 +5,7 @@ import { countOf, isStub } from '@commitlog/record';
 import { hasErrorCode } from '@commitlog/runtime';
 import { type Command, Option } from 'commander';
 import { requireValidSetting } from '../agent-settings.js';
+import { DirectoryPlace } from '../backup/directory/directory-place.js';
 import type { Side } from '../backup/intact-records.js';
 import { planRestore, type RestorePlan } from '../backup/restore-plan.js';
 import { lossesInWords, missingInWords, restoreReport } from '../backup/restore-report.js';
@@ -80,7 +81,10 @@ async function restore(directories: readonly string[], options: RestoreOptions, 
   await requireValidSetting('node-id', nodeId);
   await requireValidSetting('cluster-name', clusterName);
   await requireNew(dir, world);
-  const found = await sourceIn(sources, world);
+  const found = await sourceIn(
+    sources.map((source) => new DirectoryPlace(source, world)),
+    world,
+  );
   const source = options.log === undefined ? found : selected(found, options.log);
   const signal = world.interruption();
   const checking = new Progress(world.err, world.clock);

@@ -2,12 +2,25 @@ import { type Finding, LogError, type Verification, type VerifySettings, verifyL
 import type { Files } from '@commitlog/runtime';
 import type { Command } from 'commander';
 import { checkContents, withLogNames } from '../backup/backup-check.js';
-import { directoriesIn, directoryOf, salvageContents } from '../backup/backup-contents.js';
+import { type BackupPlace, copyNamed, directoriesIn, type FoundContents } from '../backup/backup-place.js';
+import { DirectoryPlace } from '../backup/directory/directory-place.js';
 import { exitStatus } from '../errors.js';
 import type { Invocation } from '../invocation.js';
-import { isDataDirectory, type LogPlace, logDirectoryIn, otherLogsIn } from '../log-directory.js';
+import { isDataDirectory, logDirectoryIn, otherLogsIn } from '../log-directory.js';
 import { Progress } from '../presentation/progress.js';
 import { duration, range, size, some } from '../presentation/quantity.js';
+
+type OnProgress = NonNullable<VerifySettings['progress']>;
+
+interface Report extends Verification {
+  readonly dir: string;
+}
+
+/** One of several logs. Its `path` precedes the names of its files in findings. */
+interface LogToVerify {
+  readonly path: string;
+  readonly verify: () => Promise<Verification>;
+}
 
 const backupAdvice = `
 Nothing was changed. To copy damaged records from the cluster again, run commitlog backup --repair.
@@ -21,47 +34,65 @@ export function verifyCommand(parent: Command, invocation: Invocation): void {
     .description('check every byte of a log on disk, or of a backup; changes nothing')
     .argument('<dir>', 'directory of a log or a backup, or data directory of an agent; the agent must be stopped')
     .action(async (named: string) => {
-      const dir = pathOf(named);
+      const place = new DirectoryPlace(pathOf(named), world);
       const startedMs = world.clock.monotonicMs();
       const progress = new Progress(world.err, world.clock);
       const onProgress = (bytes: number, allBytes: number): void => progress.show(() => shown(bytes, allBytes));
-      const contents = await salvageContents(dir, world);
-      const isBackup = contents !== undefined;
-      const checked = isBackup ? dir : await logDirectoryIn(dir, world);
-      const isOfAgent = isDataDirectory(dir, checked);
-      const places = isBackup
-        ? (await directoriesIn(dir, world)).map((name) => ({ dir: directoryOf(dir, name), path: `logs/${name}/` }))
-        : [{ dir: checked, path: '' }, ...(isOfAgent ? await otherLogsIn(dir, world) : [])];
-      const { sum: log, byDir } = await verifyEach(places, onProgress, world).finally(() => progress.end());
-      const listed = isBackup ? await checkContents({ ...contents, dir }, byDir, world) : { findings: [], records: 0 };
-      const damaged = [...(isOfAgent ? await damagedFiles(dir, world) : []), ...listed.findings];
-      const verification = {
-        ...log,
-        records: log.records + listed.records,
-        isSound: log.isSound && damaged.length === 0,
-        findings: [...damaged, ...(isBackup ? withLogNames(log.findings, contents) : log.findings)],
-      };
+      const contents = await place.contents();
+      const verifying =
+        contents === undefined
+          ? verifyDirectory(place.name, onProgress, world)
+          : verifyBackup(place, contents, onProgress);
+      const report = await verifying.finally(() => progress.end());
       const ms = world.clock.monotonicMs() - startedMs;
-      const report = { dir: checked, ...verification, ms };
-      invocation.print({ json: report, text: inWords(verification, ms, isBackup) });
-      if (!verification.isSound) invocation.status = exitStatus.negative;
+      invocation.print({ json: { ...report, ms }, text: inWords(report, ms, contents !== undefined) });
+      if (!report.isSound) invocation.status = exitStatus.negative;
     });
+}
+
+async function verifyBackup(place: BackupPlace, contents: FoundContents, progress: OnProgress): Promise<Report> {
+  const copies = (await directoriesIn(place)).map(copyNamed);
+  const { sum, byPath } = await verifyEach(
+    copies.map((copy) => ({ path: `${copy}/`, verify: () => place.verify(copy, progress) })),
+  );
+  const listed = await checkContents(contents, byPath, place);
+  return {
+    dir: place.name,
+    ...sum,
+    records: sum.records + listed.records,
+    isSound: sum.isSound && listed.findings.length === 0,
+    findings: [...listed.findings, ...withLogNames(sum.findings, contents)],
+  };
+}
+
+/** Checks a log, or the data directory of an agent. */
+async function verifyDirectory(
+  named: string,
+  progress: OnProgress,
+  components: { readonly files: Files },
+): Promise<Report> {
+  const first = await logDirectoryIn(named, components);
+  const isOfAgent = isDataDirectory(named, first);
+  const logs = [{ dir: first, path: '' }, ...(isOfAgent ? await otherLogsIn(named, components) : [])];
+  const { sum } = await verifyEach(
+    logs.map(({ dir, path }) => ({ path, verify: () => verifyLog({ dir, progress }, components) })),
+  );
+  const damaged = isOfAgent ? await damagedFiles(named, components) : [];
+  return { dir: first, ...sum, isSound: sum.isSound && damaged.length === 0, findings: [...damaged, ...sum.findings] };
 }
 
 /** Checks all logs, also after a damaged one. */
 async function verifyEach(
-  places: readonly LogPlace[],
-  progress: NonNullable<VerifySettings['progress']>,
-  components: { readonly files: Files },
-): Promise<{ readonly sum: Verification; readonly byDir: ReadonlyMap<string, Verification> }> {
-  const byDir = new Map<string, Verification>();
+  logs: readonly LogToVerify[],
+): Promise<{ readonly sum: Verification; readonly byPath: ReadonlyMap<string, Verification> }> {
+  const byPath = new Map<string, Verification>();
   let sum: Verification = { isSound: true, findings: [], segments: 0, batches: 0, records: 0, bytes: 0 };
-  for (const { dir, path } of places) {
-    const log = await verifyLog({ dir, progress }, components).catch((error: unknown) => {
-      if (places.length === 1) throw error;
+  for (const { path, verify } of logs) {
+    const log = await verify().catch((error: unknown) => {
+      if (logs.length === 1) throw error;
       return unreadableLog(error);
     });
-    byDir.set(dir, log);
+    byPath.set(path, log);
     sum = {
       isSound: sum.isSound && log.isSound,
       findings: [...sum.findings, ...log.findings.map((found) => ({ ...found, file: `${path}${found.file}` }))],
@@ -71,7 +102,7 @@ async function verifyEach(
       bytes: sum.bytes + log.bytes,
     };
   }
-  return { sum, byDir };
+  return { sum, byPath };
 }
 
 /** The result for a log that cannot be checked, because its manifest is damaged or missing. */

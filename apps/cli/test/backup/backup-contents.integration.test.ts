@@ -1,8 +1,8 @@
 import { readdir, writeFile } from 'node:fs/promises';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { nodeClock, nodeFiles } from '@commitlog/runtime/node';
 import { expect, it } from 'vitest';
-import { keepContents } from '../../src/backup/backup-contents.js';
+import { keepContents } from '../../src/backup/directory/list-files.js';
 import { scratch } from '../command-line.js';
 
 it.each([
@@ -14,7 +14,7 @@ it.each([
   const others = ['BACKUP.json', 'BACKUP-6.json.saved', 'BACKUP-mine.json'];
   for (const name of [...earlier, ...others]) await writeFile(join(dir, name), '');
 
-  const path = await keepContents(dir, { logs: [], groups: [] }, { files: nodeFiles, clock: nodeClock });
+  const kept = await keepContents(dir, { logs: [], groups: [] }, { files: nodeFiles, clock: nodeClock });
 
-  expect(new Set(await readdir(dir))).toEqual(new Set([earlier[0], ...earlier.slice(-8), basename(path), ...others]));
+  expect(new Set(await readdir(dir))).toEqual(new Set([earlier[0], ...earlier.slice(-8), kept, ...others]));
 });

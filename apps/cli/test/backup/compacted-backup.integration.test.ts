@@ -1,10 +1,10 @@
-import { join } from 'node:path';
 import type { Commitlog } from '@commitlog/client';
 import { baseOffsetOf, type CompactionView } from '@commitlog/record';
 import { nodeClock, nodeFiles } from '@commitlog/runtime/node';
 import { expect, it } from 'vitest';
 import { CompactedBackup } from '../../src/backup/compacted-backup.js';
-import { Drafts } from '../../src/backup/drafts.js';
+import { DirectoryChange } from '../../src/backup/directory/directory-change.js';
+import { DirectoryPlace } from '../../src/backup/directory/directory-place.js';
 import { copyInBackup } from '../../src/backup/log-copy.js';
 import { scratch } from '../command-line.js';
 
@@ -33,11 +33,10 @@ function logWith(scripts: Script[]): Commitlog {
 
 async function newBackup() {
   const { dir } = await scratch();
-  const [path, world] = [join(dir, 'logs/a'), { files: nodeFiles, clock: nodeClock }];
-  const drafts = new Drafts(dir, nodeFiles);
-  await drafts.start();
+  const world = { files: nodeFiles, clock: nodeClock };
+  const [place, change] = [new DirectoryPlace(dir, world), new DirectoryChange(dir, world)];
   const update = async (scripts: Script[], others: { untilOffset?: number; logId?: string } = {}): Promise<void> => {
-    const backup = await CompactedBackup.open(path, world, drafts.of('a'));
+    const backup = await CompactedBackup.open('logs/a', { place, change });
     const options = { logId: 'a', repairs: false, signal: new AbortController().signal, onBatch() {}, ...others };
     try {
       await backup.update(logWith(scripts), options);
@@ -48,7 +47,7 @@ async function newBackup() {
   };
   const offsets = async (): Promise<number[]> => {
     const found: number[] = [];
-    for await (const { batches } of (await copyInBackup(path, world)).history!.parts) {
+    for await (const { batches } of (await copyInBackup((await place.read('logs/a'))!, dir)).history!.parts) {
       found.push(...batches.map((batch) => baseOffsetOf(batch)));
     }
     return found;

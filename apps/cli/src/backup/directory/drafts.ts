@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import { type Files, type Lock, NewFiles } from '@commitlog/runtime';
-import { makeDirectory, unwritable } from '../small-file.js';
-import { directoriesIn, directoryOf } from './backup-contents.js';
+import { makeDirectory, unwritable } from '../../small-file.js';
 
 /** The directory of a log that the backup does not have yet. */
 export interface Draft {
@@ -29,6 +28,7 @@ class DraftFiles extends NewFiles {
 export class Drafts {
   readonly #backup: string;
   readonly #dir: string;
+  readonly #logs: string;
   readonly #files: Files;
   /** The names in `logs`. */
   #existing: Set<string> = new Set();
@@ -37,19 +37,20 @@ export class Drafts {
   constructor(backup: string, files: Files) {
     this.#backup = backup;
     this.#dir = join(backup, 'drafts');
+    this.#logs = join(backup, 'logs');
     this.#files = files;
   }
 
   /** Removes the drafts of an earlier run. */
   async start(): Promise<void> {
     const files = this.#files;
-    for (const dir of [this.#dir, directoryOf(this.#backup, '')]) await makeDirectory(dir, { files });
+    for (const dir of [this.#dir, this.#logs]) await makeDirectory(dir, { files });
     await this.#writing(async () => {
-      this.#existing = new Set(await directoriesIn(this.#backup, { files }));
+      this.#existing = new Set(await files.list(this.#logs));
       for (const name of await files.list(this.#dir)) {
         // The user may have named a directory that has other content.
         if (!/^(default|[0-9a-f]{32})(\.\d+)?$/.test(name)) continue;
-        await this.#remove(join(this.#dir, name));
+        await removeCopy(join(this.#dir, name), files);
       }
     });
   }
@@ -61,7 +62,7 @@ export class Drafts {
     // The name of the draft need not be durable.
     const files = new DraftFiles(this.#files, dir);
     const publish = async (): Promise<void> => {
-      await this.#files.rename(dir, directoryOf(this.#backup, directory));
+      await this.#files.rename(dir, join(this.#logs, directory));
       this.#existing.add(directory);
     };
     return {
@@ -69,7 +70,7 @@ export class Drafts {
       files,
       settle: () => this.#writing(() => files.settle()),
       publish: () => this.#writing(publish),
-      discard: () => this.#writing(() => this.#remove(dir)),
+      discard: () => this.#writing(() => removeCopy(dir, this.#files)),
     };
   }
 
@@ -80,15 +81,9 @@ export class Drafts {
 
   /** Makes the final names durable. */
   async finish(): Promise<void> {
-    await this.#writing(() => this.#files.syncDirectory(directoryOf(this.#backup, '')));
+    await this.#writing(() => this.#files.syncDirectory(this.#logs));
     // It stays if it has other content.
     await this.#files.removeDirectory?.(this.#dir).catch(() => {});
-  }
-
-  async #remove(draft: string): Promise<void> {
-    const files = this.#files;
-    for (const file of await files.list(draft)) await files.remove(join(draft, file));
-    await files.removeDirectory?.(draft);
   }
 
   async #writing(write: () => Promise<void>): Promise<void> {
@@ -96,4 +91,10 @@ export class Drafts {
       throw unwritable(error, this.#backup);
     });
   }
+}
+
+/** Removes the directory of a log, with its files. */
+export async function removeCopy(dir: string, files: Files): Promise<void> {
+  for (const file of await files.list(dir)) await files.remove(join(dir, file));
+  await files.removeDirectory?.(dir);
 }

@@ -1,0 +1,34 @@
+import type { Commitlog } from '@commitlog/client';
+import { exitStatus, isExpected, statusOf } from '../errors.js';
+import { BackupLog, type Update, type UpdateOptions } from './backup-log.js';
+import { type BackupChange, type BackupPlace, type OpenBackup, onlyCopy } from './backup-place.js';
+
+/**
+ * Adds the new records of a log to a backup that has only this log. The first run creates it.
+ *
+ * @throws CommitlogError; BrokenOff unless the log continues this backup
+ */
+export function updateOneLog(place: BackupPlace, log: Commitlog, options: UpdateOptions): Promise<Update> {
+  const run = async (change: BackupChange): Promise<Update> => {
+    if ((await place.kind()) === 'empty') await change.begin();
+    const update = await copy(log, { place, change }, options).catch(async (error: unknown) => {
+      // A log without a quorum returns its records before the error.
+      if (isExpected(error) && statusOf(error) === exitStatus.unreached) await change.publish();
+      throw error;
+    });
+    await change.publish();
+    return update;
+  };
+  return place.change(run, { isOneLog: true, repairs: options.repairs });
+}
+
+async function copy(log: Commitlog, open: OpenBackup, options: UpdateOptions): Promise<Update> {
+  const backup = await BackupLog.open(onlyCopy, open);
+  try {
+    const update = await backup.update(log, options);
+    await backup.saveEnd(update.nextOffset, Math.max(log.cluster.term, 1));
+    return update;
+  } finally {
+    await backup.close();
+  }
+}
