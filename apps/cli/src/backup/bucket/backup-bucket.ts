@@ -1,0 +1,31 @@
+import type { Bucket, BucketComponents } from '@commitlog/bucket';
+
+/** Tests lower these. */
+export interface BucketLimits {
+  /** Size of the entries in an object, unless it has only one. */
+  readonly objectBytes: number;
+  /** Size of the objects that are being uploaded, or that are read ahead. */
+  readonly transferBytes: number;
+  /** Time after which a run publishes its progress. */
+  readonly progressMs: number;
+  /** Number of objects up to which even a run without changes lists them all: one page. */
+  readonly alwaysListed: number;
+}
+
+export const defaultLimits: BucketLimits = {
+  objectBytes: 8 * 1024 * 1024,
+  transferBytes: 33 * 1024 * 1024,
+  progressMs: 5 * 60_000,
+  alwaysListed: 1000,
+};
+
+/** Number of objects that are uploaded, or deleted, at a time. */
+export const requestsMax = 16;
+
+/** The bucket of a backup, as one command uses it. */
+export interface BackupBucket extends BucketComponents {
+  /** With retries. */
+  readonly bucket: Bucket;
+  readonly signal: AbortSignal | undefined;
+  readonly limits: BucketLimits;
+}

@@ -1,0 +1,66 @@
+import { BucketError, ObjectScan, urlOf } from '@commitlog/bucket';
+import { batchBytesMaxLargest, batches, indexOf } from '@commitlog/record';
+import type { BackupBucket } from './backup-bucket.js';
+import { type CopyObject, endOfObjects, type ListedCopy } from './bucket-list.js';
+
+/** Called once for each damaged object, after its intact entries. It may throw to end the read. */
+export type OnDamage = (object: CopyObject, error: BucketError) => void | Promise<void>;
+
+/** Reads copies. Its read-ahead continues into the next copies, because most logs are small. */
+export class CopyReader {
+  readonly #backup: BackupBucket;
+  readonly #scan: ObjectScan;
+  readonly #positions: ReadonlyMap<string, number>;
+
+  /** @param copies in the order in which they will probably be read */
+  constructor(copies: readonly ListedCopy[], backup: BackupBucket) {
+    const objects = copies.flatMap((copy) => copy.objects);
+    this.#backup = backup;
+    this.#scan = new ObjectScan(backup.bucket, objects, {
+      signal: backup.signal,
+      aheadBytes: backup.limits.transferBytes,
+    });
+    this.#positions = new Map(objects.map(({ key }, position) => [key, position]));
+  }
+
+  /** @throws BucketError if a request fails. An outage is never damage */
+  async *entriesOf(copy: ListedCopy, onDamage: OnDamage): AsyncGenerator<Buffer, void> {
+    for (const [at, object] of copy.objects.entries()) {
+      const before = endOfObjects(copy, at);
+      const errors: BucketError[] = [];
+      let unread = object.end.index - before.index;
+      const slices = this.#scan.read(this.#positions.get(object.key)!, { onDamage: (error) => errors.push(error) });
+      for await (const slice of slices) {
+        for (const entry of batches(slice, { isChecked: true, batchBytesMax: batchBytesMaxLargest })) {
+          // After the loss of a list, objects may overlap or leave gaps.
+          if (indexOf(entry) <= before.index) continue;
+          unread -= 1;
+          yield entry;
+        }
+      }
+      if (errors.length > 0 || unread > 0) await onDamage(object, errors[0] ?? this.#gapBefore(object));
+    }
+  }
+
+  close(): void {
+    this.#scan.close();
+  }
+
+  #gapBefore({ key }: CopyObject): BucketError {
+    return new BucketError('damaged', urlOf(this.#backup.bucket, key), 'the records before this object are missing');
+  }
+}
+
+/** The intact entries of one copy. */
+export async function* readCopy(
+  copy: ListedCopy,
+  onDamage: OnDamage,
+  backup: BackupBucket,
+): AsyncGenerator<Buffer, void> {
+  const reader = new CopyReader([copy], backup);
+  try {
+    yield* reader.entriesOf(copy, onDamage);
+  } finally {
+    reader.close();
+  }
+}

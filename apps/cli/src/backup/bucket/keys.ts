@@ -1,0 +1,66 @@
+import { basename } from 'node:path';
+import { type ListedObject, listAll, type StoredObject } from '@commitlog/bucket';
+import type { Random } from '@commitlog/runtime';
+import type { BackupBucket } from './backup-bucket.js';
+
+/*
+ * The keys of a backup. Listings ignore all others, because another backup may be below this one.
+ *
+ *     lists/<number>.json
+ *     lists/<number>.json.copy
+ *     data/<number>-<owner>-<random>-<checksum>
+ */
+const listPattern = /^lists\/(\d{12})\.json(?:\.copy)?$/;
+const dataPattern = /^data\/(\d{12})-([^/]+)-[0-9a-f]{16}-([0-9a-f]{32})$/;
+
+export interface NumberedObject extends ListedObject {
+  readonly number: number;
+}
+
+export interface DataObject extends NumberedObject, StoredObject {
+  /** The directory of a copy, or the name of a saved list. */
+  readonly owner: string;
+}
+
+export function listKeys(number: number): readonly [main: string, spare: string] {
+  const key = `lists/${digitsOf(number)}.json`;
+  return [key, `${key}.copy`];
+}
+
+/** No key is used twice, because a write that has failed can still take effect. */
+export function newDataKey(number: number, name: string, random: Random, checksum = '0'.repeat(32)): string {
+  return `data/${digitsOf(number)}-${basename(name)}-${randomId(random)}-${checksum}`;
+}
+
+export function randomId(random: Random): string {
+  return Buffer.from(random.bytes(8)).toString('hex');
+}
+
+/** The lists and their spare copies, from the oldest to the newest. */
+export async function storedLists({ bucket, signal }: BackupBucket): Promise<NumberedObject[]> {
+  const lists: NumberedObject[] = [];
+  for await (const object of listAll(bucket, { prefix: 'lists/', signal })) {
+    const match = listPattern.exec(object.key);
+    if (match !== null) lists.push({ ...object, number: Number(match[1]) });
+  }
+  return lists;
+}
+
+/** @returns 0 if there is no list */
+export async function newestNumber(backup: BackupBucket): Promise<number> {
+  return (await storedLists(backup)).at(-1)?.number ?? 0;
+}
+
+/** The objects with this number or a higher one, in that order. */
+export async function storedData(from: number, { bucket, signal }: BackupBucket): Promise<DataObject[]> {
+  const objects: DataObject[] = [];
+  for await (const object of listAll(bucket, { prefix: 'data/', startAfter: `data/${digitsOf(from)}`, signal })) {
+    const match = dataPattern.exec(object.key);
+    if (match !== null) objects.push({ ...object, number: Number(match[1]), owner: match[2]!, checksum: match[3]! });
+  }
+  return objects;
+}
+
+function digitsOf(number: number): string {
+  return String(number).padStart(12, '0');
+}
