@@ -27,6 +27,7 @@ jobs:
           - { name: crash, run: "pnpm --filter @commitlog/log test:crash" }
           - { name: clusters, run: "pnpm sim cluster --seeds 100" }
           - { name: appends, run: "pnpm sim appends --seeds 100" }
+          - { name: backup, run: "pnpm sim backup --seeds 100" }
           - { name: stores, run: "pnpm sim kv --seeds 100" }
           - { name: kafka-groups, run: "pnpm sim kafka-groups --seeds 100" }
           - { name: gossip, run: "pnpm sim membership --seeds 100" }

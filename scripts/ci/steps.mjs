@@ -267,7 +267,7 @@ export const steps = [
   {
     name: 'mutants',
     what: 'the simulations catch the planted bugs that take few seeds',
-    command: `${pnpm} sim:mutants membership log --quick --cores 1 --json`,
+    command: `${pnpm} sim:mutants membership log backup --quick --cores 1 --json`,
     judged: everyMutantWasCaught,
     isBackground: true,
   },

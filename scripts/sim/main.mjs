@@ -1,5 +1,5 @@
 /**
- * `pnpm sim raft|raft-driver|membership|log|kv|groups|kafka-groups|cluster|appends …` runs a
+ * `pnpm sim raft|raft-driver|membership|log|kv|groups|kafka-groups|cluster|appends|backup …` runs a
  * simulation with the arguments.
  */
 import { spawnSync } from 'node:child_process';
@@ -17,6 +17,7 @@ const folders = {
   'kafka-groups': 'apps/client/sim/kafka',
   cluster: 'apps/agent/sim',
   appends: 'apps/client/sim/appends',
+  backup: 'apps/cli/sim',
 };
 const main = fileURLToPath(new URL(`../../${folders[name]}/main.ts`, import.meta.url));
 if (!Object.hasOwn(folders, name)) {

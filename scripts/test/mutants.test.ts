@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { mutants as cluster } from '../../apps/agent/sim/mutants/mutants.js';
+import { mutants as backup } from '../../apps/cli/sim/mutants.js';
 import { mutants as appends } from '../../apps/client/sim/appends/mutants.js';
 import { mutants as kafkaGroups } from '../../apps/client/sim/kafka/mutants.js';
 import { mutants as groups } from '../../apps/client/sim/mutants/mutants.js';
@@ -21,6 +22,7 @@ const simulations = [
   { simulation: 'kafka-groups', mutants: kafkaGroups, minimum: 8, sources: 'packages/groups/src' },
   { simulation: 'cluster', mutants: cluster, minimum: 15, sources: '.' },
   { simulation: 'appends', mutants: appends, minimum: 6, sources: '.' },
+  { simulation: 'backup', mutants: backup, minimum: 14, sources: '.' },
 ];
 
 it.each(simulations)('$simulation has at least $minimum planted bugs with unique names', ({ mutants, minimum }) => {

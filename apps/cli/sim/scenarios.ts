@@ -1,0 +1,204 @@
+import { deepStrictEqual, ok, rejects, strictEqual } from 'node:assert';
+import type { BucketFault } from '@commitlog/bucket/simulated';
+import { hasErrorCode } from '@commitlog/runtime';
+import type { BucketWorld, Command, CommandSettings } from './bucket-world.js';
+import { backUp, entriesIn, entriesUpTo, restore, secretsIn } from './model.js';
+
+type Scenario = (world: BucketWorld) => Promise<void>;
+
+/** Requests overtake each other, and the run publishes its progress. */
+const slow: CommandSettings = { latencyMs: 10, limits: { progressMs: 15 } };
+
+/** Each throws if an invariant of docs/internals/bucket-backups.md is violated. */
+export const scenarios: Readonly<Record<string, Scenario>> = {
+  'runs keep deleted logs and erase replaced values, with short pages': async (world) => {
+    for (let run = 0; run < 4; run += 1) {
+      await completeRun(world, {
+        ...slow,
+        pageSize: 3,
+        faultOf: (_, number) => (number % 2 ? 'short-page' : undefined),
+      });
+      await requireClean(world);
+    }
+    deepStrictEqual(await entriesIn(world.command().place, 'logs/gone'), entriesUpTo(1));
+  },
+
+  'an outage is not damage': async (world) => {
+    await completeRun(world);
+    const { place } = world.command({ faultOf: ({ key }) => (key.includes('-large-') ? 'fail-before' : undefined) });
+    await rejects(world.run(entriesIn(place, 'logs/large')), { code: 'unreadable-file' });
+  },
+
+  'the repair of a lost list deletes no records': async (world) => {
+    await completeRun(world);
+    const [unreadable] = world.keysWith('-gone-');
+    world.objects.get(unreadable!)![0]! ^= 1;
+    for (const key of world.keysWith('lists/')) world.objects.delete(key);
+    await rejects(completeRun(world), { code: 'wrong-file' });
+    await backUp(world, world.command().place, { repairs: true });
+    await completeRun(world);
+    await requireClean(world);
+    ok(world.objects.has(unreadable!), 'an object that the lost list named was deleted');
+  },
+
+  'progress ends before an unfinished upload': async (world) => {
+    await completeRun(world);
+    let stuck: string | undefined;
+    const faultOf: CommandSettings['faultOf'] = ({ method, key }) => {
+      if (method === 'put' && key.includes('-large-')) stuck ??= key;
+      return key === stuck ? 'hang' : undefined;
+    };
+    await rejects(completeRun(world, { faultOf, limits: { progressMs: 0 } }), { code: 'unwritable-file' });
+    strictEqual(await restore(world.command().place), 1);
+    await completeRun(world);
+    await requireClean(world);
+  },
+
+  'a run is killed at each request': afterFirstRun(killed),
+  'a run is paused at each request while one other completes': afterFirstRun((world) => paused(world, 1)),
+  'a run is paused at each request while two others complete': afterFirstRun((world) => paused(world, 2)),
+  'each answer is lost': afterFirstRun((world) => retried(world, 'fail-after')),
+  'each transfer is damaged': afterFirstRun(damaged),
+  'each request hangs': afterFirstRun((world) => retried(world, 'hang')),
+  'each request also takes effect after the next run': afterFirstRun((world) => retried(world, 'late')),
+  'a first run is killed at each request': killed,
+  'a first run is paused at each request': (world) => paused(world, 1),
+  'a restore is paused at each request while a run completes': afterFirstRun(pausedRestore),
+};
+
+function afterFirstRun(scenario: Scenario): Scenario {
+  return async (world) => {
+    await completeRun(world);
+    await scenario(world);
+  };
+}
+
+function killed(world: BucketWorld): Promise<void> {
+  return atEachRequest(world, async (at) => {
+    const command = world.command({
+      ...slow,
+      before: (number) => {
+        if (number >= at) command.place.close();
+      },
+    });
+    await world.run(backUp(world, command.place)).catch((error: Error) => strictEqual(error.name, 'AbortError', error));
+    await world.drain();
+    ok((await restore(world.command().place)) >= world.version - 1, 'the last complete run is lost');
+    // Even without new records, the next run must finish the erasure.
+    await backUp(world, world.command().place);
+    await requireClean(world);
+    return command;
+  });
+}
+
+function paused(world: BucketWorld, others: number): Promise<void> {
+  return atEachRequest(world, async (at) => {
+    const command = world.command({ ...slow, before: pauseAt(at, others, world) });
+    const published = await world.run(backUp(world, command.place)).catch(allow('locked'));
+    command.place.close();
+    await world.drain();
+    // The version after that of the other runs is there only if this run has published it.
+    const restored = await restore(world.command().place);
+    ok(restored >= Math.max(published ?? 0, world.version - 1), 'a complete run is lost');
+    await completeRun(world);
+    await requireClean(world);
+    return command;
+  });
+}
+
+function pausedRestore(world: BucketWorld): Promise<void> {
+  return atEachRequest(world, async (at) => {
+    const command = world.command({ before: pauseAt(at, 1, world) });
+    strictEqual((await command.place.contents())!.damage, undefined);
+    await restore(command.place).catch(allow('locked'));
+    await world.drain();
+    return command;
+  });
+}
+
+/** Holds back all requests from one on, until other runs have completed and records were added. */
+function pauseAt(at: number, runs: number, world: BucketWorld): NonNullable<CommandSettings['before']> {
+  let pause: Promise<void> | undefined;
+  const runOthers = async (): Promise<void> => {
+    for (let run = 0; run < runs; run += 1) {
+      world.version += 1;
+      await backUp(world, world.command().place);
+    }
+    world.version += 1;
+  };
+  return (number) => {
+    if (number === at) pause = runOthers();
+    return pause;
+  };
+}
+
+function retried(world: BucketWorld, fault: BucketFault): Promise<void> {
+  return atEachRequest(world, async (at) => {
+    const command = await completeRun(world, {
+      lateMsMax: 3_600_000,
+      faultOf: (_, number) => (number === at ? fault : undefined),
+    });
+    if (fault === 'late') {
+      await completeRun(world);
+      await world.drain();
+      strictEqual(await restore(world.command().place), world.version);
+      await completeRun(world);
+    }
+    await requireClean(world);
+    return command;
+  });
+}
+
+function damaged(world: BucketWorld): Promise<void> {
+  return atEachRequest(world, async (at) => {
+    const command = world.command({ faultOf: (_, number) => (number === at ? 'damage' : undefined) });
+    const published = await world
+      .run(backUp(world, command.place))
+      .catch(allow('unwritable-file', 'wrong-file', 'damaged'));
+    command.place.close();
+    ok((await restore(world.command().place)) >= (published ?? 1), 'the last complete run is lost');
+    await backUp(world, world.command().place, { repairs: true });
+    await requireClean(world);
+    return command;
+  });
+}
+
+/** Repeats a step from the same state and the next version, until its command ends before `at`. */
+async function atEachRequest(world: BucketWorld, step: (at: number) => Promise<Command>): Promise<void> {
+  const { objects, version } = world;
+  for (let at = 0; ; at += 1) {
+    world.objects = new Map(objects);
+    world.version = version + 1;
+    const { requests } = await step(at).catch((cause: Error) => {
+      throw new Error(`at request ${at}: ${cause.message}`, { cause });
+    });
+    if (requests.length < at) return ok(at > 8, 'the command made too few requests');
+  }
+}
+
+/** Backs up the next version. */
+export async function completeRun(world: BucketWorld, settings?: CommandSettings): Promise<Command> {
+  const command = world.command(settings);
+  world.version += 1;
+  await world.run(backUp(world, command.place));
+  return command;
+}
+
+/** The backup has the current version, and nothing that it has replaced. */
+async function requireClean(world: BucketWorld): Promise<void> {
+  strictEqual(await restore(world.command().place), world.version);
+  deepStrictEqual(secretsIn(world), [world.version]);
+  const lists = world.keysWith('lists/');
+  strictEqual(lists.length, 2);
+  const text = world.objects.get(lists[0]!)!.toString();
+  deepStrictEqual(
+    world.keysWith('data/').filter((key) => !text.includes(key)),
+    [],
+  );
+}
+
+function allow(...codes: [string, ...string[]]): (error: unknown) => undefined {
+  return (error) => {
+    if (!hasErrorCode(error, ...codes)) throw error;
+  };
+}
