@@ -55,14 +55,14 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
   },
 
   'a run is killed at each request': afterFirstRun(killed),
-  'a run is paused at each request while one other completes': afterFirstRun((world) => paused(world, 1)),
-  'a run is paused at each request while two others complete': afterFirstRun((world) => paused(world, 2)),
+  'a run is paused at each request while one other completes': afterFirstRun((world) => paused(world, 1, slow)),
+  'a run is paused at each request while two others complete': afterFirstRun((world) => paused(world, 2, {})),
   'each answer is lost': afterFirstRun((world) => retried(world, 'fail-after')),
   'each transfer is damaged': afterFirstRun(damaged),
   'each request hangs': afterFirstRun((world) => retried(world, 'hang')),
   'each request also takes effect after the next run': afterFirstRun((world) => retried(world, 'late')),
   'a first run is killed at each request': killed,
-  'a first run is paused at each request': (world) => paused(world, 1),
+  'a first run is paused at each request': (world) => paused(world, 1, slow),
   'a restore is paused at each request while a run completes': afterFirstRun(pausedRestore),
 };
 
@@ -77,8 +77,10 @@ function killed(world: BucketWorld): Promise<void> {
   return atEachRequest(world, async (at) => {
     const command = world.command({
       ...slow,
-      before: (number) => {
-        if (number >= at) command.place.close();
+      faultOf: (_, number) => {
+        if (number < at) return undefined;
+        command.place.close();
+        return 'hang';
       },
     });
     await world.run(backUp(world, command.place)).catch((error: Error) => strictEqual(error.name, 'AbortError', error));
@@ -91,9 +93,9 @@ function killed(world: BucketWorld): Promise<void> {
   });
 }
 
-function paused(world: BucketWorld, others: number): Promise<void> {
+function paused(world: BucketWorld, others: number, settings: CommandSettings): Promise<void> {
   return atEachRequest(world, async (at) => {
-    const command = world.command({ ...slow, before: pauseAt(at, others, world) });
+    const command = world.command({ ...settings, before: pauseAt(at, others, world) });
     const published = await world.run(backUp(world, command.place)).catch(allow('locked'));
     command.place.close();
     await world.drain();
