@@ -167,6 +167,24 @@ tests:
               summary: n1 is short of processor time
               description: Its clients are slowed down. Raise its processor limit, or reduce the load.
 
+  - name: a zone has a majority while the leader changes, and in another cluster only briefly
+    interval: 1m
+    input_series:
+      - series: commitlog_zone_warnings{job="a", instance="n1"}
+        values: 1x5 0x9
+      - series: commitlog_zone_warnings{job="a", instance="n2"}
+        values: 0x5 1x9
+      - series: commitlog_zone_warnings{job="b", instance="n1"}
+        values: 0x9 1x5
+    alert_rule_test:
+      - alertname: CommitlogZoneMajority
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: a }
+            exp_annotations:
+              summary: Logs of the cluster a would stop if one zone failed
+              description: "Take no zone down. `commitlog cluster status` names the zone and the remedy."
+
   - name: disks are full and damaged
     interval: 1m
     input_series:

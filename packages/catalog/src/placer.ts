@@ -1,5 +1,5 @@
 import type { LastUses, SystemStore } from '@commitlog/cluster';
-import { newId } from '@commitlog/cluster/internal';
+import { type Alarm, newId } from '@commitlog/cluster/internal';
 import type { Operation } from '@commitlog/kv';
 import type { Clock, Logger, Random, Timer } from '@commitlog/runtime';
 import { canShare } from './logs/carriers.js';
@@ -8,8 +8,9 @@ import { Purges } from './logs/purges.js';
 import { balancingMoves, changeOf, type LeaderChange, leaderChanges } from './placement/balance.js';
 import { byUrgency, CopyLimit } from './placement/copy-limit.js';
 import { founding } from './placement/founding.js';
-import { isUnderReplicated } from './placement/logs-health.js';
+import { isUnderReplicated, isVoting } from './placement/logs-health.js';
 import { isAtRest, type Nodes, nextChange, type PlacementChange, type Zones } from './placement/placement.js';
+import { ZoneMajorities } from './placement/zone-majorities.js';
 import {
   encodeLog,
   entryChange,
@@ -47,6 +48,8 @@ export interface PlacerComponents {
   readonly goneAmong?: (absent: ReadonlySet<string>) => readonly string[];
   /** Default: all nodes are in the same zone. */
   readonly zones?: () => Zones;
+  /** The nodes that vote in the groups outside the catalog, for warnings about their zones. */
+  readonly clusterVoters?: () => { readonly system: readonly string[]; readonly default: readonly string[] };
   /**
    * Whether all nodes know the mark of joining replicas. In an older release, the leader of a log
    * does not remove it. Default: true.
@@ -94,6 +97,7 @@ export class Placer {
   /** The ids of the other active logs, by the id of their carrier. */
   readonly #carried: Map<string, Set<string>> = new Map();
   #watching: AbortController | undefined;
+  #zoneAlarms: readonly Alarm[] = [];
   #balanceDueMs = 0;
   /** Whether a copy has ended since the last check began. */
   #hasCopyEnded = false;
@@ -118,6 +122,15 @@ export class Placer {
       count += log.isCarrier ? (this.#carried.get(log.id)?.size ?? 0) : 1;
     }
     return count;
+  }
+
+  /**
+   * The zones that had the majority of a group at the last check. Empty unless this node leads.
+   *
+   * @internal
+   */
+  get zoneAlarms(): readonly Alarm[] {
+    return this.#zoneAlarms;
   }
 
   start(): void {
@@ -146,10 +159,14 @@ export class Placer {
     const limit = new CopyLimit(this.#entries.values(), current);
     const isCalm = [...current.values()].every((state) => state === 'up' || state === 'down');
     let changes = 0;
-    // Most checks end here for most logs.
-    const open = [...this.#entries.values()].filter(
-      (entry) => !(isCalm && this.#zones.size === 0 && isComplete(entry)),
-    );
+    const majorities = this.#clusterMajorities(current);
+    const open: CatalogEntry[] = [];
+    for (const entry of this.#entries.values()) {
+      if (majorities.areAvoidable) this.#addLogTo(majorities, entry);
+      // Most checks end here for most logs.
+      if (!(isCalm && this.#zones.size === 0 && isComplete(entry))) open.push(entry);
+    }
+    this.#zoneAlarms = majorities.alarms();
     for (const entry of byUrgency(open, current, this.#with.uses)) {
       if (changes === changesMax || this.#stopped.signal.aborted) return;
       if (!this.#isDue(entry, limit.nodes)) continue;
@@ -174,6 +191,23 @@ export class Placer {
     }
     for (const node of this.#with.goneAmong?.(absent) ?? []) nodes.set(node, 'gone');
     return nodes;
+  }
+
+  #clusterMajorities(nodes: Nodes): ZoneMajorities {
+    const majorities = new ZoneMajorities(nodes, this.#zones);
+    const voters = this.#with.clusterVoters?.();
+    majorities.addGroup('the system group', voters?.system ?? []);
+    majorities.addGroup('"default"', voters?.default ?? []);
+    return majorities;
+  }
+
+  #addLogTo(majorities: ZoneMajorities, { log }: CatalogEntry): void {
+    // A log with a single replica has two while it moves.
+    if (log.state !== 'active' || log.settings.replicas === 1) return;
+    const replicas = this.#entries.get(log.carrier ?? log.id)?.replicas ?? [];
+    const voters = replicas.filter(isVoting).map(({ node }) => node);
+    if (log.isCarrier) majorities.addSmallLogs(this.#carried.get(log.id)?.size ?? 0, voters);
+    else majorities.addGroup(`"${log.name}"`, voters);
   }
 
   /** Evens out what the nodes store and lead. */
@@ -249,6 +283,7 @@ export class Placer {
   #unwatch(): void {
     this.#watching?.abort(new Error('this node does not lead the system group'));
     this.#watching = undefined;
+    this.#zoneAlarms = [];
     this.#entries.clear();
     this.#carried.clear();
     this.#expiry.clear();

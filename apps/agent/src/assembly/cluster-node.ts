@@ -98,6 +98,7 @@ export class ClusterNode implements ClientServices {
     const founding = foundingState(configuration, identity);
     this.view = local.view;
     local.alarms.watch(() => [...logs.sealer.alarms, ...logs.catchUp.alarms(), ...cleaningAlarms(logs.replicas)]);
+    local.alarms.watch(() => logs.zoneAlarms);
     const namedLogs = () => (features.has('system') ? logs : undefined);
     const { forwarding, host } = parts;
     const broker = new Broker({

@@ -128,6 +128,11 @@ export class Metrics {
       () => components.alarms()?.filter(({ isWarning }) => isWarning).length,
     );
     this.#gauge(
+      'commitlog_zone_warnings',
+      'Number of warnings of this node about a zone that has the majority of a Raft group.',
+      () => components.alarms()?.filter(({ kind }) => kind === 'zone-majority').length,
+    );
+    this.#gauge(
       'commitlog_under_replicated_logs',
       'Number of logs with fewer voters than their settings and the members of the cluster allow.',
       components.underReplicatedLogs,

@@ -59,6 +59,13 @@ it.each([undefined, 12.5])('has the days of the revocation list only if there is
   expect(values.get('commitlog_audit_events_total{kind="policy-refused"}')).toBe(2);
 });
 
+it('counts the warnings about zones separately', async () => {
+  const alarms = ['zone-majority', 'clock-ahead'].map((kind) => ({ kind, message: '', isWarning: true }));
+  const values = await scraped({ alarms: () => alarms });
+  expect(values.get('commitlog_warnings')).toBe(2);
+  expect(values.get('commitlog_zone_warnings')).toBe(1);
+});
+
 function replicaOf({ leader = 'n1@a' as string | null, unreadable = 0, bytes = 0 }) {
   const status = { unreadable, configuration: { configuration: { voters: [] } } };
   const replica = { member: { leader, status }, producerCount: 2, scrubbed: { bytes, rounds: 0, damagedBatches: 0 } };

@@ -32,6 +32,15 @@ groups:
           summary: "{{ $value }} logs of the cluster {{ $labels.job }} have too few replicas"
           description: Stop no node until they are copied. See "Logs at risk".
 
+      - alert: CommitlogZoneMajority
+        expr: max by (namespace, job) (commitlog_zone_warnings) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: Logs of the cluster {{ $labels.job }} would stop if one zone failed
+          description: "Take no zone down. `commitlog cluster status` names the zone and the remedy."
+
       - alert: CommitlogAlarm
         expr: commitlog_alarms > 0
         for: 1m

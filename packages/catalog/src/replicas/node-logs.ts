@@ -1,6 +1,6 @@
 import type { Features } from '@commitlog/api/peer';
 import type { SyncReport, SystemGroup, SystemStore } from '@commitlog/cluster';
-import { abortedAfter, CompleteMark, decodeClusterState, type Group } from '@commitlog/cluster/internal';
+import { type Alarm, abortedAfter, CompleteMark, decodeClusterState, type Group } from '@commitlog/cluster/internal';
 import { type MemberId, membersOf, nodeOf, storageOf } from '@commitlog/raft';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
 import type { Clock, Logger, Timer } from '@commitlog/runtime';
@@ -219,6 +219,7 @@ export class NodeLogs {
       {
         ...{ store, catalog, nodes, zones, clock: catalogClock, latestMs, isClockTrusted, random, logger },
         uses: system.uses,
+        clusterVoters: () => ({ system: votingNodesIn(system.opened), default: votingNodesIn(log) }),
         isFull: () => system.opened?.member.status.isStorageRefusing === true,
         isSealing,
         goneAmong: (absent) => states.goneAmong(absent),
@@ -275,6 +276,15 @@ export class NodeLogs {
   /** Number of logs with too few voters; `undefined` unless this node leads the catalog. */
   get underReplicated(): number | undefined {
     return this.#placer.underReplicated;
+  }
+
+  /**
+   * Warnings about zones that have the majority of a group, if this node leads the catalog.
+   *
+   * @internal
+   */
+  get zoneAlarms(): readonly Alarm[] {
+    return this.#placer.zoneAlarms;
   }
 
   /** The risk of one log, as this node sees it. */
@@ -397,6 +407,10 @@ const defaultId = 'default';
 
 function membersIn({ member }: Group): readonly MemberId[] {
   return [...membersOf(member.status.configuration.configuration)];
+}
+
+function votingNodesIn(group: Group | undefined): readonly string[] {
+  return group?.member.status.configuration.configuration.voters.map(nodeOf) ?? [];
 }
 
 function entryOfDefault({ member, metadata }: ReplicatedLog, retention: LogSettings['retention']): CatalogEntry {

@@ -56,3 +56,29 @@ it('does not count empty replicas as voters while it copies `default`', async ()
   expect((await system.result(system.catalog.find('orders')))!.replicas).toHaveLength(3);
   expect(await system.result(logs.health())).toMatchObject({ underReplicated: 1 });
 });
+
+it('warns while one of three zones has the majority of a group', async () => {
+  const system = await TestSystem.open('zones');
+  system.smallBytesMax = 1000;
+  const settings = { small: {}, orders: { replicas: 5 }, deleted: { replicas: 5 }, single: { replicas: 1 } } as const;
+  for (const [name, own] of Object.entries(settings)) {
+    const { id } = await system.result(system.catalog.create(name, own));
+    await system.result(system.catalog.activate(id));
+  }
+  await system.result(system.catalog.delete('deleted'));
+  const logs = logsOf(system, ['b@1', 'c@1', 'd@1', 'e@1', 'f@1']);
+  logs.start();
+  const alarmsWith = async (zones: Readonly<Record<string, string>>): Promise<unknown> => {
+    for (const [node, zone] of Object.entries(zones)) {
+      await system.result(logs.nodeRecords.setZone(node, zone, new AbortController().signal));
+    }
+    await system.pass(3000);
+    return logs.zoneAlarms;
+  };
+
+  expect(await alarmsWith({})).toEqual([]);
+  expect(await alarmsWith({ b: '1', c: '1', d: '1', e: '2' })).toEqual([]);
+  const message = expect.stringMatching(/zone "1" .* of the system group, "default", "orders" and 1 more log,/);
+  expect(await alarmsWith({ f: '3' })).toEqual([{ kind: 'zone-majority', message, isWarning: true }]);
+  expect(await alarmsWith({ c: '2' })).toEqual([]);
+});

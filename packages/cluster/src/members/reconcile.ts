@@ -131,14 +131,19 @@ function swapWipedDisk(view: ClusterView, settings: ReconcileSettings): Change |
   return undefined;
 }
 
-/** Adds voters up to the next odd number in one step. */
+/** Adds voters up to the next odd number in one step, each from a zone with the fewest voters. */
 function addVoters(view: ClusterView, settings: ReconcileSettings): Change | undefined {
   const { configuration, targetVoters } = view;
   const { voters, learners } = configuration;
   const size = nextOdd(voters.length);
   if (size > targetVoters) return undefined;
-  const ready = readyLearners(view, settings).slice(0, size - voters.length);
-  if (voters.length + ready.length < size) return undefined;
+  const candidates = readyLearners(view, settings);
+  if (voters.length + candidates.length < size) return undefined;
+  const ready: MemberId[] = [];
+  while (voters.length + ready.length < size) {
+    const left = candidates.filter((learner) => !ready.includes(learner));
+    ready.push(inEmptiestZone(view, left, [...voters, ...ready])!);
+  }
   const wanted = {
     voters: [...voters, ...ready],
     learners: learners.filter((learner) => !ready.includes(learner)),
@@ -160,17 +165,27 @@ function swapFailed(view: ClusterView, settings: ReconcileSettings): Change | un
 
 /** Replaces a voter by a learner in a zone with at least two fewer voters. The leader stays. */
 function spreadOverZones(view: ClusterView, settings: ReconcileSettings): Change | undefined {
-  const { self, configuration, zones } = view;
+  const { self, configuration } = view;
   const { voters } = configuration;
-  const votersInZoneOf = (member: MemberId): number => {
-    const zone = zones.get(nodeOf(member));
-    return voters.filter((voter) => zones.get(nodeOf(voter)) === zone).length;
-  };
-  const [ready] = readyLearners(view, settings).sort((one, other) => votersInZoneOf(one) - votersInZoneOf(other));
+  const ready = inEmptiestZone(view, readyLearners(view, settings), voters);
   if (ready === undefined) return undefined;
-  const most = votersInZoneOf(ready) + 2;
-  const out = voters.find((voter) => voter !== self && votersInZoneOf(voter) >= most);
+  const most = countInZone(view, ready, voters) + 2;
+  const out = voters.find((voter) => voter !== self && countInZone(view, voter, voters) >= most);
   return out && swap(view, out, ready, `${nodeOf(out)} is in the same zone as another voter`);
+}
+
+/** The first of the learners whose zones have the fewest of these voters. */
+function inEmptiestZone(
+  view: ClusterView,
+  learners: readonly MemberId[],
+  voters: readonly MemberId[],
+): MemberId | undefined {
+  return [...learners].sort((one, other) => countInZone(view, one, voters) - countInZone(view, other, voters))[0];
+}
+
+/** How many of these voters are in the same zone as a member. */
+function countInZone({ zones }: ClusterView, member: MemberId, voters: readonly MemberId[]): number {
+  return voters.filter((voter) => zones.get(nodeOf(voter)) === zones.get(nodeOf(member))).length;
 }
 
 /**

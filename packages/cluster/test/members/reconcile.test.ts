@@ -86,6 +86,12 @@ describe('reconcile', () => {
     expect(after(cluster('a', 'bc', '', { caughtUpSinceMs: new Map() }))).toBeUndefined();
   });
 
+  it('adds voters from other zones first, but prefers a shared zone to fewer voters', () => {
+    const zones = new Map(Object.entries({ a: '1', b: '1', c: '2', d: '2', e: '3' }));
+    expect(after(cluster('a', 'bcde', '', { zones }))).toBe('a@1 c@1 e@1 | b@1 d@1');
+    expect(after(cluster('a', 'bc', '', { zones }))).toBe('a@1 c@1 b@1 | ');
+  });
+
   it('puts the voters into different zones, if there are learners for it', () => {
     const zones = new Map(Object.entries({ a: '1', b: '1', c: '1', d: '2', e: '3' }));
     expect(after(cluster('abc', 'd', '', { zones }))).toBe('a@1 d@1 c@1 | b@1');
