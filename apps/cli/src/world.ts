@@ -1,4 +1,6 @@
 import type { WebCrypto } from '@commitlog/auth';
+import type { Bucket } from '@commitlog/bucket';
+import type { S3Settings } from '@commitlog/bucket/s3';
 import type { Clock, Files, Random } from '@commitlog/runtime';
 
 /**
@@ -19,6 +21,12 @@ export interface World {
   readonly in: Input;
   /** Opens a file, pipe or device for reading. Rejects with the error of the file system. */
   openInput(path: string): Promise<Input>;
+  /**
+   * A bucket without retries. It connects at its first request.
+   *
+   * @throws BucketError `settings`
+   */
+  openBucket(settings: S3Settings): Promise<Bucket>;
   /** Standard output, for results. */
   readonly out: Output;
   /** Standard error, for errors and progress. */

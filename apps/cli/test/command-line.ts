@@ -51,6 +51,8 @@ export interface TypedOptions {
   readonly drained?: Output['drained'];
   /** Default: the real files. */
   readonly files?: World['files'];
+  /** Default: fails the test. */
+  readonly openBucket?: World['openBucket'];
   /** Starts fake agents. */
   readonly startAgent?: World['startAgent'];
 }
@@ -90,6 +92,7 @@ export async function typed(args: readonly string[], options: TypedOptions = {})
       },
     },
     openInput,
+    openBucket: options.openBucket ?? (() => expect.unreachable('this test has no bucket')),
     out: { ...outputInto(out), drained },
     err: {
       ...outputInto(err),

@@ -23,9 +23,12 @@ interface ConnectionHelp {
   readonly variables: string;
 }
 
+/** A command with a long flag wraps them differently. */
+const connectionFlags = /^ {2}--context .*?^ {2}--deadline .*?\)\n/ms;
+
 async function connectionHelp(): Promise<ConnectionHelp> {
   const help = await helpOf(['produce']);
-  const [flags] = /^ {2}--context .*?^ {2}--deadline .*?\n/ms.exec(help)!;
+  const [flags] = connectionFlags.exec(help)!;
   const [variables] = /\nEnvironment variables for these flags:.*?\.\n/s.exec(help)!;
   return { flags, variables };
 }
@@ -33,13 +36,15 @@ async function connectionHelp(): Promise<ConnectionHelp> {
 /** The help of a command, without the parts that the top of the page has. */
 async function sectionOf(path: readonly string[], { flags, variables }: ConnectionHelp): Promise<string> {
   const help = await helpOf(path);
+  const [found = ''] = connectionFlags.exec(help) ?? [];
+  const connects = found.replaceAll(/\s+/g, ' ') === flags.replaceAll(/\s+/g, ' ');
   const own = help
     .replace(/\nGlobal Options:\n(?: .*\n)+/, '')
     .replace(/^ {2}-h, --help .*\n/m, '')
-    .replace(flags, '')
+    .replace(connects ? found : '', '')
     .replace(variables, '')
     .replace(/\nOptions:\n(?! )/, '')
-    .replace('[options]', help.includes(flags) ? '[connection] [options]' : '[options]');
+    .replace('[options]', connects ? '[connection] [options]' : '[options]');
   return `## commitlog ${path.join(' ')}\n\n${codeBlock(own)}`;
 }
 

@@ -57,6 +57,12 @@ export function endsEarly({ name, nextOffset }: BackedUpLog, end: number): strin
   return `the log "${name}" ends at offset ${end}, but BACKUP.json expects ${nextOffset}`;
 }
 
+/** The error for an address without a complete backup. */
+export function noBackupError({ name }: BackupPlace): CommandError {
+  const message = `${name} has no backup: check the address, and that \`commitlog backup\` has finished once`;
+  return new CommandError('wrong-file', message, { path: name });
+}
+
 type UniqueKey = 'id' | 'name' | 'directory';
 const uniqueKeys: readonly UniqueKey[] = ['id', 'name', 'directory'];
 
@@ -66,7 +72,7 @@ const remedies: Record<UniqueKey, string> = {
   id: outdatedEntry,
   name: outdatedEntry,
   directory:
-    'Their records may be mixed: start another backup in an empty directory. To restore the other logs, remove both entries from BACKUP.json',
+    'Their records may be mixed: start another backup in an empty directory or prefix. To restore the other logs, remove both entries from BACKUP.json',
 };
 
 /**

@@ -205,7 +205,7 @@ export class BackupLog {
   }
 
   #brokenOff(reason: BrokenOff['reason'], why: string): BrokenOff {
-    const message = `${this.#path} ends at offset ${this.nextOffset}, and ${why}: start another backup in an empty directory`;
+    const message = `${this.#path} ends at offset ${this.nextOffset}, and ${why}: start another backup in an empty directory or prefix`;
     return new BrokenOff(reason, message, this.#path);
   }
 

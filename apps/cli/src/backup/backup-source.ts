@@ -2,9 +2,10 @@ import type { GroupToRestore, ListedLog } from '@commitlog/agent';
 import type { LogDescription } from '@commitlog/client';
 import { CommandError } from '../errors.js';
 import { mapAtOnce } from './at-once.js';
-import { endsEarly, requireDistinct } from './backup-check.js';
+import { endsEarly, noBackupError, requireDistinct } from './backup-check.js';
 import type { BackedUpGroup, BackedUpLog } from './backup-contents.js';
 import { type BackupPlace, copyNamed, directoriesIn, onlyCopy } from './backup-place.js';
+import { DirectoryPlace } from './directory/directory-place.js';
 import type { FoundCluster, FoundRecords } from './found-cluster.js';
 import { copyInBackup, isDamage, plainCopyOf } from './log-copy.js';
 
@@ -85,6 +86,7 @@ async function onlyLogIn(place: BackupPlace): Promise<FoundRecords> {
   const dir = place.name;
   const stored = await place.read(onlyCopy);
   if (stored !== undefined) return { copies: [plainCopyOf(stored, dir)] };
+  if (!(place instanceof DirectoryPlace)) throw noBackupError(place);
   const message = `${dir} is neither a backup nor the data directory of a node: expected BACKUP.json, MANIFEST or IDENTITY in it`;
   throw new CommandError('wrong-file', message, { path: dir });
 }

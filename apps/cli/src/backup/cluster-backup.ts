@@ -154,7 +154,7 @@ async function openContents(
     const what = contents.only === undefined ? 'all logs' : `"${contents.only}"`;
     throw new CommandError(
       'wrong-file',
-      `${dir} is the backup of ${what}: leave out --log, or name an empty directory`,
+      `${dir} is the backup of ${what}: leave out --log, or name an empty directory or prefix`,
       { path: dir },
     );
   }

@@ -210,7 +210,11 @@ export class CompactedBackup {
   }
 
   #brokenOff(reason: BrokenOff['reason'], why: string): BrokenOff {
-    return new BrokenOff(reason, `the backup in ${this.#path} ${why}: start another in an empty directory`, this.#path);
+    return new BrokenOff(
+      reason,
+      `the backup in ${this.#path} ${why}: start another in an empty directory or prefix`,
+      this.#path,
+    );
   }
 }
 

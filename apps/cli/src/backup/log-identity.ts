@@ -59,7 +59,7 @@ export function checkCluster(
   const example = before.logs.find(isNamed);
   if (example === undefined) return 'unknown';
   const found = clusterId ?? 'a cluster of an earlier release';
-  const message = `${dir} is the backup of the cluster ${before.clusterId}, but this is ${found}, without its logs such as "${example.name}": check the servers, or start another backup in an empty directory`;
+  const message = `${dir} is the backup of the cluster ${before.clusterId}, but this is ${found}, without its logs such as "${example.name}": check the servers, or start another backup in an empty directory or prefix`;
   throw new BrokenOff('other-records', message, dir);
 }
 

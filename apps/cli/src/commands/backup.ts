@@ -1,25 +1,28 @@
 import type { Commitlog } from '@commitlog/client';
 import { untilAborted } from '@commitlog/runtime';
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
+import { deleteCopies, returnTo } from '../backup/backup-edits.js';
 import type { Repair } from '../backup/backup-log.js';
 import type { BackupChange, BackupPlace } from '../backup/backup-place.js';
 import { type UpdatedBackup, updateBackup } from '../backup/cluster-backup.js';
-import { DirectoryPlace } from '../backup/directory/directory-place.js';
 import { identify } from '../backup/log-identity.js';
 import { updateOneLog } from '../backup/one-log-backup.js';
+import { type PlaceOptions, placeOf, requireBucketForFlags, withPlaceOptions } from '../backup/place-options.js';
 import { type ConnectionOptions, withConnection } from '../connection.js';
 import { CommandError, exitStatus, statusOf } from '../errors.js';
 import type { Invocation } from '../invocation.js';
-import { nonEmpty } from '../kinds.js';
+import { listOf, nonEmpty } from '../kinds.js';
 import { withClient, withTarget } from '../log-client.js';
 import { Progress } from '../presentation/progress.js';
 import { count, range, some } from '../presentation/quantity.js';
 import { numeric, table } from '../presentation/table.js';
 import { withAdmin } from './cluster.js';
 
-interface BackupOptions extends ConnectionOptions {
+interface BackupOptions extends ConnectionOptions, PlaceOptions {
   readonly log?: string;
   readonly repair?: boolean;
+  readonly deleteCopy?: readonly string[];
+  readonly returnTo?: string;
 }
 
 interface OneLogOptions extends BackupOptions {
@@ -30,7 +33,7 @@ interface OneLogOptions extends BackupOptions {
 }
 
 const onlyOne = (log: string): string =>
-  `This backup has only the log "${log}". To back up all logs, name an empty directory.\n`;
+  `This backup has only the log "${log}". To back up all logs, name an empty directory or prefix.\n`;
 const noLogs =
   'commitlog: warning: this client may not read any log, so the backup is empty. It needs the permission "consume"\n';
 const earlierCursors =
@@ -39,13 +42,26 @@ const earlierCursors =
 const rowsMax = 50;
 
 export function backupCommand(parent: Command, invocation: Invocation): void {
-  withConnection(parent.command('backup'))
+  withPlaceOptions(withConnection(parent.command('backup')))
     .description(
-      'copy the logs and consumer groups of a running cluster to a directory; later runs add only what is new',
+      'copy the logs and consumer groups of a running cluster to a directory or a bucket; later runs add only what is new',
     )
-    .argument('<dir>', 'directory of the backup; the first run creates it', nonEmpty)
+    .argument('<dir>', 'directory of the backup, or s3://BUCKET/PREFIX; the first run creates it', nonEmpty)
     .option('--log <name>', 'copy only the records of this log, or only this partitioned or compacted log', nonEmpty)
     .option('--repair', 'also check all earlier records, and copy damaged ones again')
+    .addOption(
+      new Option(
+        '--delete-copy <copy>',
+        'only delete this unused copy of a log, as listed by log verify; may be repeated',
+      )
+        .argParser(listOf(nonEmpty))
+        .conflicts(['log', 'repair', 'returnTo']),
+    )
+    .addOption(
+      new Option('--return-to <list>', 'only return to the logs and cursors of this earlier list, BACKUP-<time>.json')
+        .argParser(nonEmpty)
+        .conflicts(['log', 'repair']),
+    )
     .addHelpText(
       'after',
       `
@@ -56,38 +72,52 @@ commitlog log verify.
 
 Examples:
   commitlog backup /backup/cluster
-  commitlog backup /backup/cluster --repair`,
+  commitlog backup /backup/cluster --repair
+  commitlog backup s3://acme/cluster --s3-region eu-west-1`,
     )
-    .action(async (named: string, { log, ...options }: BackupOptions) => {
-      const place = new DirectoryPlace(invocation.pathOf(named), invocation.world);
-      const dir = place.name;
-      const kind = await place.kind();
-      if (kind === 'node') {
-        const message = `${dir} is the data directory of a node: name the directory that the backup is written to`;
-        throw new CommandError('wrong-file', message, { path: dir });
-      }
-      // Backups of earlier releases have one log, and go on as they are.
-      const isOneLog = log !== undefined || kind === 'one-log';
-      if (!isOneLog) return await backUpCluster(place, options, invocation);
-      const hint = log === undefined ? onlyOne('default') : '';
-      const chosen = { ...options, log: log ?? 'default' };
-      await withTarget(chosen, invocation, async ({ logs: [first], partitioned }, signal) => {
-        if (partitioned === undefined) {
-          // `default` has the same id in every cluster.
-          const { logId, isCompacted = false } = chosen.log === 'default' ? {} : await identify(first!, signal);
-          if (!isCompacted) return await backUpLog(first!, { ...chosen, place, hint, logId, signal }, invocation);
-        }
-        if (kind === 'one-log') {
-          const why = partitioned ? 'has partitions' : 'is compacted';
-          throw new CommandError(
-            'wrong-file',
-            `${dir} is the backup of one log, but "${log}" ${why}: name an empty directory`,
-            { path: dir },
-          );
-        }
-        await backUpCluster(place, chosen, invocation);
-      });
+    .action(async (named: string, options: BackupOptions) => {
+      requireBucketForFlags([named], options);
+      const place = await placeOf(named, options, invocation);
+      if (options.deleteCopy !== undefined) {
+        const deleted = await deleteCopies(place, options.deleteCopy);
+        const text = deleted.map((copy) => `deleted ${place.pathOf(copy)}\n`).join('');
+        invocation.print({ json: { dir: place.name, deleted }, text });
+      } else if (options.returnTo !== undefined) {
+        const { returnedTo, kept } = await returnTo(place, options.returnTo);
+        const text = `${place.name} has the logs and cursors of ${returnedTo} again. To undo this, use --return-to ${kept}\n`;
+        invocation.print({ json: { dir: place.name, returnedTo, kept }, text });
+      } else await backUp(place, options, invocation);
     });
+}
+
+async function backUp(place: BackupPlace, { log, ...options }: BackupOptions, invocation: Invocation): Promise<void> {
+  const dir = place.name;
+  const kind = await place.kind();
+  if (kind === 'node') {
+    const message = `${dir} is the data directory of a node: name the directory that the backup is written to`;
+    throw new CommandError('wrong-file', message, { path: dir });
+  }
+  // Backups of earlier releases have one log, and go on as they are.
+  const isOneLog = log !== undefined || kind === 'one-log';
+  if (!isOneLog) return await backUpCluster(place, options, invocation);
+  const hint = log === undefined ? onlyOne('default') : '';
+  const chosen = { ...options, log: log ?? 'default' };
+  await withTarget(chosen, invocation, async ({ logs: [first], partitioned }, signal) => {
+    if (partitioned === undefined) {
+      // `default` has the same id in every cluster.
+      const { logId, isCompacted = false } = chosen.log === 'default' ? {} : await identify(first!, signal);
+      if (!isCompacted) return await backUpLog(first!, { ...chosen, place, hint, logId, signal }, invocation);
+    }
+    if (kind === 'one-log') {
+      const why = partitioned ? 'has partitions' : 'is compacted';
+      throw new CommandError(
+        'wrong-file',
+        `${dir} is the backup of one log, but "${log}" ${why}: name an empty directory or prefix`,
+        { path: dir },
+      );
+    }
+    await backUpCluster(place, chosen, invocation);
+  });
 }
 
 async function backUpCluster(place: BackupPlace, options: BackupOptions, invocation: Invocation): Promise<void> {
@@ -173,7 +203,7 @@ function reportDamage({ damage }: Repair, invocation: Invocation): void {
   for (const message of damage) invocation.world.err.write(`commitlog: ${message}\n`);
   if (damage.length === 0) return;
   invocation.world.err.write(
-    'commitlog: start another backup in an empty directory. To restore this one, add --skip-damaged\n',
+    'commitlog: start another backup in an empty directory or prefix. To restore this one, add --skip-damaged\n',
   );
   invocation.status = exitStatus.negative;
 }
@@ -205,14 +235,14 @@ function earlierCopiesWarning(copies: UpdatedBackup['earlierCopies']): string {
   const more = copies.length > rowsMax ? [`and ${count(copies.length - rowsMax)} more, which --json lists`] : [];
   return `these earlier copies of compacted logs still have any values that were erased since:
   ${[...rows, ...more].join('\n  ')}
-A restore does not use them. Delete them, unless you need records that the cluster has lost.`;
+A restore does not use them. Delete them with --delete-copy, unless you need records that the cluster has lost.`;
 }
 
 function rollbackWarning(losses: readonly string[], keptPath: string): string {
   const more = losses.length > rowsMax ? [`and ${count(losses.length - rowsMax)} more`] : [];
   return `commitlog: warning: the backup now follows a cluster that may have been restored from an older state:
   ${[...losses.slice(0, rowsMax), ...more].join('\n  ')}
-Records were removed only where a compacted log has replaced them. If this is the wrong cluster, copy ${keptPath} over BACKUP.json to return to the earlier logs and cursors.
+Records were removed only where a compacted log has replaced them. If this is the wrong cluster, run this command with --return-to ${keptPath} to return to the earlier logs and cursors.
 `;
 }
 

@@ -1,12 +1,13 @@
 import { join } from 'node:path';
 import type { RecordsToRestore, RestoredDirectory, RestoreInit } from '@commitlog/agent';
+import { isBucketAddress } from '@commitlog/bucket';
 import { isNoSpace, LogError } from '@commitlog/log';
 import { countOf, isStub } from '@commitlog/record';
 import { hasErrorCode } from '@commitlog/runtime';
 import { type Command, Option } from 'commander';
 import { requireValidSetting } from '../agent-settings.js';
-import { DirectoryPlace } from '../backup/directory/directory-place.js';
 import type { Side } from '../backup/intact-records.js';
+import { type PlaceOptions, placeOf, requireBucketForFlags, withPlaceOptions } from '../backup/place-options.js';
 import { planRestore, type RestorePlan } from '../backup/restore-plan.js';
 import { lossesInWords, missingInWords, restoreReport } from '../backup/restore-report.js';
 import { selected } from '../backup/restore-selection.js';
@@ -20,7 +21,7 @@ import { count, some } from '../presentation/quantity.js';
 import { makeDirectory, unreadable } from '../small-file.js';
 import type { World } from '../world.js';
 
-interface RestoreOptions {
+interface RestoreOptions extends PlaceOptions {
   readonly nodeId: string;
   readonly clusterName: string;
   readonly skipDamaged?: boolean;
@@ -32,7 +33,7 @@ interface RestoreOptions {
 const namedMax = 5;
 
 export function restoreCommand(parent: Command, invocation: Invocation): void {
-  parent
+  const command = parent
     .command('restore')
     .description('create a new cluster from a backup, or from the remaining nodes after the loss of a quorum')
     .usage('[options] <source...> <data-dir>')
@@ -57,34 +58,43 @@ export function restoreCommand(parent: Command, invocation: Invocation): void {
     .addHelpText(
       'after',
       `
-A source is a backup (only read), or the data directory of a stopped node (must be writable). Name all remaining directories of the
-cluster, and at most one backup: each log gets its newest copy. Records keep their offsets and times. The command says what may be lost.
+A source is a backup in a directory or at s3://BUCKET/PREFIX (only read), or the data directory of a stopped node (must be writable).
+Name all remaining directories of the cluster, and at most one backup: each log gets its newest copy. Records keep their offsets and
+times. The command says what may be lost.
 
 Examples:
   commitlog restore /backup/cluster /var/lib/commitlog/data --node-id n1
+  commitlog restore s3://acme/cluster /var/lib/commitlog/data --node-id n1
   commitlog restore /var/lib/commitlog/old /mnt/n2/data /mnt/n3/data /var/lib/commitlog/data --node-id n1`,
     )
     .action((directories: string[], options: RestoreOptions) => restore(directories, options, invocation));
+  withPlaceOptions(command);
 }
 
 async function restore(directories: readonly string[], options: RestoreOptions, invocation: Invocation): Promise<void> {
   const { world, pathOf, print } = invocation;
   const { nodeId, clusterName, keep } = options;
-  const sources = directories.map((named) => pathOf(named));
-  const dir = sources.pop()!;
-  if (sources.length === 0) {
+  const [named, target] = [directories.slice(0, -1), directories.at(-1)!];
+  if (named.length === 0) {
     throw new CommandError(
       'usage',
       "missing required argument 'data-dir': name a source, then the directory to create",
     );
   }
+  if (isBucketAddress(target)) {
+    throw new CommandError(
+      'usage',
+      'a data directory cannot be in a bucket: name the backup first, then the directory to create',
+    );
+  }
+  requireBucketForFlags(named, options);
+  const dir = pathOf(target);
   await requireValidSetting('node-id', nodeId);
   await requireValidSetting('cluster-name', clusterName);
   await requireNew(dir, world);
-  const found = await sourceIn(
-    sources.map((source) => new DirectoryPlace(source, world)),
-    world,
-  );
+  const places = await Promise.all(named.map((each) => placeOf(each, options, invocation)));
+  const sources = places.map(({ name }) => name);
+  const found = await sourceIn(places, world);
   const source = options.log === undefined ? found : selected(found, options.log);
   const signal = world.interruption();
   const checking = new Progress(world.err, world.clock);
@@ -152,6 +162,10 @@ async function write(
     }
     if (hasErrorCode(cause, 'LOCKED', 'not-this-node')) {
       throw new CommandError('file-exists', (cause as Error).message, { path: dir, cause });
+    }
+    if (hasErrorCode(cause, 'unreadable-file')) {
+      const message = `${dir} is incomplete: ${(cause as Error).message}. Remove the directory, then try again`;
+      throw new CommandError('unreadable-file', message, { path: dir, cause });
     }
     if (!isCausedByFullDisk(cause)) throw cause;
     const message = `${dir} is incomplete: the disk, a quota or the file size limit is exhausted. Remove the directory, free some space, then try again`;

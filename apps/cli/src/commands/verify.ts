@@ -1,9 +1,11 @@
 import { type Finding, LogError, type Verification, type VerifySettings, verifyLog } from '@commitlog/log';
 import type { Files } from '@commitlog/runtime';
 import type { Command } from 'commander';
-import { checkContents, withLogNames } from '../backup/backup-check.js';
-import { type BackupPlace, copyNamed, directoriesIn, type FoundContents } from '../backup/backup-place.js';
+import { checkContents, noBackupError, withLogNames } from '../backup/backup-check.js';
+import { type BackupPlace, copyNamed, directoriesIn, type FoundContents, onlyCopy } from '../backup/backup-place.js';
 import { DirectoryPlace } from '../backup/directory/directory-place.js';
+import { unusedCopies } from '../backup/earlier-copies.js';
+import { type PlaceOptions, placeOf, requireBucketForFlags, withPlaceOptions } from '../backup/place-options.js';
 import { exitStatus } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { isDataDirectory, logDirectoryIn, otherLogsIn } from '../log-directory.js';
@@ -14,6 +16,8 @@ type OnProgress = NonNullable<VerifySettings['progress']>;
 
 interface Report extends Verification {
   readonly dir: string;
+  /** What `backup --delete-copy` accepts. */
+  readonly unusedCopies?: readonly string[];
 }
 
 /** One of several logs. Its `path` precedes the names of its files in findings. */
@@ -28,29 +32,40 @@ Without the cluster, commitlog restore --skip-damaged restores the rest.
 `;
 
 export function verifyCommand(parent: Command, invocation: Invocation): void {
-  const { world, pathOf } = invocation;
-  parent
-    .command('verify')
+  const { world } = invocation;
+  withPlaceOptions(parent.command('verify'))
     .description('check every byte of a log on disk, or of a backup; changes nothing')
-    .argument('<dir>', 'directory of a log or a backup, or data directory of an agent; the agent must be stopped')
-    .action(async (named: string) => {
-      const place = new DirectoryPlace(pathOf(named), world);
+    .argument(
+      '<dir>',
+      'directory of a log or a backup, s3://BUCKET/PREFIX, or data directory of an agent; the agent must be stopped',
+    )
+    .action(async (named: string, options: PlaceOptions) => {
+      requireBucketForFlags([named], options);
+      const place = await placeOf(named, options, invocation);
       const startedMs = world.clock.monotonicMs();
       const progress = new Progress(world.err, world.clock);
       const onProgress = (bytes: number, allBytes: number): void => progress.show(() => shown(bytes, allBytes));
       const contents = await place.contents();
-      const verifying =
-        contents === undefined
-          ? verifyDirectory(place.name, onProgress, world)
-          : verifyBackup(place, contents, onProgress);
+      const isBackup = contents !== undefined || !(place instanceof DirectoryPlace);
+      const verifying = isBackup
+        ? verifyBackup(place, contents, onProgress)
+        : verifyDirectory(place.name, onProgress, world);
       const report = await verifying.finally(() => progress.end());
       const ms = world.clock.monotonicMs() - startedMs;
-      invocation.print({ json: { ...report, ms }, text: inWords(report, ms, contents !== undefined) });
+      invocation.print({ json: { ...report, ms }, text: inWords(report, ms, isBackup) });
       if (!report.isSound) invocation.status = exitStatus.negative;
     });
 }
 
-async function verifyBackup(place: BackupPlace, contents: FoundContents, progress: OnProgress): Promise<Report> {
+async function verifyBackup(
+  place: BackupPlace,
+  contents: FoundContents | undefined,
+  progress: OnProgress,
+): Promise<Report> {
+  if (contents === undefined) {
+    if ((await place.read(onlyCopy)) === undefined) throw noBackupError(place);
+    return { dir: place.name, ...(await place.verify(onlyCopy, progress)) };
+  }
   const copies = (await directoriesIn(place)).map(copyNamed);
   const { sum, byPath } = await verifyEach(
     copies.map((copy) => ({ path: `${copy}/`, verify: () => place.verify(copy, progress) })),
@@ -62,6 +77,7 @@ async function verifyBackup(place: BackupPlace, contents: FoundContents, progres
     records: sum.records + listed.records,
     isSound: sum.isSound && listed.findings.length === 0,
     findings: [...listed.findings, ...withLogNames(sum.findings, contents)],
+    unusedCopies: contents.damage === undefined ? await unusedCopies(contents.logs, place) : [],
   };
 }
 
@@ -126,7 +142,11 @@ function shown(bytes: number, allBytes: number): string {
   return `verifying: ${size(bytes)} of ${size(allBytes)}, ${percent} %`;
 }
 
-function inWords({ isSound, findings, ...read }: Verification, ms: number, isBackup: boolean): string {
+function inWords(
+  { isSound, findings, unusedCopies: unused = [], ...read }: Report,
+  ms: number,
+  isBackup: boolean,
+): string {
   const damage = findings.filter(({ severity }) => severity === 'damage');
   const notes = findings.filter(({ severity }) => severity === 'note');
   const amount = `${some(read.segments, 'segment')}, ${some(read.batches, 'batch', 'batches')}, ${some(read.records, 'record')}, ${size(read.bytes)} in ${duration(ms)}`;
@@ -134,6 +154,7 @@ function inWords({ isSound, findings, ...read }: Verification, ms: number, isBac
     isSound ? `sound: ${amount}; everything can be read as it was written\n` : `damaged: ${amount}\n`,
     ...damage.map((finding) => `damage  ${finding.file}: ${finding.message}\n`),
     ...notes.map((finding) => `note    ${finding.file}: ${finding.message}\n`),
+    ...unused.map((copy) => `unused  ${copy}: a deleted log or an earlier copy, which backup --delete-copy removes\n`),
     ...(isBackup && !isSound ? [backupAdvice] : advice(damage)),
   ].join('');
 }

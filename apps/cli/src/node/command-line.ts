@@ -75,6 +75,10 @@ function worldOf(main: string): World {
     environment: process.env,
     in: standardInput,
     openInput,
+    openBucket: async (settings) => {
+      const { S3Bucket } = await import('@commitlog/bucket/s3');
+      return new S3Bucket(settings, { environment: process.env });
+    },
     out: output(process.stdout),
     err: visibleOutput(output(process.stderr)),
     get machine() {
