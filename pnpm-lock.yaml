@@ -299,6 +299,9 @@ importers:
       '@commitlog/agent':
         specifier: workspace:^
         version: link:../apps/agent
+      '@commitlog/bucket':
+        specifier: workspace:^
+        version: link:../packages/bucket
       '@commitlog/client':
         specifier: workspace:^
         version: link:../apps/client
@@ -320,6 +323,9 @@ importers:
       '@commitlog/auth':
         specifier: workspace:^
         version: link:../packages/auth
+      '@commitlog/bucket':
+        specifier: workspace:^
+        version: link:../packages/bucket
       '@commitlog/cli':
         specifier: workspace:^
         version: link:../apps/cli
