@@ -8,6 +8,7 @@ import { mkdirSync, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
+import { startS3Server } from '@commitlog/bucket/test-server';
 import { Network } from '../../harness/cluster/network.js';
 import type { Image } from './image.js';
 import { repository } from './isolated.js';
@@ -31,8 +32,8 @@ const path = [dirname(await toolPath('helm')), dirname(await toolPath('kubectl')
 // No variable or file of the user leads these tools to another cluster.
 const env = { PATH: path, HOME: dir, KUBECONFIG: kubernetes.kubeconfig };
 
-async function shell(script: string): Promise<string> {
-  const done = run('sh', ['-exc', script], { cwd: repository, env, maxBuffer: 2 ** 26 });
+async function shell(script: string, variables: Readonly<Record<string, string>> = {}): Promise<string> {
+  const done = run('sh', ['-exc', script], { cwd: repository, env: { ...env, ...variables }, maxBuffer: 2 ** 26 });
   const { stdout } = await Promise.race([done, failed]).catch((error: Error) => {
     throw new Error(`${error.message}\n${kubelet.output}`);
   });
@@ -90,6 +91,24 @@ const steps: Readonly<Record<string, () => Promise<void>>> = {
     await follow('## Grow the volumes');
     assert.equal(await shell(pod), before);
     assert.equal(await shell('kubectl get pvc -o jsonpath={..requests.storage}'), '20Gi 20Gi 20Gi');
+  },
+  async backup() {
+    const server = await startS3Server();
+    const commands = blockOf('## Scheduled backups', 'sh', 'docs/kubernetes.md');
+    await shell(
+      commands.replace(
+        's3://acme/cluster',
+        `${server.newUrl()},backup.endpoint=${server.endpoint},backup.suspend=true`,
+      ),
+      server.environment,
+    );
+    // Our kubelet passes the new access rules only to new pods.
+    await shell(
+      'kubectl rollout restart statefulset log-commitlog && kubectl rollout status statefulset log-commitlog',
+    );
+    await follow('### Run a backup now');
+    assert.match(kubelet.outputOf('backup-now'), /orders/);
+    await server.close();
   },
 };
 

@@ -1,6 +1,7 @@
+import { canStartS3Server, installSeaweedFs } from '@commitlog/bucket/test-server';
 import { withImage } from './image.js';
 import { runIsolated } from './isolated.js';
-import { toolPath } from './tools.js';
+import { MissingTool, toolPath } from './tools.js';
 
 /**
  * Validates the chart by Kubernetes' API server, and runs the commands of docs/kubernetes.md with
@@ -11,6 +12,8 @@ export async function checkHelm(): Promise<Readonly<Record<string, unknown>>> {
   for (const tool of ['helm', 'kubectl', 'etcd', 'kube-apiserver', 'kube-controller-manager', 'kcat'] as const) {
     await toolPath(tool);
   }
+  if (!canStartS3Server()) throw new MissingTool('SeaweedFS cannot be installed without micromamba');
+  await installSeaweedFs();
   let out = '';
   await withImage(process.arch === 'x64' ? 'amd64' : process.arch, async (image) => {
     out = await runIsolated('helm-run.ts', { IMAGE: JSON.stringify(image) });

@@ -44,6 +44,7 @@ interface Pod {
       readonly args?: readonly string[];
       readonly workingDir?: string;
       readonly env?: readonly Variable[];
+      readonly envFrom?: readonly { readonly secretRef: { readonly name: string } }[];
       readonly volumeMounts: readonly { name: string; mountPath: string; readOnly?: boolean }[];
       readonly ports?: readonly { readonly name: string; readonly containerPort: number }[];
       readonly readinessProbe?: { readonly httpGet: { readonly path: string } };
@@ -136,6 +137,14 @@ export class Kubelet {
     return container.output;
   }
 
+  /** The output of the pods of a job. */
+  outputOf(job: string): string {
+    return [...this.#running.values()]
+      .filter(({ pod }) => pod.metadata.labels['job-name'] === job)
+      .map(({ container }) => container.output)
+      .join('');
+  }
+
   /** Uses Kafka's protocol as the client `root`. */
   async expectKafka(check: Omit<KafkaCheck, 'tls' | 'hosts'>): Promise<void> {
     const dir = await this.#clientFiles();
@@ -162,7 +171,7 @@ export class Kubelet {
     return (await this.#sourceOf({ name: 'client', secret: { secretName: 'log-commitlog-client' } }, ''))!;
   }
 
-  /** @returns `undefined` while a volume is missing */
+  /** @returns `undefined` while a volume or a Secret is missing */
   async #start(pod: Pod): Promise<Running | undefined> {
     const { metadata, spec } = pod;
     const volumes = new Map<string, string>();
@@ -171,14 +180,24 @@ export class Kubelet {
       if (source === undefined) return undefined;
       volumes.set(volume.name, source);
     }
-    const place = await this.#network.placeOf(metadata.name);
+    // A backup stays in the network of this process, where the S3 server listens on loopback.
+    const isBackup = metadata.labels['app.kubernetes.io/component'] === 'backup';
+    const place = isBackup
+      ? { host: this.#names.get(outsideName)!, command: [] }
+      : await this.#network.placeOf(metadata.name);
     if (spec.subdomain !== undefined) {
       this.#names.set(`${metadata.name}.${spec.subdomain}.default.svc`, place.host);
       if (metadata.name.endsWith('-0')) this.#names.set(service, place.host);
     }
     writeFileSync(this.#hosts, [...this.#names].map(([name, host]) => `${host} ${name}\n`).join(''));
 
-    const { command, args = [], env = [], volumeMounts, workingDir } = spec.containers[0]!;
+    const { command, args = [], env = [], envFrom = [], volumeMounts, workingDir } = spec.containers[0]!;
+    const environment = environmentOf(env, pod);
+    for (const { secretRef } of envFrom) {
+      const keys = await this.#filesOf({ name: 'keys', secret: { secretName: secretRef.name } }, '');
+      if (keys === undefined) return undefined;
+      for (const [name, value] of Object.entries(keys)) environment[name] ??= String(value);
+    }
     const mounts: Volume[] = volumeMounts.map(({ name, mountPath, readOnly = false }) => {
       return { source: volumes.get(name)!, target: mountPath, isReadOnly: readOnly };
     });
@@ -187,7 +206,7 @@ export class Kubelet {
     const container = await Container.start(image, place, {
       entrypoint: command,
       command: args,
-      environment: environmentOf(env, pod),
+      environment,
       volumes: [...mounts, { source: this.#hosts, target: '/etc/hosts', isReadOnly: true }],
     });
     const running = { pod, place, container, state: '' };

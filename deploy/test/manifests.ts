@@ -19,6 +19,10 @@ const variants = [
       'KAFKA_EXTERNAL_ADVERTISE, value: "log.example.com:3100$(POD_INDEX)"',
       'nodePort: 31004',
       'port: kafka-external',
+      'suspend: true',
+      'activeDeadlineSeconds: 2592000',
+      'NODE_EXTRA_CA_CERTS, value: /bucket-ca/ca.crt',
+      'policyTypes: [Ingress, Egress]',
     ],
   },
   {
@@ -27,9 +31,21 @@ const variants = [
     texts: [
       'issuer-group: "awspca.cert-manager.io"',
       'KAFKA_EXTERNAL_ADVERTISE, value: "$(POD_NAME).log.example.com:9094"',
+      'common-name: commitlog-backup',
+      'concurrencyPolicy: Forbid',
+      'serviceAccountName: "backup"',
+      '--s3-credentials=aws',
+      '--s3-region=eu-west-1',
     ],
   },
 ];
+
+/** Values that the chart refuses, with its message. */
+const mistakes: Readonly<Record<string, RegExp>> = {
+  'backup.enabled=true,backup.credentialsSecret=keys': /backup\.url is missing/,
+  'backup.enabled=true,backup.url=s3://acme': /needs access to its bucket/,
+  'backup.url=/backup/cluster': /does not match pattern/i,
+};
 
 /**
  * Renders each variant of the chart, and lets the API server validate the result.
@@ -46,7 +62,7 @@ export async function checkManifests(
     await shell(`helm lint --strict ${chart}`);
     const rendered = await shell(`helm template ${release} ${chart}`);
     for (const text of texts) assert(rendered.includes(text), `the manifests of ${values}.yaml lack ${text}`);
-    if (values === 'default') assert.doesNotMatch(rendered, /KAFKA_LISTEN|9092/);
+    if (values === 'default') assert.doesNotMatch(rendered, /KAFKA_LISTEN|9092|p, commitlog-backup|component: backup/);
     for (const document of parseAllDocuments(rendered)) {
       const resource = document.toJS() as Resource | null;
       // The API server knows these only where the Prometheus operator is installed.
@@ -56,6 +72,9 @@ export async function checkManifests(
       if (resource.kind === 'StatefulSet') assert(resource.metadata.name.length <= 52, resource.metadata.name);
       resources += 1;
     }
+  }
+  for (const [values, message] of Object.entries(mistakes)) {
+    await assert.rejects(shell(`helm template log deploy/helm/commitlog --set ${values}`), message);
   }
   return { variants: variants.length, resources };
 }

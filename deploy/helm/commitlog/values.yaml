@@ -75,6 +75,30 @@ kafka:
   # With NodePort: the port of the first pod, a multiple of 10. The others follow.
   firstNodePort: 30950
 
+# A CronJob that backs up all logs and consumer groups to an S3 bucket. It runs as the user
+# `commitlog-backup`, whose certificate and access rules the chart adds.
+backup:
+  enabled: false
+  # s3://BUCKET/PREFIX. The bucket must exist, and each cluster needs a prefix of its own.
+  url: ""
+  # For a server other than AWS, such as https://s3.example.com.
+  endpoint: ""
+  # Default: AWS_REGION in the pod, or us-east-1.
+  region: ""
+  # Secret with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`.
+  credentialsSecret: ""
+  # An existing service account. Without `credentialsSecret`, the job uses the account's IAM role.
+  serviceAccountName: ""
+  # Secret with the key `ca.crt`, if a private CA has issued the endpoint's certificate.
+  caSecret: ""
+  schedule: "0 * * * *"
+  # Pauses the schedule, for example during a restore.
+  suspend: false
+  # Ends a run after this time, because a stuck one would block all later runs.
+  activeDeadlineSeconds: 86400
+  # Default: those of a node.
+  resources: {}
+
 # Of each node.
 resources:
   requests:
@@ -103,6 +127,8 @@ networkPolicy:
   # Peers as in a NetworkPolicy. Default: all pods of this namespace.
   monitoring:
     - podSelector: {}
+  # Egress rules that lead to the bucket. With any, the backup reaches only these, the nodes and DNS.
+  backupEgress: []
 
 # These need the resources of the Prometheus operator.
 serviceMonitor:

@@ -15,7 +15,17 @@ settings:
   segment.max-bytes: 134217728
   auto-create: false
   target-voters: 3
+backup:
+  enabled: true
+  url: s3://acme/cluster
+  endpoint: https://s3.example.com
+  credentialsSecret: backup-keys
+  caSecret: s3-ca
+  suspend: true
+  activeDeadlineSeconds: 2592000
 networkPolicy:
   enabled: true
+  backupEgress:
+    - ports: [{ port: 443 }]
 dashboard:
   enabled: true

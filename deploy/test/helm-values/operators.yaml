@@ -26,3 +26,10 @@ persistence:
 tolerations:
   - key: dedicated
     operator: Exists
+backup:
+  enabled: true
+  url: s3://acme
+  region: eu-west-1
+  serviceAccountName: backup
+networkPolicy:
+  enabled: true

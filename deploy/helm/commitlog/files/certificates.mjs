@@ -1,13 +1,14 @@
 /**
- * Creates the CA of a release, the keys for gossip and tokens, and certificates for all nodes and a
- * client, and keeps them in Secrets. At each later run it issues new certificates and a new
+ * Creates the CA of a release, the keys for gossip and tokens, and certificates for all nodes and
+ * clients, and keeps them in Secrets. At each later run it issues new certificates and a new
  * revocation list.
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 
 const account = '/var/run/secrets/kubernetes.io/serviceaccount';
-const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port, NAMESPACE, RELEASE, NODES, TOKENS } = process.env;
+const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = process.env;
+const { NAMESPACE, RELEASE, NODES, TOKENS, BACKUP } = process.env;
 const secrets = `https://${host.includes(':') ? `[${host}]` : host}:${port}/api/v1/namespaces/${NAMESPACE}/secrets`;
 const headers = {
   authorization: `Bearer ${readFileSync(`${account}/token`, 'utf8')}`,
@@ -34,6 +35,12 @@ async function save(name, files) {
 }
 
 const commitlog = (...args) => execFileSync('commitlog', args, { stdio: 'inherit' });
+
+/** Issues a client certificate, and keeps it in a Secret. */
+async function saveClient(name, subject) {
+  commitlog('cert', 'client', subject, '--out', 'new');
+  await save(name, { 'ca.crt': 'ca/ca.crt', 'tls.crt': `new/${subject}.crt`, 'tls.key': `new/${subject}.key` });
+}
 
 // A second try after a failure starts with an empty directory.
 process.chdir(mkdtempSync('/work/'));
@@ -62,6 +69,6 @@ for (const [node, hosts] of Object.entries(nodes)) {
   files[`${node}.crt`] = `new/${node}.crt`;
   files[`${node}.key`] = `new/${node}.key`;
 }
-commitlog('cert', 'client', 'root', '--out', 'new');
-await save('client', { 'ca.crt': 'ca/ca.crt', 'tls.crt': 'new/root.crt', 'tls.key': 'new/root.key' });
+await saveClient('client', 'root');
+if (BACKUP === 'true') await saveClient('backup-client', 'commitlog-backup');
 await save('nodes', files);

@@ -108,20 +108,23 @@ csi:
     {{- toYaml .attributes | nindent 4 }}
 {{- end }}
 
-{{/* Variables that let commands use the client certificate of `root`. */}}
+{{/* Variables that let commands use a client certificate. */}}
 {{- define "commitlog.clientVariables" -}}
 - { name: COMMITLOG_TLS_CA, value: /certificates/ca.crt }
 - { name: COMMITLOG_TLS_CERT, value: /certificates/tls.crt }
 - { name: COMMITLOG_TLS_KEY, value: /certificates/tls.key }
 {{- end }}
 
-{{/* The volume with that certificate. With `optional`, the pod starts before the Secret exists. */}}
+{{/*
+The volume with that certificate. It is that of the user `root`, unless `subject` and `secret` name
+another. With `optional`, the pod starts before the Secret exists.
+*/}}
 {{- define "commitlog.clientVolume" -}}
 name: certificates
 {{- if .root.Values.certificates.certManager.enabled }}
-{{ include "commitlog.csi" (dict "root" .root "attributes" (dict "csi.cert-manager.io/common-name" "root" "csi.cert-manager.io/key-usages" "client auth")) }}
+{{ include "commitlog.csi" (dict "root" .root "attributes" (dict "csi.cert-manager.io/common-name" (.subject | default "root") "csi.cert-manager.io/key-usages" "client auth")) }}
 {{- else }}
-secret: { secretName: {{ include "commitlog.name" .root }}-client, defaultMode: 0440, optional: {{ .optional }} }
+secret: { secretName: {{ include "commitlog.name" .root }}-{{ .secret | default "client" }}, defaultMode: 0440, optional: {{ .optional }} }
 {{- end }}
 {{- end }}
 
@@ -145,6 +148,9 @@ spec:
         - { name: NODES, value: {{ toJson .nodes | quote }} }
         {{- if (include "commitlog.http" .root | fromJson).hasTokens }}
         - { name: TOKENS, value: "true" }
+        {{- end }}
+        {{- if (.root.Values.backup).enabled }}
+        - { name: BACKUP, value: "true" }
         {{- end }}
         - { name: NODE_EXTRA_CA_CERTS, value: /var/run/secrets/kubernetes.io/serviceaccount/ca.crt }
       volumeMounts:

@@ -48,7 +48,7 @@ metadata:
 rules:
   - apiGroups: [""]
     resources: [secrets]
-    resourceNames: [{{ $name }}-ca, {{ $name }}-nodes, {{ $name }}-client]
+    resourceNames: [{{ $name }}-ca, {{ $name }}-nodes, {{ $name }}-client, {{ $name }}-backup-client]
     verbs: [get, patch]
   # A name cannot restrict this verb.
   - apiGroups: [""]

@@ -30,4 +30,29 @@ spec:
     - ports:
         - { port: admin }
       from: {{- toYaml .Values.networkPolicy.monitoring | nindent 8 }}
+{{- if (.Values.backup).enabled }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ include "commitlog.name" . }}-backup
+  labels: {{- include "commitlog.labels" . | nindent 4 }}
+spec:
+  podSelector:
+    matchLabels: {{- include "commitlog.selector" . | nindent 6 }}
+      app.kubernetes.io/component: backup
+  {{- with .Values.networkPolicy.backupEgress }}
+  policyTypes: [Ingress, Egress]
+  egress:
+    - ports: [{ port: commitlog }]
+      to:
+        - podSelector:
+            matchLabels: {{- include "commitlog.selector" $ | nindent 14 }}
+              app.kubernetes.io/component: node
+    - ports: [{ port: 53, protocol: UDP }, { port: 53, protocol: TCP }]
+    {{- toYaml . | nindent 4 }}
+  {{- else }}
+  policyTypes: [Ingress]
+  {{- end }}
+{{- end }}
 {{- end }}

@@ -10,7 +10,7 @@ import { S3Bucket } from '../../src/s3/index.js';
 import { clearAwsVariables, environmentFor } from './environment.js';
 import { installSeaweedFs } from './seaweedfs.js';
 
-export { canStartS3Server } from './seaweedfs.js';
+export { canStartS3Server, installSeaweedFs } from './seaweedfs.js';
 
 export interface S3Server {
   readonly endpoint: string;
