@@ -53,6 +53,12 @@ export const benchmarks = {
     main: 'harness/bench/compaction.ts',
     builds: ['prepare'],
   },
+  bucket: {
+    measures: 'backups in an S3 bucket compared with plain transfers and with a directory',
+    minutes: 5,
+    main: 'harness/bench/bucket/main.ts',
+    builds: ['prepare'],
+  },
   http: {
     measures: 'the HTTP gateway compared with other servers of its protocol',
     minutes: 3,
