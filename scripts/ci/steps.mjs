@@ -124,6 +124,7 @@ const installChecks = [
   'typesStrict',
   'commonjs',
   'jest',
+  'sdkWithoutS3',
   'links',
   'examples',
 ];

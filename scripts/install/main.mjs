@@ -17,6 +17,7 @@ import { build as vite } from 'vite';
 import { root } from '../workspace.mjs';
 import { checkCommands, checkExamples, checkLinks } from './manual.mjs';
 import { makeFolder, once, run, tarball, top } from './projects.mjs';
+import { checkSdkWithoutS3 } from './s3-library.mjs';
 import { checkSinglePackages } from './single-packages.mjs';
 import { checkJest, checkTestRunners } from './test-runners.mjs';
 
@@ -208,6 +209,7 @@ const checks = {
     return compiles('commonjs', 'commonjs', { module: 'NodeNext' });
   },
   jest: () => uses(checkJest),
+  sdkWithoutS3: () => uses(checkSdkWithoutS3),
   links: () =>
     uses((installed) => {
       checkLinks(installed);
