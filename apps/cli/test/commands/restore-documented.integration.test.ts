@@ -10,9 +10,11 @@ const patiently = { timeout: 60_000 };
 it('the commands of docs/backup.md bring all logs back into the configured data-dir', async () => {
   const { dir: root } = await scratch();
   const dataDir = join(root, /^data-dir: (\S+)/m.exec(await page('deploy.md'))![1]!);
-  const blocks = [...(await page('backup.md')).matchAll(/```sh\n([^`]*)\n```/g)].map(([, block]) => block!);
+  const documented = [...(await page('backup.md')).matchAll(/```sh\n([^`]*)\n```/g)].map(([, block]) => block!);
   const examples = (await typed(['restore', '--help'])).out.match(/(?<=^ {2})commitlog restore .*/gm)!;
-  expect(blocks.join('\n').split('\n')).toEqual(expect.arrayContaining(examples));
+  expect(documented.join('\n').split('\n')).toEqual(expect.arrayContaining(examples));
+  // As printed, the commands for a bucket would contact AWS.
+  const blocks = documented.filter((block) => !block.includes('s3://'));
 
   const n1 = await startedAt(dataDir, { bootstrap: true });
   const joined = (id: string) => startedAt(join(root, `mnt/${id}/data`), { 'node-id': id, join: n1.agent.address });
