@@ -32,6 +32,8 @@ export interface FoundContents extends BackupContents {
 export interface StoredCopy extends Entries {
   /** Of a compacted log, if the place has saved it. */
   readonly summary?: CopySummary | undefined;
+  /** Whether damage hides where the copy ends. */
+  readonly isEndLost?: boolean;
 }
 
 export interface ChangeOptions {
@@ -89,6 +91,13 @@ export interface BackupChange {
    * @returns its new path or address
    */
   setAside(copyOrList: string): Promise<string>;
+  /**
+   * Moves what an unfinished run has added to a copy to `damaged/`. Close its writer first. Only a
+   * place that hides such records from a restore has this method.
+   *
+   * @returns their new address, or `undefined` if there are none
+   */
+  setProgressAside?(copy: string): string | undefined;
   /** Deletes a copy that the list does not use, at the latest in {@link publish}. */
   remove(copy: string): Promise<void>;
   /**

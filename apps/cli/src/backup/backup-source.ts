@@ -85,7 +85,7 @@ function unlistedLog(directory: string): BackedUpLog {
 async function onlyLogIn(place: BackupPlace): Promise<FoundRecords> {
   const dir = place.name;
   const stored = await place.read(onlyCopy);
-  if (stored !== undefined) return { copies: [plainCopyOf(stored, dir)] };
+  if (stored !== undefined) return { copies: [plainCopyOf(stored, dir)], isEndLost: stored.isEndLost === true };
   if (!(place instanceof DirectoryPlace)) throw noBackupError(place);
   const message = `${dir} is neither a backup nor the data directory of a node: expected BACKUP.json, MANIFEST or IDENTITY in it`;
   throw new CommandError('wrong-file', message, { path: dir });

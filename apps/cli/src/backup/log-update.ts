@@ -5,6 +5,7 @@ import { BackupLog, BrokenOff, type Update, type UpdateOptions } from './backup-
 import { copyNamed, type OpenBackup } from './backup-place.js';
 import { CompactedBackup } from './compacted-backup.js';
 import { isDamage } from './log-copy.js';
+import { withoutStaleProgress } from './stale-progress.js';
 
 /** A log whose new records were added. */
 export interface UpdatedLog extends Omit<Update, 'nextOffset' | 'isClosed'> {
@@ -44,16 +45,21 @@ export async function updateLog(toUpdate: LogToUpdate, components: LogUpdateComp
   const source = components.client.log(log.name);
   try {
     for (const directory of directoriesFor(log.id, old?.directory, owned)) {
-      const backup = await open(directory, toUpdate, components);
+      const attempt = async (): Promise<Update> => {
+        const backup = await open(directory, toUpdate, components);
+        return await backup.update(source, { ...toUpdate, logId: log.id }).finally(() => backup.close());
+      };
       try {
-        const { nextOffset, isClosed, ...update } = await backup.update(source, { ...toUpdate, logId: log.id });
+        const { nextOffset, isClosed, ...update } = await withoutStaleProgress(
+          copyNamed(directory),
+          attempt,
+          components,
+        );
         const term = Math.max(source.cluster.term, 1);
         return { ...update, entry: { ...settings, directory, nextOffset, term, ...(isClosed && { isClosed }) } };
       } catch (error) {
         if (!(error instanceof BrokenOff)) throw error;
         requireNewStart(error, directory, toUpdate, components);
-      } finally {
-        await backup.close();
       }
     }
   } finally {

@@ -2,6 +2,7 @@ import type { Commitlog } from '@commitlog/client';
 import { exitStatus, isExpected, statusOf } from '../errors.js';
 import { BackupLog, type Update, type UpdateOptions } from './backup-log.js';
 import { type BackupChange, type BackupPlace, type OpenBackup, onlyCopy } from './backup-place.js';
+import { withoutStaleProgress } from './stale-progress.js';
 
 /**
  * Adds the new records of a log to a backup that has only this log. The first run creates it.
@@ -11,7 +12,8 @@ import { type BackupChange, type BackupPlace, type OpenBackup, onlyCopy } from '
 export function updateOneLog(place: BackupPlace, log: Commitlog, options: UpdateOptions): Promise<Update> {
   const run = async (change: BackupChange): Promise<Update> => {
     if ((await place.kind()) === 'empty') await change.begin();
-    const update = await copy(log, { place, change }, options).catch(async (error: unknown) => {
+    const attempt = (): Promise<Update> => copy(log, { place, change }, options);
+    const update = await withoutStaleProgress(onlyCopy, attempt, { change }).catch(async (error: unknown) => {
       // A log without a quorum returns its records before the error.
       if (isExpected(error) && statusOf(error) === exitStatus.unreached) await change.publish();
       throw error;

@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import {
   BucketError,
   type FinishedObject,
@@ -16,7 +17,7 @@ import type { BackupChange } from '../backup-place.js';
 import type { CopyWriter } from '../copy-writer.js';
 import type { BackupBucket } from './backup-bucket.js';
 import { BucketCopyWriter } from './bucket-copy-writer.js';
-import { type BucketList, keysOf, type ListedCopy, namedKeys } from './bucket-list.js';
+import { type BucketList, keysOf, type ListedCopy, namedKeys, usedCopies } from './bucket-list.js';
 import { listKeys, newDataKey, randomId } from './keys.js';
 import { publishList, requireNewest } from './publication.js';
 import { sweep } from './sweep.js';
@@ -32,6 +33,8 @@ export class BucketChange implements BackupChange {
   readonly #copies: Map<string, ListedCopy>;
   readonly #kept: Map<string, string>;
   readonly #setAside: Map<string, readonly string[]>;
+  /** The names of the copies that this run has opened. */
+  readonly #opened: Set<string> = new Set();
   /** The keys of the objects that could not be read. */
   readonly #damaged: Set<string> = new Set();
   /** Guards `#newest`, because writers publish their progress at any time. */
@@ -71,6 +74,7 @@ export class BucketChange implements BackupChange {
   async open(name: string): Promise<CopyWriter> {
     // Objects without any list would look like damage.
     await this.begin();
+    this.#opened.add(name);
     return new BucketCopyWriter(this.#copies.get(name), {
       backup: this.#backup,
       transfers: this.#transfers,
@@ -84,12 +88,21 @@ export class BucketChange implements BackupChange {
   }
 
   async setAside(name: string): Promise<string> {
-    const { bucket, clock } = this.#backup;
     const keys = name === listName ? await this.#saveDamagedList() : keysOf(this.#copies.get(name)!);
-    const newName = `damaged/${clock.wallMs()}-${basename(name)}`;
+    const newName = this.#setKeysAside(name, keys);
     this.#copies.delete(name);
-    this.#setAside.set(newName, keys);
-    return urlOf(bucket, keys.length === 1 ? keys[0]! : newName);
+    return urlOf(this.#backup.bucket, keys.length === 1 ? keys[0]! : newName);
+  }
+
+  setProgressAside(name: string): string | undefined {
+    const [published, progress] = [this.#base.copies[name], this.#base.progress[name]];
+    if (published === undefined || progress === undefined) return undefined;
+    // Once this run has added records, the copy is its own.
+    if (!isDeepStrictEqual(this.#copies.get(name)?.objects, progress.objects)) return undefined;
+    const shared = new Set(keysOf(published));
+    const added = keysOf(progress).filter((key) => !shared.has(key));
+    this.#copies.set(name, published);
+    return urlOf(this.#backup.bucket, this.#setKeysAside(name, added));
   }
 
   async remove(name: string): Promise<void> {
@@ -107,10 +120,7 @@ export class BucketChange implements BackupChange {
   /** @throws LogError `damaged` if the list is published, but earlier records are unreadable */
   async publish(contents?: BackupContents): Promise<void> {
     const { url } = this.#backup.bucket;
-    const earlierLists = await this.#publishNext({
-      ...this.list,
-      ...(contents && { contents: storedContents(contents) }),
-    });
+    const earlierLists = await this.#publishNext(this.#finalList(contents));
     const run = { base: this.#base, list: this.#newest, earlierLists, repairs: this.#repairs };
     const missing = await sweep(run, this.#backup).catch((cause: unknown) => {
       if (!(cause instanceof BucketError)) throw cause;
@@ -127,6 +137,28 @@ export class BucketChange implements BackupChange {
    */
   requireNewest(): Promise<void> {
     return this.#publishing.run(() => requireNewest(this.#newest.number, this.#backup));
+  }
+
+  /** Progress that this run has not continued stays hidden: it does not fit the other logs. */
+  #finalList(changed: BackupContents | undefined): BucketList {
+    const { list } = this;
+    const contents = changed === undefined ? list.contents : storedContents(changed);
+    const copies = { ...list.copies };
+    const progress: Record<string, ListedCopy> = {};
+    // The replaced contents count too, because `--return-to` can bring them back.
+    for (const name of [...usedCopies(contents), ...usedCopies(list.contents)]) {
+      const [published, unfinished] = [this.#base.copies[name], this.#base.progress[name]];
+      if (published === undefined || unfinished === undefined || this.#opened.has(name)) continue;
+      copies[name] = published;
+      progress[name] = unfinished;
+    }
+    return { ...list, contents, copies, progress };
+  }
+
+  #setKeysAside(name: string, keys: readonly string[]): string {
+    const newName = `damaged/${this.#backup.clock.wallMs()}-${basename(name)}`;
+    this.#setAside.set(newName, keys);
+    return newName;
   }
 
   #reportDamage(missing: readonly string[]): void {
@@ -150,7 +182,7 @@ export class BucketChange implements BackupChange {
     if (clock.monotonicMs() < this.#progressAtMs) return;
     this.#progressAtMs = clock.monotonicMs() + limits.progressMs;
     const changed = [...this.#copies].filter(([each, { objects }]) => objects !== this.#base.copies[each]?.objects);
-    await this.#publishNext({ progress: Object.fromEntries(changed) });
+    await this.#publishNext({ progress: Object.fromEntries(changed), setAside: Object.fromEntries(this.#setAside) });
   }
 
   #publishNext(changes: Partial<BucketList>): ReturnType<typeof publishList> {

@@ -3,6 +3,7 @@ import { BucketError, contentBytesMax, type StoredObject } from '@commitlog/buck
 import type { LogPosition } from '@commitlog/log';
 import { appendTimeOf, indexOf, nextOffsetOf, termOf } from '@commitlog/record';
 import type { StoredContents } from '../backup-contents.js';
+import { copyNamed } from '../backup-place.js';
 import type { CopySummary } from '../compacted-copy.js';
 
 /** Everything that a backup in a bucket has. The list with the highest number is the valid one. */
@@ -71,6 +72,13 @@ export function namedKeys({ copies, progress, kept, setAside }: BucketList): Set
     ...Object.values(kept),
     ...Object.values(setAside).flat(),
   ]);
+}
+
+/** The names of the copies that a restore reads, in its order. */
+export function usedCopies(contents: StoredContents | undefined): Set<string> {
+  const logs = [...(contents?.logs ?? []), ...(contents?.deletedLogs ?? [])];
+  const restored = [...logs.filter(({ name }) => name === 'default'), ...logs];
+  return new Set(restored.flatMap(({ directory }) => directory ?? []).map(copyNamed));
 }
 
 export function keysOf({ objects }: ListedCopy): string[] {

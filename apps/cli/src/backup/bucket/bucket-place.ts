@@ -18,7 +18,6 @@ import {
   type BackupChange,
   type BackupPlace,
   type ChangeOptions,
-  copyNamed,
   type FoundContents,
   onlyCopy,
   type StoredCopy,
@@ -26,7 +25,7 @@ import {
 import { changedError } from '../log-copy.js';
 import { type BackupBucket, type BucketLimits, defaultLimits } from './backup-bucket.js';
 import { BucketChange } from './bucket-change.js';
-import { type BucketList, endOfObjects, type ListedCopy, namedKeys } from './bucket-list.js';
+import { type BucketList, endOfObjects, type ListedCopy, namedKeys, usedCopies } from './bucket-list.js';
 import { CopyReader, type OnDamage } from './copy-reader.js';
 import { listKeys, newestNumber } from './keys.js';
 import { type FoundList, readNewestList } from './newest-list.js';
@@ -103,11 +102,11 @@ export class BucketPlace implements BackupPlace {
   }
 
   async read(name: string): Promise<StoredCopy | undefined> {
-    const { list } = await this.#find();
+    const { list, isSubstitute = false } = await this.#find();
     const copy = list.copies[name];
     if (copy === undefined) return undefined;
     const entries = { [Symbol.asyncIterator]: () => this.#entriesOf(copy, list, () => {}) };
-    return { start: copy.start, end: endOfObjects(copy), summary: copy.summary, entries };
+    return { start: copy.start, end: endOfObjects(copy), summary: copy.summary, entries, isEndLost: isSubstitute };
   }
 
   async verify(name: string, progress: (bytes: number, allBytes: number) => void): Promise<Verification> {
@@ -212,10 +211,7 @@ export class BucketPlace implements BackupPlace {
 
 /** The names of the copies, first those that a restore reads, in its order. */
 function inReadingOrder({ contents, copies }: BucketList): string[] {
-  const logs = [...(contents?.logs ?? []), ...(contents?.deletedLogs ?? [])];
-  const restored = [...logs.filter(({ name }) => name === 'default'), ...logs];
-  const names = restored.flatMap(({ directory }) => directory ?? []).map(copyNamed);
-  return [...new Set([...names, ...Object.keys(copies)])].filter((name) => name in copies);
+  return [...new Set([...usedCopies(contents), ...Object.keys(copies)])].filter((name) => name in copies);
 }
 
 function commandError(error: unknown, code: CommandError['code']): unknown {

@@ -9,6 +9,8 @@ export interface FoundList {
   readonly list: BucketList;
   /** Why the newest list cannot be read. `list` is then its spare copy, or a substitute. */
   readonly damage?: BucketError | undefined;
+  /** Whether the spare copy is lost too. The last objects may then be missing unnoticed. */
+  readonly isSubstitute?: true;
 }
 
 /** Number of times that other runs may replace the list while it is read. */
@@ -38,7 +40,7 @@ async function readLastOf(lists: readonly NumberedObject[], backup: BackupBucket
   const read = before && (await readList(before.key, before.number, backup));
   const previous = read instanceof BucketError ? undefined : read;
   const objects = (await storedData(0, backup)).filter((object) => object.number <= number);
-  return { list: await replaceLostList({ number, previous, objects }, backup), damage: main };
+  return { list: await replaceLostList({ number, previous, objects }, backup), damage: main, isSubstitute: true };
 }
 
 /** A first run stores a list before any records. So records alone are not a new backup. */
@@ -47,7 +49,7 @@ async function withoutLists(backup: BackupBucket): Promise<FoundList> {
   const number = objects.at(-1)?.number;
   if (number === undefined) return { list: emptyList };
   const damage = new BucketError('missing', urlOf(backup.bucket, 'lists/'), 'the backup has records, but no list');
-  return { list: await replaceLostList({ number, previous: undefined, objects }, backup), damage };
+  return { list: await replaceLostList({ number, previous: undefined, objects }, backup), damage, isSubstitute: true };
 }
 
 /** @returns the error if the list is missing or damaged */
