@@ -47,7 +47,11 @@ export async function updateLog(toUpdate: LogToUpdate, components: LogUpdateComp
     for (const directory of directoriesFor(log.id, old?.directory, owned)) {
       const attempt = async (): Promise<Update> => {
         const backup = await open(directory, toUpdate, components);
-        return await backup.update(source, { ...toUpdate, logId: log.id }).finally(() => backup.close());
+        try {
+          return await backup.update(source, { ...toUpdate, logId: log.id });
+        } finally {
+          await backup.close();
+        }
       };
       try {
         const { nextOffset, isClosed, ...update } = await withoutStaleProgress(

@@ -42,7 +42,7 @@ it.each([
   const restored = await startedAt(join(dir, 'first'));
   await restored.client.log(log).append('bread');
   const result = await run(`backup ${url} ${flags.replace('orders', log)}`, restored.environment);
-  expect(result.status, result.err).toBe(0);
+  expect(result).toMatchObject({ status: 0 });
   expect(result.err).not.toContain('starts again');
   expect([...objects.values()].some((content) => content.includes('milk'))).toBe(true);
   await run(`restore ${url} second --node-id n1`);
