@@ -159,7 +159,7 @@ export function standingOf(init: StandingInit): Standing {
             ...catalog,
             ...impaired,
             ...atRisk,
-            ...alarms.map(aboutAlarm),
+            ...aboutAlarms(alarms),
             ...aboutUnchecked(init),
           ].join(' '),
   };
@@ -199,8 +199,14 @@ function aboutFailing(nodes: readonly string[]): string[] {
   return [`Stop no other node: some replicas on ${nodes.join(' and ')} keep failing. The node's log names the cause.`];
 }
 
-function aboutAlarm({ nodeId, message, isWarning }: NodeAlarm): string {
-  return `${isWarning ? 'Warning' : 'Alarm'} of ${nodeId}: ${message}${message.endsWith('.') ? '' : '.'}`;
+/** Nodes with the same message share a sentence, as when their certificates expire together. */
+function aboutAlarms(alarms: readonly NodeAlarm[]): string[] {
+  const sentences = alarms.map(({ message, isWarning }) => {
+    const same = alarms.filter((other) => other.message === message && other.isWarning === isWarning);
+    const nodes = same.map(({ nodeId }) => nodeId).join(', ');
+    return `${isWarning ? 'Warning' : 'Alarm'} of ${nodes}: ${message}${message.endsWith('.') ? '' : '.'}`;
+  });
+  return [...new Set(sentences)];
 }
 
 function aboutCatalog({ store, votersWanted: wanted, areLogsUnknown }: StandingInit): string[] {

@@ -36,6 +36,15 @@ it.each([
   expect(standing).toMatchObject({ isWell, sentence: expect.stringContaining(says) });
 });
 
+it('says a warning once if several nodes have it', async () => {
+  const answers = { cluster, members, logs: GetLogsHealthResponse.fromPartial({}) };
+  const { standing } = await surveyCluster(answers, async ({ nodeId }) => ({
+    ...cluster,
+    alarms: nodeId === 'n1' ? [] : [{ ...alarm, isWarning: nodeId !== 'n3' }],
+  }));
+  expect(standing.sentence).toMatch(/Warning of n2, n4: Look at it\. Alarm of n3: Look at it\.$/);
+});
+
 it('trusts gossip and the asked node if no node answers at its own address', async () => {
   const logs = GetLogsHealthResponse.fromPartial({});
   const isWell = async (isCatchingUp: boolean) =>
