@@ -185,7 +185,8 @@ async function requireNew(dir: string, { files }: Pick<World, 'files'>): Promise
   try {
     const found = (await files.list(dir)).find((name) => name !== 'lost+found');
     if (found === undefined) return;
-    throw new CommandError('file-exists', `${join(dir, found)} already exists: name a new directory`, { path: dir });
+    const advice = 'name a new directory, or remove this one if an interrupted restore has left it behind';
+    throw new CommandError('file-exists', `${join(dir, found)} already exists: ${advice}`, { path: dir });
   } catch (error) {
     if (!hasErrorCode(error, 'ENOENT')) throw unreadable(error, dir);
   }
