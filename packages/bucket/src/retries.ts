@@ -1,5 +1,5 @@
 import type { Buffer } from 'node:buffer';
-import { type Clock, type Random, randomBelow, sleep, untilAborted } from '@commitlog/runtime';
+import { type Clock, type Random, randomBelow, sleep, type Timer, untilAborted } from '@commitlog/runtime';
 import {
   type Bucket,
   type ByteRange,
@@ -12,16 +12,19 @@ import {
 import { childController } from './child-controller.js';
 import { BucketError, isBucketError } from './errors.js';
 import { objectBytesMax } from './limits.js';
+import { StallWatch } from './stall-watch.js';
 
 export interface RetrySettings {
   /** Maximum number of attempts for one call. Default: 8. */
   readonly attempts?: number | undefined;
   /** Deadline of an attempt, without the time for its bytes. Default: 10 s. */
   readonly requestMs?: number | undefined;
-  /** The slowest transfer that meets the deadline. Default: 256 KiB. */
+  /** The slowest link that meets the deadlines. Concurrent requests share it. Default: 256 KiB. */
   readonly bytesPerSecondMin?: number | undefined;
   /** Called with each error that is retried, for logs and metrics. */
   readonly onRetry?: ((error: BucketError) => void) | undefined;
+  /** Called every 30 s while calls are waiting and none of them ends. */
+  readonly onStall?: ((waitedMs: number) => void) | undefined;
 }
 
 export interface BucketComponents {
@@ -54,6 +57,9 @@ class RetryingBucket implements Bucket {
   readonly #settings: RetrySettings;
   readonly #clock: Clock;
   readonly #random: Random;
+  readonly #stalls: StallWatch | undefined;
+  /** For each attempt in flight, the highest number of attempts that have shared the link. */
+  readonly #inFlight: Set<{ sharers: number }> = new Set();
 
   constructor(bucket: Bucket, settings: RetrySettings, { clock, random }: BucketComponents) {
     this.url = bucket.url;
@@ -61,6 +67,7 @@ class RetryingBucket implements Bucket {
     this.#settings = settings;
     this.#clock = clock;
     this.#random = random;
+    this.#stalls = settings.onStall && new StallWatch(settings.onStall, clock);
   }
 
   async put(key: string, content: Uint8Array, { ifAbsent, signal }: PutOptions = {}): Promise<void> {
@@ -103,7 +110,12 @@ class RetryingBucket implements Bucket {
     }
   }
 
-  async #retry<T>(request: Request, send: Send<T>): Promise<T> {
+  #retry<T>(request: Request, send: Send<T>): Promise<T> {
+    const call = this.#makeAttempts(request, send);
+    return this.#stalls?.watch(call) ?? call;
+  }
+
+  async #makeAttempts<T>(request: Request, send: Send<T>): Promise<T> {
     const { attempts = 8, onRetry } = this.#settings;
     for (let attempt = 1; ; attempt += 1) {
       request.signal?.throwIfAborted();
@@ -120,16 +132,27 @@ class RetryingBucket implements Bucket {
 
   async #withDeadline<T>({ key, bytes, signal }: Request, send: Send<T>): Promise<T> {
     const { requestMs = 10_000, bytesPerSecondMin = 256 * 1024 } = this.#settings;
-    const deadlineMs = requestMs + Math.floor((1000 * bytes) / bytesPerSecondMin);
-    const timer = this.#clock.after(deadlineMs, () => {
+    const link = { sharers: 1 };
+    this.#inFlight.add(link);
+    for (const each of this.#inFlight) each.sharers = Math.max(each.sharers, this.#inFlight.size);
+    let timer: Timer | undefined;
+    // Requests that begin later extend the deadline.
+    const checkDeadline = (waitedMs: number): void => {
+      const deadlineMs = requestMs + Math.floor((1000 * bytes * link.sharers) / bytesPerSecondMin);
+      if (waitedMs < deadlineMs) {
+        timer = this.#clock.after(deadlineMs - waitedMs, () => checkDeadline(deadlineMs));
+        return;
+      }
       const problem = `no complete answer within ${deadlineMs} ms: check the endpoint and the network`;
       attempt.abort(new BucketError('temporary', urlOf(this, key), problem));
-    });
+    };
     const attempt = childController(signal);
+    checkDeadline(0);
     try {
       return await untilAborted(send(attempt.signal), attempt.signal);
     } finally {
-      timer.cancel();
+      this.#inFlight.delete(link);
+      timer?.cancel();
       attempt.abort();
     }
   }

@@ -1,4 +1,5 @@
 import { getEventListeners } from 'node:events';
+import { sleep } from '@commitlog/runtime';
 import { expect, it } from 'vitest';
 import { withRetries } from '../src/index.js';
 import { simulate } from './world.js';
@@ -56,4 +57,23 @@ it("reports another writer's object after a lost answer", async () => {
   store.objects.set('a', Buffer.from('them'));
   const put = withRetries(store, {}, components).put('a', ours, { ifAbsent: true });
   await expect(run(put)).rejects.toMatchObject({ code: 'conflict' });
+});
+
+it('gives concurrent uploads the time to share a slow link', async () => {
+  const { store, clock, components, run } = simulate();
+  // Four times 8 MiB at 256 KiB/s.
+  store.put = (_key, _content, options) => sleep(128_000, clock, options?.signal);
+  const bucket = withRetries(store, { attempts: 1 }, components);
+  const content = Buffer.alloc(8 * 1024 * 1024);
+  await run(Promise.all(['a', 'b', 'c', 'd'].map((key) => bucket.put(key, content))));
+  await expect(run(bucket.put('alone', content))).rejects.toThrow('within 42000 ms');
+});
+
+it('reports a hanging bucket every 30 s, once for all calls', async () => {
+  const { store, clock, components, run } = simulate();
+  store.faultOf = () => 'hang';
+  const waits: number[] = [];
+  const bucket = withRetries(store, { onStall: (waitedMs) => waits.push(waitedMs) }, components);
+  await run(Promise.allSettled([bucket.list(), bucket.delete('a')]));
+  expect([waits, clock.nextTimerMs()]).toEqual([[30_000, 60_000, 90_000], undefined]);
 });

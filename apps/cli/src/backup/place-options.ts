@@ -80,8 +80,11 @@ async function openBucket(url: string, options: PlaceOptions, { world, pathOf }:
     if (!hasWarned) world.err.write(`commitlog: warning: retrying ${message}\n`);
     hasWarned = true;
   };
+  const onStall = (waitedMs: number): void => {
+    world.err.write(`commitlog: warning: still waiting for ${url}: no request has finished in ${waitedMs / 1000} s\n`);
+  };
   try {
-    return withRetries(await world.openBucket({ url, endpoint, region, credentials }), { onRetry }, world);
+    return withRetries(await world.openBucket({ url, endpoint, region, credentials }), { onRetry, onStall }, world);
   } catch (cause) {
     throw cause instanceof BucketError ? new CommandError('usage', cause.message, { cause }) : cause;
   }
