@@ -2,8 +2,9 @@ import { CommandError } from '../errors.js';
 import type { BackedUpLog, BackupContents } from './backup-contents.js';
 import { type BackupChange, type BackupPlace, directoriesIn } from './backup-place.js';
 import { unusedCopies } from './earlier-copies.js';
+import { setAsideOfOneLog } from './one-log-backup.js';
 
-/* Changes to the backup of a cluster that need no cluster. */
+/* Changes to a backup that need no cluster. */
 
 /** Maximum number of choices in an error. */
 const namedMax = 10;
@@ -15,11 +16,22 @@ const namedMax = 10;
  * @returns their names
  * @throws CommandError `wrong-input`, `wrong-file`
  */
-export function deleteCopies(place: BackupPlace, named: readonly string[]): Promise<readonly string[]> {
-  return edit(place, async (contents, change) => {
-    const unused = await unusedCopies(contents.logs, place);
+export async function deleteCopies(place: BackupPlace, named: readonly string[]): Promise<readonly string[]> {
+  const removeFrom = async (unused: readonly string[], change: BackupChange): Promise<ReadonlySet<string>> => {
     const copies = new Set(named.map((each) => chosen(each, { names: unused, what: 'unused copy' }, place)));
     for (const copy of copies) await change.remove(copy);
+    return copies;
+  };
+  if ((await setAsideOfOneLog(place)).length > 0) {
+    const work = async (change: BackupChange): Promise<readonly string[]> => {
+      const copies = await removeFrom(await setAsideOfOneLog(place), change);
+      await change.publish();
+      return [...copies];
+    };
+    return await place.change(work, { isOneLog: true, repairs: false });
+  }
+  return await edit(place, async (contents, change) => {
+    const copies = await removeFrom(await unusedCopies(contents.logs, place), change);
     const withoutDeleted = ({ earlierCopies = [], ...log }: BackedUpLog): BackedUpLog => {
       const left = earlierCopies.filter((copy) => !copies.has(copy));
       return left.length === 0 ? log : { ...log, earlierCopies: left };

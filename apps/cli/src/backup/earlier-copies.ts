@@ -1,3 +1,4 @@
+import { isBucketError } from '@commitlog/bucket';
 import { hasErrorCode } from '@commitlog/runtime';
 import type { BackedUpLog } from './backup-contents.js';
 import { type BackupPlace, copyNamed } from './backup-place.js';
@@ -31,6 +32,8 @@ export async function withEarlierCopies(
     const kept = await place.keptContents(name).catch((error: unknown) => {
       // No restore needs these lists, so a damaged one must not stop a run.
       if (!hasErrorCode(error, 'wrong-file', 'unreadable-file')) throw error;
+      // An outage is not damage.
+      if (error instanceof Error && isBucketError(error.cause, 'temporary')) throw error;
     });
     if (kept !== undefined) earlier.push(...kept.logs.filter(isCompacted));
   }

@@ -2,15 +2,21 @@ import type { Commitlog } from '@commitlog/client';
 import { exitStatus, isExpected, statusOf } from '../errors.js';
 import { BackupLog, type Update, type UpdateOptions } from './backup-log.js';
 import { type BackupChange, type BackupPlace, type OpenBackup, onlyCopy } from './backup-place.js';
+import { DirectoryPlace } from './directory/directory-place.js';
 import { withoutStaleProgress } from './stale-progress.js';
+
+interface OneLogUpdate extends Update {
+  /** The names from {@link setAsideOfOneLog}. */
+  readonly setAside: readonly string[];
+}
 
 /**
  * Adds the new records of a log to a backup that has only this log. The first run creates it.
  *
  * @throws CommitlogError; BrokenOff unless the log continues this backup
  */
-export function updateOneLog(place: BackupPlace, log: Commitlog, options: UpdateOptions): Promise<Update> {
-  const run = async (change: BackupChange): Promise<Update> => {
+export function updateOneLog(place: BackupPlace, log: Commitlog, options: UpdateOptions): Promise<OneLogUpdate> {
+  const run = async (change: BackupChange): Promise<OneLogUpdate> => {
     if ((await place.kind()) === 'empty') await change.begin();
     const attempt = (): Promise<Update> => copy(log, { place, change }, options);
     const update = await withoutStaleProgress(onlyCopy, attempt, { change }).catch(async (error: unknown) => {
@@ -19,9 +25,14 @@ export function updateOneLog(place: BackupPlace, log: Commitlog, options: Update
       throw error;
     });
     await change.publish();
-    return update;
+    return { ...update, setAside: await setAsideOfOneLog(place) };
   };
   return place.change(run, { isOneLog: true, repairs: options.repairs });
+}
+
+/** What the backup of one log keeps of unfinished runs and lost lists. Only a bucket has any. */
+export async function setAsideOfOneLog(place: BackupPlace): Promise<readonly string[]> {
+  return place instanceof DirectoryPlace || (await place.kind()) !== 'one-log' ? [] : await place.copies();
 }
 
 async function copy(log: Commitlog, open: OpenBackup, options: UpdateOptions): Promise<Update> {

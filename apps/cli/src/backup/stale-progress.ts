@@ -23,8 +23,8 @@ export async function withoutStaleProgress<T>(
     if (!(error instanceof BrokenOff) || error.reason !== 'other-records') throw error;
     const address = change.setProgressAside?.(copy);
     if (address === undefined) throw error;
-    const updated = await update();
-    onWarning?.(`an unfinished run has copied records that the cluster lacks. They stay in ${address}`);
-    return updated;
+    // Before the update, because a run publishes its list even if this log fails.
+    onWarning?.(`an unfinished run has copied records that the cluster lacks. Moving them to ${address}`);
+    return await update();
   }
 }

@@ -264,6 +264,11 @@ async function backUpLog(
     json: { dir, log: options.log, added, firstOffset, nextOffset, repaired, damage },
     text: `added and verified ${count(added)}${andRepaired(update)}: ${whole}\n${hint}`,
   });
+  for (const copy of update.setAside) {
+    world.err.write(
+      `commitlog: warning: the backup keeps records of an unfinished run or a lost list, which a restore does not use. Delete them with --delete-copy ${copy}\n`,
+    );
+  }
   reportDamage(update, invocation);
 }
 

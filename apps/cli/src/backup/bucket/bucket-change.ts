@@ -13,7 +13,7 @@ import { LogError } from '@commitlog/log';
 import { TaskLimit } from '@commitlog/runtime';
 import { CommandError } from '../../errors.js';
 import { type BackupContents, keptNameAt, listName, storedContents, surplusKept } from '../backup-contents.js';
-import type { BackupChange } from '../backup-place.js';
+import { type BackupChange, onlyCopy } from '../backup-place.js';
 import type { CopyWriter } from '../copy-writer.js';
 import type { BackupBucket } from './backup-bucket.js';
 import { BucketCopyWriter } from './bucket-copy-writer.js';
@@ -146,7 +146,7 @@ export class BucketChange implements BackupChange {
     const copies = { ...list.copies };
     const progress: Record<string, ListedCopy> = {};
     // The replaced contents count too, because `--return-to` can bring them back.
-    for (const name of [...usedCopies(contents), ...usedCopies(list.contents)]) {
+    for (const name of [onlyCopy, ...usedCopies(contents), ...usedCopies(list.contents)]) {
       const [published, unfinished] = [this.#base.copies[name], this.#base.progress[name]];
       if (published === undefined || unfinished === undefined || this.#opened.has(name)) continue;
       copies[name] = published;

@@ -45,6 +45,9 @@ it.each([
   expect(result).toMatchObject({ status: 0 });
   expect(result.err).not.toContain('starts again');
   expect([...objects.values()].some((content) => content.includes('milk'))).toBe(true);
+  const setAside = /damaged\/\S+/.exec(result.err)?.[0];
+  expect(await run(`backup ${url} --delete-copy ${setAside}`)).toMatchObject({ status: 0 });
+  expect([...objects.values()].some((content) => content.includes('milk'))).toBe(false);
   await run(`restore ${url} second --node-id n1`);
   expect(await valuesOf(await startedAt(join(dir, 'second')), log)).toEqual(['tea', 'bread']);
 });

@@ -1,10 +1,13 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { beforeEach, expect, it } from 'vitest';
 import { BucketWorld } from '../../../sim/bucket-world.js';
-import { backUp, compact, extend, restore, secretsIn, withWriter } from '../../../sim/model.js';
+import { backUp, compact, contentsOf, entriesIn, extend, restore, secretsIn, withWriter } from '../../../sim/model.js';
 import { completeRun } from '../../../sim/scenarios.js';
 import { deleteCopies, returnTo } from '../../../src/backup/backup-edits.js';
-import type { BackupChange } from '../../../src/backup/backup-place.js';
+import { BrokenOff } from '../../../src/backup/backup-log.js';
+import { type BackupChange, onlyCopy } from '../../../src/backup/backup-place.js';
+import { withEarlierCopies } from '../../../src/backup/earlier-copies.js';
+import { withoutStaleProgress } from '../../../src/backup/stale-progress.js';
 
 let world: BucketWorld;
 beforeEach(() => {
@@ -34,3 +37,54 @@ it.each<[string, () => Promise<unknown>]>([
   await backUp(world, place());
   expect([await restore(place()), secretsIn(world)]).toEqual([3, [3]]);
 });
+
+it('keeps the progress of a single log hidden when an edit publishes a list', async () => {
+  const runOne: typeof run = (work) => place().change(work, { isOneLog: true, repairs: false });
+  await runOne((change) => withWriter(change, onlyCopy, (writer) => extend(writer, 1)).then(() => change.publish()));
+  await runOne((change) => withWriter(change, onlyCopy, (writer) => extend(writer, 30)));
+  await runOne((change) => change.publish());
+  expect(await entriesIn(place(), onlyCopy)).toHaveLength(1);
+});
+
+it('names the progress of a compacted log that was set aside as an earlier copy', async () => {
+  const id = 'a'.repeat(32);
+  const copy = `logs/${id}`;
+  await run(async (change) => {
+    await withWriter(change, copy, (writer) => compact(writer, 1));
+    await change.publish(contentsOf([id]));
+  });
+  await run((change) => withWriter(change, copy, (writer) => compact(writer, 2)));
+  await run(async (change) => {
+    change.setProgressAside!(copy);
+    await withWriter(change, copy, (writer) => compact(writer, 3));
+    await change.publish();
+  });
+  const [log] = await withEarlierCopies(compactedLogs(id), [], place());
+  expect(log!.earlierCopies).toEqual([expect.stringMatching(/^damaged\//)]);
+});
+
+it('warns of progress that is set aside, even if the log fails afterwards', async () => {
+  await completeRun(world);
+  await run((change) => withWriter(change, 'logs/large', (writer) => extend(writer, 30)));
+  const warnings: string[] = [];
+  const onWarning = (message: string) => void warnings.push(message);
+  const update = () => Promise.reject(new BrokenOff('other-records', 'differs', 'logs/large'));
+  const failed = run((change) => withoutStaleProgress('logs/large', update, { change, onWarning }));
+  await expect(failed).rejects.toThrow('differs');
+  expect(warnings).toEqual([expect.stringContaining('damaged/')]);
+});
+
+it('ends a run at an outage while it reads a kept list, but not at a missing one', async () => {
+  await completeRun(world);
+  await run((change) => change.keep(contentsOf([])).then(() => change.publish()));
+  const [kept] = world.keysWith('BACKUP-');
+  const logs = compactedLogs('compacted');
+  const failing = world.command({ faultOf: ({ key }) => (key === kept ? 'fail-before' : undefined) });
+  await expect(world.run(withEarlierCopies(logs, [], failing.place))).rejects.toThrow(kept);
+  world.objects.delete(kept!);
+  expect(await withEarlierCopies(logs, [], place())).toEqual(logs);
+});
+
+function compactedLogs(id: string) {
+  return contentsOf([id]).logs.map((log) => ({ ...log, compaction: {} }));
+}
