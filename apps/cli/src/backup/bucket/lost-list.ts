@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { ObjectScan } from '@commitlog/bucket';
 import type { LogPosition } from '@commitlog/log';
 import { baseOffsetOf, batchBytesMaxLargest, batches, indexOf } from '@commitlog/record';
@@ -16,6 +17,12 @@ interface LostList {
 /** An object with the range of its readable entries. */
 interface Extent extends DataObject, CopyObject {
   readonly start: LogPosition;
+}
+
+/** Objects of two runs that have entries with the same index in one copy. */
+interface Overlap {
+  readonly older: Extent;
+  readonly newer: Extent;
 }
 
 /**
@@ -63,11 +70,44 @@ async function extentsOf(objects: readonly DataObject[], { bucket, signal, limit
 function chained(extents: Extent[]): BucketList['copies'] {
   const copies: Record<string, { start: LogPosition; objects: CopyObject[] }> = {};
   extents.sort((one, other) => one.start.index - other.start.index || other.end.index - one.end.index);
-  for (const { owner, start, key, bytes, checksum, end } of extents) {
+  for (const { owner, start, key, bytes, checksum, end } of withoutSuperseded(extents)) {
     const name = owner === onlyCopy ? onlyCopy : copyNamed(owner);
     copies[name] ??= { start, objects: [] };
     const { objects } = copies[name];
     if (end.index > (objects.at(-1)?.end.index ?? 0)) objects.push({ key, bytes, checksum, end });
   }
   return copies;
+}
+
+/**
+ * A cluster that was restored during a run continues with other records than that run has uploaded.
+ * So where two runs overlap, the later one wins, and nothing that continued the earlier one counts.
+ *
+ * @param extents ordered by their starts
+ */
+function withoutSuperseded(extents: readonly Extent[]): ReadonlySet<Extent> {
+  const valid = new Set(extents);
+  for (const { older, newer } of overlapsOf(extents).sort((one, other) => other.newer.number - one.newer.number)) {
+    if (!valid.has(newer) || !valid.has(older)) continue;
+    for (const each of valid) {
+      const isBetween = each.number >= older.number && each.number < newer.number;
+      if (each.owner === older.owner && isBetween && each.start.index >= older.start.index) valid.delete(each);
+    }
+  }
+  return valid;
+}
+
+/** Objects that end with the same entry do not count: they have the same history. */
+function overlapsOf(extents: readonly Extent[]): Overlap[] {
+  const overlaps: Overlap[] = [];
+  const reachingByOwner = new Map<string, readonly Extent[]>();
+  for (const extent of extents) {
+    const reaching = (reachingByOwner.get(extent.owner) ?? []).filter(({ end }) => end.index > extent.start.index);
+    for (const other of reaching) {
+      if (other.number === extent.number || isDeepStrictEqual(other.end, extent.end)) continue;
+      overlaps.push(other.number < extent.number ? { older: other, newer: extent } : { older: extent, newer: other });
+    }
+    reachingByOwner.set(extent.owner, [...reaching, extent]);
+  }
+  return overlaps;
 }

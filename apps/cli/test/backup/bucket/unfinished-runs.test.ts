@@ -1,7 +1,19 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { stampBatch } from '@commitlog/record';
 import { beforeEach, expect, it } from 'vitest';
 import { BucketWorld } from '../../../sim/bucket-world.js';
-import { backUp, compact, contentsOf, entriesIn, extend, restore, secretsIn, withWriter } from '../../../sim/model.js';
+import {
+  backUp,
+  compact,
+  contentsOf,
+  entriesIn,
+  entriesUpTo,
+  entryAt,
+  extend,
+  restore,
+  secretsIn,
+  withWriter,
+} from '../../../sim/model.js';
 import { completeRun } from '../../../sim/scenarios.js';
 import { deleteCopies, returnTo } from '../../../src/backup/backup-edits.js';
 import { BrokenOff } from '../../../src/backup/backup-log.js';
@@ -45,6 +57,25 @@ it('keeps the progress of a single log hidden when an edit publishes a list', as
   await runOne((change) => change.publish());
   expect(await entriesIn(place(), onlyCopy)).toHaveLength(1);
 });
+
+it.each([1, 1000])(
+  'leaves out abandoned progress after the loss of all lists, in objects of %i bytes',
+  async (objectBytes) => {
+    const runOne: typeof run = (work) =>
+      world.command({ limits: { progressMs: 0, objectBytes } }).place.change(work, { isOneLog: true, repairs: false });
+    await runOne((change) => withWriter(change, onlyCopy, (writer) => extend(writer, 3)).then(() => change.publish()));
+    for (const end of [6, 30]) await runOne((change) => withWriter(change, onlyCopy, (writer) => extend(writer, end)));
+    const later = entryAt(3, Buffer.from('after the restore'));
+    stampBatch(later, { index: 4, term: 2, baseOffset: 3, appendTime: 100 });
+    await runOne(async (change) => {
+      change.setProgressAside!(onlyCopy);
+      await withWriter(change, onlyCopy, (writer) => writer.add(later).then(() => writer.sync()));
+      await change.publish();
+    });
+    for (const key of world.keysWith('lists/')) world.objects.delete(key);
+    expect(await entriesIn(place(), onlyCopy)).toEqual([...entriesUpTo(3), later]);
+  },
+);
 
 it('names the progress of a compacted log that was set aside as an earlier copy', async () => {
   const id = 'a'.repeat(32);
