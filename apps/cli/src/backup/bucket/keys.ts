@@ -28,7 +28,7 @@ export function listKeys(number: number): readonly [main: string, spare: string]
 }
 
 /** No key is used twice, because a write that has failed can still take effect. */
-export function newDataKey(number: number, name: string, random: Random, checksum = '0'.repeat(32)): string {
+export function newDataKey(number: number, name: string, random: Random, checksum: string = '0'.repeat(32)): string {
   return `data/${digitsOf(number)}-${basename(name)}-${randomId(random)}-${checksum}`;
 }
 
