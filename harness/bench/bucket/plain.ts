@@ -14,6 +14,6 @@ export async function timePlainTransfers(
   bytes: number,
   env: S3Server['environment'],
 ): Promise<PlainSeconds> {
-  const args = [...process.execArgv, fileURLToPath(new URL('plain-main.ts', import.meta.url)), url, String(bytes)];
+  const args = [...process.execArgv, fileURLToPath(new URL('plain-transfers.ts', import.meta.url)), url, String(bytes)];
   return JSON.parse((await promisify(execFile)(process.execPath, args, { env })).stdout);
 }
