@@ -1,3 +1,4 @@
+import { renameSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -54,7 +55,11 @@ export class Mutual {
 
   /** Replaces the certificate and the key of the server. */
   async install(issued: Issued): Promise<Issued> {
-    await saveIssued(issued, this.paths, components);
+    const staged = { cert: `${this.paths.cert}.staged`, key: `${this.paths.key}.staged` };
+    await saveIssued(issued, staged, components);
+    // In one turn: during a slow fsync, the tests' quick polls would refuse half of the new pair.
+    renameSync(staged.key, this.paths.key);
+    renameSync(staged.cert, this.paths.cert);
     return issued;
   }
 
