@@ -55,11 +55,11 @@ export class Mutual {
 
   /** Replaces the certificate and the key of the server. */
   async install(issued: Issued): Promise<Issued> {
-    const staged = { cert: `${this.paths.cert}.staged`, key: `${this.paths.key}.staged` };
+    const staged = { certificate: `${this.paths.certificate}.staged`, key: `${this.paths.key}.staged` };
     await saveIssued(issued, staged, components);
     // In one turn: during a slow fsync, the tests' quick polls would refuse half of the new pair.
     renameSync(staged.key, this.paths.key);
-    renameSync(staged.cert, this.paths.cert);
+    renameSync(staged.certificate, this.paths.certificate);
     return issued;
   }
 
