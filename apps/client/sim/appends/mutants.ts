@@ -15,7 +15,7 @@ export const mutants: readonly Mutant[] = [
   {
     name: 'node-ignores-slow-answers',
     trap: "a greedy client's window keeps growing, and its backlog gets ahead of all other clients",
-    patches: [{ file: `${node}/pacer.ts`, find: 'const slowMs = 200;', replace: 'const slowMs = 60_000;' }],
+    patches: [{ file: `${node}/windows.ts`, find: 'const slowMs = 200;', replace: 'const slowMs = 60_000;' }],
   },
   {
     name: 'node-keeps-every-batch',

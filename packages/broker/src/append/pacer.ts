@@ -1,5 +1,6 @@
 import type { ServedLog } from '@commitlog/replicated-log';
 import type { Clock } from '@commitlog/runtime';
+import { ClientWindow, type Flow, grantedBytes, SharedWindow } from './windows.js';
 
 const kib = 1024;
 /** Number of small sets in one turn of the event loop. They share a frame to each other node. */
@@ -10,19 +11,6 @@ const setWeight = { bytesPerUnit: 32 * kib, max: setsPerTurn / 4 };
 const busySets = 4;
 /** A queue with this much does not wait for more. Java's five batches in flight are less. */
 const fullSetBytes = 128 * kib;
-/** With less than the minimum, small batches would no longer share their writes. */
-const windowBytes = { min: 1024 * kib, max: 32 * 1024 * kib };
-/** A client may always have this much in flight to each group. */
-const grantedBytes = 64 * kib;
-/** An append that takes this much longer than the fastest one has waited behind others. */
-const slowMs = 200;
-/** Distant nodes and slow disks explain this much. The first appends may have waited, too. */
-const fastestMsMax = 300;
-/**
- * A group may have lost its quorum if it is silent for twice as long as the client's last append
- * took. With a fixed time, all groups behind a slow link would leave the window.
- */
-const stallMs = { min: 500, max: 5000 };
 /** While batches wait, this is how often the pacer looks for stalled groups and full disks. */
 const checkMs = 125;
 
@@ -51,16 +39,6 @@ interface BatchSet {
   unanswered: number;
 }
 
-/** What one client has in flight to one group. */
-interface Flow {
-  batches: number;
-  bytes: number;
-  /** When it began, or the group last stored one of its batches. */
-  progressMs: number;
-  /** Until the group stores one of its batches, it is outside the window and does not grow. */
-  isStalled: boolean;
-}
-
 /** A batch in flight. */
 export interface PacedBatch {
   readonly set: BatchSet;
@@ -74,32 +52,14 @@ export class ClientPace {
   /** The queues that wait for the window, the oldest first. */
   readonly delayed: Set<PacedQueue> = new Set();
   readonly flows: Map<Group, Flow> = new Map();
-  usedBytes = 0;
-  windowBytes: number = windowBytes.min;
-  fastestMs: number = fastestMsMax;
-  stallMs: number = stallMs.min;
+  readonly window: ClientWindow = new ClientWindow();
+  /** Its queue in the line of the shared window. Meanwhile, its other queues wait for this one. */
+  inLine: PacedQueue | undefined;
   /** Whether a timer will look for its stalled flows. */
   isWatched = false;
-  /** Number of flows in the window that exceed the granted bytes. */
-  #largeFlows = 0;
 
-  /** Small flows never wait for the window, so they alone must not keep it full. */
   get hasRoom(): boolean {
-    return this.usedBytes < this.windowBytes || this.#largeFlows === 0;
-  }
-
-  /** Changes a flow, and its part of the window. */
-  update(flow: Flow, addedBytes: number, isStalled: boolean): void {
-    this.#count(flow, -1);
-    flow.bytes += addedBytes;
-    flow.isStalled = isStalled;
-    this.#count(flow, 1);
-  }
-
-  #count({ bytes, isStalled }: Flow, sign: 1 | -1): void {
-    if (isStalled) return;
-    this.usedBytes += sign * bytes;
-    if (bytes > grantedBytes) this.#largeFlows += sign;
+    return this.inLine === undefined && this.window.hasRoom;
   }
 }
 
@@ -110,12 +70,13 @@ export class ClientPace {
  *
  * - `turn`: clients take turns, and a turn of the event loop begins a limited number of sets. If a
  *   thousand groups wrote at once, Raft would take their delay for a stalled disk.
- * - `window`: a client has limited bytes in flight, however many logs it writes. Like TCP's
- *   congestion window, the limit shrinks while answers are slow.
+ * - `window`: a client has limited bytes in flight, and the limit shrinks while answers are slow.
+ *   Batches that are larger than that limit wait in line for a window that all clients share.
  * - `commit`: on a busy node, small batches wait for their group's previous set, and form the next.
  */
 export class Pacer {
   readonly #clock: Clock;
+  readonly #shared: SharedWindow<PacedQueue>;
   /** The clients that may have something to send. The one that was served last is at the end. */
   readonly #clients = new Set<ClientPace>();
   readonly #groups = new Map<Group['member'], Group>();
@@ -131,6 +92,7 @@ export class Pacer {
 
   constructor(clock: Clock) {
     this.#clock = clock;
+    this.#shared = new SharedWindow(clock);
   }
 
   /** Drains a queue in its turn. On an idle node, that is in the next microtask. */
@@ -149,6 +111,7 @@ export class Pacer {
     const flow = group && pace.flows.get(group);
     // With full disks, the sets in flight may wait for hours, and Raft refuses new ones at once.
     if (group !== undefined && (flow?.isStalled || this.#collects(group, queue)) && !member.status.isRefusingData) {
+      this.#leaveLine(queue);
       group.waiting.add(queue);
       group.stopWatching ??= replica.watchAppends(() => {
         if (!member.isLeader) this.#scheduleWaiting(group);
@@ -156,7 +119,7 @@ export class Pacer {
       this.#watchForFullDisks();
       return 'commit';
     }
-    if (pace.hasRoom || (flow?.bytes ?? 0) + bytes <= grantedBytes) return undefined;
+    if ((flow?.bytes ?? 0) + bytes <= grantedBytes || this.#fitsWindows(queue, bytes)) return undefined;
     pace.delayed.add(queue);
     this.#watchForStalls(pace);
     return 'window';
@@ -165,6 +128,7 @@ export class Pacer {
   /** Call this when the batch that was delayed for a replica no longer waits for it. */
   cancel(queue: PacedQueue, { member }: ServedLog): void {
     queue.pace.delayed.delete(queue);
+    this.#leaveLine(queue);
     const group = this.#groups.get(member);
     if (group?.waiting.delete(queue)) this.#forgetIfIdle(group);
   }
@@ -178,29 +142,64 @@ export class Pacer {
     const flow = pace.flows.get(set.group) ?? { batches: 0, bytes: 0, progressMs: sentMs, isStalled: false };
     pace.flows.set(set.group, flow);
     flow.batches += 1;
-    pace.update(flow, bytes, flow.isStalled);
-    return { set, bytes, sentMs };
+    pace.window.update(flow, bytes, flow.isStalled);
+    const batch = { set, bytes, sentMs };
+    if (bytes > pace.window.bytes) this.#shared.add(batch, sentMs + pace.window.stallMs);
+    return batch;
   }
 
-  answered({ pace }: PacedQueue, { set, bytes, sentMs }: PacedBatch, isStored: boolean): void {
+  answered({ pace }: PacedQueue, batch: PacedBatch, isStored: boolean): void {
+    const { set, bytes, sentMs } = batch;
     const flow = pace.flows.get(set.group)!;
     const nowMs = this.#clock.monotonicMs();
     // A refusal is no progress: a group with full disks refuses new batches and keeps the old ones.
     if (isStored) {
-      if (flow.isStalled) pace.update(flow, 0, false);
+      if (flow.isStalled) pace.window.update(flow, 0, false);
       flow.progressMs = nowMs;
+      pace.window.stored(nowMs - sentMs);
     }
-    const bytesMin = Math.max(windowBytes.min / Math.max(this.#delayedClients, 1), grantedBytes);
-    resizeWindow(pace, bytes, nowMs - sentMs, isStored);
-    pace.windowBytes = Math.min(Math.max(pace.windowBytes, bytesMin), windowBytes.max);
+    this.#resizeWindows(pace, batch, pace.window.isSlow(nowMs - sentMs), isStored);
     flow.batches -= 1;
-    pace.update(flow, -bytes, flow.isStalled);
+    pace.window.update(flow, -bytes, flow.isStalled);
     if (flow.batches === 0) pace.flows.delete(set.group);
     if (pace.delayed.size > 0) this.#wake(pace);
     // The client's next logs may be on more distant nodes.
-    else if (pace.flows.size === 0) pace.fastestMs = fastestMsMax;
+    else if (pace.flows.size === 0) pace.window.forgetFastest();
     set.unanswered -= 1;
     if (set.unanswered === 0) this.#endSet(set.group);
+  }
+
+  #fitsWindows(queue: PacedQueue, bytes: number): boolean {
+    const { pace } = queue;
+    if (pace.inLine !== queue && (!pace.hasRoom || bytes <= pace.window.bytes)) return pace.hasRoom;
+    pace.inLine = queue;
+    const fits = this.#shared.admits(queue, bytes);
+    if (fits) this.#leaveLine(queue);
+    return fits;
+  }
+
+  #leaveLine(queue: PacedQueue): void {
+    const { pace } = queue;
+    if (pace.inLine !== queue) return;
+    pace.inLine = undefined;
+    this.#shared.leave(queue);
+    if (pace.delayed.size > 0) this.#wake(pace);
+    this.#advanceLine();
+  }
+
+  #advanceLine(): void {
+    const first = this.#shared.firstInLine;
+    if (first !== undefined) this.schedule(first);
+  }
+
+  /** While clients wait in line, only the shared window grows, so that no client passes them. */
+  #resizeWindows({ window, delayed }: ClientPace, batch: PacedBatch, isSlow: boolean, isStored: boolean): void {
+    const hasLine = this.#shared.firstInLine !== undefined;
+    const isNeeded = isStored && !hasLine && (delayed.size > 0 || window.isHalfFull);
+    window.resize(batch.bytes, isSlow, isNeeded, Math.max(this.#delayedClients, 1));
+    if (!this.#shared.remove(batch)) return;
+    this.#shared.resize(batch.bytes, isSlow, isStored && hasLine, 1);
+    this.#advanceLine();
   }
 
   #wake(pace: ClientPace): void {
@@ -301,23 +300,12 @@ export class Pacer {
       this.#delayedClients -= 1;
       if (pace.delayed.size === 0) return;
       for (const flow of pace.flows.values()) {
-        if (flow.isStalled || this.#clock.monotonicMs() - flow.progressMs < pace.stallMs) continue;
-        pace.update(flow, 0, true);
+        if (flow.isStalled || this.#clock.monotonicMs() - flow.progressMs < pace.window.stallMs) continue;
+        pace.window.update(flow, 0, true);
       }
       this.#wake(pace);
+      this.#advanceLine();
       this.#watchForStalls(pace);
     });
   }
-}
-
-/** The answers to a full window halve it, or double it. */
-function resizeWindow(pace: ClientPace, bytes: number, tookMs: number, isStored: boolean): void {
-  if (isStored) {
-    pace.fastestMs = Math.min(pace.fastestMs, tookMs);
-    pace.stallMs = Math.min(Math.max(2 * tookMs, stallMs.min), stallMs.max);
-  }
-  // A window that grew while it was not needed would admit a whole burst later.
-  const isNeeded = pace.delayed.size > 0 || 2 * pace.usedBytes > pace.windowBytes;
-  if (tookMs > pace.fastestMs + slowMs) pace.windowBytes -= bytes / 2;
-  else if (isStored && isNeeded) pace.windowBytes += bytes;
 }

@@ -233,6 +233,49 @@ describe('pacing', () => {
   });
 });
 
+describe('batches that exceed the windows of their clients', () => {
+  it('get a turn for each client, however many logs it writes', async () => {
+    const { client, other, logs, send, commit } = setUp(4);
+    for (const each of logs.slice(1)) send(client, each, 2 * mib, 3);
+    send(other, logs[0]!, 2 * mib, 3);
+    await commit(logs[1]!, 1, 10);
+    expect(logs.map(({ inFlight }) => inFlight.length)).toEqual([1, 0, 0, 0]);
+  });
+
+  it('are all sent while answers are quick', async () => {
+    const { scheduler, log, send, commit, inFlight } = setUp();
+    for (let count = 0; count < 8; count += 1) send(scheduler.client(), log, 2 * mib, 8);
+    await commit(log, 4, 10);
+    expect(inFlight()).toBe(8);
+  });
+
+  it('wait at most 4 s behind those for a blocked log, and delay no smaller batch', async () => {
+    const { scheduler, client, other, log, logs, send, pass } = setUp(3);
+    for (let count = 0; count < 20; count += 1) send(scheduler.client(), log, 2 * mib);
+    send(client, logs[1]!, 2 * mib);
+    send(other, logs[2]!, mib);
+    await pass(0);
+    expect(logs.map(({ attempts }) => attempts)).toEqual([1, 0, 1]);
+    await pass(500);
+    expect(log.attempts).toBe(2);
+    await pass(3500);
+    for (let turn = 0; turn < 5; turn += 1) await pass(0);
+    expect(logs.map(({ attempts }) => attempts)).toEqual([20, 1, 1]);
+  });
+
+  it('leave the line when their call ends', async () => {
+    const { scheduler, client, other, log, logs, send, pass, commit } = setUp(3);
+    const call = new AbortController();
+    send(scheduler.client(), log, 2 * mib);
+    send(client, logs[1]!, 2 * mib, 1, { caller: { ...caller, signal: call.signal } });
+    send(other, logs[2]!, 2 * mib);
+    await pass(0);
+    call.abort();
+    await commit(log);
+    expect(logs.map(({ attempts }) => attempts)).toEqual([1, 0, 1]);
+  });
+});
+
 describe('order', () => {
   it('sends nothing behind an unknown outcome that follows an invalid batch', async () => {
     const { client, log, send, pass, errors } = setUp();
