@@ -55,6 +55,8 @@ export class ClientPace {
   readonly window: ClientWindow = new ClientWindow();
   /** Its queue in the line of the shared window. Meanwhile, its other queues wait for this one. */
   inLine: PacedQueue | undefined;
+  /** Kept until such a batch is stored, so that the waits for its blocked logs do not add up. */
+  inLineSinceMs: number | undefined;
   /** Whether a timer will look for its stalled flows. */
   isWatched = false;
 
@@ -173,7 +175,8 @@ export class Pacer {
     const { pace } = queue;
     if (pace.inLine !== queue && (!pace.hasRoom || bytes <= pace.window.bytes)) return pace.hasRoom;
     pace.inLine = queue;
-    const fits = this.#shared.admits(queue, bytes);
+    pace.inLineSinceMs ??= this.#clock.monotonicMs();
+    const fits = this.#shared.admits(queue, bytes, pace.inLineSinceMs);
     if (fits) this.#leaveLine(queue);
     return fits;
   }
@@ -193,11 +196,13 @@ export class Pacer {
   }
 
   /** While clients wait in line, only the shared window grows, so that no client passes them. */
-  #resizeWindows({ window, delayed }: ClientPace, batch: PacedBatch, isSlow: boolean, isStored: boolean): void {
+  #resizeWindows(pace: ClientPace, batch: PacedBatch, isSlow: boolean, isStored: boolean): void {
+    const { window, delayed } = pace;
     const hasLine = this.#shared.firstInLine !== undefined;
     const isNeeded = isStored && !hasLine && (delayed.size > 0 || window.isHalfFull);
     window.resize(batch.bytes, isSlow, isNeeded, Math.max(this.#delayedClients, 1));
     if (!this.#shared.remove(batch)) return;
+    if (isStored) pace.inLineSinceMs = undefined;
     this.#shared.resize(batch.bytes, isSlow, isStored && hasLine, 1);
     this.#advanceLine();
   }
@@ -232,9 +237,11 @@ export class Pacer {
     this.#loop();
   };
 
-  #collects({ setsInFlight, newest }: Group, { waitingBytes }: PacedQueue): boolean {
+  #collects({ setsInFlight, newest }: Group, queue: PacedQueue): boolean {
+    // It would lose its place in line.
+    if (queue.pace.inLine === queue) return false;
     const isBusy = setsInFlight > 0 && this.#setsInFlight >= busySets;
-    return isBusy && newest?.run !== this.#run && waitingBytes < fullSetBytes;
+    return isBusy && newest?.run !== this.#run && queue.waitingBytes < fullSetBytes;
   }
 
   #currentSetOf(member: Group['member']): BatchSet {
@@ -304,7 +311,7 @@ export class Pacer {
         pace.window.update(flow, 0, true);
       }
       this.#wake(pace);
-      this.#advanceLine();
+      if (pace.inLine !== undefined) this.schedule(pace.inLine);
       this.#watchForStalls(pace);
     });
   }

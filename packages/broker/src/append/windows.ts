@@ -95,8 +95,7 @@ export class ClientWindow extends Window {
  */
 export class SharedWindow<Waiter> extends Window {
   readonly #clock: Clock;
-  /** Since when each has waited, the oldest first. */
-  readonly #line = new Map<Waiter, number>();
+  readonly #line = new Set<Waiter>();
   /** The batches in flight, and the time from which each counts as stalled. */
   readonly #batches = new Map<{ readonly bytes: number }, number>();
 
@@ -106,18 +105,18 @@ export class SharedWindow<Waiter> extends Window {
   }
 
   get firstInLine(): Waiter | undefined {
-    return this.#line.size === 0 ? undefined : this.#line.keys().next().value;
+    return this.#line.size === 0 ? undefined : this.#line.values().next().value;
   }
 
   /** Whether a batch may be sent now. In either case, the waiter is in line until it leaves. */
-  admits(waiter: Waiter, bytes: number): boolean {
+  admits(waiter: Waiter, bytes: number, waitingSinceMs: number): boolean {
     const nowMs = this.#clock.monotonicMs();
-    const sinceMs = this.#line.get(waiter) ?? nowMs;
-    this.#line.set(waiter, sinceMs);
+    this.#line.add(waiter);
+    if (nowMs - waitingSinceMs >= lineMsMax) return true;
     if (waiter !== this.firstInLine) return false;
     let usedBytes = 0;
     for (const [batch, stalledMs] of this.#batches) if (nowMs < stalledMs) usedBytes += batch.bytes;
-    return usedBytes === 0 || usedBytes + bytes <= this.bytes || nowMs - sinceMs >= lineMsMax;
+    return usedBytes === 0 || usedBytes + bytes <= this.bytes;
   }
 
   leave(waiter: Waiter): void {

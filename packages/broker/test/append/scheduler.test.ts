@@ -263,6 +263,31 @@ describe('batches that exceed the windows of their clients', () => {
     expect(logs.map(({ attempts }) => attempts)).toEqual([20, 1, 1]);
   });
 
+  it('wait those 4 s only once, however many logs of their client are blocked', async () => {
+    const { scheduler, client, log, logs, send, pass } = setUp(4);
+    for (let step = 0; step < 11; step += 1) {
+      for (let count = 0; count < 9; count += 1) send(scheduler.client(), log, 2 * mib);
+      if (step === 0) for (const each of logs.slice(1)) send(client, each, 2 * mib);
+      for (let check = 0; check < 4; check += 1) await pass(125);
+    }
+    expect(logs.slice(1).map(({ attempts }) => attempts)).toEqual([1, 1, 1]);
+  });
+
+  it('keep their place in line while their group collects small batches', async () => {
+    const { scheduler, client, other, log, logs, send, pass, commit } = setUp(6);
+    send(client, log, 2 * mib);
+    for (let count = 0; count < 20; count += 1) send(scheduler.client(), logs[1]!, 2 * mib);
+    // The slow answer shrinks the client's window to 64 KiB.
+    await commit(log, 1, 1000);
+    send(client, log, 100 * kib);
+    await pass(0);
+    for (const each of [log, ...logs.slice(2)]) send(other, each, kib);
+    await pass(0);
+    expect(log.attempts).toBe(2);
+    await pass(4000);
+    expect(log.attempts).toBe(3);
+  });
+
   it('leave the line when their call ends', async () => {
     const { scheduler, client, other, log, logs, send, pass, commit } = setUp(3);
     const call = new AbortController();
