@@ -4,8 +4,6 @@ import { calmNetwork, SimCluster } from './cluster.js';
 export interface SlowInit {
   readonly seed: string;
   readonly isLifeguardOn: boolean;
-  /** Duration of the slowness. Default: two minutes. */
-  readonly slowMs?: number;
 }
 
 /** Result of the experiment. */
@@ -17,6 +15,7 @@ export interface FalsePositives {
 const nodes = 100;
 const slowNodes = 10;
 const warmUpMs = 15_000;
+const slowMs = 120_000;
 /** A slow member sends and receives nothing for one of these durations, */
 const blockedMs = [8_192, 16_384, 32_768];
 /** and then everything for this long. */
@@ -28,7 +27,7 @@ const openMs = 64;
  * held back periodically, while its timers run. Claims by all members count, also those of slow
  * ones. Claims about slow members do not count.
  */
-export function falsePositives({ seed, isLifeguardOn, slowMs = 120_000 }: SlowInit): number {
+export function falsePositives({ seed, isLifeguardOn }: SlowInit): number {
   const cluster = new SimCluster({
     seed: `slow ${seed}`,
     nodes,

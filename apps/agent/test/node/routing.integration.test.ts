@@ -15,12 +15,21 @@ import { brokerWith, caller } from '@commitlog/broker/test/test-broker.js';
 import { MemoryCatalog } from '@commitlog/catalog/test/records/memory-catalog.js';
 import { Forwarding } from '@commitlog/cluster';
 import { batches, encodeBatch, records } from '@commitlog/record';
-import { Wakeup } from '@commitlog/runtime';
-import { nodeClock as clock, nodeRandom as random } from '@commitlog/runtime/node';
+import { type Clock, Wakeup } from '@commitlog/runtime';
+import { nodeClock, nodeRandom as random } from '@commitlog/runtime/node';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clientServices } from '../../src/grpc/client-services.js';
 import { requestService } from '../../src/grpc/request-service.js';
 import { patience, TestCluster, type TestNode } from '../cluster.js';
+
+/** A broker retries an append for 20 s before it refuses it. With this clock, that takes 4 s. */
+const fastClock: Clock = { ...nodeClock, monotonicMs: () => 5 * nodeClock.monotonicMs() };
+
+interface FrontInit {
+  readonly isStoring: boolean;
+  readonly createsLogs?: boolean;
+  readonly clock?: Clock;
+}
 
 /** The public services of a node. Every log but `default` is the log of the test cluster. */
 class Front {
@@ -42,10 +51,14 @@ class Front {
     catalog: MemoryCatalog,
     addresses: Map<string, string>,
     { log }: TestNode,
-    { isStoring, createsLogs = false }: { readonly isStoring: boolean; readonly createsLogs?: boolean },
+    { isStoring, createsLogs = false, clock = nodeClock }: FrontInit,
   ): Promise<Front> {
     const addressOf = (node: string) => addresses.get(node);
-    const forwarding = new Forwarding({ addressOf, credentials: ChannelCredentials.createInsecure(), clock });
+    const forwarding = new Forwarding({
+      addressOf,
+      credentials: ChannelCredentials.createInsecure(),
+      clock: nodeClock,
+    });
     const features = featuresOf(() => protocolNumbers.manyLogs);
     const broker = brokerWith({
       ...{ self: name, main: log, forwarding, clock, random, features, createsLogs },
@@ -243,6 +256,7 @@ describe('a log on three of four nodes', () => {
     const front = await Front.start('n5', behind, addresses, cluster.nodes[0]!, {
       isStoring: false,
       createsLogs: true,
+      clock: fastClock,
     });
     try {
       const stream = front.log.append();
@@ -322,7 +336,9 @@ it(
     await catalog.create('lost', {});
     const names = ['n1', 'n2', 'n3'];
     const fronts = await Promise.all(
-      names.map((name) => Front.start(name, catalog, addresses, cluster.nodes[0]!, { isStoring: false })),
+      names.map((name) =>
+        Front.start(name, catalog, addresses, cluster.nodes[0]!, { isStoring: false, clock: fastClock }),
+      ),
     );
     await expect(fronts[0]!.log.produce({ record: recordOf('x'), log: 'lost' })).rejects.toMatchObject({
       code: 'NO_LEADER',

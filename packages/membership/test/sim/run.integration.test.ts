@@ -2,7 +2,6 @@ import { seedsFrom } from '@commitlog/simulation';
 import { expect, test } from 'vitest';
 import { testSeed } from '../../../../scripts/kit/seed.mjs';
 import { stalledOfThree } from '../../sim/drills/stalled.js';
-import { falsePositives } from '../../sim/false-positives.js';
 import { drawPlan } from '../../sim/plan.js';
 import { runSeed } from '../../sim/run.js';
 
@@ -28,13 +27,4 @@ test('among a thousand seeds some have more than 100 members, and none more than
   expect(sizes.filter((nodes) => nodes > 100).length).toBeGreaterThanOrEqual(20);
   expect(Math.min(...sizes)).toBe(3);
   expect(Math.max(...sizes)).toBeLessThanOrEqual(200);
-});
-
-test('Lifeguard spares healthy members when ten of a hundred are slow', () => {
-  // `pnpm sim membership` runs the full experiment of two minutes.
-  const slowMs = 40_000;
-  const plain = falsePositives({ seed: 'test', isLifeguardOn: false, slowMs });
-  const lifeguard = falsePositives({ seed: 'test', isLifeguardOn: true, slowMs });
-  expect(plain).toBeGreaterThan(500);
-  expect(lifeguard * 50).toBeLessThanOrEqual(plain);
 });

@@ -19,7 +19,8 @@ test('the same seed leaves the same trace, byte for byte', () => {
 test('all invariants hold for the seeds of this commit', ({ onTestFailed }) => {
   let running = '';
   onTestFailed(() => console.error(`its timeline: ${leaveTimelineOfSeed(running)}`));
-  for (const seed of seedsFrom(testSeed(), 30)) {
+  // The step `swarm` of `.ci/run` begins with the same seeds, and runs many more.
+  for (const seed of seedsFrom(testSeed(), 3)) {
     running = seed;
     const { violation, vacuous } = runSeed(seed);
     expect({ seed, violation, vacuous }).toEqual({ seed, violation: null, vacuous: null });

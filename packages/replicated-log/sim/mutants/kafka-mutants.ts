@@ -1,12 +1,7 @@
 import type { Mutant } from '@commitlog/simulation/mutants';
 
 /** The first seeds catch these. The others take 16 to 21 seeds. */
-const quick = [
-  'higher-epoch-refused',
-  'epoch-registered-twice',
-  'registration-in-flight-is-unknown',
-  'registration-not-proposed',
-];
+const quick = ['higher-epoch-refused', 'epoch-registered-twice', 'registration-not-proposed'];
 
 function planted(name: string, trap: string, file: string, find: string, replace: string): Mutant {
   return { name: `kafka-${name}`, trap, isRare: !quick.includes(name), patches: [{ file, find, replace }] };

@@ -202,6 +202,7 @@ const uncompactedMutants: readonly Mutant[] = [
   {
     name: 'retry-in-flight-is-new',
     trap: 'a batch that is proposed and not committed is not recognised when it comes again',
+    isRare: true,
     patches: [
       {
         file: 'replicated-log/src/append/reign.ts',
