@@ -24,6 +24,7 @@ jobs:
           - { name: http, run: "pnpm test:http --restarts && pnpm test:http-clients --kills 12" }
           - { name: deploy, run: "pnpm test:deploy" }
           - { name: install, run: "pnpm test:install" }
+          - { name: newest, run: "pnpm test:node 26 packages/runtime/ packages/api/ packages/auth/ packages/http/" }
           - { name: crash, run: "pnpm --filter @commitlog/log test:crash" }
           - { name: clusters, run: "pnpm sim cluster --seeds 100" }
           - { name: appends, run: "pnpm sim appends --seeds 100" }

@@ -10,6 +10,7 @@ import { basename, join, relative } from 'node:path';
 import { testSeed } from '../kit/seed.mjs';
 import { root } from '../workspace.mjs';
 import { choose } from './choice.mjs';
+import { runSteps } from './schedule.mjs';
 
 /** @import { TestFile } from '../test-runner/skipped.mjs' */
 /** @import { Step, Verdict } from './steps.mjs' */
@@ -138,34 +139,23 @@ function run({ name, what, command, judged, isBackground = false }) {
 const seconds = (/** @type {number} */ since) => `${((performance.now() - since) / 1000).toFixed(1)} s`;
 
 /**
- * Runs steps one after the other. A step reports a check that it has left out in a line that begins
- * with `skipped`.
+ * A step reports a check that it has left out in a line that begins with `skipped`.
  *
- * @type {(steps: Iterable<Step>) => Promise<{ count: Count, line: string, skipped: string[] }[]>}
+ * @type {(step: Step) => Promise<{ count: Count, line: string, skipped: string[] }>}
  */
-async function runInTurn(steps) {
-  const results = [];
-  for (const step of steps) {
-    const stepStarted = performance.now();
-    // Otherwise a suite that ends without a result would be counted by that of an earlier run.
-    if (step.judged === 'tests') for (const suite of suites()) rmSync(suite.results, { force: true });
-    const { exitCode, output } = await run(step);
-    const count = judge(step, exitCode, output);
-    const line = `${count.failed === 0 ? 'ok    ' : 'FAILED'} ${step.name.padEnd(13)} ${seconds(stepStarted).padStart(8)}  ${count.passed} passed, ${count.failed} failed`;
-    console.log(line);
-    results.push({ count, line, skipped: output.match(/^skipped .*/gim) ?? [] });
-  }
-  return results;
+async function runAndJudge(step) {
+  const stepStarted = performance.now();
+  // Otherwise a suite that ends without a result would be counted by that of an earlier run.
+  if (step.judged === 'tests') for (const suite of suites()) rmSync(suite.results, { force: true });
+  const { exitCode, output } = await run(step);
+  const count = judge(step, exitCode, output);
+  const line = `${count.failed === 0 ? 'ok    ' : 'FAILED'} ${step.name.padEnd(13)} ${seconds(stepStarted).padStart(8)}  ${count.passed} passed, ${count.failed} failed`;
+  console.log(line);
+  return { count, line, skipped: output.match(/^skipped .*/gim) ?? [] };
 }
 
 const started = performance.now();
-// The first step installs the dependencies.
-const first = await runInTurn(all.slice(0, 1));
-const real = runInTurn(all.slice(1).filter(({ isBackground }) => !isBackground));
-// Two runners share this iterator. The second starts when the steps in real time have ended.
-const background = all.filter(({ isBackground }) => isBackground).values();
-const others = await Promise.all([real, runInTurn(background), real.then(() => runInTurn(background))]);
-const results = [first, ...others].flat();
+const results = await runSteps(all, runAndJudge);
 for (const { skipped } of results) if (skipped.length > 0) console.log(`\n${skipped.join('\n')}`);
 const summary = results.flatMap(({ count, line }) => [line, ...count.failures.map((failure) => `       ${failure}`)]);
 const total = sum(results.map(({ count }) => count));

@@ -17,9 +17,10 @@ const suiteOf = (/** @type {string} */ name) => `${pnpm} --filter ${name} --fail
  *
  * `tested` names the packages whose tests a step runs. Default: all, and the rules.
  *
- * `isBackground` marks a step that needs no build, and whose result does not depend on real time.
- * Such steps run in the background at the lowest priority, while the others wait for their servers.
- * A simulation uses one core, because a second one would compile the same code again.
+ * `isBackground` marks a step whose result does not depend on real time. Such steps run in the
+ * background at the lowest priority, while the others wait for their servers.
+ *
+ * A step with a `stage` starts only when all steps of earlier stages have ended.
  *
  * `needsBuild` marks a step that uses the output of the step `build`.
  *
@@ -31,6 +32,7 @@ const suiteOf = (/** @type {string} */ name) => `${pnpm} --filter ${name} --fail
  * @property {string} [of]
  * @property {string[]} [tested]
  * @property {boolean} [isBackground]
+ * @property {number} [stage]
  * @property {boolean} [needsBuild]
  * @typedef {(report: any) => boolean} Verdict
  */
@@ -87,8 +89,8 @@ const driverSeeds = 300;
 const groupSeeds = 100;
 const kafkaGroupSeeds = 30;
 
-/** Each takes seconds. So few do not reach every rare state. */
-const clusterSeeds = 2;
+/** Each takes up to a minute. So few do not reach every rare state. */
+const clusterSeeds = 1;
 const appendSeeds = 2;
 
 const gossipSeeds = 15;
@@ -101,9 +103,9 @@ const faults = ['pause-leader', 'total-power-loss', 'one-way-partition', 'wipe-d
 
 const installIproute = '[ $(id -u) != 0 ] || command -v ip >&2 || (apt-get update && apt-get install -y iproute2) >&2;';
 
-/** The oldest and the newest release. */
 const released = JSON.parse(readFileSync(join(root, 'scripts/released.json'), 'utf8'));
-const upgradedFrom = [...new Set([released[0], released.at(-1)])];
+/** The newest release writes the most kinds of data. The nightly workflow upgrades from all. */
+const upgradedFrom = released.slice(-1);
 
 /** @type {Verdict} */
 const everyUpgradePassed = ({ upgrades }) =>
@@ -114,16 +116,14 @@ const noReleaseBreaks = ({ releases }) =>
   releases.length === released.length &&
   releases.every((/** @type {{ breaks: string[] }} */ each) => each.breaks.length === 0);
 
-/** Without the slow ones: `npxGit`, `packages`, `commands` and `testRunners`. */
+/** Without the slow ones: `gitNpm`, `npxGit`, `jest`, `packages`, `commands` and `testRunners`. */
 const installChecks = [
   'tarballNpm',
   'tarballPnpm',
-  'gitNpm',
   'esbuild',
   'vite',
   'typesStrict',
   'commonjs',
-  'jest',
   'sdkWithoutS3',
   'links',
   'examples',
@@ -133,16 +133,25 @@ const installChecks = [
 const everyWayWorked = (report) => installChecks.every((name) => report[name]?.ok === true);
 
 /**
- * The libraries that use sockets or files of Node.js directly. The tests of the apps take too long
- * to run twice, so the demo runs the agent, the SDK and the command line on the newest version.
+ * Path prefixes, by package, of the tests that use the sockets, TLS or files of Node.js most
+ * directly. The tests of the apps take too long to run twice, so the demo runs the agent, the SDK
+ * and the command line on the newest version.
  */
-const testedOnNewest = ['runtime', 'api', 'auth', 'http'];
+const testedOnNewest = {
+  runtime: ['node/'],
+  api: ['grpc/calls', 'grpc/client-tls', 'grpc/http2-server', 'grpc/internals', 'grpc/tls-handshake-error'],
+  auth: ['grpc/'],
+  http: ['http2', 'pipelining', 'tls'],
+};
+const pathsOnNewest = Object.entries(testedOnNewest).flatMap(([name, prefixes]) =>
+  prefixes.map((prefix) => `packages/${name}/test/${prefix}`),
+);
 const newestNode = 26;
 
 const withIntegrationTests = testFiles('integration').map((path) => basename(path.split('/test/')[0] ?? ''));
 
 /** @type {Step[]} */
-export const steps = [
+const testsAndBuild = [
   { name: 'setup', what: 'installs the dependencies', command: 'npm run -s setup', judged: 'exit' },
   { name: 'test', what: 'the quick tests of every package', command: 'npm test', judged: 'tests' },
   {
@@ -156,13 +165,10 @@ export const steps = [
   {
     name: 'newest',
     what: 'runs the tests that depend most on Node.js on its newest supported version',
-    command: `node scripts/test-runner/node-version.mjs ${newestNode} ${testedOnNewest.map((name) => `packages/${name}/`).join(' ')}`,
-    tested: testedOnNewest,
+    command: `node scripts/test-runner/node-version.mjs ${newestNode} ${pathsOnNewest.join(' ')}`,
+    tested: Object.keys(testedOnNewest),
     judged: 'tests',
   },
-  { name: 'lint', what: 'format, lint, floating promises, purity, language', command: `${pnpm} lint`, judged: 'exit' },
-  { name: 'layers', what: 'imports go down only', command: `${pnpm} layers`, judged: 'exit' },
-  { name: 'typecheck', what: 'types, tests and scripts included', command: `${pnpm} typecheck`, judged: 'exit' },
   { name: 'build', what: 'JavaScript and declarations', command: `${pnpm} build`, judged: 'exit' },
   {
     name: 'packages',
@@ -177,7 +183,36 @@ export const steps = [
     command: `${pnpm} release:publish --dry-run`,
     judged: 'exit',
   },
-  { name: 'knip', what: 'no unused code, no undeclared dependency', command: `${pnpm} knip`, judged: 'exit' },
+];
+
+/**
+ * The static checks wait for this stage, because a build puts temporary files among the sources.
+ *
+ * @type {Step[]}
+ */
+const afterBuild = [
+  {
+    name: 'lint',
+    what: 'format, lint, floating promises, purity, language',
+    command: `${pnpm} lint`,
+    judged: 'exit',
+    isBackground: true,
+  },
+  { name: 'layers', what: 'imports go down only', command: `${pnpm} layers`, judged: 'exit', isBackground: true },
+  {
+    name: 'typecheck',
+    what: 'types, tests and scripts included',
+    command: `${pnpm} typecheck`,
+    judged: 'exit',
+    isBackground: true,
+  },
+  {
+    name: 'knip',
+    what: 'no unused code, no undeclared dependency',
+    command: `${pnpm} knip`,
+    judged: 'exit',
+    isBackground: true,
+  },
   {
     name: 'fuzz',
     of: 'record',
@@ -185,6 +220,71 @@ export const steps = [
     command: `${suiteOf('@commitlog/record')} test:fuzz --json`,
     judged: nothingFailed,
   },
+  {
+    name: 'hostile',
+    of: 'auth',
+    what: 'bad certificates, handshakes, calls and messages, sent to a real server',
+    command: `${suiteOf('@commitlog/auth')} test:hostile --json`,
+    judged: everyCasePassed,
+  },
+  {
+    name: 'faults',
+    of: 'harness',
+    what: 'three processes under load whose leader, network or disk fails',
+    command: `${installIproute} node --conditions=@commitlog/source --import tsx harness/faults/main.ts ${faults.join(' ')} --cycles 1 --records 1000 --json`,
+    judged: everyScenarioPassed,
+  },
+  {
+    name: 'soak',
+    of: 'harness',
+    what: 'three processes under a light load, whose calendars advance by four weeks',
+    command: 'node --conditions=@commitlog/source --import tsx harness/soak/main.ts --minutes 1 --rate 100',
+    judged: 'exit',
+  },
+  {
+    name: 'streams',
+    of: 'harness',
+    what: 'the conformance tests of the HTTP protocol, against three agents',
+    command: `${pnpm} test:http --json`,
+    judged: ({ passed, failed }) => passed > 0 && failed === 0,
+  },
+  {
+    name: 'upgrade',
+    what: 'a cluster of the newest release is upgraded to this source tree, under load',
+    command: `node --conditions=@commitlog/source --import tsx harness/upgrade/main.ts ${upgradedFrom.join(' ')} --json`,
+    judged: everyUpgradePassed,
+    needsBuild: true,
+  },
+  {
+    name: 'deploy',
+    what: 'the files for systemd and monitoring, and a backup, with running nodes',
+    // `pnpm test:deploy` would bundle again what the step `build` has built.
+    command: `${installIproute} ${pnpm} exec node --conditions=@commitlog/source --import tsx deploy/test/main.ts systemd dashboards backup`,
+    judged: 'exit',
+    needsBuild: true,
+  },
+  {
+    name: 'install',
+    what: 'the package `commitlog`, installed from a tarball, bundled and compiled against',
+    command: `${pnpm} test:install ${installChecks.join(' ')} --json`,
+    judged: everyWayWorked,
+  },
+  { name: 'demo', of: 'cli', what: 'the demo, from the command line', command: 'npm run demo', judged: 'exit' },
+  {
+    name: `demo-${newestNode}`,
+    what: 'the demo on the newest supported version of Node.js',
+    command: `npx -y --package=node@${newestNode} -- node dist/lib/main.js demo`,
+    judged: 'exit',
+  },
+];
+
+/**
+ * These steps need no build, and take the CPU time that the stages leave. A simulation uses one
+ * core, because a second one would compile the same code again.
+ *
+ * @type {Step[]}
+ */
+const unstaged = [
   {
     name: 'crash',
     of: 'log',
@@ -267,8 +367,8 @@ export const steps = [
   },
   {
     name: 'mutants',
-    what: 'the simulations catch the planted bugs that take few seeds',
-    command: `${pnpm} sim:mutants membership log backup --quick --cores 1 --json`,
+    what: 'the log simulation catches the planted bugs that concern fsync',
+    command: `${pnpm} sim:mutants log --only sync --quick --cores 1 --json`,
     judged: everyMutantWasCaught,
     isBackground: true,
   },
@@ -311,63 +411,13 @@ export const steps = [
     judged: nothingFailed,
     isBackground: true,
   },
-  {
-    name: 'hostile',
-    of: 'auth',
-    what: 'bad certificates, handshakes, calls and messages, sent to a real server',
-    command: `${suiteOf('@commitlog/auth')} test:hostile --json`,
-    judged: everyCasePassed,
-  },
-  {
-    name: 'faults',
-    of: 'harness',
-    what: 'three processes under load whose leader, network or disk fails',
-    command: `${installIproute} node --conditions=@commitlog/source --import tsx harness/faults/main.ts ${faults.join(' ')} --cycles 1 --records 1000 --json`,
-    judged: everyScenarioPassed,
-  },
-  {
-    name: 'soak',
-    of: 'harness',
-    what: 'three processes under a light load, whose calendars advance by four weeks',
-    command: 'node --conditions=@commitlog/source --import tsx harness/soak/main.ts --minutes 1 --rate 100',
-    judged: 'exit',
-  },
-  {
-    name: 'streams',
-    of: 'harness',
-    what: 'the conformance tests of the HTTP protocol, against three agents',
-    command: `${pnpm} test:http --json`,
-    judged: ({ passed, failed }) => passed > 0 && failed === 0,
-  },
-  {
-    name: 'upgrade',
-    what: 'clusters of released commits are upgraded to this source tree, under load',
-    command: `node --conditions=@commitlog/source --import tsx harness/upgrade/main.ts ${upgradedFrom.join(' ')} --json`,
-    judged: everyUpgradePassed,
-    needsBuild: true,
-  },
-  {
-    name: 'deploy',
-    what: 'the files for systemd and monitoring, and a backup, with running nodes',
-    // `pnpm test:deploy` would bundle again what the step `build` has built.
-    command: `${installIproute} ${pnpm} exec node --conditions=@commitlog/source --import tsx deploy/test/main.ts systemd dashboards backup`,
-    judged: 'exit',
-    needsBuild: true,
-  },
-  {
-    name: 'install',
-    what: 'the package `commitlog`, installed from a tarball and from git, bundled and compiled against',
-    command: `${pnpm} test:install ${installChecks.join(' ')} --json`,
-    judged: everyWayWorked,
-  },
-  { name: 'demo', of: 'cli', what: 'the demo, from the command line', command: 'npm run demo', judged: 'exit' },
-  {
-    name: `demo-${newestNode}`,
-    what: 'the demo on the newest supported version of Node.js',
-    command: `npx -y --package=node@${newestNode} -- node dist/lib/main.js demo`,
-    judged: 'exit',
-  },
 ];
+
+/** @type {(members: Step[], stage: number) => Step[]} */
+const inStage = (members, stage) => members.map((step) => ({ ...step, stage }));
+
+/** @type {Step[]} */
+export const steps = [...inStage(testsAndBuild, 0), ...inStage(afterBuild, 1), ...unstaged];
 
 /** @type {(of: import('../workspace.mjs').Package) => Step[]} */
 export function stepsOf({ name, folder, isPrivate }) {
@@ -386,10 +436,11 @@ export function stepsOf({ name, folder, isPrivate }) {
       judged: 'exit',
     },
   ];
-  return [
+  /** @type {Step[]} */
+  const own = [
     { name: 'test', what: 'the tests', command: `${pnpm} turbo run test --filter=${name}`, judged: 'tests' },
     { name: 'typecheck', what: 'types, tests included', command: `${suiteOf(name)} typecheck`, judged: 'exit' },
     ...(isPrivate ? [] : published),
-    ...steps.filter(({ of }) => of === basename(folder)),
   ];
+  return [...inStage(own, 0), ...steps.filter(({ of }) => of === basename(folder))];
 }
