@@ -104,8 +104,8 @@ const faults = ['pause-leader', 'total-power-loss', 'one-way-partition', 'wipe-d
 const installIproute = '[ $(id -u) != 0 ] || command -v ip >&2 || (apt-get update && apt-get install -y iproute2) >&2;';
 
 const released = JSON.parse(readFileSync(join(root, 'scripts/released.json'), 'utf8'));
-/** The newest release writes the most kinds of data. The nightly workflow upgrades from all. */
-const upgradedFrom = released.slice(-1);
+/** The oldest and the newest release. The nightly workflow upgrades from all. */
+const upgradedFrom = [...new Set([released[0], released.at(-1)])];
 
 /** @type {Verdict} */
 const everyUpgradePassed = ({ upgrades }) =>
@@ -250,7 +250,7 @@ const afterBuild = [
   },
   {
     name: 'upgrade',
-    what: 'a cluster of the newest release is upgraded to this source tree, under load',
+    what: 'clusters of released commits are upgraded to this source tree, under load',
     command: `node --conditions=@commitlog/source --import tsx harness/upgrade/main.ts ${upgradedFrom.join(' ')} --json`,
     judged: everyUpgradePassed,
     needsBuild: true,
