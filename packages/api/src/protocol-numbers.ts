@@ -98,6 +98,8 @@ export const protocolNumbers = {
   describeTokens: 16,
   /** The progress of a group's members, which is stored with their cursors. */
   groupProgress: 16,
+  /** Logs whose older records are in a bucket. */
+  archive: 16,
 } as const;
 
 /** The protocol numbers that this release knows, both included. */

@@ -12,6 +12,7 @@ export type {
   CatalogEntry,
   CatalogLog,
   CatalogReplica,
+  LogArchive,
   LogCompaction,
   LogFork,
   LogPartition,

@@ -48,6 +48,7 @@ export const settingsRecord: z.ZodType<LogSettings> = z.looseObject({
   compaction: z
     .looseObject({ minAgeMs: z.number().exactOptional(), tombstoneMs: z.number().exactOptional() })
     .exactOptional(),
+  archive: z.looseObject({ afterMs: z.number().exactOptional() }).exactOptional(),
   kafka: z.record(z.string(), z.string()).exactOptional(),
 });
 

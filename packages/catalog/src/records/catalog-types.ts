@@ -8,6 +8,8 @@ export interface LogSettings {
   readonly retention: { readonly maxAgeMs?: number; readonly maxBytes?: number };
   /** Present if the log is compacted by key. That cannot be turned off. */
   readonly compaction?: LogCompaction;
+  /** Present once the archive has been turned on, because the bucket may then have objects. */
+  readonly archive?: LogArchive;
   /** The settings of a Kafka topic that have no field here, by Kafka's names. */
   readonly kafka?: Readonly<Record<string, string>>;
 }
@@ -18,6 +20,12 @@ export interface LogCompaction {
   readonly minAgeMs?: number;
   /** How long a record that deletes its key is kept at least. Default: 24 hours. */
   readonly tombstoneMs?: number;
+}
+
+/** Older records move from the disks to a bucket, and stay readable. */
+export interface LogArchive {
+  /** The age at which records move: at least 1 s. Absent: no further ones move. */
+  readonly afterMs?: number;
 }
 
 /** The records that a log has in common with another one. */

@@ -59,7 +59,7 @@ const parse = parserOf(
         next: z.number(),
         isTentative: z.boolean().exactOptional(),
         isForced: z.boolean().exactOptional(),
-        changed: z.array(z.enum(['replicas', 'retention', 'compaction', 'kafka'])).exactOptional(),
+        changed: z.array(z.enum(['replicas', 'retention', 'compaction', 'archive', 'kafka'])).exactOptional(),
         count: z.number().exactOptional(),
         formerName: z.string().exactOptional(),
       })
