@@ -20,6 +20,13 @@ export { AppendChain } from './append/append-chain.js';
 // oxlint-disable-next-line typescript/no-deprecated -- released programs use it
 export { AppendTurns } from './append/append-turns.js';
 export type { AppendResult } from './append/in-flight.js';
+export type {
+  Archive,
+  ArchiveComponents,
+  ArchivedObject,
+  ArchiveObjects,
+  ArchiveStatus,
+} from './archive/archive-types.js';
 export {
   BackgroundBudget,
   type BackgroundCost,

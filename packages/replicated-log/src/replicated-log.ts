@@ -198,6 +198,7 @@ export class ReplicatedLog extends ServedLog {
     const {
       retention: _retention,
       compaction,
+      archive: _archive,
       scrub: _scrub,
       cleaning: _cleaning,
       producerExpiry: _producerExpiry,

@@ -2,6 +2,7 @@ import type { RetentionPolicy } from '@commitlog/log';
 import type { GroupInit, MemberId, Problem, RaftHost, Role, Term, TraceSink } from '@commitlog/raft';
 import type { Random } from '@commitlog/runtime';
 import type { AppendTurns } from './append/append-turns.js';
+import type { ArchiveComponents, ArchiveLimits } from './archive/archive-types.js';
 import type { BackgroundBudget } from './background-budget.js';
 import type { CleaningSettings } from './cleaning/carrier-cleaner.js';
 import type { CompactionComponents, CompactionSettings } from './compaction/compactor.js';
@@ -31,6 +32,8 @@ export interface ReplicatedLogSettings extends Omit<LogStorageSettings, 'isSnaps
   readonly cleaning?: CleaningSettings;
   /** Only with `isCompacted`. */
   readonly compaction?: CompactionSettings;
+  /** @internal */
+  readonly archive?: ArchiveLimits;
   /** Search for damage that no reader has found. Default: no search. */
   readonly scrub?: ScrubSettings;
   /**
@@ -83,6 +86,11 @@ export interface ReplicatedLogComponents extends LogStorageComponents {
   readonly isRetentionCurrent?: (policy: RetentionPolicy, carriedId?: string) => Promise<boolean>;
   /** Needed with `isCompacted`. */
   readonly compaction?: CompactionComponents;
+  /**
+   * Needed to move old records to a bucket, and to read them. Return a policy only once every
+   * member has this option. Not for a compacted log, or one whose group other logs share.
+   */
+  readonly archive?: ArchiveComponents | undefined;
   /**
    * Whether logs forget idle producers. Return true only once every member runs a release that has
    * this option. Default: always false.

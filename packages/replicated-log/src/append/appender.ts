@@ -1,8 +1,7 @@
-import type { LogPosition } from '@commitlog/log';
 import type { MemberId, ProposalOutcome, RaftGroup, Role, Term } from '@commitlog/raft';
 import { indexOf, plainLengthOf, producerIdOf } from '@commitlog/record';
 import type { BatchFormat } from '../entries/batch-format.js';
-import { encodeExpiry, encodeMetadata, encodeRegistration, encodeTrim } from '../entries/control-batches.js';
+import { encodeExpiry, encodeMetadata, encodeRegistration, encodeTrim, type Trim } from '../entries/control-batches.js';
 import { closed, frozen, metadataMismatch, notLeader, outcomeError, ReplicatedLogError, removed } from '../errors.js';
 import { type Expiry, producersGranted } from '../producers/expiry.js';
 import { isShared, type ProducerOwner, type Registration } from '../producers/producer.js';
@@ -26,7 +25,7 @@ type Wanted =
   | ({ readonly kind: 'data' } & DataToAppend)
   | { readonly kind: 'open'; readonly owner: ProducerOwner }
   | { readonly kind: 'expiry'; readonly expiry: Expiry }
-  | { readonly kind: 'trim'; readonly start: LogPosition; readonly cutOffset?: number | undefined }
+  | ({ readonly kind: 'trim' } & Trim)
   /** Computes the new metadata from the current one when the entry is proposed. */
   | { readonly kind: 'metadata'; readonly change: (current: string) => string };
 
@@ -514,7 +513,7 @@ function batchOf(wanted: Wanted, registration: Registration | undefined, state: 
     case 'data':
       return wanted.batch;
     case 'trim':
-      return encodeTrim(wanted.start, wanted.cutOffset);
+      return encodeTrim(wanted.start, wanted.cutOffset, wanted.archive);
     case 'metadata':
       return encodeMetadata(wanted.change(state.metadata));
     case 'expiry':

@@ -1,4 +1,5 @@
 import type { LogPosition } from '@commitlog/log';
+import type { Archiving } from '../archive/archive-types.js';
 import type { Expiry } from '../producers/expiry.js';
 import type { ProducerOwner } from '../producers/producer.js';
 import type { Appended, Appender, DataToAppend } from './appender.js';
@@ -40,6 +41,11 @@ export class LogAppender {
 
   async trim(start: LogPosition, cutOffset?: number): Promise<void> {
     await this.#appender.append(this.#log, { kind: 'trim', start, cutOffset });
+  }
+
+  /** Only for the group's own log. */
+  async archive(start: LogPosition, archive: Archiving): Promise<void> {
+    await this.#appender.append(this.#log, { kind: 'trim', start, archive });
   }
 
   /** Changes are made one at a time, because each depends on the applied metadata. */

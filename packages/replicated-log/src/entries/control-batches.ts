@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer';
 import type { LogPosition } from '@commitlog/log';
 import { batchTypes, encodeControlBatch, headerBytes, typeOf } from '@commitlog/record';
+import type { Archiving } from '../archive/archive-types.js';
 import type { Expiry } from '../producers/expiry.js';
 import { changeOf, type RequestChange } from '../producers/log-request.js';
 import type { Registration } from '../producers/producer.js';
@@ -12,15 +13,20 @@ import type { SwitchFields } from './switch-batch.js';
  * logical start, metadata, and requests without records. They are rare, and so encoded as JSON.
  */
 
+/** Moves the log's logical start to a point, unless it is later already. */
+export interface Trim {
+  readonly start: LogPosition;
+  /** Inside the next batch, whose earlier records are not served either. */
+  readonly cutOffset?: number | undefined;
+  /** Where the records before the new start are, if they stay readable. */
+  readonly archive?: Archiving | undefined;
+}
+
 /** The content of a control batch of this package. */
 export type ControlRecord =
   | { readonly kind: 'registration'; readonly registration: Registration }
   | { readonly kind: 'expiry'; readonly expiry: Expiry }
-  /**
-   * Moves the log's logical start to this point, unless it is later already. `cutOffset` is inside
-   * the next batch, whose earlier records are not served either.
-   */
-  | { readonly kind: 'trim'; readonly start: LogPosition; readonly cutOffset?: number | undefined }
+  | ({ readonly kind: 'trim' } & Trim)
   /** Replaces the metadata of the log's users. */
   | { readonly kind: 'metadata'; readonly metadata: string }
   /** Closes the log. */
@@ -49,8 +55,9 @@ export function encodeExpiry(expiry: Expiry): Buffer {
   return encodeControlBatch(batchTypes.producer, Buffer.from(JSON.stringify({ expiry })));
 }
 
-export function encodeTrim({ index, term, nextOffset, appendTime }: LogPosition, cutOffset?: number): Buffer {
-  const body = JSON.stringify({ index, term, nextOffset, appendTime, cutOffset });
+export function encodeTrim(start: LogPosition, cutOffset?: number, archive?: Archiving): Buffer {
+  const { index, term, nextOffset, appendTime } = start;
+  const body = JSON.stringify({ index, term, nextOffset, appendTime, cutOffset, archive });
   return encodeControlBatch(batchTypes.trim, Buffer.from(body));
 }
 
@@ -69,8 +76,8 @@ export function controlRecordOf(batch: Buffer): ControlRecord | undefined {
       return 'expiry' in body ? { kind: 'expiry', expiry: body.expiry } : { kind: 'registration', registration: body };
     }
     case batchTypes.trim: {
-      const { cutOffset, ...start } = bodyOf(batch) as LogPosition & { readonly cutOffset?: number };
-      return { kind: 'trim', start, ...(cutOffset !== undefined && { cutOffset }) };
+      const { cutOffset, archive, ...start } = bodyOf(batch) as LogPosition & Omit<Trim, 'start'>;
+      return { kind: 'trim', start, ...(cutOffset !== undefined && { cutOffset }), ...(archive && { archive }) };
     }
     case batchTypes.metadata:
       return { kind: 'metadata', metadata: (bodyOf(batch) as { metadata: string }).metadata };

@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer';
 import type { LogPosition } from '@commitlog/log';
+import type { Archive } from '../archive/archive-types.js';
 import type { SavedRequests } from '../producers/request-table.js';
 import { type Copies, type History, hasCompaction } from './history.js';
 import type { SavedTimes } from './time-index.js';
@@ -12,7 +13,7 @@ import type { SavedTimes } from './time-index.js';
 
 /** The state that a replica needs to continue after a point of a log. */
 export interface DerivedState {
-  /** The logical start of Raft's log. Earlier batches are not served, except from `history`. */
+  /** The logical start of Raft's log. Earlier batches are served from `history` or `archive`. */
   readonly start: LogPosition;
   /** Only after a trim inside a batch: no record before this offset is served. */
   readonly cutOffset?: number | undefined;
@@ -35,6 +36,8 @@ export interface DerivedState {
   readonly history?: History | undefined;
   /** Only after such a compaction has begun. */
   readonly copies?: Copies | undefined;
+  /** Once records were archived, also if none is left. It belongs to this `start`, too. */
+  readonly archive?: Archive | undefined;
   /** Only in a large log. Earlier releases ignore it. */
   readonly times?: SavedTimes | undefined;
 }
@@ -43,17 +46,22 @@ export interface DerivedState {
 export const unfinishedIndex: number = Number.MAX_SAFE_INTEGER;
 
 /** A state has the lowest version that fits it. Releases refuse those that they would misread. */
-const versions = { plain: 1, compacted: 2, cut: 3 } as const;
+const versions = { plain: 1, compacted: 2, cut: 3, archived: 4 } as const;
 const points = ['start', 'applied', 'derived'] as const;
 const fields = ['index', 'term', 'nextOffset', 'appendTime'] as const;
 
 export function encodeState({ producers, carried, ...state }: DerivedState): Buffer {
-  const uncut = hasCompaction(state) ? versions.compacted : versions.plain;
-  const version = state.cutOffset === undefined ? uncut : versions.cut;
+  const version = versionOf(state);
   const json = Buffer.from(JSON.stringify({ version, ...state, carriedBytes: carried?.length }));
   const length = Buffer.alloc(4);
   length.writeUInt32LE(json.length);
   return Buffer.concat([length, json, producers, ...(carried ? [carried] : [])]);
+}
+
+function versionOf(state: Omit<DerivedState, 'producers'>): number {
+  if (state.archive !== undefined) return versions.archived;
+  if (state.cutOffset !== undefined) return versions.cut;
+  return hasCompaction(state) ? versions.compacted : versions.plain;
 }
 
 /** The state of a log of which only the start is known. */
@@ -65,7 +73,7 @@ export function stateFrom(start: LogPosition): DerivedState {
 export function decodeState(bytes: Buffer): DerivedState {
   const { state, rest } = parsed(bytes);
   if (!Object.values<unknown>(versions).includes(state.version)) {
-    throw new TypeError(`expected the derived state of a log in version 1 to 3, found ${String(state.version)}`);
+    throw new TypeError(`expected the derived state of a log in version 1 to 4, found ${String(state.version)}`);
   }
   for (const point of points) {
     for (const field of fields) {
@@ -78,7 +86,7 @@ export function decodeState(bytes: Buffer): DerivedState {
     throw new TypeError(`metadata of a log's derived state must be text, found ${String(state.metadata)}`);
   }
   const saved = state as unknown as DerivedState;
-  const { start, cutOffset, applied, derived, metadata, requests, history, copies, times } = saved;
+  const { start, cutOffset, applied, derived, metadata, requests, history, copies, archive, times } = saved;
   const { carriedBytes = 0 } = state as { readonly carriedBytes?: number };
   const producersEnd = rest.length - carriedBytes;
   return {
@@ -87,6 +95,7 @@ export function decodeState(bytes: Buffer): DerivedState {
     ...(requests && { requests }),
     ...(history && { history }),
     ...(copies && { copies }),
+    ...(archive && { archive }),
     ...(times && { times }),
     ...(carriedBytes > 0 && { carried: rest.subarray(producersEnd) }),
   };

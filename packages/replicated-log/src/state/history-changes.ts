@@ -1,9 +1,11 @@
-/** How committed entries change the start, the history and the copies of a log. */
+/** How committed entries change the start, the history, the copies and the archive of a log. */
 import type { Buffer } from 'node:buffer';
 import type { LogPosition } from '@commitlog/log';
 import { indexOf, keptHeaderOf } from '@commitlog/record';
+import { archiveFrom, withObjects } from '../archive/archive-changes.js';
+import type { Archiving } from '../archive/archive-types.js';
 import type { SwitchFields } from '../entries/switch-batch.js';
-import { bytesOf, type Copies, fieldsOf, type History, type Switched } from './history.js';
+import { bytesOf, type Copies, fieldsOf, type History, hasCompaction, type Switched } from './history.js';
 
 /** Applies a kept entry. One that does not continue the pending run ends it. */
 export function afterKept(copies: Copies | undefined, entry: Buffer): Copies {
@@ -63,10 +65,10 @@ export function afterSwitch(
 }
 
 /**
- * Applies a trim entry. One that was decided before a switch has an index before Raft's start, and
- * removes its records too.
+ * Applies a trim entry. One that was decided before a switch or an archiving may have an index
+ * before Raft's start, and removes its records too.
  */
-export function afterTrim({ start, history, copies }: Switched, trim: LogPosition): Switched {
+export function afterTrim({ start, history, copies, archive }: Switched, trim: LogPosition): Switched {
   const isMoved = trim.index > start.index;
   return {
     start: isMoved ? trim : start,
@@ -76,7 +78,18 @@ export function afterTrim({ start, history, copies }: Switched, trim: LogPositio
       parts: isMoved ? [] : history.parts,
     },
     copies: copies && trim.index >= copies.lastIndex ? { ...copies, bytes: 0 } : copies,
+    archive: archive && archiveFrom(trim.nextOffset, archive),
   };
+}
+
+/**
+ * Applies a trim entry whose records are in the bucket. If the start has moved since their upload
+ * began, they do not continue the archive, and the entry is ignored.
+ */
+export function afterArchiving(before: Switched, start: LogPosition, archiving: Archiving): Switched {
+  if (before.start.index !== archiving.fromIndex || hasCompaction(before)) return before;
+  const { firstOffset = before.start.nextOffset, objects = [] } = before.archive ?? {};
+  return { start, archive: { firstOffset, objects: withObjects(objects, archiving.objects) } };
 }
 
 /** A history that serves no record before an offset, which is not after Raft's start. */

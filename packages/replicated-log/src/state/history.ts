@@ -1,5 +1,6 @@
 import type { LogPosition } from '@commitlog/log';
 import type { Index } from '@commitlog/raft';
+import type { Archive } from '../archive/archive-types.js';
 import type { CompactionRun, Mark } from '../entries/switch-batch.js';
 
 /*
@@ -50,11 +51,12 @@ export interface Copies {
   readonly pending?: { readonly run: number; readonly parts: Part[] } | undefined;
 }
 
-/** What a switch changes. */
+/** Raft's start, and where the records before it are: in a history or an archive, never both. */
 export interface Switched {
   readonly start: LogPosition;
   readonly history?: History | undefined;
   readonly copies?: Copies | undefined;
+  readonly archive?: Archive | undefined;
 }
 
 /** Upper bound for the JSON of a part or a mark, and for that of all other fields together. */
@@ -70,7 +72,7 @@ export function awaitedHistory(firstOffset: number): History {
   return { firstOffset, copiedFrom: firstOffset, parts: [], generation: 0, purgedOffset: 0, marks: [] };
 }
 
-/** The position of a trim that removes the history's records before an offset. */
+/** The position of a trim that removes a history's or an archive's records before an offset. */
 export function withinHistory(nextOffset: number): LogPosition {
   return { index: 0, term: 0, nextOffset, appendTime: 0 };
 }
@@ -91,6 +93,11 @@ export function bytesOf(parts: readonly Part[]): number {
 /** Whether a compaction has ever begun in the log. Start and history then belong together. */
 export function hasCompaction({ history, copies }: Omit<Switched, 'start'>): boolean {
   return history !== undefined || copies !== undefined;
+}
+
+/** Whether another start, without the rest of its state, would make records look trimmed. */
+export function isBoundToStart(state: Omit<Switched, 'start'>): boolean {
+  return hasCompaction(state) || state.archive !== undefined;
 }
 
 /** Upper bound for the size that a history and its copies add to an encoded state. */

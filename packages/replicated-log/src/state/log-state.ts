@@ -2,8 +2,10 @@ import type { Buffer } from 'node:buffer';
 import { type LogPosition, origin } from '@commitlog/log';
 import { baseSequenceOf, countOf, hasRequest, producerEpochOf, producerIdOf } from '@commitlog/record';
 import { bufferOf } from '@commitlog/runtime';
+import { archiveBytesMax, archiveFrom } from '../archive/archive-changes.js';
+import type { Archive } from '../archive/archive-types.js';
 import type { CarriedRecord } from '../entries/carried-batch.js';
-import { controlRecordOf } from '../entries/control-batches.js';
+import { controlRecordOf, type Trim } from '../entries/control-batches.js';
 import { positionAfter } from '../entries/entries.js';
 import type { SwitchFields } from '../entries/switch-batch.js';
 import { jsonBytesOf } from '../json-bytes.js';
@@ -12,8 +14,8 @@ import { changeOf } from '../producers/log-request.js';
 import type { ProducerTable } from '../producers/producer-table.js';
 import type { RequestTable } from '../producers/request-table.js';
 import { type DerivedState, decodeState, encodeState } from './derived-state.js';
-import { type Copies, type History, hasCompaction, historyBytesMax, type Switched } from './history.js';
-import { afterKept, afterSwitch, afterTrim, withCut } from './history-changes.js';
+import { type Copies, type History, hasCompaction, historyBytesMax, isBoundToStart, type Switched } from './history.js';
+import { afterArchiving, afterKept, afterSwitch, afterTrim, withCut } from './history-changes.js';
 import { LiveTables, type StateTables } from './state-tables.js';
 import type { TimeIndex } from './time-index.js';
 import type { TimeRange } from './time-ranges.js';
@@ -37,7 +39,7 @@ export interface CarriedState {
 
 /**
  * The state derived from the committed batches of a log: the producers, the HTTP requests, the
- * metadata, the logical start, the history of a compacted log, and the applied position. It is kept
+ * metadata, the logical start, the history or the archive, and the applied position. It is kept
  * in memory, and saved when a segment is full and with each snapshot.
  */
 export class LogState {
@@ -53,6 +55,7 @@ export class LogState {
   #metadata = '';
   #history: History | undefined;
   #copies: Copies | undefined;
+  #archive: Archive | undefined;
 
   /** @param carried by default, batches of carried logs are ignored */
   constructor(producersMax?: number, carried?: CarriedState) {
@@ -61,7 +64,7 @@ export class LogState {
     this.#tables = new LiveTables(producersMax);
   }
 
-  /** The logical start of Raft's log. A compacted log has earlier records in its `history`. */
+  /** The logical start of Raft's log. Earlier records may be in `history` or `archive`. */
   get start(): LogPosition {
     return this.#start;
   }
@@ -70,7 +73,7 @@ export class LogState {
   get firstOffset(): number {
     // A snapshot tells of a cut before the batch has arrived.
     const cutOffset = Math.min(this.#cutOffset ?? 0, this.#applied.nextOffset);
-    return Math.max(this.#history?.firstOffset ?? this.#start.nextOffset, cutOffset);
+    return Math.max((this.#history ?? this.#archive)?.firstOffset ?? this.#start.nextOffset, cutOffset);
   }
 
   /** The highest offset inside a batch before which the log was trimmed. That batch stays whole. */
@@ -81,6 +84,11 @@ export class LogState {
   /** The records before `start` in a compacted log, as of the same point as `producers`. */
   get history(): History | undefined {
     return this.#history;
+  }
+
+  /** The records before `start` that are in a bucket, as of the same point as `producers`. */
+  get archive(): Archive | undefined {
+    return this.#archive;
   }
 
   /** Size of the entries that compactions have added after `start`. */
@@ -177,7 +185,7 @@ export class LogState {
     else if (record.kind === 'carried') this.#carried?.apply(record.record, this.#applied);
     else if (record.kind === 'kept') this.#copies = afterKept(this.#copies, batch);
     else if (record.kind === 'switch') this.#applySwitch(record.fields, batch.length);
-    else this.#applyTrim(record.start, record.cutOffset);
+    else this.#applyTrim(record);
   }
 
   /** @internal Forgets producers of this log, because of a committed entry. */
@@ -204,13 +212,14 @@ export class LogState {
     const { start } = snapshot;
     if (start.index <= this.#start.index) return;
     // The new start alone would make the records before it look trimmed.
-    if (!hasCompaction(snapshot)) this.trimmed(start);
+    if (!isBoundToStart(snapshot)) this.trimmed(start);
     else this.resume({ ...snapshot, applied: start.index > this.#applied.index ? start : this.#applied });
   }
 
   /** Upper bound for the size of what `encode` returns. It visits no producer, so it is cheap. */
   get encodedBytesMax(): number {
-    const listBytes = (this.#carried?.encodedBytesMax ?? 0) + historyBytesMax(this.#switched);
+    const earlierBytes = historyBytesMax(this.#switched) + archiveBytesMax(this.#archive);
+    const listBytes = (this.#carried?.encodedBytesMax ?? 0) + earlierBytes;
     return fixedBytesMax + jsonBytesOf(this.#metadata) + this.#tables.encodedBytesMax + listBytes;
   }
 
@@ -227,6 +236,7 @@ export class LogState {
       carried: this.#carried?.encode(),
       history: this.#history,
       copies: this.#copies,
+      archive: this.#archive,
       times,
     });
   }
@@ -292,13 +302,15 @@ export class LogState {
   }
 
   get #switched(): Switched {
-    return { start: this.#start, history: this.#history, copies: this.#copies };
+    return { start: this.#start, history: this.#history, copies: this.#copies, archive: this.#archive };
   }
 
-  /** Start and history always change together. */
-  #moveTo({ start, history, copies }: Switched): void {
+  /** Start, history and archive always change together. */
+  #moveTo({ start, history, copies, archive }: Switched): void {
+    const cutOffset = Math.min(this.#cutOffset ?? 0, start.nextOffset);
     this.#start = start;
-    this.#history = history && withCut(history, Math.min(this.#cutOffset ?? 0, start.nextOffset));
+    this.#history = history && withCut(history, cutOffset);
+    this.#archive = archive && archiveFrom(cutOffset, archive);
     this.#copies = copies;
     this.#times.dropBefore(history?.firstOffset ?? start.nextOffset);
   }
@@ -308,12 +320,15 @@ export class LogState {
     else this.#carried?.expire?.(expiry);
   }
 
-  #applyTrim(start: LogPosition, cutOffset: number | undefined): void {
+  #applyTrim({ start, cutOffset, archive }: Trim): void {
     if (cutOffset !== undefined) this.#cutOffset = Math.max(this.#cutOffset ?? 0, cutOffset);
-    this.trimmed(start);
+    if (archive === undefined) this.trimmed(start);
+    else this.#moveTo(afterArchiving(this.#switched, start, archive));
   }
 
   #applySwitch(fields: SwitchFields, bytes: number): void {
+    // A history has only records from the disk, so it must not replace an archive.
+    if (this.#archive !== undefined) return;
     this.#moveTo(afterSwitch(this.#switched, fields, { ...this.#applied, bytes }));
   }
 

@@ -1,0 +1,101 @@
+/** The parts of a log's archive. docs/internals/archive.md has its invariants. */
+import type { Buffer } from 'node:buffer';
+
+/** A reference to an immutable object in the bucket. */
+export interface ArchivedObject {
+  /** Random, so that a key never gets a second content. */
+  readonly id: string;
+  /** 0 for an object with batches. Others are indexes, which list objects of the next lower one. */
+  readonly level: number;
+  readonly firstOffset: number;
+  readonly nextOffset: number;
+  /** Size of all batches in or below it. */
+  readonly bytes: number;
+  /** Size of the object itself. */
+  readonly objectBytes: number;
+  readonly checksum: string;
+  /** The term of its last batch. */
+  readonly term: number;
+  /** The append time of its last batch. */
+  readonly appendTime: number;
+  /** No record in or below it has a later time. */
+  readonly highestTime: number;
+}
+
+/** The records of a log that are before Raft's start, and not trimmed. */
+export interface Archive {
+  /** The first record that is served. It may be inside the first object. */
+  readonly firstOffset: number;
+  /** In the order of their offsets, without a gap, up to Raft's start. */
+  readonly objects: readonly ArchivedObject[];
+}
+
+/** The part of a trim entry that keeps its records readable. */
+export interface Archiving {
+  /** Raft's start when the upload began. With another start, the entry is ignored. */
+  readonly fromIndex: number;
+  /** Each in turn replaces the objects that it covers, or follows the last one. */
+  readonly objects: readonly ArchivedObject[];
+}
+
+/** The batches that end at or before an offset, or were appended before a time. */
+export interface UnwantedBatches {
+  readonly beforeOffset: number;
+  readonly beforeTime: number;
+}
+
+/** One log's objects. Calls fail with ReplicatedLogError `unconfirmed` or `damaged`. */
+export interface ArchiveObjects {
+  /**
+   * Calls `fill` in the node's turn, uploads the batches that it has added, and reads them back.
+   * `add` returns false for a batch that does not fit. An error of `fill` is passed on.
+   */
+  store(fill: (add: (batch: Buffer) => boolean) => Promise<void>, signal: AbortSignal): Promise<ArchivedObject>;
+  /** Uploads an index of consecutive objects of one level, and reads it back. */
+  storeIndex(objects: readonly ArchivedObject[], signal: AbortSignal): Promise<ArchivedObject>;
+  /** Those before the archive's first offset may be deleted. */
+  childrenOf(index: ArchivedObject, signal?: AbortSignal): Promise<readonly ArchivedObject[]>;
+  /** Checked whole batches, owned by the caller, from the first wanted block to the end. */
+  slices(archive: Archive, unwanted: UnwantedBatches, signal?: AbortSignal): AsyncIterable<Buffer>;
+  /**
+   * Deletes the objects that end at or before an offset.
+   *
+   * @param mayDelete asked after each listed page
+   * @returns whether none is left
+   */
+  deleteThrough(offset: number, mayDelete: () => Promise<boolean>, signal: AbortSignal): Promise<boolean>;
+}
+
+/** What a member needs to archive. A node without a bucket has them too, and their calls fail. */
+export interface ArchiveComponents {
+  readonly objects: ArchiveObjects;
+  /** `undefined` if the log never had the setting. Without `afterMs`, nothing more is uploaded. */
+  readonly policy: () => { readonly afterMs?: number } | undefined;
+  /** Whether the log still has this policy, and the Raft group of this member. */
+  readonly isCurrent: (afterMs: number) => Promise<boolean>;
+  /** The number of the cluster's claims on the bucket, by a linearizable read. */
+  readonly round: () => Promise<number>;
+  /** Whether the log still has this group, and no other cluster can need that round's garbage. */
+  readonly mayDelete: (notedRound: number) => Promise<boolean>;
+}
+
+/** Only tests change these. */
+export interface ArchiveLimits {
+  /** Size of the batches of a full object. Default: 16 MiB. */
+  readonly objectBytes?: number;
+  /** Number of objects in an index. Default: 64. */
+  readonly indexObjects?: number;
+  /** Number of objects with batches in one entry. Default: 8. */
+  readonly entryObjects?: number;
+}
+
+export interface ArchiveStatus {
+  /** Size of the batches in the objects that still have records of the log. */
+  readonly bytes: number;
+  /** The offset after the last archived record. */
+  readonly endOffset: number;
+  /** Size of the local batches that were old enough at the last check. 0 except on the leader. */
+  readonly backlogBytes: number;
+  /** Why the leader's last attempt to upload or delete has failed. */
+  readonly problem?: string;
+}
