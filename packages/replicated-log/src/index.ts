@@ -59,6 +59,7 @@ export {
   type StoredEnd,
   type StoredExtent,
   type StoredHistory,
+  savedArchive,
   savedHistory,
   storedCopy,
   storedExtent,

@@ -4,6 +4,7 @@ import { batchBytesMaxDefault } from '@commitlog/record';
 import { Appender } from './append/appender.js';
 import type { AppendedLog } from './append/leadership.js';
 import { LogAppender } from './append/log-appender.js';
+import { Archiver } from './archiving/archiver.js';
 import { BackgroundBudget } from './background-budget.js';
 import { CarriedProducers } from './carried/carried-producers.js';
 import { CarrierCleaner, type CarrierUsage } from './cleaning/carrier-cleaner.js';
@@ -50,12 +51,15 @@ export class ReplicatedLog extends ServedLog {
   readonly #space: TrimmedSpace;
   readonly #cleaner: CarrierCleaner;
   readonly #newCompactor: () => Compactor;
+  /** Returns `undefined` for a log that neither has an archive nor is to get one. */
+  readonly #newArchiver: () => Archiver | undefined;
   readonly #scrub: Scrub;
   readonly #committed: Watermark;
   readonly #carrier: Carrier;
   readonly #carriedProducers: CarriedProducers;
   readonly #expiry: ProducerExpiry;
   #compactor: Compactor | undefined;
+  #archiver: Archiver | undefined;
   #isEnded = false;
   #closing: Promise<void> | undefined;
 
@@ -85,6 +89,10 @@ export class ReplicatedLog extends ServedLog {
     const wrappedBytesMax = (): number =>
       Math.min(appendBytesMax(state.metadata), batchBytesMax - carriedOverheadBytes);
     const compactor = (): Compactor | undefined => this.#compactor;
+    const archiver = (): Archiver | undefined => {
+      this.#archiver ??= this.#newArchiver();
+      return this.#archiver;
+    };
     const own: AppendedLog = {
       state,
       bytesMax: () => (isCompacted() ? wrappedBytesMax() : appendBytesMax(state.metadata)),
@@ -118,13 +126,22 @@ export class ReplicatedLog extends ServedLog {
     const onRoom = (): void => ofAll.notify();
     const appender = new LogAppender(ofAll, own);
     const newest = new NewestBatches(cachedBytesMax);
-    const reader = new Reader({ log, newest, state, group, committed, reportDamage, isCompacted });
+    const objects = components.archive?.objects;
+    const reader = new Reader({ log, newest, state, group, committed, reportDamage, isCompacted, objects });
     const requireTrimmable = (): void => requireNoCarried(storage);
     const administration = new Administration({ log, state, group, appender, reportDamage, requireTrimmable });
     // No record is too old at the time 0.
     const nowMs = (): number => (isClockTrusted() ? clock.wallMs() : 0);
     const measure = storage.measure.bind(storage);
-    super({ state, group, appender, reader, administration, compactor });
+    super({ state, group, appender, reader, administration, compactor, objects, archiveStatus: () => archiver()?.status });
+    this.#newArchiver = () => {
+      const { archive: node } = components;
+      if (node === undefined || (node.policy() ?? state.archive) === undefined) return undefined;
+      const canArchive = (): boolean => !isCompacted() && !Number.isFinite(carried.firstNeeded);
+      const [confirm, commit] = [administration.confirm.bind(administration), appender.archive.bind(appender)];
+      const parts = { log, state, group, node, nowMs, canArchive, confirm, commit, reportDamage };
+      return new Archiver({ ...settings.archive, batchBytesMax }, parts);
+    };
     this.#newCompactor = () =>
       new Compactor(settings, {
         ...{ log, state, group, applied: committed, clock, random, nowMs, reportDamage },
@@ -171,9 +188,11 @@ export class ReplicatedLog extends ServedLog {
       ...{ log, state, group, clock, nowMs, trim },
       firstNeeded: () => carried.firstNeeded,
       isCurrent: (policy) => isRetentionCurrent(policy).catch(() => false),
+      archivedObjects: () => archiver()?.objects ?? [],
       isPaused: () => compactor()?.isRunning === true,
       afterCheck: async () => {
         this.#cleaner.check();
+        if (!this.#isEnded) archiver()?.check();
         await compactor()?.check();
       },
       beforeCheck: async () => {
@@ -229,6 +248,7 @@ export class ReplicatedLog extends ServedLog {
           random,
           onRole: (role, term, leader, cause) => {
             if (opened !== undefined) opened.#appender.onRole(role, term, leader);
+            if (opened !== undefined && role !== 'leader') opened.#archiver?.abort();
             onRole?.(role, term, leader, cause);
           },
           onFailed: (error) => {
@@ -427,6 +447,7 @@ export class ReplicatedLog extends ServedLog {
     this.#isEnded = true;
     this.#retention.stop();
     this.#compactor?.stop();
+    this.#archiver?.abort();
     this.#cleaner.stop();
     this.#space.stop();
     void this.#scrub.stop();

@@ -46,12 +46,12 @@ const ofState: readonly Mutant[] = [
   ]),
   planted('install-only-trims', "a snapshot moves a member's start, and leaves its old history", [
     'state/log-state.ts',
-    'if (!hasCompaction(snapshot))',
+    'if (!isBoundToStart(snapshot))',
     'if (true)',
   ]),
   planted('start-joins-two-states', 'a member starts with the history of a checkpoint and the start of a snapshot', [
     'storage/saved-state.ts',
-    'if (hasCompaction(base) &&',
+    'if (isBoundToStart(base) &&',
     'if (false &&',
   ]),
   planted('lost-history-forgotten', 'a member whose snapshot is damaged starts without its history', [

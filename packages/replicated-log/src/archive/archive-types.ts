@@ -85,7 +85,7 @@ export interface ArchiveLimits {
   readonly objectBytes?: number;
   /** Number of objects in an index. Default: 64. */
   readonly indexObjects?: number;
-  /** Number of objects with batches in one entry. Default: 8. */
+  /** Number of objects in one entry. Default: 8. */
   readonly entryObjects?: number;
 }
 
@@ -96,6 +96,6 @@ export interface ArchiveStatus {
   readonly endOffset: number;
   /** Size of the local batches that were old enough at the last check. 0 except on the leader. */
   readonly backlogBytes: number;
-  /** Why the leader's last attempt to upload or delete has failed. */
+  /** Why this member's last attempt to upload, delete or read an index has failed. */
   readonly problem?: string;
 }

@@ -16,19 +16,29 @@ import {
   stampBatch,
   termOf,
 } from '@commitlog/record';
+import { withObjects } from '../archive/archive-changes.js';
+import type { ArchivedObject, ArchiveLimits, ArchiveObjects } from '../archive/archive-types.js';
+import { dueForIndex, limited, withDefaults } from '../archiving/object-limits.js';
 import { encodeCarried } from '../entries/carried-batch.js';
 import { encodeTrim } from '../entries/control-batches.js';
 import { entryOf, positionAfter } from '../entries/entries.js';
 import { encodeSwitch } from '../entries/switch-batch.js';
 import { encodeRequest } from '../producers/log-request.js';
 import { stateFrom } from '../state/derived-state.js';
-import { awaitedHistory, type History } from '../state/history.js';
+import { awaitedHistory, type Switched } from '../state/history.js';
 import { beginAfter, laterTerms } from '../storage/beginning.js';
 import { LogStorage, type LogStorageComponents, type LogStorageSettings } from '../storage/log-storage.js';
 
 interface MemberSettings extends Omit<LogStorageSettings, 'founders' | 'firstOffset' | 'isSnapshotDerivable'> {
   /** The node that becomes the only voter of the new group. */
   readonly node: string;
+}
+
+interface RestoredArchive {
+  readonly objects: ArchiveObjects;
+  readonly beforeTime: number;
+  /** @internal */
+  readonly limits?: ArchiveLimits;
 }
 
 /** The content of a log from a former cluster. */
@@ -43,6 +53,11 @@ export interface RestoredRecords {
    * least its term and time. Such a log cannot share a group.
    */
   readonly compacted?: { readonly firstOffset: number; readonly end: Omit<LogPosition, 'index'> } | undefined;
+  /**
+   * The batches that were appended before this time go to new objects instead of the disk. Ignored
+   * for a compacted log, and in a shared group.
+   */
+  readonly archive?: RestoredArchive | undefined;
   /**
    * Offset and term at which a log without batches continues. Default: such a log is not created.
    */
@@ -61,15 +76,17 @@ const groupBytesMax = 4 * 1024 * 1024;
  * keep their offsets, terms and append times. Producers are not kept.
  *
  * @returns the end of the log; `undefined` if nothing was created
- * @throws LogError, BatchError for invalid batches, or a directory that contains other files
+ * @throws LogError, BatchError for invalid batches, or a directory that contains other files;
+ *   ReplicatedLogError if the bucket fails
  */
 export async function restoreLog(
-  { batches, compacted, emptyAt, isClosed = false, ...settings }: RestoreSettings,
+  { batches, compacted, archive, emptyAt, isClosed = false, ...settings }: RestoreSettings,
   components: LogStorageComponents,
 ): Promise<LogPosition | undefined> {
   const member = new FirstMember(settings, components);
   try {
     if (compacted !== undefined) await writeHistory(member, batches, compacted);
+    else if (archive !== undefined) await writeArchived(member, batches, archive);
     else for await (const source of batches) await member.append(withoutProducer(source), placeOf(source));
     if (member.end === undefined && emptyAt !== undefined)
       await member.begin(placeAfter({ ...emptyAt, appendTime: 0 }));
@@ -82,13 +99,52 @@ export async function restoreLog(
   }
 }
 
+/** Uploads the old batches. The log begins after them, as if a leader had archived them. */
+async function writeArchived(
+  member: FirstMember,
+  batches: AsyncIterable<Buffer>,
+  { objects, beforeTime, limits }: RestoredArchive,
+): Promise<void> {
+  const { objectBytes, indexObjects } = withDefaults(limits);
+  const { signal } = new AbortController();
+  const source = batches[Symbol.asyncIterator]();
+  let next = await source.next();
+  let end: LogPosition | undefined;
+  const isOld = (): boolean => !next.done && appendTimeOf(next.value) < beforeTime;
+  const fill = async (add: (batch: Buffer) => boolean): Promise<void> => {
+    for (; isOld(); next = await source.next()) {
+      const [batch, place] = [withoutProducer(next.value), placeOf(next.value)];
+      if (end !== undefined) requireFollowing(end, place);
+      stampBatch(batch, { ...place, index: (end?.index ?? 1) + 1 });
+      if (!add(batch)) return;
+      end = positionAfter(batch);
+    }
+  };
+  try {
+    let stored: readonly ArchivedObject[] = [];
+    while (isOld()) {
+      const children = dueForIndex(stored, indexObjects);
+      const object = children
+        ? await objects.storeIndex(children, signal)
+        : await objects.store((add) => fill(limited(add, objectBytes)), signal);
+      stored = withObjects(stored, [object]);
+    }
+    if (end !== undefined) {
+      await member.begin(placeAfter(end), { archive: { firstOffset: stored[0]!.firstOffset, objects: stored } });
+    }
+    for (; !next.done; next = await source.next()) await member.append(withoutProducer(next.value), placeOf(next.value));
+  } finally {
+    await source.return?.();
+  }
+}
+
 /** Only a history can have gaps. So the log begins at its end, as after a compaction. */
 async function writeHistory(
   member: FirstMember,
   batches: AsyncIterable<Buffer>,
   { firstOffset, end }: NonNullable<RestoredRecords['compacted']>,
 ): Promise<void> {
-  const boundary = await member.begin(placeAfter(end), awaitedHistory(firstOffset));
+  const boundary = await member.begin(placeAfter(end), { history: awaitedHistory(firstOffset) });
   const writer = new KeptWriter({ run: boundary.index });
   let parts = 0;
   const append = async (entry: Buffer | undefined): Promise<void> => {
@@ -186,13 +242,13 @@ class FirstMember {
    * time in µs, above those of any earlier group: otherwise a new producer could get the id of an
    * old one, and a program that still uses the old one could append in its name.
    */
-  async begin({ term, baseOffset, appendTime }: Place, history?: History): Promise<LogPosition> {
+  async begin({ term, baseOffset, appendTime }: Place, earlier?: Omit<Switched, 'start'>): Promise<LogPosition> {
     const { node, ...settings } = this.#settings;
     const index = this.#with.clock.wallMs() * 1000;
     this.end = { index, term, nextOffset: baseOffset, appendTime: Math.max(appendTime, 0) };
     this.#storage = await LogStorage.open(settings, this.#with);
     const voters = [memberId(node, this.#storage.storageId)];
-    const state = { ...stateFrom(this.end), ...(history && { history }) };
+    const state = { ...stateFrom(this.end), ...earlier };
     await beginAfter(this.#storage, this.end, { voters, outgoing: [], learners: [] }, state);
     return this.end;
   }

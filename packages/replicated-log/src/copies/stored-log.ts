@@ -1,11 +1,13 @@
 import { type CompleteLog, LogError, type LogPosition, openLog } from '@commitlog/log';
 import { batchBytesMaxLargest, batchTypes, typeOf } from '@commitlog/record';
+import type { Archive } from '../archive/archive-types.js';
 import { CarriedLogs } from '../carried/carried-logs.js';
 import { decodeCarried } from '../entries/carried-batch.js';
 import { salvagedEntries } from '../entries/damaged-entries.js';
 import { type DerivedState, decodeState, encodeState, stateFrom } from '../state/derived-state.js';
 import { awaitedHistory, fieldsOf, servedParts } from '../state/history.js';
 import { LogState } from '../state/log-state.js';
+import { ArchiveMark } from '../storage/archive-mark.js';
 import type { LogStorageComponents, LogStorageSettings } from '../storage/log-storage.js';
 import { hasKeptEntries, newestState, stateAtStart } from '../storage/saved-state.js';
 import { SnapshotFile } from '../storage/snapshot-file.js';
@@ -51,6 +53,8 @@ export interface StoredExtent extends Omit<StoredCopy, 'term'> {
   readonly isDamaged: boolean;
   /** Of a compacted log: its first records, which are not in data batches. */
   readonly history?: StoredHistory;
+  /** The first records, if they are in a bucket. The disk has those from `endOffset` on. */
+  readonly archive?: Archive & { readonly endOffset: number };
 }
 
 /** Where a member has the records that compaction has kept. */
@@ -102,15 +106,17 @@ export async function storedCopy(member: StoredMember, components: LogStorageCom
 /**
  * Like {@link storedCopy}, with more details.
  *
- * @throws LogError if the log cannot be read; `damaged` if it lacks a part of its history
+ * @throws LogError if the log cannot be read; `damaged` if it lacks a part of its history, or the
+ *   state that locates its archive
  */
 export async function storedExtent(member: StoredMember, components: LogStorageComponents): Promise<StoredExtent> {
   const { log, state, isPartial, isStateLost } = await openStored(member, components);
   const { start, tail, damage } = log;
   await log.close();
   const history = storedHistoryOf(state, tail, member.dir);
+  const archive = state.archive?.objects.length ? { ...state.archive, endOffset: state.start.nextOffset } : undefined;
   // The files follow a trim later than the state does.
-  const onDisk = state.history === undefined ? Math.max(start.nextOffset, state.cutOffset ?? 0) : 0;
+  const onDisk = (state.history ?? archive) === undefined ? Math.max(start.nextOffset, state.cutOffset ?? 0) : 0;
   const served = Math.max(onDisk, state.firstOffset);
   const firstOffset = Math.min(served, tail.nextOffset);
   return {
@@ -118,6 +124,7 @@ export async function storedExtent(member: StoredMember, components: LogStorageC
     ...{ isClosed: state.requests.isClosed, isPartial, isDamaged: damage.length > 0 },
     ...(isStateLost && { isStateLost }),
     ...(history && { history }),
+    ...(archive && { archive }),
   };
 }
 
@@ -134,6 +141,17 @@ export async function savedHistory(
   if (newest === null) return undefined;
   const { history, start } = decodeState(newest.data);
   return history && { firstOffset: history.firstOffset, nextOffset: start.nextOffset };
+}
+
+/** The offsets of the archived records of a log, like {@link savedHistory}. */
+export async function savedArchive(
+  dir: string,
+  { files }: Pick<LogStorageComponents, 'files'>,
+): Promise<{ readonly firstOffset: number; readonly nextOffset: number } | undefined> {
+  const { newest } = await SnapshotFile.open(dir, files);
+  if (newest === null) return undefined;
+  const { archive, start } = decodeState(newest.data);
+  return archive?.objects.length ? { firstOffset: archive.firstOffset, nextOffset: start.nextOffset } : undefined;
 }
 
 /** Without its history, a copy would pass for a trimmed log. */
@@ -183,7 +201,12 @@ async function savedState(
   const { newest } = await SnapshotFile.open(member.dir, files);
   const isSnapshotOld = (newest?.meta.index ?? 0) < log.start.index;
   const isCompacted = member.isCompacted || (isSnapshotOld && (await hasKeptEntries(log)));
-  const derived = isSnapshotOld ? await stateAtStart(log, newest?.data, isCompacted) : undefined;
+  const isArchived = isSnapshotOld && (await new ArchiveMark(member.dir, files).isSet());
+  const derived = isSnapshotOld ? await stateAtStart(log, newest?.data, isCompacted || isArchived) : undefined;
+  if (isArchived && derived === undefined) {
+    const message = `${member.dir} has lost the snapshot that locates the archived records of its log`;
+    throw new LogError('damaged', message, { path: member.dir });
+  }
   if (isCompacted && isSnapshotOld && derived === undefined) {
     // The entry that has moved the start follows it: a switch with its kept entries, or a trim.
     return { saved: { ...stateFrom(log.start), history: awaitedHistory(0) }, isStateLost: true };

@@ -8,10 +8,11 @@ import {
 import type { Index, RaftGroup } from '@commitlog/raft';
 import type { Clock, Timer } from '@commitlog/runtime';
 import type { LogState } from '../state/log-state.js';
+import { RetainedArchive, type RetainedArchiveComponents } from './retained-archive.js';
 import { RetainedHistory } from './retained-history.js';
 import { RetainedStart } from './retained-start.js';
 
-export interface RetentionComponents {
+export interface RetentionComponents extends RetainedArchiveComponents {
   readonly log: CompleteLog;
   readonly state: LogState;
   readonly group: RaftGroup;
@@ -48,6 +49,7 @@ export class Retention {
   readonly #with: RetentionComponents;
   readonly #retained: RetainedStart;
   readonly #retainedHistory: RetainedHistory;
+  readonly #retainedArchive: RetainedArchive;
   #timer: Timer | undefined;
   #isChecking = false;
   /** Whether the policy has changed since the last check began. */
@@ -58,6 +60,7 @@ export class Retention {
     this.#with = components;
     this.#retained = new RetainedStart(components);
     this.#retainedHistory = new RetainedHistory(components);
+    this.#retainedArchive = new RetainedArchive(components);
     this.#policy = this.#checked(policy);
     this.#checkMs = checkMs;
     this.#arm();
@@ -123,8 +126,9 @@ export class Retention {
     if (!group.isLeader) return undefined;
     const hasRecords = state.applied.nextOffset > state.firstOffset;
     if (hasRecords && !Number.isFinite(firstNeeded())) {
-      // A trim after the history removes that too.
-      return (await this.#retained.find(policy, nowMs())) ?? (await this.#retainedHistory.find(policy, nowMs()));
+      // A trim after the history or the archive removes that too.
+      const earlier = state.archive === undefined ? this.#retainedHistory : this.#retainedArchive;
+      return (await this.#retained.find(policy, nowMs())) ?? (await earlier.find(policy, nowMs()));
     }
     // The kept entries of a compaction have copies of the removed records.
     if (state.copiedBytes > 0) return state.applied;

@@ -104,7 +104,9 @@ export class Administration {
         throw damaged(error.damage, error);
       });
       if (start !== undefined) {
-        await appender.trim(start, isExact && start.nextOffset < beforeOffset ? beforeOffset : undefined);
+        const isInArchive = state.archive !== undefined && start.index === 0;
+        const isCut = isInArchive || (isExact && start.nextOffset < beforeOffset);
+        await appender.trim(start, isCut ? beforeOffset : undefined);
       }
       await this.confirm();
     }
@@ -128,6 +130,8 @@ export class Administration {
   /** The same for a record that is not after Raft's start. */
   async #startInHistory(offset: number): Promise<LogPosition | undefined> {
     const { state } = this.#with;
+    // Only the bucket knows where an archived batch begins, so such a trim is always exact.
+    if (state.archive !== undefined) return withinHistory(offset);
     const reader = new HistoryReader(this.#with);
     while (state.history !== undefined && offset > state.firstOffset) {
       const batchStart = await reader.batchStartOf(state.history, offset);

@@ -20,6 +20,7 @@ import { BatchFormat, type BatchFormatComponents } from '../entries/batch-format
 import { beginsCopy, entriesOf, entryOf, isCopy, isKept, trimmedThrough } from '../entries/entries.js';
 import { LogState } from '../state/log-state.js';
 import { Appends } from './appends.js';
+import { ArchiveMark } from './archive-mark.js';
 import { beginAfter } from './beginning.js';
 import { carrierIndex, carrierSegmentBytes, cleaningReserveBytes, sparseCheckpoints } from './carrier-files.js';
 import { Configurations } from './configurations.js';
@@ -232,8 +233,9 @@ export class LogStorage implements RaftStorage {
       const snapshot = await SnapshotFile.open(dir, files);
       await SnapshotFile.removeUnfinished(dir, files);
       const configurations = await Configurations.open(dir, files, log);
+      const mark = new ArchiveMark(dir, files);
       const { newest } = snapshot;
-      if (newest !== null) await reserve.spend(() => completeInstallation(newest, log, configurations));
+      if (newest !== null) await reserve.spend(() => completeInstallation(newest, { log, configurations, mark }));
       const repairs = await Repairs.open(dir, files, log, await termRuns(log));
       const staged = new StagedSnapshot(dir, files, reserve);
       await staged.clear();
@@ -246,7 +248,7 @@ export class LogStorage implements RaftStorage {
       );
       const storage = new LogStorage(
         { segmentBytes, isDerivable: isSnapshotDerivable, carriesLogs, isCompacted },
-        { log, format, state, carried, clock, configurations, file: snapshot, repairs, reserve, staged },
+        { log, format, state, carried, clock, configurations, file: snapshot, mark, repairs, reserve, staged },
       );
       storage.#snapshotProblem = await storage.#snapshots.rederive();
       state.resume(await newestState(log, snapshot.newest?.data));

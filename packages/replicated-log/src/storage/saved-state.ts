@@ -3,7 +3,7 @@ import { type Log, LogError, type LogPosition, origin } from '@commitlog/log';
 import type { Index } from '@commitlog/raft';
 import { isKept } from '../entries/entries.js';
 import { type DerivedState, decodeState, stateFrom, unfinishedIndex } from '../state/derived-state.js';
-import { hasCompaction } from '../state/history.js';
+import { isBoundToStart } from '../state/history.js';
 import { surelyContains } from './term-runs.js';
 
 /**
@@ -17,8 +17,8 @@ export async function newestState(log: Log, snapshot: Buffer | undefined): Promi
   const applied = (await surelyContains(log, base.applied)) ? base.applied : base.start;
   const saved = await newestCheckpoint(log);
   if (saved === undefined || saved.applied.index <= applied.index) return { ...base, applied };
-  // A start must not be joined with the history of an earlier state.
-  if (hasCompaction(base) && base.derived.index > saved.derived.index) return { ...base, applied: saved.applied };
+  // A start must not be joined with the history or the archive of an earlier state.
+  if (isBoundToStart(base) && base.derived.index > saved.derived.index) return { ...base, applied: saved.applied };
   // The checkpoint may be older than the log's present start, which never moves back.
   return { ...saved, start: furthest([saved.start, base.start, log.start]) };
 }
@@ -27,17 +27,18 @@ export async function newestState(log: Log, snapshot: Buffer | undefined): Promi
  * The state of a log at its logical start, if the snapshot with that state is lost. It comes from a
  * checkpoint or an older snapshot whose state belongs to a later point.
  *
- * @param isCompacted such a log's history belongs to one start, so the state must have this one
+ * @param isBound whether the log may have a history or an archive. These belong to one start, so
+ *   the state must have this one
  * @returns `undefined` if there is none
  */
 export async function stateAtStart(
   log: Log,
   olderSnapshot: Buffer | undefined,
-  isCompacted = false,
+  isBound = false,
 ): Promise<DerivedState | undefined> {
   const { start } = log;
   const saved = stateReaching(start.index, await newestCheckpoint(log), olderSnapshot);
-  if (isCompacted && saved?.start.index !== start.index) return undefined;
+  if ((isBound || saved?.archive !== undefined) && saved?.start.index !== start.index) return undefined;
   return saved && { ...saved, start, applied: start };
 }
 

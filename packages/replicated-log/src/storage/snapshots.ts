@@ -1,7 +1,8 @@
 import { isNoSpace, type Log, LogError, type LogPosition } from '@commitlog/log';
 import { type Index, RaftError, type SnapshotMeta } from '@commitlog/raft';
-import { decodeState, encodeState, stateFrom } from '../state/derived-state.js';
+import { type DerivedState, decodeState, encodeState, stateFrom } from '../state/derived-state.js';
 import type { LogState } from '../state/log-state.js';
+import type { ArchiveMark } from './archive-mark.js';
 import type { Configurations } from './configurations.js';
 import type { Repairs } from './repairs.js';
 import { pieceBytes, type Reserve } from './reserve.js';
@@ -21,6 +22,7 @@ export interface SnapshotsComponents {
   readonly log: Log;
   readonly state: LogState;
   readonly file: SnapshotFile;
+  readonly mark: ArchiveMark;
   readonly staged: StagedSnapshot;
   readonly configurations: Configurations;
   readonly repairs: Repairs;
@@ -37,6 +39,7 @@ export class Snapshots {
   readonly #log: Log;
   readonly #state: LogState;
   readonly #file: SnapshotFile;
+  readonly #mark: ArchiveMark;
   readonly #staged: StagedSnapshot;
   readonly #configurations: Configurations;
   readonly #repairs: Repairs;
@@ -48,6 +51,7 @@ export class Snapshots {
     this.#log = components.log;
     this.#state = components.state;
     this.#file = components.file;
+    this.#mark = components.mark;
     this.#staged = components.staged;
     this.#configurations = components.configurations;
     this.#repairs = components.repairs;
@@ -80,12 +84,13 @@ export class Snapshots {
    */
   async install(meta: SnapshotMeta, isReplaced: boolean): Promise<void> {
     const snapshot = { meta, data: await this.#staged.take(meta.id) };
-    const position = positionIn(snapshot);
+    const state = stateIn(snapshot);
     if (meta.index >= this.newestIndex) await this.#store(snapshot, { isUrgent: true });
+    if (state.archive !== undefined) await this.#markArchived();
     if (isReplaced) await this.#reserve.spend(() => replaceBy(snapshot, this.#log, this.#configurations));
-    this.#state.installed(decodeState(snapshot.data));
+    this.#state.installed(state);
     if (isReplaced) await this.#repairs.truncate(0);
-    else if (meta.index > this.#log.start.index) await this.#trim(position);
+    else if (meta.index > this.#log.start.index) await this.#trim(state.start);
   }
 
   /**
@@ -93,7 +98,7 @@ export class Snapshots {
    * only when a file has the state that was derived from them, also on a full disk.
    */
   async save(snapshot: Snapshot, logStart: Index): Promise<void> {
-    const position = positionIn(snapshot);
+    const { start: position, archive } = stateIn(snapshot);
     if (position.index < this.newestIndex) return;
     if (logStart <= this.#log.start.index) return await this.#store(snapshot);
     const start = logStart === position.index ? position : await this.#readablePosition(logStart);
@@ -107,6 +112,7 @@ export class Snapshots {
       await this.#trim(start, true);
       return await this.#storeOrHold(snapshot);
     }
+    if (archive !== undefined) await this.#markArchived();
     await this.#trim(start, this.#isFull() || !this.#reserve.isWhole);
     // Before another program takes the space.
     await this.#reserve.fill();
@@ -129,7 +135,8 @@ export class Snapshots {
       throw new RaftError('ERR_RAFT_STORAGE', message);
     }
     if (await hasKeptEntries(this.#log)) this.enableCompaction();
-    const state = await stateAtStart(this.#log, this.newest?.data, this.#settings.isCompacted);
+    const isBound = this.#settings.isCompacted || (await this.#mark.isSet());
+    const state = await stateAtStart(this.#log, this.newest?.data, isBound);
     if (state === undefined) await this.#requireForgettable();
     const { index, term } = start;
     const { configuration, index: configurationIndex } = placed;
@@ -159,6 +166,11 @@ export class Snapshots {
       const message = `${path} cannot be read, and locates the compacted records of the log. ${remedy}. ${lastResort}`;
       throw new RaftError('ERR_RAFT_STORAGE', message);
     }
+    if (await this.#mark.isSet()) {
+      const lastResort = 'If it is the last replica, restore the log from a backup';
+      const message = `${path} cannot be read, and locates the archived records of the log. ${remedy}. ${lastResort}`;
+      throw new RaftError('ERR_RAFT_STORAGE', message);
+    }
     if (await this.#file.isDamaged()) {
       const lastResort = `. If it is the last replica, remove the file: the log keeps its records, but forgets ${forgotten}`;
       const message = `${path} is damaged: its checksum is wrong. ${remedy}${this.#settings.isDerivable ? lastResort : ''}`;
@@ -182,6 +194,7 @@ export class Snapshots {
   }
 
   async #mayTrimFirst(start: Index): Promise<boolean> {
+    if (this.#state.archive !== undefined) return false;
     const { isDerivable } = this.#settings;
     const range = { start, committed: this.#state.applied.index };
     return isDerivable && !this.isCompacted && (await isStateSaved(this.#log, this.#file.stored?.data, range));
@@ -195,6 +208,10 @@ export class Snapshots {
       if (isNoSpace(error)) await this.#reserve.fill();
       throw error;
     }
+  }
+
+  #markArchived(): Promise<void> {
+    return this.#reserve.spend(() => this.#mark.set());
   }
 
   async #readablePosition(index: Index): Promise<LogPosition | undefined> {
@@ -230,7 +247,7 @@ export function isReplacedBy({ index, term }: SnapshotMeta, { start, durable }: 
 
 async function replaceBy(snapshot: Snapshot, log: Log, configurations: Configurations): Promise<void> {
   await configurations.replace(snapshot.meta);
-  await log.reset(positionIn(snapshot));
+  await log.reset(stateIn(snapshot).start);
 }
 
 /**
@@ -241,11 +258,12 @@ async function replaceBy(snapshot: Snapshot, log: Log, configurations: Configura
  */
 export async function completeInstallation(
   snapshot: Snapshot,
-  log: Log,
-  configurations: Configurations,
+  { log, configurations, mark }: Pick<SnapshotsComponents, 'log' | 'configurations' | 'mark'>,
 ): Promise<void> {
   const { meta } = snapshot;
   if (meta.index <= log.start.index) return;
+  const { start, archive } = stateIn(snapshot);
+  if (archive !== undefined) await mark.set();
   if (!(await mayContain(log, meta))) return await replaceBy(snapshot, log, configurations);
   try {
     await termRuns(log);
@@ -253,14 +271,15 @@ export async function completeInstallation(
     if (!(error instanceof RaftError)) throw error;
     // The snapshot contains the state up to its index, so only the later terms are needed.
     await termRuns(log, meta);
-    await log.trimBefore(meta.index + 1, positionIn(snapshot));
+    await log.trimBefore(meta.index + 1, start);
   }
 }
 
 /** @throws TypeError if the snapshot is not the state of a log that starts at its index and term */
-function positionIn({ meta, data }: Snapshot): LogPosition {
-  const { start: position } = decodeState(data);
-  if (position.index === meta.index && position.term === meta.term) return position;
+function stateIn({ meta, data }: Snapshot): DerivedState {
+  const state = decodeState(data);
+  const { start: position } = state;
+  if (position.index === meta.index && position.term === meta.term) return state;
   throw new TypeError(
     `the snapshot of entry ${meta.index} of term ${meta.term} holds the state of a log that starts after entry ${position.index} of term ${position.term}`,
   );

@@ -1,0 +1,152 @@
+import { LogError, type LogPosition } from '@commitlog/log';
+import type { RaftGroup } from '@commitlog/raft';
+import { batchBytesMaxLargest, batches, batchTypes, typeOf } from '@commitlog/record';
+import { withObjects } from '../archive/archive-changes.js';
+import type { ArchiveComponents, ArchivedObject, ArchiveLimits, Archiving } from '../archive/archive-types.js';
+import { positionAfter } from '../entries/entries.js';
+import { Backlog, type BacklogComponents, type DueBatches } from './backlog.js';
+import { dueForIndex, limited, objectSpanMsMax } from './object-limits.js';
+
+export interface UploaderComponents extends BacklogComponents {
+  readonly node: ArchiveComponents;
+  readonly group: Pick<RaftGroup, 'isLeader' | 'status'>;
+  /** The time from which ages are counted. */
+  readonly nowMs: () => number;
+  /** False for a compacted log, and for one whose group other logs share. */
+  readonly canArchive: () => boolean;
+  /** Waits until everything that is committed now is applied here. */
+  readonly confirm: () => Promise<void>;
+  readonly commit: (start: LogPosition, archiving: Archiving) => Promise<void>;
+  /** Requests known damaged batches from other members. */
+  readonly reportDamage: () => void;
+}
+
+/** Objects that were read back, and wait for their entry. */
+interface Upload extends Archiving {
+  readonly objects: ArchivedObject[];
+  /** The position after their batches. */
+  end: LogPosition;
+}
+
+/** Small, so that other work of the node runs between two reads. */
+const readBytes = 256 * 1024;
+
+/** Copies old batches to the bucket, and then commits the trim that removes them from the disks. */
+export class Uploader {
+  readonly #limits: Required<ArchiveLimits>;
+  readonly #with: UploaderComponents;
+  readonly #backlog: Backlog;
+  /** It outlives a failed attempt, so that each retry does not leave another copy in the bucket. */
+  #upload: Upload | undefined;
+  #backlogBytes = 0;
+
+  constructor(limits: Required<ArchiveLimits>, components: UploaderComponents) {
+    this.#limits = limits;
+    this.#with = components;
+    this.#backlog = new Backlog(components);
+  }
+
+  /** As of the last call of `measure`. */
+  get backlogBytes(): number {
+    return this.#backlogBytes;
+  }
+
+  /** Makes no request, so it also works while an upload hangs. */
+  async measure(): Promise<void> {
+    const { state, nowMs } = this.#with;
+    const { start } = state;
+    const afterMs = this.#afterMs;
+    const due = afterMs === undefined ? undefined : await this.#backlog.after(start, afterMs, nowMs());
+    if (state.start.index === start.index) this.#backlogBytes = due?.bytes ?? 0;
+  }
+
+  /** Archives until no object is due. One call at a time. */
+  async run(signal: AbortSignal): Promise<void> {
+    try {
+      while (await this.#archiveSome(signal)) await this.measure();
+    } catch (error) {
+      if (error instanceof LogError && error.damage !== undefined) this.#with.reportDamage();
+      // Otherwise a trim has removed the batches meanwhile.
+      if (!(error instanceof LogError && error.code === 'out-of-range')) throw error;
+    }
+  }
+
+  get #afterMs(): number | undefined {
+    const { node, canArchive } = this.#with;
+    return canArchive() ? node.policy()?.afterMs : undefined;
+  }
+
+  /** @returns whether more may be due */
+  async #archiveSome(signal: AbortSignal): Promise<boolean> {
+    const { node, state, confirm, commit } = this.#with;
+    const afterMs = this.#afterMs;
+    if (afterMs === undefined || (await this.#dueAfter(state.start, afterMs)) === undefined) return false;
+    // A new leader may not have applied the last entry of its predecessor.
+    await confirm();
+    if (!(await node.isCurrent(afterMs))) return false;
+    const { start } = state;
+    if (this.#upload?.fromIndex !== start.index) this.#upload = { fromIndex: start.index, objects: [], end: start };
+    const upload = this.#upload;
+    try {
+      await this.#extend(upload, afterMs, signal);
+    } finally {
+      // After a failure, the objects before it still free the disks.
+      if (hasBatches(upload) && !signal.aborted && this.#afterMs !== undefined) {
+        await commit(upload.end, { fromIndex: upload.fromIndex, objects: upload.objects });
+        this.#upload = undefined;
+        await confirm();
+      }
+    }
+    return state.start.index > start.index;
+  }
+
+  /** Stores the objects of one entry. An index comes first, so that the state stays small. */
+  async #extend(upload: Upload, afterMs: number, signal: AbortSignal): Promise<void> {
+    const { node, state } = this.#with;
+    const { entryObjects, indexObjects } = this.#limits;
+    while (state.start.index === upload.fromIndex && !(hasBatches(upload) && upload.objects.length >= entryObjects)) {
+      signal.throwIfAborted();
+      const children = dueForIndex(withObjects(state.archive?.objects ?? [], upload.objects), indexObjects);
+      if (children !== undefined) {
+        upload.objects.push(await node.objects.storeIndex(children, signal));
+        continue;
+      }
+      const due = await this.#dueAfter(upload.end, afterMs);
+      if (due === undefined) return;
+      const { object, end } = await this.#store(due, signal);
+      upload.objects.push(object);
+      upload.end = end;
+    }
+  }
+
+  /** The old batches after a position, if they are worth an object. */
+  async #dueAfter(start: LogPosition, afterMs: number): Promise<DueBatches | undefined> {
+    const { group, nowMs } = this.#with;
+    const due = await this.#backlog.after(start, afterMs, nowMs());
+    if (due === undefined) return undefined;
+    // A quiet log collects records for a while, or it would make an object at each check.
+    const isOverdue = due.firstTime < nowMs() - afterMs - Math.min(afterMs, objectSpanMsMax);
+    return isOverdue || due.bytes >= this.#limits.objectBytes || group.status.isRefusingData ? due : undefined;
+  }
+
+  /** Stores as many of the batches as fit into one object. Control batches are left out. */
+  async #store(due: DueBatches, signal: AbortSignal): Promise<{ object: ArchivedObject; end: LogPosition }> {
+    const { log, node } = this.#with;
+    const request = { from: { index: due.start.index + 1 }, throughIndex: due.end.index, maxBytes: readBytes, signal };
+    let end = due.start;
+    const object = await node.objects.store(async (addAny) => {
+      const add = limited(addAny, this.#limits.objectBytes);
+      for await (const { bytes } of log.slices(request)) {
+        for (const batch of batches(bytes, { isChecked: true, batchBytesMax: batchBytesMaxLargest })) {
+          if (typeOf(batch) === batchTypes.data && !add(batch)) return;
+          end = positionAfter(batch);
+        }
+      }
+    }, signal);
+    return { object, end };
+  }
+}
+
+function hasBatches({ end, fromIndex }: Upload): boolean {
+  return end.index > fromIndex;
+}
