@@ -78,7 +78,7 @@ export type {
   DataSlice,
 } from './read/data-slices.js';
 export { lineageOf, parseLineage } from './read/lineage.js';
-export type { ReadFrom, ReadOptions } from './read/reader.js';
+export type { ReadFrom, ReadOptions } from './read/read.js';
 export { ReplicatedLog } from './replicated-log.js';
 export type { ProducerExpirySettings } from './retention/producer-expiry.js';
 export type { RetentionSettings } from './retention/retention.js';

@@ -10,6 +10,7 @@ function planted(name: string, trap: string, ...edits: readonly Edit[]): Mutant 
 }
 
 const [history, reader] = ['state/history-changes.ts', 'read/reader.ts'];
+const [localSource, historySource] = ['read/local-source.ts', 'read/history-source.ts'];
 const [run, survivors] = ['compaction/run.ts', 'compaction/survivors.ts'];
 
 const ofState: readonly Mutant[] = [
@@ -141,35 +142,35 @@ const ofReads: readonly Mutant[] = [
   planted(
     'overtaken-reader-jumps',
     'a reader that a switch overtakes continues after the history',
-    [
-      reader,
-      'if (isBehind && this.#isInHistory(wanted)) return cursor;',
-      'if (isBehind && this.#isInHistory(wanted)) return { index: state.start.index + 1, isLate: true };',
-    ],
-    [reader, 'if (this.#isInHistory(wanted)) {', 'if (this.#isInHistory(wanted) && !cursor.isLate) {'],
+    [localSource, "!== 'local') return cursor;", "!== 'local') return { index: state.start.index + 1, isLate: true };"],
+    [reader, 'switch (placeOf(', "switch (read.cursor.isLate ? 'local' : placeOf("],
   ),
   planted('overtaken-reader-out-of-range', 'a switch looks like a trim to a reader', [
-    reader,
-    'if (isBehind && this.#isInHistory(wanted)) return cursor;',
+    localSource,
+    "if (isBehind && placeOf(wanted, state) !== 'local') return cursor;",
     '',
   ]),
   planted('trim-unnoticed', 'a reader takes a trim of the history for a gap', [
-    reader,
-    'if (wanted < state.firstOffset && this.#mayHaveMissed(wanted, unwanted))',
-    'if (false)',
+    historySource,
+    'checks.requireUntrimmed(read);',
+    '',
   ]),
   planted(
     'old-records-with-the-new-view',
     'records of the previous history are served with the state of the present one',
-    [reader, 'if (state.history !== history) break;', ''],
-    [reader, 'yield { ...slice, compaction };', 'yield { ...slice, compaction: viewOf(state) };'],
+    [historySource, 'if (state.history !== history) break;', ''],
+    [historySource, '{ ...slice, compaction }', '{ ...slice, compaction: viewOf(state) }'],
   ),
   planted('cut-records-served', 'a reader gets the trimmed records of the first batch', [
-    reader,
+    'read/read-checks.ts',
     'return isUncut ? slice : sliceFrom(firstOffset, slice);',
     'return slice;',
   ]),
-  planted('stubs-served', 'an ordinary read returns stubs', [reader, 'skipsStubs: !withStubs', 'skipsStubs: false']),
+  planted('stubs-served', 'an ordinary read returns stubs', [
+    historySource,
+    'skipsStubs: !withStubs',
+    'skipsStubs: false',
+  ]),
 ];
 
 const ofSpace: readonly Mutant[] = [

@@ -312,7 +312,7 @@ const uncompactedMutants: readonly Mutant[] = [
     isRare: true,
     patches: [
       {
-        file: 'replicated-log/src/read/reader.ts',
+        file: 'replicated-log/src/read/local-source.ts',
         find: 'const { index: throughIndex, nextOffset: endOffset } = state.applied;',
         replace: 'const { nextOffset: endOffset } = state.applied; const throughIndex = log.durable.index;',
       },

@@ -1,5 +1,5 @@
 import { ReplicatedLogError } from '../errors.js';
-import type { ReadFrom, ReadOptions } from '../read/reader.js';
+import type { ReadFrom, ReadOptions } from '../read/read.js';
 import type { ServedLog } from '../serving/served-log.js';
 import { ask, type CallerComponents } from './caller.js';
 

@@ -3,7 +3,7 @@ import { appendTimeOf, baseOffsetOf, termOf } from '@commitlog/record';
 import { ReplicatedLogError } from '../errors.js';
 import { laterTerms } from '../storage/beginning.js';
 import type { DataSlice } from './data-slices.js';
-import type { ReadOptions } from './reader.js';
+import type { ReadOptions } from './read.js';
 
 /*
  * After a recovery or a restore, new records get the offsets of lost ones. So an offset alone does

@@ -5,7 +5,7 @@ import type { CarriedStep } from '../entries/carried-batch.js';
 import { frozen, moved, notLeader, outcomeError, type ReplicatedLogError, removed } from '../errors.js';
 import { encodeRequest } from '../producers/log-request.js';
 import type { DataSlice } from '../read/data-slices.js';
-import type { ReadOptions } from '../read/reader.js';
+import type { ReadOptions } from '../read/read.js';
 import { RetainedStart } from '../retention/retained-start.js';
 import type { LogDescription } from './administration.js';
 import { type CarriedLogComponents, CarriedReplica } from './carried-replica.js';
