@@ -48,7 +48,7 @@ export const layers = {
   catalog: ['api', 'cluster', 'kv', 'log', 'raft', 'record', 'replicated-log', 'runtime'],
   cluster: ['api', 'auth', 'kv', 'log', 'membership', 'raft', 'record', 'replicated-log', 'runtime'],
   kv: ['replicated-log', 'raft', 'log', 'record', 'runtime'],
-  'replicated-log': ['raft', 'log', 'record', 'runtime'],
+  'replicated-log': ['raft', 'log', 'bucket', 'record', 'runtime'],
   raft: ['record', 'runtime'],
   log: ['record', 'runtime'],
   bucket: ['record', 'runtime'],

@@ -874,6 +874,9 @@ importers:
 
   packages/replicated-log:
     dependencies:
+      '@commitlog/bucket':
+        specifier: workspace:^
+        version: link:../bucket
       '@commitlog/log':
         specifier: workspace:^
         version: link:../log

@@ -18,9 +18,9 @@ export {
   urlOf,
 } from './bucket.js';
 export { childController } from './child-controller.js';
-export { BucketError, type BucketErrorCode, isBucketError } from './errors.js';
+export { BucketError, type BucketErrorCode, damagedError, isBucketError } from './errors.js';
 export { contentBytesMax, objectBytesMax } from './limits.js';
-export type { StoredObject } from './objects/object-index.js';
+export { type Block, checksumOf, type StoredObject } from './objects/object-index.js';
 export { ObjectReader, type ReadOptions } from './objects/object-reader.js';
 export { type FinishedObject, ObjectWriter, uploadObject } from './objects/object-writer.js';
 export { ObjectScan, readObjects, type ScanOptions } from './objects/scan.js';

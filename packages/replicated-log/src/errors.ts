@@ -66,12 +66,12 @@ export type ReplicatedLogErrorCode =
   | 'out-of-range'
   /**
    * No leader confirmed in time a linearizable read, or a read past the end that this member knows.
-   * Try again, or read from another member.
+   * Or the bucket with archived records is unavailable. Try again, or read from another member.
    */
   | 'unconfirmed'
   /**
    * The requested batches cannot be read on this member, and are being fetched from the others. Try
-   * again, or read from another member.
+   * again, or read from another member. For archived records, the message names their object.
    */
   | 'damaged'
   /**
@@ -146,6 +146,11 @@ export function removed(end: number): ReplicatedLogError {
 
 export function moved(): ReplicatedLogError {
   return new ReplicatedLogError('unconfirmed', 'the log has moved to another Raft group: find it again');
+}
+
+export function noBucket(): ReplicatedLogError {
+  const message = 'these records are archived, and this member was opened without a bucket: read from another member';
+  return new ReplicatedLogError('unconfirmed', message);
 }
 
 export function closed(): ReplicatedLogError {

@@ -68,6 +68,8 @@ export { continueAlone, type SurvivingEnds, type SurvivorSettings } from './copi
 export { BatchFormat, type BatchFormatComponents } from './entries/batch-format.js';
 export type { CompactionRun } from './entries/switch-batch.js';
 export { ReplicatedLogError, type ReplicatedLogErrorCode, type ReplicatedLogErrorFields } from './errors.js';
+/** @internal */
+export { NodeArchive } from './objects/node-archive.js';
 export { encodeRequest, type LogRequest, type RequestChange, type RequestProducer } from './producers/log-request.js';
 export { producersMaxDefault } from './producers/producer-table.js';
 export { batchesMax as producerBatchesMax } from './producers/producer-window.js';

@@ -14,9 +14,10 @@ export interface ReadOptions extends RequestOptions {
 export class ObjectReader {
   readonly firstOffset: number;
   readonly nextOffset: number;
+  /** The smallest parts that can be read and checked. */
+  readonly blocks: readonly Block[];
   readonly #bucket: Bucket;
   readonly #key: string;
-  readonly #blocks: readonly Block[];
 
   /** @throws BucketError `missing`, `damaged`, `unsupported`, or that of a failed request */
   static async open(bucket: Bucket, object: StoredObject, options: RequestOptions = {}): Promise<ObjectReader> {
@@ -26,9 +27,9 @@ export class ObjectReader {
   private constructor(bucket: Bucket, key: string, { firstOffset, blocks }: ObjectIndex) {
     this.firstOffset = firstOffset;
     this.nextOffset = blocks.at(-1)!.nextOffset;
+    this.blocks = blocks;
     this.#bucket = bucket;
     this.#key = key;
-    this.#blocks = blocks;
   }
 
   /**
@@ -38,7 +39,7 @@ export class ObjectReader {
    * @throws BucketError `missing`, `damaged`, or that of a failed request
    */
   async read({ from, bytesMax = 4 * 1024 * 1024, signal }: ReadOptions = {}): Promise<Buffer> {
-    const rest = blocksFrom(this.#blocks, from);
+    const rest = blocksFrom(this.blocks, from);
     const blocks = rest.filter(({ at, bytes }, number) => number === 0 || at + bytes - rest[0]!.at <= bytesMax);
     const download = await downloadBlocks(this.#bucket, this.#key, blocks, { signal });
     for (const block of blocks) checkBlock(download, block);

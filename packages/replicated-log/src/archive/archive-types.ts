@@ -38,14 +38,37 @@ export interface Archiving {
   readonly objects: readonly ArchivedObject[];
 }
 
-/** The batches that end at or before an offset, or were appended before a time. */
-export interface UnwantedBatches {
+export interface SliceOptions {
+  /** Skips the batches that end at or before this offset. */
   readonly beforeOffset: number;
+  /** Skips the batches that were appended before this time. */
   readonly beforeTime: number;
+  /** Maximum size of a slice, unless it has only one batch. Default: about 256 KiB. */
+  readonly maxBytes?: number | undefined;
 }
 
-/** One log's objects. Calls fail with ReplicatedLogError `unconfirmed` or `damaged`. */
-export interface ArchiveObjects {
+/** Asks for the objects that may have a record whose own time is `time` or later. */
+export interface TimeSearch {
+  readonly time: number;
+  /** `highest` begins with the highest `highestTime`, and orders equal ones by offset. */
+  readonly order: 'offset' | 'highest';
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Reads one log's objects. Calls fail with ReplicatedLogError `unconfirmed` or `damaged`. */
+export interface ArchiveReads {
+  /** Those before the archive's first offset may be deleted. */
+  childrenOf(index: ArchivedObject, signal?: AbortSignal): Promise<readonly ArchivedObject[]>;
+  /** Checked whole batches, owned by the caller, from the first wanted one to the archive's end. */
+  slices(archive: Archive, options: SliceOptions, signal?: AbortSignal): AsyncIterable<Buffer>;
+  /** Returns objects with batches, and downloads only indexes. */
+  reaching(archive: Archive, search: TimeSearch): AsyncIterable<ArchivedObject>;
+  /** That of the first batch. `undefined` if the bucket fails, or needs more than a second. */
+  firstAppendTimeMs(archive: Archive): Promise<number | undefined>;
+}
+
+/** Also stores, checks and deletes them. */
+export interface ArchiveObjects extends ArchiveReads {
   /**
    * Calls `fill` in the node's turn, uploads the batches that it has added, and reads them back.
    * `add` returns false for a batch that does not fit. An error of `fill` is passed on.
@@ -53,10 +76,6 @@ export interface ArchiveObjects {
   store(fill: (add: (batch: Buffer) => boolean) => Promise<void>, signal: AbortSignal): Promise<ArchivedObject>;
   /** Uploads an index of consecutive objects of one level, and reads it back. */
   storeIndex(objects: readonly ArchivedObject[], signal: AbortSignal): Promise<ArchivedObject>;
-  /** Those before the archive's first offset may be deleted. */
-  childrenOf(index: ArchivedObject, signal?: AbortSignal): Promise<readonly ArchivedObject[]>;
-  /** Checked whole batches, owned by the caller, from the first wanted block to the end. */
-  slices(archive: Archive, unwanted: UnwantedBatches, signal?: AbortSignal): AsyncIterable<Buffer>;
   /**
    * Deletes the objects that end at or before an offset.
    *
@@ -64,6 +83,8 @@ export interface ArchiveObjects {
    * @returns whether none is left
    */
   deleteThrough(offset: number, mayDelete: () => Promise<boolean>, signal: AbortSignal): Promise<boolean>;
+  /** The addresses of objects that are missing or have a wrong size, and of damaged indexes. */
+  missing(archive: Archive, signal: AbortSignal): AsyncIterable<string>;
 }
 
 /** What a member needs to archive. A node without a bucket has them too, and their calls fail. */

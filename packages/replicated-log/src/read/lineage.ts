@@ -1,5 +1,6 @@
 import { inspect } from 'node:util';
 import { appendTimeOf, baseOffsetOf, termOf } from '@commitlog/record';
+import type { ArchivedObject } from '../archive/archive-types.js';
 import { ReplicatedLogError } from '../errors.js';
 import { laterTerms } from '../storage/beginning.js';
 import type { DataSlice } from './data-slices.js';
@@ -16,6 +17,7 @@ interface Log {
   readonly lineage: string;
   readonly firstOffset: number;
   readonly endOffset: number;
+  readonly lastArchived: ArchivedObject | undefined;
   read(options: ReadOptions): AsyncIterable<DataSlice>;
 }
 
@@ -28,6 +30,9 @@ export function lineageOf(term: number, appendTimeMs: number): string {
 export async function hasLost(log: Log, offset: number, lineage: string, signal?: AbortSignal): Promise<boolean> {
   const { term, appendTimeMs } = parseLineage(lineage);
   if (offset <= log.firstOffset || (lineage === log.lineage && offset <= log.endOffset)) return false;
+  const { lastArchived: last } = log;
+  // A reader of local records must not depend on the bucket.
+  if (offset === last?.nextOffset) return last.term > term || last.appendTime > appendTimeMs;
   // Without the record, any recovery counts as a loss. The lost members may have had more terms.
   const isOfLaterGroup = (found: number): boolean => found > term + laterTerms / 2;
   const options = { from: { offset: offset - 1 }, maxBytes: 1, withStubs: true, ...(signal && { signal }) };

@@ -79,8 +79,10 @@ export interface Source {
 }
 
 /** The source that serves an offset, or says that it was trimmed. */
-export function placeOf(offset: number, { start, history }: LogState): 'local' | 'history' {
-  return offset < start.nextOffset && history !== undefined ? 'history' : 'local';
+export function placeOf(offset: number, { start, history, archive }: LogState): 'local' | 'history' | 'archive' {
+  if (offset >= start.nextOffset) return 'local';
+  if (history !== undefined) return 'history';
+  return archive === undefined ? 'local' : 'archive';
 }
 
 /** The progress of one read, which passes from source to source. */

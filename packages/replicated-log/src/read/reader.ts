@@ -3,10 +3,12 @@ import type { Watermark } from '@commitlog/log';
 import type { Entry, RaftGroup } from '@commitlog/raft';
 import { baseOffsetOf, indexOf } from '@commitlog/record';
 import { bufferOf, untilAborted } from '@commitlog/runtime';
+import type { ArchiveReads } from '../archive/archive-types.js';
 import type { ReadableLog } from '../carried/carried-batches.js';
 import { ReplicatedLogError, requireInteger } from '../errors.js';
 import type { LogState } from '../state/log-state.js';
 import type { NewestBatches } from '../state/newest-batches.js';
+import { ArchiveSource } from './archive-source.js';
 import type { DataSlice, Unwanted } from './data-slices.js';
 import { HistoryReader, offsetBeforeTime } from './history-reader.js';
 import { HistorySource } from './history-source.js';
@@ -26,15 +28,19 @@ export interface ReaderComponents {
   readonly reportDamage: () => void;
   /** Default: false. */
   readonly isCompacted?: () => boolean;
+  /** @internal Without them, reads of archived records fail. */
+  readonly objects?: ArchiveReads | undefined;
 }
 
 const everything: Unwanted = { beforeOffset: 0, beforeTime: Number.NEGATIVE_INFINITY };
 
-/** Reads committed batches, on any member. It finds where a read begins, and chooses its sources. */
+/** Reads committed batches on any member: finds where a read begins, and chooses its sources. */
 export class Reader {
   readonly #with: ReaderComponents;
   readonly #checks: ReadChecks;
   readonly #local: LocalSource;
+  /** Most logs never need it. */
+  #archiveSource: ArchiveSource | undefined;
 
   constructor(components: ReaderComponents) {
     this.#with = components;
@@ -46,6 +52,7 @@ export class Reader {
   end(error: ReplicatedLogError): void {
     this.#checks.end ??= error;
     this.#with.committed.fail(this.#checks.end);
+    this.#archiveSource?.end(this.#checks.end);
   }
 
   /** Passes entries that were just applied to the reads that follow the log. */
@@ -88,7 +95,14 @@ export class Reader {
         return this.#local;
       case 'history':
         return new HistorySource(this.#with, this.#checks);
+      case 'archive':
+        return this.#archive;
     }
+  }
+
+  get #archive(): ArchiveSource {
+    this.#archiveSource ??= new ArchiveSource(this.#with, this.#checks);
+    return this.#archiveSource;
   }
 
   async #begin(from: ReadFrom, follow: boolean, signal: AbortSignal | undefined): Promise<Beginning> {
@@ -153,13 +167,14 @@ export class Reader {
     const found = await log.read({ from: { time }, maxBytes: 1, throughIndex }).catch((error: unknown) => {
       if (log.start.index === searched) throw this.#checks.translated(error, state.start.nextOffset);
     });
-    // The search may have missed batches that were removed meanwhile, and are in the history now.
+    // The search may have missed batches that were removed meanwhile, and are in another source now.
     if (!found || log.start.index !== searched) return await this.#atTime(time, signal);
     const { bytes } = found;
     const first = bytes.length > 0 ? indexOf(bytes) : throughIndex + 1;
-    const { history, start } = state;
-    const ofTail = bytes.length > 0 ? baseOffsetOf(bytes) : nextOffset;
-    const offset = history !== undefined && start.appendTime >= time ? offsetBeforeTime(history, time) : ofTail;
+    const { history, archive, start } = state;
+    let offset = bytes.length > 0 ? baseOffsetOf(bytes) : nextOffset;
+    if (history !== undefined && start.appendTime >= time) offset = offsetBeforeTime(history, time);
+    if (archive?.objects.some(({ appendTime }) => appendTime >= time)) offset = await this.#archive.offsetAt(time, signal);
     // Batches after the commit index may be replaced by others with an earlier time.
     return { ...everything, beforeTime: time, from: { index: Math.max(first, start.index + 1) }, offset };
   }

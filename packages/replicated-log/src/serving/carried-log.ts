@@ -1,4 +1,5 @@
 import { checkRetention, type RetentionPolicy } from '@commitlog/log';
+import type { ArchivedObject, ArchiveStatus, TimeSearch } from '../archive/archive-types.js';
 import type { CarriedLogState } from '../carried/carried-logs.js';
 import { type MovedLog, MoveSource } from '../carried/move-source.js';
 import type { CarriedStep } from '../entries/carried-batch.js';
@@ -59,6 +60,29 @@ export class CarriedLog extends ServedLog {
 
   override get endOffset(): number {
     return this.#successor?.endOffset ?? super.endOffset;
+  }
+
+  /** @internal */
+  override get lastArchived(): ArchivedObject | undefined {
+    return this.#successor?.lastArchived;
+  }
+
+  override get archiveStatus(): ArchiveStatus | undefined {
+    return this.#successor?.archiveStatus;
+  }
+
+  /** @internal */
+  override archivedRanges(search: TimeSearch): ReturnType<ServedLog['archivedRanges']> {
+    return this.#successor?.archivedRanges(search) ?? super.archivedRanges(search);
+  }
+
+  /** @internal */
+  override missingObjects(signal: AbortSignal): ReturnType<ServedLog['missingObjects']> {
+    return this.#successor?.missingObjects(signal) ?? super.missingObjects(signal);
+  }
+
+  override firstAppendTimeMs(): Promise<number | undefined> {
+    return this.#successor?.firstAppendTimeMs() ?? super.firstAppendTimeMs();
   }
 
   override get lineage(): string {

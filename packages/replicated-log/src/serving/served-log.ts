@@ -6,8 +6,9 @@ import type { AppendChain } from '../append/append-chain.js';
 import type { AppendResult } from '../append/in-flight.js';
 import type { LogAppender } from '../append/log-appender.js';
 import { RequestRefusal } from '../append/reign.js';
+import type { ArchivedObject, ArchiveObjects, ArchiveStatus, TimeSearch } from '../archive/archive-types.js';
 import type { CompactionProgress, CompactionStatus, Compactor } from '../compaction/compactor.js';
-import { ReplicatedLogError, requireInteger } from '../errors.js';
+import { noBucket, ReplicatedLogError, requireInteger } from '../errors.js';
 import { changeOf } from '../producers/log-request.js';
 import type { ProducerOwner } from '../producers/producer.js';
 import type { RequestVerdict } from '../producers/request-table.js';
@@ -127,6 +128,10 @@ export interface ServedLogComponents {
   readonly administration: Administration;
   /** Returns one while the log is compacted by key. */
   readonly compactor?: () => Compactor | undefined;
+  /** @internal */
+  readonly objects?: ArchiveObjects | undefined;
+  /** @internal */
+  readonly archiveStatus?: () => ArchiveStatus | undefined;
 }
 
 const ownerBytesMax = 255;
@@ -152,6 +157,16 @@ export class ServedLog {
   /** The offset of the first record that is served. Compaction may have removed that record. */
   get firstOffset(): number {
     return this.#with.state.firstOffset;
+  }
+
+  /** Reads from this offset on need no bucket. Without an archive, it is `firstOffset`. */
+  get firstLocalOffset(): number {
+    return this.lastArchived?.nextOffset ?? this.firstOffset;
+  }
+
+  /** @internal The newest object of the archive. `undefined` if no served record is archived. */
+  get lastArchived(): ArchivedObject | undefined {
+    return this.#with.state.archive?.objects.at(-1);
   }
 
   /** The offset after the last record that this member knows to be committed. */
@@ -197,6 +212,39 @@ export class ServedLog {
     return this.#with.compactor?.()?.status;
   }
 
+  /** `undefined` for a log that has never had an archive, or the setting for one. */
+  get archiveStatus(): ArchiveStatus | undefined {
+    return this.#with.archiveStatus?.();
+  }
+
+  /**
+   * Ranges of archived records, with bounds as in {@link timeRangeAt}.
+   *
+   * @throws ReplicatedLogError `unconfirmed`, `damaged`
+   * @internal
+   */
+  async *archivedRanges(search: TimeSearch): AsyncGenerator<Readonly<TimeRange>, void, undefined> {
+    const { archive } = this.#with.state;
+    if (archive !== undefined) yield* this.#objects.reaching(archive, search);
+  }
+
+  /**
+   * The addresses of the archive's objects that the bucket lacks, or has with another size. It does
+   * not download their records.
+   *
+   * @throws ReplicatedLogError `unconfirmed`
+   * @internal
+   */
+  async *missingObjects(signal: AbortSignal): AsyncGenerator<string, void, undefined> {
+    const { archive } = this.#with.state;
+    if (archive !== undefined) yield* this.#objects.missing(archive, signal);
+  }
+
+  get #objects(): ArchiveObjects {
+    if (this.#with.objects === undefined) throw noBucket();
+    return this.#with.objects;
+  }
+
   /** Stands for the records that this member has served so far. See {@link hasLost}. */
   get lineage(): string {
     const { group, state } = this.#with;
@@ -230,18 +278,21 @@ export class ServedLog {
   }
 
   /**
-   * Returns when the first served batch was appended, in ms since 1970. Reads that batch.
+   * Returns when the first served batch was appended, in ms since 1970. Reads that batch, but waits
+   * at most a second for a bucket.
    *
    * @returns `undefined` if there is no record, or the batch cannot be read at present
    * @throws ReplicatedLogError `closed`, `failed`
    */
   async firstAppendTimeMs(): Promise<number | undefined> {
     if (this.firstOffset === this.endOffset) return undefined;
+    const { state, objects } = this.#with;
+    if (state.archive?.objects.length) return await objects?.firstAppendTimeMs(state.archive);
     try {
       for await (const { bytes } of this.read({ from: 'start', maxBytes: 1 })) return appendTimeOf(bytes);
     } catch (error) {
       // The batch is being fetched, or it was trimmed and another one is the first now.
-      const passing = ['damaged', 'out-of-range', ...(this.#with.state.history ? ['unconfirmed'] : [])];
+      const passing = ['damaged', 'out-of-range', ...(state.history || state.archive ? ['unconfirmed'] : [])];
       if (!(error instanceof ReplicatedLogError && passing.includes(error.code))) throw error;
     }
     return undefined;

@@ -58,7 +58,8 @@ export class TimeIndex {
   }
 }
 
-function highestTimeOf(batch: Buffer, appendTime: number): number {
+/** Infinite for a batch that is compressed or invalid. */
+export function highestTimeOf(batch: Buffer, appendTime: number): number {
   // Every member would pay for the decompression, and again at each start.
   if (isCompressed(batch)) return unknown;
   let highest = Number.MIN_SAFE_INTEGER;

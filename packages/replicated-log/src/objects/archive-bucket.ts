@@ -1,0 +1,175 @@
+import { setMaxListeners } from 'node:events';
+import { type Bucket, BucketError, isBucketError, type RetrySettings, withRetries } from '@commitlog/bucket';
+import { type Clock, type Logger, type Random, untilAborted } from '@commitlog/runtime';
+import { closed, ReplicatedLogError } from '../errors.js';
+
+export interface ArchiveBucketComponents {
+  /** Rejects while the node has no bucket, or does not know that it is the right one. */
+  readonly bucket: () => Promise<Bucket>;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger?: Pick<Logger, 'error'> | undefined;
+}
+
+/** Since the node's start. */
+export interface ArchiveCounts {
+  uploadedBytes: number;
+  /** Size of the batches that were downloaded for readers. */
+  readBytes: number;
+  deletedObjects: number;
+  /** Number of requests that have failed, also if their retry has succeeded. */
+  failures: number;
+}
+
+/** What the node's recent requests have shown. */
+export interface ArchiveProblems {
+  readonly unreachable?: string;
+  /** The addresses of up to 8 objects that are missing or damaged. */
+  readonly damaged: readonly string[];
+}
+
+interface Finding {
+  readonly text: string;
+  readonly atMs: number;
+}
+
+/** Reads and writes fail separately: for example, credentials may allow only reads. */
+interface Lane {
+  readonly retries: RetrySettings;
+  opened?: { readonly given: Bucket; readonly retrying: Bucket };
+  failure?: Finding | undefined;
+}
+
+/** After an outage has shown, reads fail for this time without a request. */
+const pauseMs = 1000;
+/** An idle node does not notice a repair, so it forgets a finding that no request repeats. */
+const findingMs = { failure: 2 * 60_000, damage: 60 * 60_000 } as const;
+const damagedMax = 8;
+
+/** Makes a node's requests to the bucket, converts their errors, and notes them for the status. */
+export class ArchiveBucket {
+  readonly counts: ArchiveCounts = { uploadedBytes: 0, readBytes: 0, deletedObjects: 0, failures: 0 };
+  readonly #with: ArchiveBucketComponents;
+  readonly #stopped = new AbortController();
+  readonly #reads: Lane;
+  readonly #writes: Lane;
+  /** The addresses of objects, by their damaged parts. */
+  readonly #damaged: Map<string, Finding> = new Map();
+  #outage: Finding | undefined;
+
+  constructor({ requestMs }: Pick<RetrySettings, 'requestMs'>, components: ArchiveBucketComponents) {
+    this.#with = components;
+    // A reader has its own retries, and other replicas to ask.
+    this.#reads = this.#newLane({ requestMs, attempts: 2 });
+    this.#writes = this.#newLane({ requestMs, attempts: 5 });
+    setMaxListeners(0, this.#stopped.signal);
+  }
+
+  get problems(): ArchiveProblems {
+    const failure = [this.#writes.failure, this.#reads.failure].find((each) => this.#isRecent(each, findingMs.failure));
+    const found = [...this.#damaged.values()].filter((each) => this.#isRecent(each, findingMs.damage));
+    const damaged = [...new Set(found.map(({ text }) => text))];
+    return failure === undefined ? { damaged } : { unreachable: failure.text, damaged };
+  }
+
+  /** Only `stop` aborts the request, because readers share it. */
+  async read<T>(request: (bucket: Bucket, signal: AbortSignal) => Promise<T>): Promise<T> {
+    const { signal } = this.#stopped;
+    if (this.#isRecent(this.#outage, pauseMs)) throw unavailable(this.#outage!.text);
+    const bucket = await this.#open(this.#reads, signal);
+    try {
+      const result = await request(bucket, signal).catch((error: unknown) => {
+        if (!isBucketError(error, 'damaged')) throw error;
+        // The bytes may have changed on their way.
+        this.counts.failures += 1;
+        return request(bucket, signal);
+      });
+      this.#reads.failure = undefined;
+      return result;
+    } catch (error) {
+      if (!(error instanceof BucketError)) throw error;
+      if (error.code === 'temporary') this.#outage = this.#finding(error.message);
+      if (error.code !== 'missing' && error.code !== 'damaged') throw this.#failed(this.#reads, error);
+      this.counts.failures += 1;
+      const message = `archived records cannot be read: ${error.message}. Put a copy of the object back, or trim the log past it`;
+      throw new ReplicatedLogError('damaged', message, { cause: error });
+    }
+  }
+
+  /** A wrong read-back is not damage of the archive: the records are still on the disks. */
+  async write<T>(request: (bucket: Bucket) => Promise<T>, signal: AbortSignal): Promise<T> {
+    const bucket = await this.#open(this.#writes, signal);
+    try {
+      const result = await request(bucket);
+      this.#writes.failure = undefined;
+      return result;
+    } catch (error) {
+      throw error instanceof BucketError ? this.#failed(this.#writes, error) : error;
+    }
+  }
+
+  /** Notes a part of an object that a reader needs, if `read` has found it missing or damaged. */
+  noteDamage(part: string, error: unknown): void {
+    const cause = isDamage(error) ? error.cause : undefined;
+    if (cause === undefined) return;
+    // Stuck readers retry many times a second, so a full list must not turn over.
+    for (const [each, found] of this.#damaged) if (!this.#isRecent(found, findingMs.damage)) this.#damaged.delete(each);
+    if (!this.#damaged.has(part)) {
+      if (this.#damaged.size === damagedMax) return;
+      this.#with.logger?.error({ error: cause, object: cause.url }, 'an archived object is missing or damaged');
+    }
+    this.#damaged.set(part, this.#finding(cause.url));
+  }
+
+  noteIntact(part: string): void {
+    this.#damaged.delete(part);
+  }
+
+  stop(): void {
+    this.#stopped.abort(closed());
+  }
+
+  #newLane(settings: RetrySettings): Lane {
+    const onRetry = (): void => {
+      this.counts.failures += 1;
+    };
+    const onStall = (waitedMs: number): void => {
+      lane.failure = this.#finding(`${lane.opened!.given.url}: no answer for ${Math.round(waitedMs / 1000)} s`);
+    };
+    const lane: Lane = { retries: { ...settings, onRetry, onStall } };
+    return lane;
+  }
+
+  async #open(lane: Lane, signal: AbortSignal): Promise<Bucket> {
+    const given = await untilAborted(this.#with.bucket(), signal).catch((error: unknown) => {
+      signal.throwIfAborted();
+      throw this.#failed(lane, error as Error);
+    });
+    if (lane.opened?.given !== given) lane.opened = { given, retrying: withRetries(given, lane.retries, this.#with) };
+    return lane.opened.retrying;
+  }
+
+  #failed(lane: Lane, { message }: Error): ReplicatedLogError {
+    this.counts.failures += 1;
+    lane.failure = this.#finding(message);
+    return unavailable(message);
+  }
+
+  #finding(text: string): Finding {
+    return { text, atMs: this.#with.clock.monotonicMs() };
+  }
+
+  #isRecent(finding: Finding | undefined, ageMsMax: number): boolean {
+    return finding !== undefined && this.#with.clock.monotonicMs() - finding.atMs < ageMsMax;
+  }
+}
+
+/** Whether `read` has found an object missing or damaged. */
+export function isDamage(error: unknown): error is ReplicatedLogError & { readonly cause: BucketError } {
+  return error instanceof ReplicatedLogError && isBucketError(error.cause, 'missing', 'damaged');
+}
+
+/** Never `out-of-range`, after which consumers would skip the records. */
+function unavailable(problem: string): ReplicatedLogError {
+  return new ReplicatedLogError('unconfirmed', `the archive is unavailable: ${problem}`);
+}
