@@ -108,13 +108,13 @@ export class ForkRead {
 
   /** The records that a log stores itself. The first slice of a read names them. */
   async #boundsOf(log: CatalogLog, linearizable: boolean): Promise<Bounds> {
+    // The first batch may be in a bucket. All nodes that know archives also send `trimmedOffset`.
+    const from = log.settings.archive === undefined ? 'start' : 'end';
     try {
-      for await (const { bytes, nextOffset, endOffset } of this.#read(log, {
-        from: 'start',
-        linearizable,
-        maxBytes: 1,
-      })) {
-        const start = bytes.length > 0 ? baseOffsetOf(bytes) : nextOffset;
+      for await (const slice of this.#read(log, { from, linearizable, maxBytes: 1 })) {
+        const { bytes, nextOffset, endOffset, trimmedOffset = 0 } = slice;
+        const first = bytes.length > 0 ? baseOffsetOf(bytes) : nextOffset;
+        const start = from === 'end' ? trimmedOffset : first;
         // A replica that has just been created does not know where a fork begins.
         return { start: Math.max(start, startOf(log)), end: Math.max(endOffset, startOf(log)) };
       }

@@ -1,7 +1,9 @@
 import { ApiError, homesOf } from '@commitlog/api';
 import type { Features } from '@commitlog/api/peer';
+import type { CatalogLog } from '@commitlog/catalog';
 import { appendTimeOf, baseOffsetOf, batchBytesMaxLargest, batches } from '@commitlog/record';
 import { batchWithin, RecordWalk } from '@commitlog/record/format';
+import type { ServedLog } from '@commitlog/replicated-log';
 import { hasErrorCode, sleep } from '@commitlog/runtime';
 import type { Call, Caller } from '../calls/call.js';
 import type { FoundKey, KeyLookup, ReadOptions } from '../calls/read-types.js';
@@ -33,6 +35,8 @@ interface Search {
   readonly caller: Caller;
   readonly key: Uint8Array;
   readonly bytesMax: number;
+  /** The records before this offset may be in a bucket. */
+  readonly localStart: () => number;
   readBytes: number;
   /** The highest that a slice has had. */
   historyEnd: number;
@@ -55,6 +59,8 @@ export function logsOfKey({ logs, partitioned }: NamedLogs, key: Uint8Array): re
 export class KeyLookups {
   readonly #with: KeyLookupsComponents;
   readonly #scans = new ScanTurns(scansMax);
+  /** A bucket that hangs must not stop the lookups in local records. */
+  readonly #remoteScans = new ScanTurns(scansMax);
 
   constructor(components: KeyLookupsComponents) {
     this.#with = components;
@@ -81,12 +87,16 @@ export class KeyLookups {
 
   #onReplica(log: string, key: Uint8Array, bytesMax: number, caller: Caller): Promise<Buffer | undefined> {
     const { router, features } = this.#with;
-    const here = (): Promise<Buffer | undefined> =>
-      this.#search({ call: { log }, caller, key, bytesMax, readBytes: 0, historyEnd: 0 });
+    const search = (localStart: () => number): Promise<Buffer | undefined> =>
+      this.#search({ call: { log }, caller, key, bytesMax, localStart, readBytes: 0, historyEnd: 0 });
     // During an upgrade, another node can only send its records.
-    if (!features.has('keyLookups')) return here();
-    // A fork has the records of its source while it is empty.
-    return router.read(log, caller, { here, empty: here, there: (peer) => peer.findKey(log, { key, bytesMax }) });
+    if (!features.has('keyLookups')) return search(() => 0);
+    return router.read(log, caller, {
+      here: (replica, found) => search(() => localStartOf(found, replica)),
+      // A fork has the records of its source while it is empty.
+      empty: (found) => search(() => localStartOf(found)),
+      there: (peer) => peer.findKey(log, { key, bytesMax }),
+    });
   }
 
   async #search(given: Search): Promise<Buffer | undefined> {
@@ -108,8 +118,10 @@ export class KeyLookups {
   async #backwards(search: Search, start: number, end: number): Promise<Buffer | undefined> {
     for (let [next, offsets] = [end, firstRangeOffsets]; next > start; ) {
       const bytesBefore = search.readBytes;
-      const { batch, firstOffset } = await this.#scans.run(search.call.log, () =>
-        this.#scan(search, Math.max(start, next - offsets), next),
+      const localStart = search.localStart();
+      const [turns, lowest] = next > localStart ? [this.#scans, localStart] : [this.#remoteScans, 0];
+      const { batch, firstOffset } = await turns.run(search.call.log, () =>
+        this.#scan(search, Math.max(start, lowest, next - offsets), next),
       );
       if (batch !== undefined) return batch;
       const wantedBytes = Math.min(rangeBytes, search.bytesMax / 8);
@@ -148,6 +160,11 @@ export class KeyLookups {
     // A trim has overtaken the scan, or a replica that is behind has answered.
     throw new ApiError('UNAVAILABLE', `the read of log "${search.call.log}" has ended early: try again`);
   }
+}
+
+/** The source of a fork may have an archive, too. */
+function localStartOf({ stream }: CatalogLog, replica?: ServedLog): number {
+  return replica?.lastArchived?.nextOffset ?? stream?.fork?.offset ?? 0;
 }
 
 /** @returns a batch with only that record */

@@ -22,6 +22,8 @@ const rangeLimits = { rangesMax: 4096, rangeBytesMin: 1024 * 1024 } as const;
 const sliceBytes = 256 * 1024;
 /** A scan lets other work run after this time. Slices may come from memory, or be compressed. */
 const workMsMax = 5;
+/** Number of archived objects that a node scans at a time. */
+const archiveScansMax = 4;
 
 /** The records to scan, and where to end early. */
 interface Scan {
@@ -38,6 +40,13 @@ interface Scanned extends TimeRange {
   readonly highest: TimedOffset | undefined;
 }
 
+interface Search {
+  readonly log: string;
+  readonly replica: ServedLog;
+  readonly time: WantedTime;
+  readonly signal: AbortSignal;
+}
+
 /**
  * Finds records by their own times. A search skips the ranges whose highest time is too early. It
  * takes them from the replica, reads those that the replica lacks, and keeps both for later ones.
@@ -50,6 +59,8 @@ export class TimeSearches {
   readonly #continued = new Set<ServedLog>();
   /** All searches of the node take turns. That limits their load, and protects the ranges. */
   readonly #turns = new ScanTurns(1);
+  /** A bucket that hangs must not stop the searches in local records. */
+  readonly #archiveTurns = new ScanTurns(archiveScansMax);
 
   constructor(components: TimeSearchesComponents) {
     this.#with = components;
@@ -67,7 +78,7 @@ export class TimeSearches {
     return await router.read<TimedOffset | undefined>(call.log, caller, {
       logId,
       here: (replica) =>
-        untilAborted(withApiErrors(this.#search(call.log, replica, time, caller.signal)), caller.signal),
+        untilAborted(withApiErrors(this.#search({ log: call.log, replica, time, signal: caller.signal })), caller.signal),
       there: (peer) =>
         features.has('timeSearches')
           ? peer.findTime(found, time)
@@ -84,13 +95,52 @@ export class TimeSearches {
     return highestTime >= wanted ? highest : undefined;
   }
 
-  async #search(
-    log: string,
-    replica: ServedLog,
-    time: WantedTime,
-    signal: AbortSignal,
-  ): Promise<TimedOffset | undefined> {
+  /** The archive comes second, so it includes the records that have left the disk meanwhile. */
+  async #search(search: Search): Promise<TimedOffset | undefined> {
+    const { replica } = search;
     await replica.confirm();
+    for (;;) {
+      const local = await this.#searchLocal(search);
+      if (replica.lastArchived === undefined) return local;
+      const { firstOffset } = replica;
+      try {
+        return await this.#searchArchive(search, local);
+      } catch (error) {
+        const isOvertaken = hasErrorCode(error, 'out-of-range') && replica.firstOffset > firstOffset;
+        if (!isOvertaken) throw error;
+      }
+    }
+  }
+
+  /** Scans the objects that may have a better record. The bounds of their times may be too high. */
+  async #searchArchive(search: Search, local: TimedOffset | undefined): Promise<TimedOffset | undefined> {
+    const { replica, time, signal } = search;
+    if (time !== 'highest') {
+      for await (const range of replica.archivedRanges({ time, order: 'offset', signal })) {
+        const found = await this.#scanArchived(search, range, time);
+        if (found !== undefined && found.time >= time) return found;
+      }
+      return local;
+    }
+    let best = local;
+    const lowest = local?.time ?? Number.NEGATIVE_INFINITY;
+    for await (const range of replica.archivedRanges({ time: lowest, order: 'highest', signal })) {
+      if (!isHigher({ time: range.highestTime, offset: range.firstOffset }, best)) break;
+      const found = await this.#scanArchived(search, range, range.highestTime);
+      if (found !== undefined && isHigher(found, best)) best = found;
+    }
+    return best;
+  }
+
+  #scanArchived({ log, replica, signal }: Search, range: TimeRange, time: number): Promise<TimedOffset | undefined> {
+    return this.#archiveTurns.run(log, async () => {
+      const firstOffset = Math.max(range.firstOffset, replica.firstOffset);
+      const slices = replica.read({ from: { offset: firstOffset }, maxBytes: sliceBytes, signal });
+      return (await this.#scan(slices, { firstOffset, nextOffset: range.nextOffset, time })).highest;
+    });
+  }
+
+  async #searchLocal({ log, replica, time, signal }: Search): Promise<TimedOffset | undefined> {
     const { endOffset } = replica;
     let isContinued = false;
     try {
@@ -111,7 +161,7 @@ export class TimeSearches {
   async #step(replica: ServedLog, wanted: WantedTime, endOffset: number): Promise<TimedOffset | undefined | 'again'> {
     const ranges = this.#ranges.get(replica) ?? new TimeRanges(rangeLimits);
     this.#ranges.set(replica, ranges);
-    const start = replica.firstOffset;
+    const start = replica.firstLocalOffset;
     ranges.dropBefore(start);
     addIndexed(ranges, replica, endOffset);
     const isComplete = ranges.nextOffset >= endOffset;
@@ -165,6 +215,11 @@ export class TimeSearches {
     }
     return scannedTo(nextOffset);
   }
+}
+
+/** Among records with the same time, the first counts as the highest. */
+function isHigher(one: TimedOffset, other: TimedOffset | undefined): boolean {
+  return other === undefined || one.time > other.time || (one.time === other.time && one.offset < other.offset);
 }
 
 /** Adds the next ranges, as far as the replica knows them without a read. */
