@@ -1,5 +1,6 @@
 import { SeededRandom } from '@commitlog/simulation';
 import type { ClusterPlan } from '@commitlog/simulation/cluster';
+import { type ArchivePlan, drawArchive } from './archive/plan.js';
 import { type CompactionPlan, drawCompaction } from './compaction/plan.js';
 
 /**
@@ -45,6 +46,8 @@ export interface Plan extends ClusterPlan {
   readonly directBytesPerSecond: number;
   /** Set if the log is compacted by key. Such a run has its own callers and invariants. */
   readonly compaction?: CompactionPlan;
+  /** Set if old records move to a bucket. Such a run has further callers and invariants. */
+  readonly archive?: ArchivePlan;
 }
 
 /** The generator of a seed, from which those of each purpose are forked. */
@@ -56,7 +59,7 @@ export function drawPlan(seed: string): Plan {
   const plan = drawUncompacted(seed);
   const random = randomOf(seed).fork('compaction');
   const isCompacted = !plan.isCarried && random.chance(1 / 3);
-  if (!isCompacted) return plan;
+  if (!isCompacted) return withArchive(plan, randomOf(seed).fork('archive'));
   // A user trims such a log also without retention.
   const hasExactTrims = randomOf(seed).fork('trims').chance(0.5);
   // The model forgets no producer. The checks at the end take as long as the omitted rounds.
@@ -68,6 +71,11 @@ export function drawPlan(seed: string): Plan {
     rounds: 130,
     compaction: drawCompaction(random),
   };
+}
+
+function withArchive(plan: Plan, random: SeededRandom): Plan {
+  const isArchived = random.chance(0.4) && !plan.isCarried;
+  return isArchived ? { ...plan, isCarried: false, archive: drawArchive(random) } : plan;
 }
 
 function drawUncompacted(seed: string): Plan {

@@ -11,6 +11,10 @@ import {
   Requester,
 } from '../src/conformance/index.js';
 import { randomProducerId } from '../src/index.js';
+import { ArchivedMember } from './archive/member.js';
+import { ArchiveStages } from './archive/stages.js';
+import { Store } from './archive/store.js';
+import { ArchiveUser } from './archive/user.js';
 import { CarrierLimits } from './carrier-limits.js';
 import { CompactedRun } from './compaction/run.js';
 import { Decay } from './decay.js';
@@ -53,6 +57,8 @@ class LogRun {
   readonly #callers: readonly Caller[];
   readonly #decay: Decay;
   readonly #trimmer: Trimmer;
+  /** Only for an archived log. */
+  readonly #store: Store | undefined;
 
   constructor(world: World<Plan>) {
     const { sometimes } = this;
@@ -60,7 +66,9 @@ class LogRun {
     this.#world = world;
     this.history = new History(world);
     const nodes = ['a', 'b', 'c', 'd', 'e'].slice(0, plan.members);
-    this.#members = nodes.map((node) => new Member(node, { world, sometimes }));
+    const store = plan.archive && new Store(plan.archive, world, sometimes);
+    this.#store = store;
+    this.#members = nodes.map((node) => (store ? new ArchivedMember(node, store) : new Member(node, { world, sometimes })));
     this.#decay = new Decay(this.#members, { world, sometimes });
     this.#cluster = new Cluster({ members: this.#members, ...this.#decay.ofCluster }, { world, sometimes });
     const members = this.#members.map(forCallers);
@@ -77,6 +85,7 @@ class LogRun {
       ...(plan.hasKafka ? [new KafkaProducer(randomProducerId(random), components)] : []),
       ...returningIds.map((kafkaId, at) => new ReturningProducer(`r${at}`, kafkaId, components)),
       ...(plan.hasExactTrims ? [this.#trimmer] : []),
+      ...(store ? [new ArchiveUser(store, components)] : []),
       ...(plan.isCarried
         ? [new Neighbour(this.#members, world, sometimes), new CarrierLimits(this.#members, world, sometimes)]
         : []),
@@ -94,12 +103,17 @@ class LogRun {
       checked: () => {
         this.#watchStarts();
         this.#decay.watch();
+        this.#store?.strike();
         if (this.#cluster.leader?.log?.member.status.isAsleep) sometimes.reached('the log had no work, and slept');
       },
     });
+    if (this.#store !== undefined) this.#store.outage = undefined;
     await this.#cluster.healAndConverge(this.#callers);
     await this.#decay.awaitScrub(this.#cluster);
+    const stages = this.#store && new ArchiveStages(this.#store, this.#cluster);
+    await stages?.drain();
     await this.#readEverything();
+    await stages?.run(this.history.isClosed);
     // This trims the group's own log, which is refused while other logs share the group.
     const canBeFull = !this.history.isClosed && !this.#world.plan.isCarried;
     if (canBeFull) await fillTogether(this.#cluster, { world: this.#world, sometimes });
@@ -148,7 +162,7 @@ class LogRun {
       throw new Violation('holes are mended', `some cannot be read: ${this.#cluster.describe()}`);
     }
     this.history.requireAll();
-    if (world.plan.retainedBytes === 0) {
+    if (world.plan.retainedBytes === 0 && this.#store === undefined) {
       this.history.requireOrder();
       this.history.requireEnds();
     }

@@ -59,4 +59,12 @@ export const states: readonly string[] = [
   'compaction: a table missed a deletion, and loaded again',
   'compaction: replaced values left all disks without a request',
   'compaction: replaced values left all disks on request',
+  'archive: an entry was ignored',
+  'archive: an index listed indexes',
+  'archive: a reader was overtaken',
+  'archive: a snapshot brought an archive',
+  'archive: an upload arrived late',
+  'archive: an object was deleted',
+  'archive: an error named a damaged object',
+  'archive: records left full disks',
 ];

@@ -1,4 +1,5 @@
 import type { Mutant } from '@commitlog/simulation/mutants';
+import { archiveMutants } from './archive-mutants.js';
 import { compactionMutants } from './compaction-mutants.js';
 import { expiryMutants } from './expiry-mutants.js';
 import { kafkaMutants } from './kafka-mutants.js';
@@ -413,14 +414,19 @@ const uncompactedMutants: readonly Mutant[] = [
   ...expiryMutants,
 ];
 
-/** Gives every seed the kind of log that can show a bug, so that no time is spent on the other. */
-function withLogs(isCompacted: boolean, bugs: readonly Mutant[]): Mutant[] {
-  const patch = { file: 'replicated-log/sim/plan.ts', find: 'if (!isCompacted)', replace: `if (${!isCompacted})` };
-  return bugs.map((bug) => ({ ...bug, patches: [...bug.patches, patch] }));
+/** Gives every seed the kind of log that can show a bug, so that no time is spent on others. */
+function withLogs(kind: 'plain' | 'compacted' | 'archived', bugs: readonly Mutant[]): Mutant[] {
+  const file = 'replicated-log/sim/plan.ts';
+  const patches = [
+    { file, find: 'if (!isCompacted)', replace: `if (${kind !== 'compacted'})` },
+    { file, find: 'return isArchived', replace: `return ${kind === 'archived'}` },
+  ];
+  return bugs.map((bug) => ({ ...bug, patches: [...bug.patches, ...patches] }));
 }
 
 /** Planted bugs in a replicated log and its disk. Their patches name files below `packages`. */
 export const mutants: readonly Mutant[] = [
-  ...withLogs(false, uncompactedMutants),
-  ...withLogs(true, compactionMutants),
+  ...withLogs('plain', uncompactedMutants),
+  ...withLogs('compacted', compactionMutants),
+  ...withLogs('archived', archiveMutants),
 ];
