@@ -4,6 +4,7 @@ import type { Clock } from '@commitlog/runtime';
 import { type Fault, SeededRandom, SimulatedClock, SimulatedDisk } from '@commitlog/simulation';
 import {
   type AppendTurns,
+  type ArchiveComponents,
   type CompactionComponents,
   type LogMoves,
   type OpenedProducer,
@@ -38,6 +39,8 @@ export class Logs {
   turns: AppendTurns | undefined;
   /** Set this before the members start. */
   compaction: CompactionComponents | undefined;
+  /** Called for each member that starts. */
+  newArchive: (() => ArchiveComponents) | undefined;
   /** For the member that starts next. */
   reserve: Reserve | undefined;
   canExpireProducers = false;
@@ -72,6 +75,7 @@ export class Logs {
       files: this.disks[at]!.files,
       random: this.random.fork(`start ${this.#starts}`),
       reserve: this.reserve,
+      archive: this.newArchive?.(),
       canExpireProducers: () => this.canExpireProducers,
       ...(this.moves && { moves: this.moves }),
       ...(this.compaction && { compaction: this.compaction }),

@@ -1,4 +1,4 @@
-import type { Log } from '@commitlog/log';
+import type { Log, LogPosition } from '@commitlog/log';
 import { encodeBatch, KeptWriter, stampBatch } from '@commitlog/record';
 import { expect, test } from 'vitest';
 import { encodeTrim } from '../../src/entries/control-batches.js';
@@ -104,4 +104,36 @@ test('a member that gets a snapshot before its switch has the same history, also
     for (const batch of applied.slice(5)) state.apply(batch);
     expect(state.encode().toString()).toBe(leader.encode().toString());
   }
+});
+
+/** An entry that archives the records up to a position, as one object with the largest numbers. */
+function archiving(start: LogPosition): Buffer {
+  const most = Number.MAX_SAFE_INTEGER;
+  const [id, checksum, { nextOffset }] = ['0'.repeat(32), '0'.repeat(64), start];
+  const numbers = { bytes: most, objectBytes: most, term: most, appendTime: most, highestTime: most };
+  const objects = [{ id, checksum, level: 0, firstOffset: 0, nextOffset, ...numbers }];
+  return encodeTrim(start, undefined, { fromIndex: 0, objects });
+}
+
+test('an archive gives the state version 4, also when it is empty again', () => {
+  const { state, apply, positions } = example();
+  apply(archiving(positions[1]!));
+  expect([state.start, state.firstOffset, versionOf(state)]).toEqual([positions[1], 0, '4']);
+  expect(state.encode().length).toBeLessThan(state.encodedBytesMax);
+  apply(encodeTrim(positions[2]!));
+  expect([decodeState(state.encode()).archive, versionOf(state)]).toEqual([{ firstOffset: 3, objects: [] }, '4']);
+});
+
+test('a trim that an archiving has overtaken still removes its records', () => {
+  const { state, apply, positions } = example();
+  apply(archiving(positions[2]!), encodeTrim(positions[0]!));
+  expect([state.start, state.firstOffset]).toEqual([positions[2], 1]);
+});
+
+test('a log gets an archive or a history, whichever begins first', () => {
+  const [archived, compacted] = [example(), example()];
+  archived.apply(archiving(archived.positions[1]!), ...archived.run);
+  expect(archived.state).toMatchObject({ start: archived.positions[1], firstOffset: 0, history: undefined });
+  compacted.apply(compacted.run[0], archiving(compacted.positions[1]!));
+  expect(compacted.state).toMatchObject({ start: { index: 0 }, archive: undefined });
 });

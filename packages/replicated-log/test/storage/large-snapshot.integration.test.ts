@@ -3,7 +3,7 @@ import { type MemberSet, NoSpaceError, type StorageOperation } from '@commitlog/
 import { removeIfThere } from '@commitlog/runtime';
 import { SeededRandom, SimulatedClock, SimulatedDisk } from '@commitlog/simulation';
 import { expect, test, vi } from 'vitest';
-import { LogStorage, Reserve, storedCopy } from '../../src/index.js';
+import { decodeState, LogStorage, Reserve, storedCopy } from '../../src/index.js';
 import { SideFile, writeNew } from '../../src/storage/side-file.js';
 import { dataEntry } from '../entries.js';
 import { batchOf, Logs } from '../logs.js';
@@ -98,6 +98,30 @@ test('trims first if the snapshot does not fit, and the previous one has the pro
   disk.capacityBytes = disk.usedBytes;
   expect(await outcomesOf(disk, storage)).toEqual([`${producers} producers`]);
   expect((await open(disk.clone())).snapshot?.meta.id).toBe('s3');
+});
+
+function addArchive({ state }: LogStorage): void {
+  state.resume({ ...decodeState(state.encode()), archive: { firstOffset: state.firstOffset, objects: [] } });
+}
+
+test('never trims an archived log first, because only the new snapshot names its objects', async () => {
+  const disk = new SimulatedDisk();
+  const storage = await withProducers(disk);
+  await storage.write([await trimOf(storage, 2)]);
+  addArchive(storage);
+  disk.capacityBytes = disk.usedBytes;
+  await expect(storage.write([await trimOf(storage, 3)])).rejects.toThrow(NoSpaceError);
+  expect(storage.log.start.index).toBe(2);
+});
+
+test('an archived log starts after a power cut at any point of its first trim', async () => {
+  const disk = new SimulatedDisk();
+  const storage = await withProducers(disk);
+  addArchive(storage);
+  await storage.hasSpace();
+  disk.capacityBytes = disk.usedBytes;
+  expect(await outcomesOf(disk, storage)).toEqual(['all entries', `${producers} producers`]);
+  expect(disk.paths()).toContain('/member/ARCHIVED');
 });
 
 /** There is a checkpoint after entry 5, and the disk is full. */

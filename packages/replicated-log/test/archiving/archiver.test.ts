@@ -1,0 +1,122 @@
+import { expect, test } from 'vitest';
+import { batchOf, valuesIn } from '../logs.js';
+import { ArchivedLogs, batchBytes, valueAt } from './archived-logs.js';
+
+test('old records leave all disks, and every member serves them after a power cut', async () => {
+  const logs = new ArchivedLogs('archive');
+  const values = await valuesIn(await logs.write(21));
+  await logs.archiveAll();
+  for (const at of [0, 1, 2]) {
+    await logs.cutPower(at);
+    const disk = logs.disks[at]!;
+    expect(disk.paths().filter((path) => Buffer.from(disk.bytesOf(path)).includes('.'.repeat(300)))).toEqual([]);
+    const log = await logs.start(at);
+    expect(await logs.settled(valuesIn(log))).toEqual(values);
+    expect(log.archiveStatus).toEqual({ bytes: 21 * batchBytes, endOffset: 42, backlogBytes: 0 });
+  }
+});
+
+test('uploads a full object when it is due, and the rest when that is overdue', async () => {
+  const logs = new ArchivedLogs('due');
+  logs.policy = { afterMs: 1000 };
+  const leader = await logs.write(3);
+  const seen: unknown[] = [];
+  for (const ms of [800, 800, 800]) {
+    await logs.pass(ms);
+    seen.push([leader.firstLocalOffset, leader.archiveStatus!.backlogBytes >= batchBytes]);
+  }
+  expect(seen).toEqual([
+    [0, false],
+    [4, true],
+    [6, false],
+  ]);
+});
+
+test('does not wait for a full object while the disks are full', async () => {
+  const logs = new ArchivedLogs('full');
+  logs.policy = { afterMs: 2000 };
+  const leader = await logs.write(1);
+  for (const disk of logs.disks) disk.capacityBytes = disk.usedBytes;
+  await logs.pass(3000);
+  expect(leader.firstLocalOffset).toBe(2);
+});
+
+test('commits the objects before a failure, reports it, and continues later', async () => {
+  const logs = new ArchivedLogs('failure');
+  const leader = await logs.write(4);
+  logs.bucket.faultOf = ({ method }) => (method === 'put' && logs.bucket.objects.size > 0 ? 'deny' : undefined);
+  logs.policy = { afterMs: 1 };
+  await logs.pass(500);
+  expect(leader.archiveStatus).toMatchObject({ endOffset: 4, problem: expect.stringContaining('deny') });
+  logs.bucket.faultOf = () => undefined;
+  await logs.archiveAll();
+  expect(leader.archiveStatus).toEqual({ bytes: 4 * batchBytes, endOffset: 8, backlogBytes: 0 });
+});
+
+test('the backlog grows, and retention works, while an upload hangs', async () => {
+  const logs = new ArchivedLogs('hang');
+  logs.bucket.faultOf = () => 'hang';
+  logs.policy = { afterMs: 1 };
+  const leader = await logs.write(2);
+  await logs.until('an upload', () => logs.bucket.requests.put > 0);
+  await logs.write(8);
+  await logs.pass(200);
+  expect(leader.archiveStatus!.backlogBytes).toBeGreaterThanOrEqual(10 * batchBytes);
+  leader.changeRetention({ ageMsMax: 1 });
+  await logs.pass(300);
+  expect([leader.firstOffset, leader.archiveStatus!.backlogBytes]).toEqual([20, 0]);
+});
+
+test.each(['no setting', 'an outdated policy', 'compaction', 'a shared group'])('uploads nothing with %s', async (why) => {
+  const logs = new ArchivedLogs(why);
+  logs.policy = undefined;
+  const leader = await logs.write(2);
+  expect(leader.archiveStatus).toBeUndefined();
+  if (why === 'compaction') leader.enableCompaction();
+  if (why === 'a shared group') await logs.settled(leader.carried('tea').append(batchOf(['green'])));
+  logs.isCurrent = why !== 'an outdated policy';
+  if (why !== 'no setting') logs.policy = { afterMs: 1 };
+  await logs.pass(500);
+  expect(logs.bucket.requests.put).toBe(0);
+});
+
+test('a trim inside an index is exact, needs no bucket, and later frees whole objects', async () => {
+  const logs = new ArchivedLogs('trim');
+  const leader = await logs.write(18);
+  await logs.archiveAll();
+  logs.bucket.faultOf = () => 'deny';
+  expect(await logs.settled(leader.trim(17))).toBe(17);
+  logs.bucket.faultOf = () => undefined;
+  await logs.pass(1500);
+  expect([leader.archiveStatus!.bytes, logs.bucket.objects.size]).toEqual([10 * batchBytes, 9 + 3 + 1]);
+  logs.mayDelete = true;
+  await logs.pass(300);
+  expect(logs.bucket.objects.size).toBe(5 + 2 + 1);
+  expect((await logs.settled(valuesIn(leader)))[0]).toBe(`17 ${valueAt(17)}`);
+});
+
+test.each([
+  { batchesMax: 7, local: 0, firstOffset: 20 },
+  { batchesMax: 1, local: 0, firstOffset: 32 },
+  { batchesMax: 0, local: 0, firstOffset: 32 },
+  { batchesMax: 15, local: 8, firstOffset: 24 },
+])('retention by size removes only objects that are wholly beyond the limit: %o', async (example) => {
+  const logs = new ArchivedLogs('size');
+  await logs.write(18);
+  await logs.archiveAll();
+  const leader = await logs.write(example.local);
+  leader.changeRetention({ bytesMax: example.batchesMax * batchBytes });
+  await logs.pass(1000);
+  expect(leader.firstOffset).toBe(example.firstOffset);
+});
+
+test('retention by age keeps an object until its last record is too old', async () => {
+  const logs = new ArchivedLogs('age');
+  await logs.write(9);
+  await logs.pass(3000);
+  const leader = await logs.write(9);
+  await logs.archiveAll();
+  leader.changeRetention({ ageMsMax: 3000 });
+  await logs.pass(1000);
+  expect(leader.firstOffset).toBe(16);
+});
