@@ -72,7 +72,7 @@ export interface GroupLogDescription {
   readonly end?: number;
   /** Number of records that were not processed yet. */
   readonly lag?: number;
-  /** Age of the oldest of these records in ms; 0 if there is none. */
+  /** Age of the oldest of these records in ms; 0 if there is none. Absent if it is unreadable. */
   readonly lagMs?: number;
   /** Number of records that retention removed before the group has processed them. */
   readonly skipped: number;

@@ -402,7 +402,7 @@ export class GroupAdministration {
     const late = new AbortController();
     const timer = clock.after(Math.min(Math.max(deadlineMs - nowMs, 0) / 2, lagsMsMax), () => late.abort());
     const ask = async ({ log, stored }: CursorOf): Promise<void> => {
-      if (!late.signal.aborted) lags.set(log.id, await this.#lagOf(log, stored!.cursor, nowMs));
+      if (!late.signal.aborted) await this.#addLag(lags, log, stored!.cursor, nowMs);
     };
     try {
       await untilAborted(Promise.all(cursors.map((each) => this.#asking.run(() => ask(each)))), late.signal);
@@ -415,16 +415,18 @@ export class GroupAdministration {
   }
 
   /** Fields are absent if the log does not answer. */
-  async #lagOf(log: IndexedLog, cursor: number, nowMs: number): Promise<Lag> {
+  async #addLag(lags: Map<string, Lag>, log: IndexedLog, cursor: number, nowMs: number): Promise<void> {
     const { positions } = this.#with;
     try {
       const { offset, endOffset } = await positions.find(log.name, { offset: cursor }, log.id);
       const lag = Math.max(endOffset - offset, 0);
+      const counted = { endOffset: BigInt(endOffset), lag: BigInt(lag) };
+      // Only the age needs the record, which may be in a bucket that is down.
+      lags.set(log.id, counted);
       const lagMs = lag === 0 ? 0 : Math.max(nowMs - (await positions.appendTimeAt(log.name, offset, log.id)), 0);
-      return { endOffset: BigInt(endOffset), lag: BigInt(lag), lagMs: BigInt(lagMs) };
+      lags.set(log.id, { ...counted, lagMs: BigInt(lagMs) });
     } catch (error) {
-      if (error instanceof ApiError) return {};
-      throw error;
+      if (!(error instanceof ApiError)) throw error;
     }
   }
 }

@@ -25,6 +25,15 @@ it.each([3000, 10_000])('describes a group with many stopped logs within a deadl
   expect(find).not.toHaveBeenCalled();
 });
 
+it('describes a lag without its age if the oldest record cannot be read', async () => {
+  const groups = await TestGroups.open(['orders/0']);
+  await groups.member().sync();
+  groups.logs.set('orders/0', { start: 0, end: 7 });
+  vi.spyOn(groups.positions, 'appendTimeAt').mockRejectedValue(new ApiError('NO_LEADER', 'the bucket is down'));
+  const { logs } = await groups.result((of, who) => of.describe({ group: 'billing', after: '', limit: 0 }, who));
+  expect(logs.map(({ lag, lagMs }) => [lag, lagMs])).toEqual([[7n, undefined]]);
+});
+
 it('cuts error texts, and shows them only to callers that may consume the log', async () => {
   const isAllowed = ({ subject }: Principal & { subject?: string }, action: string) =>
     subject === 'worker' || action === (subject === 'monitor' ? 'describe' : 'admin');
