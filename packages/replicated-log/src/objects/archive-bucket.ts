@@ -91,7 +91,7 @@ export class ArchiveBucket {
       if (error.code === 'temporary') this.#outage = this.#finding(error.message);
       if (error.code !== 'missing' && error.code !== 'damaged') throw this.#failed(this.#reads, error);
       this.counts.failures += 1;
-      const message = `archived records cannot be read: ${error.message}. Put a copy of the object back, or trim the log past it`;
+      const message = `archived records cannot be read: ${error.message}. Put a copy of the object back, or trim the log up to the offset in its name`;
       throw new ReplicatedLogError('damaged', message, { cause: error });
     }
   }
@@ -123,6 +123,11 @@ export class ArchiveBucket {
 
   noteIntact(part: string): void {
     this.#damaged.delete(part);
+  }
+
+  /** For the objects between two keys. The name of a part begins with its key. */
+  forgetDamage(after: string, before: string): void {
+    for (const part of this.#damaged.keys()) if (part > after && part < before) this.#damaged.delete(part);
   }
 
   stop(): void {

@@ -73,6 +73,10 @@ export class LogObjects extends ObjectReads implements ArchiveObjects {
     return new MissingObjects({ keys: this.#keys, archive, signal }, this.#with).among(archive.objects);
   }
 
+  forgetDamageBefore(offset: number): void {
+    this.#with.bucket.forgetDamage(this.#keys.prefix, this.#keys.keyOf({ nextOffset: offset + 1, id: '' }));
+  }
+
   async #store(fill: Fill, signal: AbortSignal): Promise<ArchivedObject> {
     signal.throwIfAborted();
     const writer = new ObjectWriter();
