@@ -5,7 +5,7 @@ import type { ReadOptions } from '../../src/index.js';
 import { ForkRead } from '../../src/reads/fork-reads.js';
 
 const fork = { source: 'source', offset: 1000, asked: { offset: 1000, subOffset: 0 } };
-const log = { id: 'fork', name: 'fork', stream: { fork } } as CatalogLog;
+const log = { id: 'fork', name: 'fork', settings: {}, stream: { fork } } as CatalogLog;
 
 /** Reads a fork with the records 1000 to 1999 from its start. @returns the offsets of the slices */
 async function read(ofSource: (options: ReadOptions) => readonly [next: number, end: number]): Promise<number[]> {
@@ -13,7 +13,7 @@ async function read(ofSource: (options: ReadOptions) => readonly [next: number, 
     log,
     { from: 'start' },
     {
-      logOf: async (id) => ({ id, name: id }) as CatalogLog,
+      logOf: async (id) => ({ id, name: id, settings: {} }) as CatalogLog,
       async *readOwn(call, options) {
         const [nextOffset, endOffset] = call.log === 'fork' ? [1000, 2000] : ofSource(options);
         yield { bytes: Buffer.alloc(0), nextOffset, endOffset };
@@ -50,4 +50,21 @@ it('asks to try again if the source is purged during the read', async () => {
     throw new ApiError('LOG_NOT_FOUND', 'there is no log "source"');
   });
   await expect(reading).rejects.toMatchObject({ code: 'UNAVAILABLE' });
+});
+
+it('finds the start of an archived source without reading its first batch', async () => {
+  const forkRead = new ForkRead(
+    log,
+    { from: 'start' },
+    {
+      logOf: async (id) => ({ id, name: id, settings: { archive: {} } }) as CatalogLog,
+      async *readOwn(call, { from }) {
+        const bytes = Buffer.alloc(0);
+        if (call.log === 'fork') yield { bytes, nextOffset: 1000, endOffset: 2000 };
+        else if (from === 'end') yield { bytes, nextOffset: 3000, endOffset: 3000, trimmedOffset: 400 };
+        else throw new ApiError('NO_LEADER', 'the archive is unavailable');
+      },
+    },
+  );
+  expect((await forkRead.inherited(fork).next()).value).toMatchObject({ nextOffset: 400 });
 });

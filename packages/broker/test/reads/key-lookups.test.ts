@@ -7,7 +7,7 @@ import { KeyLookups, type KeyLookupsComponents } from '../../src/reads/key-looku
 import { caller } from '../test-broker.js';
 
 /** A log with a record for each key. Compaction has removed those that are `undefined`. */
-function logOf(keys: (string | undefined)[]) {
+function logOf(keys: (string | undefined)[], { archivedEnd = 0, bucket = Promise.resolve() } = {}) {
   const log = { start: 0, historyEnd: 0, readRecords: 0, beforeScan() {} };
   async function* read(_: unknown, { from }: ReadOptions) {
     if (from !== 'end') log.beforeScan();
@@ -17,13 +17,18 @@ function logOf(keys: (string | undefined)[]) {
     yield { bytes: Buffer.alloc(0), nextOffset: first, ...state };
     for (const [offset, key] of keys.entries()) {
       if (offset < first || key === undefined) continue;
+      if (offset < archivedEnd) await bucket;
       const bytes = encodeBatch([{ key: Buffer.from(key), value: Buffer.alloc(100) }]);
       stampBatch(bytes, { index: offset + 1, term: 1, baseOffset: offset, appendTime: 0 });
       log.readRecords += 1;
       yield { bytes, nextOffset: offset + 1, ...state };
     }
   }
-  const components = { reader: { read }, features: { has: () => false }, clock: new SimulatedClock() };
+  const router = {
+    read: (_log: string, _caller: unknown, { here }: { here: (replica: object, found: object) => unknown }) =>
+      here({ lastArchived: { nextOffset: archivedEnd } }, {}),
+  };
+  const components = { reader: { read }, router, features: { has: () => archivedEnd > 0 }, clock: new SimulatedClock() };
   const lookups = new KeyLookups(components as unknown as KeyLookupsComponents);
   const offsetOf = async (key: string, bytesMax?: number, name = 'state') => {
     const found = await lookups.find(
@@ -73,4 +78,15 @@ it('answers in another log before the queued lookups of a partitioned log', asyn
   const answered: string[] = [];
   await Promise.all(names.map((name) => offsetOf('k1', undefined, name).then(() => answered.push(name))));
   expect(answered.indexOf('quiet')).toBeLessThan(8);
+});
+
+it('finds the keys on both sides of the end of an archive', async () => {
+  const { offsetOf } = logOf(numbered(40), { archivedEnd: 35 });
+  expect(await Promise.all(['k0', 'k34', 'k35', 'k'].map((key) => offsetOf(key)))).toEqual([0, 34, 35, undefined]);
+});
+
+it('finds a local key while other lookups wait for the bucket', async () => {
+  const { offsetOf } = logOf(numbered(40), { archivedEnd: 35, bucket: new Promise(() => {}) });
+  for (const key of numbered(8)) void offsetOf(key!);
+  expect([await offsetOf('k39'), await offsetOf('k35')]).toEqual([39, 35]);
 });

@@ -18,6 +18,21 @@ function logOf(
 ) {
   const replica = {
     firstOffset: 0,
+    /** Each batch before this offset is an archived object. */
+    lastArchived: undefined as { nextOffset: number } | undefined,
+    bucket: Promise.resolve(),
+    get firstLocalOffset(): number {
+      return Math.max(replica.lastArchived?.nextOffset ?? 0, replica.firstOffset);
+    },
+    *archivedRanges({ time, order }: { time: number; order: string }) {
+      const ranges = ascending(replica.firstLocalOffset / 2).map((at) => ({
+        firstOffset: 2 * at,
+        nextOffset: 2 * at + 2,
+        highestTime: Math.max(times[2 * at]!, times[2 * at + 1]!),
+      }));
+      if (order === 'highest') ranges.sort((one, other) => other.highestTime - one.highestTime);
+      yield* ranges.filter(({ highestTime }) => highestTime >= time);
+    },
     readBatches: 0,
     /** The base offsets of batches that compaction has removed. */
     removed: new Set<number>(),
@@ -36,6 +51,7 @@ function logOf(
     async *read({ from: { offset } }: { from: { offset: number } }) {
       for (let baseOffset = offset - (offset % 2); baseOffset < times.length; baseOffset += 2) {
         replica.onBatch();
+        if (baseOffset < replica.firstLocalOffset) await replica.bucket;
         if (Math.max(offset, baseOffset) < replica.firstOffset) throw new ReplicatedLogError('out-of-range', 'trimmed');
         if (replica.removed.has(baseOffset)) continue;
         const bytes = compressBatch(
@@ -131,4 +147,34 @@ it('reads on after its callers have given up', async () => {
   await Promise.all([1, 2].map(() => expect(find(99, givenUp.signal)).rejects.toThrow('too slow')));
   await expect.poll(() => replica.readBatches).toBe(20);
   expect([await find(99), replica.readBatches]).toEqual([undefined, 20]);
+});
+
+it.each([4, 10, 12])('finds the same records if the first %i are archived', async (nextOffset) => {
+  // The trimmed record makes the bound of its object too high.
+  const times = [50, -1, 3, 9, 2, 2, 0, 7, 11, 4, 11, 1];
+  const { find, replica } = logOf(times);
+  [replica.firstOffset, replica.lastArchived] = [1, { nextOffset }];
+  const found = await Promise.all(([0, 6, 10, 12, 'highest'] as const).map((time) => find(time)));
+  expect(found.map((each) => each?.offset)).toEqual([2, 3, 8, undefined, 8]);
+});
+
+it('reads one archived object for a time, and one for the highest', async () => {
+  const { find, replica } = logOf(ascending(40));
+  replica.lastArchived = { nextOffset: 40 };
+  expect([(await find(21))?.offset, (await find('highest'))?.offset, replica.readBatches]).toEqual([21, 39, 2]);
+});
+
+it('finds a record that is archived during the search', async () => {
+  const { find, replica } = logOf(ascending(12));
+  replica.onBatch = () => {
+    replica.lastArchived = { nextOffset: 10 };
+  };
+  expect(await find(7)).toEqual({ offset: 7, time: 7 });
+});
+
+it('finds local records while other searches wait for the bucket', async () => {
+  const { find, replica } = logOf(ascending(8));
+  [replica.lastArchived, replica.bucket] = [{ nextOffset: 6 }, new Promise(() => {})];
+  for (const time of ascending(6)) void find(time);
+  expect([(await find(6))?.offset, (await find('highest'))?.offset]).toEqual([6, 7]);
 });

@@ -1,5 +1,6 @@
 import type { Mutant } from '@commitlog/simulation/mutants';
 import { archiveMutants } from './archive-mutants.js';
+import { archiveReadMutants } from './archive-read-mutants.js';
 import { compactionMutants } from './compaction-mutants.js';
 import { expiryMutants } from './expiry-mutants.js';
 import { kafkaMutants } from './kafka-mutants.js';
@@ -428,5 +429,5 @@ function withLogs(kind: 'plain' | 'compacted' | 'archived', bugs: readonly Mutan
 export const mutants: readonly Mutant[] = [
   ...withLogs('plain', uncompactedMutants),
   ...withLogs('compacted', compactionMutants),
-  ...withLogs('archived', archiveMutants),
+  ...withLogs('archived', [...archiveMutants, ...archiveReadMutants]),
 ];
