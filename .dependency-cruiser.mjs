@@ -24,6 +24,7 @@ export const layers = {
   agent: [
     'groups',
     'broker',
+    'bucket',
     'catalog',
     'cluster',
     'http',
@@ -45,7 +46,7 @@ export const layers = {
   // packages
   groups: ['api', 'auth', 'broker', 'catalog', 'cluster', 'kv', 'record', 'replicated-log', 'runtime'],
   broker: ['api', 'auth', 'catalog', 'cluster', 'kv', 'raft', 'record', 'replicated-log', 'runtime'],
-  catalog: ['api', 'cluster', 'kv', 'log', 'raft', 'record', 'replicated-log', 'runtime'],
+  catalog: ['api', 'bucket', 'cluster', 'kv', 'log', 'raft', 'record', 'replicated-log', 'runtime'],
   cluster: ['api', 'auth', 'kv', 'log', 'membership', 'raft', 'record', 'replicated-log', 'runtime'],
   kv: ['replicated-log', 'raft', 'log', 'record', 'runtime'],
   'replicated-log': ['raft', 'log', 'bucket', 'record', 'runtime'],

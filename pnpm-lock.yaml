@@ -109,6 +109,9 @@ importers:
       '@commitlog/broker':
         specifier: workspace:^
         version: link:../../packages/broker
+      '@commitlog/bucket':
+        specifier: workspace:^
+        version: link:../../packages/bucket
       '@commitlog/catalog':
         specifier: workspace:^
         version: link:../../packages/catalog
@@ -543,6 +546,9 @@ importers:
       '@commitlog/api':
         specifier: workspace:^
         version: link:../api
+      '@commitlog/bucket':
+        specifier: workspace:^
+        version: link:../bucket
       '@commitlog/cluster':
         specifier: workspace:^
         version: link:../cluster

@@ -1,3 +1,4 @@
+import type { Bucket } from '@commitlog/bucket';
 import { searchNames } from '@commitlog/catalog/internal';
 import { AgentError, DataDirectory, type HostNames } from '@commitlog/cluster';
 import { addressText, joinIfNew, KeyringFile, Quarantine } from '@commitlog/cluster/internal';
@@ -53,6 +54,8 @@ export interface AgentComponents {
   ) => Promise<HttpListener>;
   /** Loads the sockets for Kafka's clients. Needed only with the setting `kafka.listen`. */
   readonly loadKafkaSockets?: () => Promise<KafkaSockets>;
+  /** Returns the bucket of the setting `archive.url`, if there is one. The agent closes it. */
+  readonly openBucket?: () => (Bucket & { close?(): void }) | undefined;
   /**
    * Returns the HTML of `/timeline`, requested at `address`, which shows traces of its own server,
    * loopback and `origins`.
@@ -230,10 +233,13 @@ export class Agent {
     this.#quarantine = quarantine;
     this.#closing.add('the quarantine', () => quarantine.close());
     await quarantine.untilReleased(this.#abort.signal);
+    const bucket = this.#with.openBucket?.();
+    this.#closing.add('the bucket', () => bucket?.close?.());
     this.#node = await ClusterNode.open(configuration, {
       ...this.#with,
       ...{ directory, quarantine, peers, tokens, security, metrics },
       keyring: this.#keyring,
+      bucket,
       onFailed: (error) => this.#failed(error),
     });
     this.#closing.add('the node', () => this.#node!.close());
@@ -301,6 +307,7 @@ export class Agent {
         traceViewers: () => this.#trace.viewers,
         logs: async () => activity.observe(await collectInTurns(this.#node?.logSamples() ?? [], clock)),
         lastRuns: () => this.#node?.lastRuns() ?? [],
+        archives: () => this.#node?.logs,
         background: () => this.#node?.logs.replicas,
         pendingLetters: async () => (await this.#node?.pendingLetters()) ?? [],
         groupLags: async () => (await this.#node?.groupLags()) ?? [],

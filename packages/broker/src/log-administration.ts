@@ -11,7 +11,8 @@ import {
   type LogSettings,
 } from '@commitlog/catalog';
 import { startOf } from '@commitlog/catalog/internal';
-import type { TrimOptions } from '@commitlog/replicated-log';
+import type { ArchiveStatus, ServedLog, TrimOptions } from '@commitlog/replicated-log';
+import type { Clock } from '@commitlog/runtime';
 import { type AdministrationContext, createdAgain, pageLogs, pageOf, requireRenaming } from './administration-steps.js';
 import type {
   Condition,
@@ -42,12 +43,15 @@ export interface LogAdministrationComponents {
   readonly features: Features;
   readonly router: Pick<LogRouter, 'read' | 'lead'>;
   readonly reader: Pick<LogReader, 'bounds'>;
+  readonly clock: Clock;
 }
 
 /** Attempts at a change that other changes of the log disturb. */
 const attemptsMax = 100;
 /** Number of forks that a description names. */
 const forksMax = 100;
+/** How long `info` waits for the leader of a log with an archive, which may itself wait 1 s. */
+const leaderMsMax = 2000;
 const idPattern = /^[\w-]{1,64}$/;
 
 /**
@@ -153,6 +157,7 @@ export class LogAdministration {
       here: async (replica, { id, settings }) => ({
         ...replica.describe(),
         ...(settings.compaction && { isCompacted: true }),
+        ...(settings.archive && { archive: await this.#archiveOf(name, replica) }),
         logId: traitsOf(name).fixed ? undefined : id,
         firstAppendTimeMs: await withApiErrors(replica.firstAppendTimeMs()),
         startOffset: replica.firstOffset,
@@ -162,6 +167,7 @@ export class LogAdministration {
       empty: (log) => ({
         ...{ logId: log.id, startOffset: startOf(log), endOffset: startOf(log) },
         ...{ firstIndex: 0, commitIndex: 0, lastIndex: 0, bytes: 0, segments: 0, producers: 0 },
+        ...(log.settings.archive && { archive: emptyArchive(startOf(log)) }),
       }),
     });
   }
@@ -263,6 +269,24 @@ export class LogAdministration {
     return await withCatalog(() => this.#catalog.purge({ id, name }, { signal: this.#caller.signal }), name);
   }
 
+  /** Only the leader knows the backlog, and why an upload has failed. */
+  async #archiveOf(name: string, replica: ServedLog): Promise<ArchiveStatus> {
+    const { router, clock } = this.#with;
+    const own = (): ArchiveStatus => replica.archiveStatus ?? emptyArchive(replica.firstOffset);
+    if (replica.member.isLeader) return own();
+    const caller = { ...this.#caller, deadlineMs: Math.min(this.#caller.deadlineMs, clock.wallMs() + leaderMsMax) };
+    try {
+      return await router.lead<ArchiveStatus>(name, caller, {
+        here: async () => own(),
+        there: async (peer) => (await peer.info(name)).archive ?? own(),
+        empty: own,
+      });
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      return { ...own(), problem: "the log's leader does not answer, so the backlog is unknown" };
+    }
+  }
+
   /** Repeats a conditional call after a conflict, so that it undoes no concurrent change. */
   async #whileUnchanged<T>(log: MeantLog, call: (owner: NameOwner, options: ChangeOptions) => Promise<T>): Promise<T> {
     const { signal } = this.#caller;
@@ -305,6 +329,10 @@ export class LogAdministration {
       }
     });
   }
+}
+
+function emptyArchive(endOffset: number): ArchiveStatus {
+  return { bytes: 0, endOffset, backlogBytes: 0 };
 }
 
 /** @throws ApiError `FAILED_PRECONDITION` for a log without compaction */

@@ -20,6 +20,7 @@ import {
   requireSettings,
   requireTtl,
   type SettingsComponents,
+  startsArchiving,
 } from './logs/log-settings.js';
 import { Lookup, type LookupComponents } from './logs/lookup.js';
 import { urgentPurge } from './logs/purges.js';
@@ -240,6 +241,7 @@ export class SystemCatalog implements Catalog {
   async change(name: string, settings: Partial<LogSettings>, options: ChangeOptions = {}): Promise<CatalogLog> {
     requireSettings(settings, this.#with);
     if (settings.compaction !== undefined) refuseDefault(name, `it cannot become compacted, so ${copyAdvice(name)}`);
+    if (settings.archive !== undefined) refuseDefault(name, 'it cannot have an archive, so use another log');
     refuseDefault(name, 'change it with the settings of the nodes');
     return await this.#transact(options, async () => {
       const stored = await this.#require(name);
@@ -252,6 +254,7 @@ export class SystemCatalog implements Catalog {
       // Write even if the settings are equal, so that late copies of this request find a conflict.
       const changed = { ...log, settings: changedSettings(log, settings, options, this.#with) };
       if (becomesCompacted(log, settings)) await requireCompactable(log, this.#store);
+      if (startsArchiving(settings, log.settings)) await this.#with.requireBucket?.();
       return {
         result: changed,
         transaction: {

@@ -42,6 +42,7 @@ import { type ClientServices, clientServices } from '../grpc/client-services.js'
 import type { LogHandlers } from '../grpc/log-service.js';
 import { requestService } from '../grpc/request-service.js';
 import { ClusterStreams } from '../http/cluster-streams.js';
+import { archiveAlarms } from '../observability/archives.js';
 import { cleaningAlarms } from '../observability/background-work.js';
 import type { LogRun } from '../observability/compaction-metrics.js';
 import { DiskGauge } from '../observability/disk-gauge.js';
@@ -98,7 +99,7 @@ export class ClusterNode implements ClientServices {
     const founding = foundingState(configuration, identity);
     this.view = local.view;
     local.alarms.watch(() => [...logs.sealer.alarms, ...logs.catchUp.alarms(), ...cleaningAlarms(logs.replicas)]);
-    local.alarms.watch(() => logs.zoneAlarms);
+    local.alarms.watch(() => [...logs.zoneAlarms, ...archiveAlarms(logs)]);
     const namedLogs = () => (features.has('system') ? logs : undefined);
     const { forwarding, host } = parts;
     const broker = new Broker({
@@ -169,6 +170,7 @@ export class ClusterNode implements ClientServices {
     this.replicasService = replicasService;
     this.inspectionService = {
       ...inspector,
+      checkBucket: async ({ probe }) => ({ problem: await logs.archive!.access.answer(probe) }),
       listLedGroups: () => ({ groups: local.followers.report() }),
       // The field is a double, which may be NaN.
       claimSpace: async ({ node, bytes, leftOutOf }) => ({

@@ -1,5 +1,6 @@
+import type { Bucket } from '@commitlog/bucket';
 import { NodeLogs } from '@commitlog/catalog';
-import { type SharedLogSettings, type SmallLogLimits, sealSender } from '@commitlog/catalog/internal';
+import { ClusterArchive, probeSender, type SharedLogSettings, type SmallLogLimits, sealSender } from '@commitlog/catalog/internal';
 import type { NodeComponents, NodeParts } from '@commitlog/cluster/internal';
 import { rewindCursors } from '@commitlog/groups/internal';
 import { CompactionPace } from '@commitlog/replicated-log';
@@ -18,6 +19,10 @@ export interface NamedLogsComponents extends NodeComponents {
   readonly smallLogLimits?: SmallLogLimits | undefined;
   /** The same for the cleaning of carriers. @internal */
   readonly carrierSettings?: Pick<SharedLogSettings, 'carriedRangeBytes' | 'cleaning'>;
+  /** The same for the time between two claims on the archive. @internal */
+  readonly archiveRoundMs?: number | undefined;
+  /** The bucket of the archive. @internal */
+  readonly bucket?: Bucket | undefined;
 }
 
 /** The logs besides `default`. */
@@ -53,6 +58,7 @@ export function namedLogsOf(configuration: Configuration, parts: NodeParts, comp
         onRun: metrics.observeCompaction,
         space,
       },
+      archive: archiveOf(configuration, parts, components),
       rewindCursors: (ends) => rewindCursors(ends, { store: system.store, clock }),
       catalogClock: clocks.corrected,
       latestMs: () => clocks.latestMs,
@@ -60,5 +66,17 @@ export function namedLogsOf(configuration: Configuration, parts: NodeParts, comp
       sendSeal: sealSender(forwarding),
       announceDisk: (isFull) => gossip.announceDisk(isFull),
     },
+  );
+}
+
+function archiveOf(
+  { 'archive.read-memory': readBytesMax }: Configuration,
+  { identity, system, forwarding }: NodeParts,
+  { bucket, archiveRoundMs: roundMs, clock, random, logger }: NamedLogsComponents,
+): ClusterArchive {
+  const sendProbe = probeSender(forwarding);
+  return new ClusterArchive(
+    { clusterId: identity.clusterId, node: identity.nodeId, readBytesMax, roundMs },
+    { bucket, store: system.store, isLeader: () => system.isLeader, sendProbe, clock, random, logger },
   );
 }

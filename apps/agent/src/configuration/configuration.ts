@@ -3,7 +3,7 @@ import { isWithoutUnit, parseQuantity, quantityText, timeUnits } from '@commitlo
 import type * as z from 'zod';
 import { contradictions } from './contradictions.js';
 import { invisibleCauses } from './invisible-characters.js';
-import { formOf } from './kinds.js';
+import { type Form, formOf } from './kinds.js';
 import { settingPaths } from './names.js';
 import { type Configuration, type Setting, type SettingPath, settings } from './settings.js';
 import {
@@ -87,7 +87,7 @@ export function resolveConfiguration(sources: ConfigurationSources): ResolvedCon
     const isText = form === 'text' || form === 'path';
     const parsed = kind.safeParse(isText ? (spelling ?? value) : value);
     const home = form === 'path' && parsed.success ? inHome(parsed.data as string, environment.HOME) : undefined;
-    if (!parsed.success) problems.push({ path, value, origin, expected: expectedBy(parsed.error) });
+    if (!parsed.success) problems.push({ path, value: withoutSecret(value, form), origin, expected: expectedBy(parsed.error) });
     else if (home === null) problems.push({ path, value, origin, expected: 'a whole path, because HOME is not set' });
     else values[path] = home ?? parsed.data;
   }
@@ -115,6 +115,10 @@ function merge(sources: readonly Source[]): Map<SettingPath, Written> {
     else if (value !== undefined) merged.set(path, { value, origin: 'default' });
   }
   return merged;
+}
+
+function withoutSecret(value: unknown, form: Form | undefined): unknown {
+  return form === 'secret' || (form === 'url' && /[@?]/.test(inspect(value))) ? '(hidden)' : value;
 }
 
 function expectedBy({ issues }: z.ZodError): string {

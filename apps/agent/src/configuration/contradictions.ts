@@ -15,7 +15,7 @@ const unlessRemote = 'because of insecure (or, to give every machine full access
 
 /** @param values the settings that are valid by themselves */
 export function contradictions(values: Partial<Configuration>): Contradiction[] {
-  return [timing, security, addresses, external, http, kafka, tokens].flatMap((check) => check(values));
+  return [timing, security, addresses, external, http, kafka, tokens, bucket].flatMap((check) => check(values));
 }
 
 function timing(values: Partial<Configuration>): Contradiction[] {
@@ -166,6 +166,11 @@ function tokens(values: Partial<Configuration>): Contradiction[] {
   return paths
     .filter((path) => values[path] === undefined)
     .map((path) => ({ path, expected: `a value, because ${given} is set` }));
+}
+
+function bucket(values: Partial<Configuration>): Contradiction[] {
+  if (values['s3.credentials'] !== 'aws' || values['s3.credentials-file'] === undefined) return [];
+  return [{ path: 's3.credentials-file', expected: 'no value if s3.credentials is aws: remove one of the two' }];
 }
 
 /** The wildcard of IPv6 accepts IPv4, too. */

@@ -1,3 +1,4 @@
+import { type BucketError, parseAddress as parseBucketAddress } from '@commitlog/bucket';
 import { parseAddress } from '@commitlog/cluster/internal';
 import { isLoopback } from '@commitlog/membership/core';
 import { type Address, byteUnits, parseQuantity, quantityText, timeUnits, type Units } from '@commitlog/runtime';
@@ -15,6 +16,10 @@ export type Form =
   | 'text'
   /** Text that may begin with `~/` or `$HOME/`. */
   | 'path'
+  /** Errors do not repeat a value with a password or a query. */
+  | 'url'
+  /** Errors repeat no value, because users may take the setting for the secret itself. */
+  | 'secret'
   /** A flag may stand without a value. */
   | 'boolean'
   /** Values that are given several times add up. */
@@ -159,6 +164,34 @@ export const secureUrlOrPath: z.ZodType<string> = withForm(
   z.string().refine((written) => (/^\s*https?:|:\/\//i.test(written) ? isSecureUrl(written) : written !== ''), {
     error: 'expected a URL that begins with https://, or the path of a file',
   }),
+);
+
+/** `s3://bucket` or `s3://bucket/prefix`. */
+export const bucketUrl: z.ZodType<string> = withForm(
+  'url',
+  z.string({ error: 'expected s3://BUCKET or s3://BUCKET/PREFIX' }).transform((written, context): string => {
+    try {
+      return parseBucketAddress(written).url;
+    } catch (error) {
+      const { url, message } = error as BucketError;
+      const problem = message.slice(`${url}: `.length);
+      const expected = problem.startsWith('expected ') ? problem : `expected another bucket (${problem})`;
+      context.issues.push({ code: 'custom', message: expected, input: written });
+      return z.NEVER;
+    }
+  }),
+);
+
+/** Where the keys for a bucket come from. */
+export const credentialSource: z.ZodType<'environment' | 'aws'> = withForm('secret', choice(['environment', 'aws']));
+
+/** The address of an HTTP server. */
+export const endpoint: z.ZodType<string> = withForm(
+  'url',
+  z.custom<string>(
+    (written) => typeof written === 'string' && /^https?:\/\/[^@?#\s]+$/.test(written) && URL.canParse(written),
+    'expected https://HOST or http://HOST:PORT, without a user, password or query',
+  ),
 );
 
 function isSecureUrl(written: string): boolean {

@@ -5,9 +5,12 @@ import {
   address,
   addresses,
   boolean,
+  bucketUrl,
   bytes,
   choice,
+  credentialSource,
   duration,
+  endpoint,
   listenAddress,
   oneOf,
   origins,
@@ -78,6 +81,12 @@ interface Settings {
   readonly 'small-log.max-bytes': Defaulted<number>;
   readonly 'move.rate': Defaulted<number>;
   readonly 'compaction.rate': Defaulted<number>;
+  readonly 'archive.url': Setting<string>;
+  readonly 'archive.read-memory': Defaulted<number>;
+  readonly 's3.endpoint': Setting<string>;
+  readonly 's3.region': Setting<string>;
+  readonly 's3.credentials': Defaulted<'environment' | 'aws'>;
+  readonly 's3.credentials-file': Setting<string>;
   readonly 'scrub.rate': Defaulted<number>;
   readonly 'scrub.every': Defaulted<number>;
   readonly 'timeline.remote': Defaulted<boolean>;
@@ -276,6 +285,32 @@ export const settings: Settings = {
     kind: bytes(2 ** 10, 2 ** 40),
     what: 'bytes per second that compaction copies, for all logs that this node leads',
     default: '32 MiB',
+  },
+  'archive.url': {
+    kind: bucketUrl,
+    what: 'bucket for the older records of logs with an archive, such as s3://acme/archive; the same on all nodes',
+  },
+  'archive.read-memory': {
+    kind: bytes(2 ** 24, 2 ** 34),
+    what: 'memory for the archived records that this node reads',
+    default: '64 MiB',
+  },
+  's3.endpoint': {
+    kind: endpoint,
+    what: 'URL of the server with the bucket; by default AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, or AWS',
+  },
+  's3.region': {
+    kind: text('a region of letters, digits and hyphens, such as eu-west-1', /^[a-z\d]([a-z\d-]{0,30}[a-z\d])?$/i),
+    what: 'region of the bucket; by default AWS_REGION, AWS_DEFAULT_REGION, or us-east-1',
+  },
+  's3.credentials': {
+    kind: credentialSource,
+    what: 'source of the keys: environment for AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or aws for profiles and roles too',
+    default: 'environment',
+  },
+  's3.credentials-file': {
+    kind: path('an AWS credentials file'),
+    what: 'AWS credentials file with one profile, instead of the environment; changes need no restart',
   },
   'scrub.rate': {
     kind: bytes(0, 2 ** 40),

@@ -174,6 +174,12 @@ export class AdminService extends MemberService implements CompleteHandlers<Defi
       producers,
       ...(firstAppendTimeMs !== undefined && { firstAppendTimeMs: BigInt(firstAppendTimeMs) }),
       ...(lastAppendTimeMs !== undefined && { lastAppendTimeMs: BigInt(lastAppendTimeMs) }),
+      ...(info.archive && {
+        archivedBytes: BigInt(info.archive.bytes),
+        archiveBacklogBytes: BigInt(info.archive.backlogBytes),
+        localStartOffset: BigInt(info.archive.endOffset),
+        archiveProblem: info.archive.problem,
+      }),
     };
   }
 

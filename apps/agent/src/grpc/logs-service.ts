@@ -238,8 +238,9 @@ function describedSettings({
   replicas,
   retention,
   compaction,
+  archive,
   kafka = {},
-}: LogSettings): Pick<logsV1.LogDescription, 'replicas' | 'retention' | 'compaction' | 'kafka'> {
+}: LogSettings): Pick<logsV1.LogDescription, 'replicas' | 'retention' | 'compaction' | 'archive' | 'kafka'> {
   const { maxAgeMs, maxBytes } = retention;
   const { minAgeMs, tombstoneMs } = compaction ?? {};
   return {
@@ -252,6 +253,7 @@ function describedSettings({
       ...(minAgeMs !== undefined && { minAgeMs: BigInt(minAgeMs) }),
       ...(tombstoneMs !== undefined && { tombstoneMs: BigInt(tombstoneMs) }),
     },
+    archive: archive && (archive.afterMs === undefined ? {} : { afterMs: BigInt(archive.afterMs) }),
     kafka: Object.keys(kafka).length === 0 ? undefined : { values: kafka },
   };
 }
@@ -269,7 +271,8 @@ function settingsOf({
   replicas,
   retention,
   compaction,
-}: Pick<logsV1.CreateLogRequest, 'replicas' | 'retention' | 'compaction'>): Partial<LogSettings> {
+  archive,
+}: Pick<logsV1.CreateLogRequest, 'replicas' | 'retention' | 'compaction' | 'archive'>): Partial<LogSettings> {
   const { maxAgeMs, maxBytes } = retention ?? {};
   const { minAgeMs, tombstoneMs } = compaction ?? {};
   return {
@@ -285,6 +288,9 @@ function settingsOf({
         ...(minAgeMs !== undefined && { minAgeMs: requireInteger('compaction.min_age_ms', minAgeMs) }),
         ...(tombstoneMs !== undefined && { tombstoneMs: requireInteger('compaction.tombstone_ms', tombstoneMs) }),
       },
+    }),
+    ...(archive !== undefined && {
+      archive: archive.afterMs === undefined ? {} : { afterMs: requireInteger('archive.after_ms', archive.afterMs) },
     }),
   };
 }

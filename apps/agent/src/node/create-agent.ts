@@ -1,4 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs';
+import { S3Bucket } from '@commitlog/bucket/s3';
 import type { Logger } from '@commitlog/runtime';
 import { nodeClock, nodeDatagrams, nodeFiles, nodeRandom } from '@commitlog/runtime/node';
 import { livePage } from '@commitlog/timeline';
@@ -55,6 +56,7 @@ export function agentOf(configuration: Configuration, options: CreateAgentOption
     hosts: nodeHostNames,
     serveHttp,
     loadKafkaSockets: async () => (await import('./kafka-sockets.js')).kafkaSockets(),
+    openBucket: () => bucketOf(configuration),
     timelinePage: livePage,
     version,
     descriptorsMax: descriptorsMax(),
@@ -62,6 +64,13 @@ export function agentOf(configuration: Configuration, options: CreateAgentOption
     ...(onFailed && { onFailed }),
     ...(onStopped && { onStopped }),
   });
+}
+
+function bucketOf(configuration: Configuration): S3Bucket | undefined {
+  const { 'archive.url': url, 's3.endpoint': endpoint, 's3.region': region, 's3.credentials-file': file } = configuration;
+  if (url === undefined) return undefined;
+  const credentials = file === undefined ? configuration['s3.credentials'] : { file };
+  return new S3Bucket({ url, endpoint, region, credentials }, { environment: process.env });
 }
 
 /** Version of this package. Its directory is above src/node, or above dist. */

@@ -10,6 +10,7 @@ import type { Member as GossipMember, Membership } from '@commitlog/membership';
 import type { ReplicatedLog, ScrubProgress } from '@commitlog/replicated-log';
 import type { Clock } from '@commitlog/runtime';
 import { Counter, Gauge, Registry } from 'prom-client';
+import { type Archives, registerArchiveMetrics } from './archives.js';
 import { type BackgroundWork, registerBackgroundMetrics } from './background-work.js';
 import { type CompactionObserver, type LogRun, registerCompactionMetrics } from './compaction-metrics.js';
 import type { LogValues } from './log-activity.js';
@@ -55,6 +56,8 @@ export interface MetricsComponents {
   /** The last runs of compaction on the logs that this node leads. */
   readonly lastRuns: () => Iterable<LogRun>;
   readonly background?: () => BackgroundWork | undefined;
+  /** @internal */
+  readonly archives?: () => Archives | undefined;
   /** How far consumer groups are behind in the logs that this node leads. */
   readonly groupLags: () => Promise<readonly GroupLag[]>;
   /** The dead letters from the logs that this node leads. */
@@ -99,6 +102,7 @@ export class Metrics {
     this.observeAppend = registerAppendMetrics(this.registry, components.clock);
     this.observeCompaction = registerCompactionMetrics(this.registry, components.lastRuns);
     registerBackgroundMetrics(this.registry, () => components.background?.());
+    registerArchiveMetrics(this.registry, () => components.archives?.());
     this.observeHttp = registerHttpMetrics(this.registry);
     this.#problems = new Counter({
       name: 'commitlog_problems_total',

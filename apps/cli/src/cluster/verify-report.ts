@@ -28,6 +28,7 @@ export class VerifyReport {
   #last = replicasV1.VerifyLogsResponse.fromPartial({});
   readonly #differences: Difference[] = [];
   readonly #omissions: Omission[] = [];
+  readonly #missingObjects: { readonly log: string; readonly object: string }[] = [];
   /** Logs with one replica. */
   readonly #single: string[] = [];
 
@@ -35,7 +36,8 @@ export class VerifyReport {
     if (!this.hasBegun && response.isCatalogUnconfirmed) this.#omitLogs('the newest logs: the catalog has no leader');
     this.#last = response;
     if (response.verified === undefined) return;
-    const { log, nodes, differences, omissions } = response.verified;
+    const { log, nodes, differences, omissions, missingObjects } = response.verified;
+    for (const object of missingObjects?.names ?? []) this.#missingObjects.push({ log, object });
     if (nodes.length === 1) this.#single.push(log);
     for (const { startOffset, endOffset, variants } of differences) {
       this.#differences.push({ log, start: Number(startOffset), end: Number(endOffset), variants });
@@ -60,7 +62,7 @@ export class VerifyReport {
   }
 
   get status(): number {
-    if (this.#differences.length > 0) return exitStatus.negative;
+    if (this.#differences.length + this.#missingObjects.length > 0) return exitStatus.negative;
     return this.#omissions.length > 0 ? exitStatus.unreached : exitStatus.done;
   }
 
@@ -68,18 +70,22 @@ export class VerifyReport {
     const [logs, records, bytes] = [this.#last.logsDone, Number(this.#last.records), Number(this.#last.bytes)];
     const [differences, notCompared] = [byLog(this.#differences), byLog(this.#omissions)];
     const singleReplica = [...this.#single].sort();
+    const missingObjects = byLog(this.#missingObjects);
     const lines = [
       ...differences.map(differenceLine),
+      ...missingObjects.map(({ log, object }) => `missing in the archive of ${log}: ${object}`),
       ...omissionLines(notCompared),
       ...(singleReplica.length > 0 ? [`only one replica, so nothing to compare: ${abridged(singleReplica)}`] : []),
       `compared ${some(records, 'record')} (${size(bytes)}) in ${some(logs, 'log')}: ${this.#verdict}`,
     ];
-    return { json: { logs, records, bytes, differences, notCompared, singleReplica }, text: `${lines.join('\n')}\n` };
+    const json = { logs, records, bytes, differences, notCompared, singleReplica };
+    return { json: missingObjects.length === 0 ? json : { ...json, missingObjects }, text: `${lines.join('\n')}\n` };
   }
 
   get #verdict(): string {
     const differing = new Set(this.#differences.map(({ log }) => log)).size;
     if (differing > 0) return `the replicas of ${some(differing, 'log')} differ`;
+    if (this.#missingObjects.length > 0) return 'archived records are missing';
     return this.#omissions.length > 0 ? 'no differences, but the comparison is incomplete' : 'no differences';
   }
 

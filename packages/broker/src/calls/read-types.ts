@@ -1,5 +1,5 @@
 import type { CompactionView } from '@commitlog/record';
-import type { CompactionStatus, LogDescription, ReadFrom } from '@commitlog/replicated-log';
+import type { ArchiveStatus, CompactionStatus, LogDescription, ReadFrom } from '@commitlog/replicated-log';
 
 export interface ReadOptions {
   /** With the `lineage` of the last slice, a read from an offset fails if the log went back. */
@@ -160,6 +160,8 @@ export interface LogInfo
   readonly logId: string | undefined;
   /** Whether it may have fewer records than offsets. Default: false. */
   readonly isCompacted?: boolean | undefined;
+  /** Only for a log with an archive. The other sizes are those on the disk. */
+  readonly archive?: ArchiveStatus | undefined;
   readonly firstAppendTimeMs?: number | undefined;
   readonly lastAppendTimeMs?: number | undefined;
 }

@@ -114,6 +114,14 @@ export class LogPeer {
       lastIndex: Number(info.lastIndex),
       ...(firstAppendTimeMs !== undefined && { firstAppendTimeMs: Number(firstAppendTimeMs) }),
       ...(lastAppendTimeMs !== undefined && { lastAppendTimeMs: Number(lastAppendTimeMs) }),
+      ...(info.archivedBytes !== undefined && {
+        archive: {
+          bytes: Number(info.archivedBytes),
+          endOffset: Number(info.localStartOffset),
+          backlogBytes: Number(info.archiveBacklogBytes),
+          ...(info.archiveProblem !== undefined && { problem: info.archiveProblem }),
+        },
+      }),
     };
   }
 

@@ -32,11 +32,10 @@ export function fillOf({ logs, bytes }: CarrierContent, capacity: CarrierContent
   return Math.max(logs / capacity.logs, bytes / capacity.bytes);
 }
 
-/** A carrier has the default number of replicas. Its logs begin at offset 0, and have no gaps. */
+/** A carrier has the default number of replicas. Its logs begin at 0, without gaps or archives. */
 export function canShare({ settings, stream }: CatalogLog): boolean {
-  return (
-    settings.replicas === defaultSettings.replicas && stream?.fork === undefined && settings.compaction === undefined
-  );
+  const { replicas, compaction, archive } = settings;
+  return replicas === defaultSettings.replicas && (stream?.fork ?? compaction ?? archive) === undefined;
 }
 
 export function carrierKindOf({ settings: { retention }, stream }: CatalogLog): CarrierKind {

@@ -29,12 +29,14 @@ import {
   changedSettings,
   defaultSettings,
   hasPurpose,
+  mergedSettings,
   requireForkable,
   requireName,
   requireSettings,
   requireStream,
   requireType,
   type SettingsComponents,
+  startsArchiving,
 } from './log-settings.js';
 import type { LookupComponents } from './lookup.js';
 
@@ -98,6 +100,7 @@ export class Creation {
    * fork is gone
    */
   async plan(wanted: readonly WantedLog[], options: OpenOptions): Promise<Required<Plan<readonly CatalogEntry[]>>> {
+    if (wanted.some(({ settings }) => startsArchiving(settings))) await this.#with.requireBucket?.();
     await this.#with.count.requireRoom(...wanted.map(({ name }) => name));
     const logs = wanted.map((each) => this.newLog(each));
     const parts = await Promise.all(logs.map((log) => this.#writing(log, options)));
@@ -116,7 +119,7 @@ export class Creation {
       id: newId(random),
       name,
       group: newId(random),
-      settings: { ...defaultSettings, ...settings },
+      settings: mergedSettings(defaultSettings, settings),
       state: 'created',
       createdMs: clock.wallMs(),
       ...purpose,

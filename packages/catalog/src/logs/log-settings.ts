@@ -18,6 +18,7 @@ export const defaultSettings: LogSettings = { replicas: 3, retention: {} };
 
 /** Maximum length of `kafka` as JSON. Each partition has a copy. */
 const kafkaCharactersMax = 2048;
+const archiveAfterMsMin = 1000;
 /** The Durable Streams protocol has its subscriptions at these paths. */
 const reservedPrefix = '__ds/';
 
@@ -28,6 +29,10 @@ export interface SettingsComponents {
   readonly hasHyphenParts?: () => boolean;
   /** Whether all nodes can turn on compaction for an open replica. Default: true. */
   readonly hasLaterCompaction?: () => boolean;
+  /** Whether all nodes know archives. Default: true. */
+  readonly hasArchives?: () => boolean;
+  /** Rejects unless all running nodes can use the bucket of the archive. Default: no check. */
+  readonly requireBucket?: () => Promise<void>;
 }
 
 /** Checks a name that a log is about to get. @throws CatalogError `invalid`, `needs-upgrade` */
@@ -44,8 +49,8 @@ export function requireName(name: string, { hasTopics, hasHyphenParts }: Setting
 
 /** @throws CatalogError `invalid` for the first setting that is out of range; `needs-upgrade` */
 export function requireSettings(
-  { replicas, retention, compaction, kafka }: Partial<LogSettings>,
-  { hasTopics }: SettingsComponents,
+  { replicas, retention, compaction, archive, kafka }: Partial<LogSettings>,
+  { hasTopics, hasArchives }: SettingsComponents,
 ): void {
   if (replicas !== undefined && ![1, 3, 5].includes(replicas)) throw invalid('replicas', '1, 3 or 5', replicas);
   for (const field of ['maxAgeMs', 'maxBytes'] as const) {
@@ -60,6 +65,14 @@ export function requireSettings(
       throw invalid(`compaction.${field}`, 'a whole number from 0 up', value);
     }
   }
+  const afterMs = archive?.afterMs;
+  if (afterMs !== undefined && !(Number.isSafeInteger(afterMs) && afterMs >= archiveAfterMsMin)) {
+    throw invalid('archive.afterMs', `a whole number from ${archiveAfterMsMin} up, which is 1 s`, afterMs);
+  }
+  if (afterMs !== undefined && compaction !== undefined) {
+    throw new CatalogError('invalid', 'a compacted log cannot have an archive: choose one of them', { field: 'archive' });
+  }
+  if (archive !== undefined && hasArchives?.() === false) throw needsUpgrade('for the archive');
   const { length } = JSON.stringify(kafka ?? {});
   if (length > kafkaCharactersMax) throw invalid('kafka', `at most ${kafkaCharactersMax} characters`, length);
   if ((compaction ?? kafka) !== undefined && hasTopics?.() === false) {
@@ -74,8 +87,14 @@ export function changedSettings(
   { enablesCompaction }: ChangeOptions = {},
   { hasLaterCompaction }: SettingsComponents = {},
 ): LogSettings {
+  requireCompatible(log, change);
+  const whole = partitionedNameOf(log);
+  // All partitions could become compacted at the same time.
+  if (whole !== undefined && log.settings.archive === undefined && startsArchiving(change)) {
+    const message = `"${log.name}" is only one partition: use \`commitlog log change ${whole} --archive-after AGE\``;
+    throw new CatalogError('invalid', message, { field: 'archive' });
+  }
   if (becomesCompacted(log, change)) {
-    const whole = partitionedNameOf(log);
     const advice = `use \`commitlog log change ${whole ?? log.name} --compact\``;
     if (whole !== undefined) throw notCompactable(log, `it is only one partition: ${advice}`);
     if (!enablesCompaction) {
@@ -85,7 +104,30 @@ export function changedSettings(
     // An older node reads this setting only when it opens a replica.
     if (hasLaterCompaction?.() === false) throw needsUpgrade('to turn on compaction for an existing log');
   }
-  return { ...log.settings, ...change };
+  return mergedSettings(log.settings, change);
+}
+
+/** An archive that is turned off stays in the settings, unless the log has never had one. */
+export function mergedSettings(settings: LogSettings, change: Partial<LogSettings> = {}): LogSettings {
+  const { archive = settings.archive, ...others } = change;
+  const hasArchive = archive !== undefined && (archive.afterMs ?? settings.archive) !== undefined;
+  return hasArchive ? { ...settings, ...others, archive } : { ...settings, ...others };
+}
+
+/** Whether a change turns the archive on. @param before default: those of a new log */
+export function startsArchiving(change: Partial<LogSettings>, before: LogSettings = defaultSettings): boolean {
+  return change.archive?.afterMs !== undefined && before.archive?.afterMs === undefined;
+}
+
+/** Compaction rewrites old records, and archived ones are immutable. @throws CatalogError */
+export function requireCompatible(log: Pick<CatalogLog, 'name' | 'settings'>, change: Partial<LogSettings>): void {
+  if (change.compaction !== undefined && log.settings.archive !== undefined) {
+    throw notCompactable(log, `it has an archive: ${copyAdvice(log.name)}`);
+  }
+  if (startsArchiving(change) && log.settings.compaction !== undefined) {
+    const message = `"${log.name}" is compacted, so it cannot have an archive: use a retention to limit its size`;
+    throw new CatalogError('invalid', message, { field: 'archive' });
+  }
 }
 
 export function becomesCompacted(log: Pick<CatalogLog, 'settings'>, change: Partial<LogSettings>): boolean {
@@ -128,9 +170,10 @@ function notCompactable({ name }: Pick<CatalogLog, 'name'>, why: string): Catalo
 
 /** Whether a log has all settings that are given. */
 export function hasSettings(log: LogSettings, given: Partial<LogSettings>): boolean {
-  const { replicas = log.replicas, retention = log.retention, compaction, kafka } = given;
+  const { replicas = log.replicas, retention = log.retention, compaction, archive, kafka } = given;
   if (replicas !== log.replicas) return false;
   if (compaction !== undefined && !(log.compaction && hasSameFields(compaction, log.compaction))) return false;
+  if (archive !== undefined && archive.afterMs !== log.archive?.afterMs) return false;
   if (kafka !== undefined && !hasSameFields(kafka, log.kafka ?? {})) return false;
   return retention.maxAgeMs === log.retention.maxAgeMs && retention.maxBytes === log.retention.maxBytes;
 }
@@ -140,13 +183,14 @@ function hasSameFields<Fields extends object>(one: Fields, other: Fields): boole
 }
 
 /** Settings as a person reads them in an error message. */
-function settingsText({ replicas, retention, compaction }: LogSettings): string {
+function settingsText({ replicas, retention, compaction, archive }: LogSettings): string {
   const { maxAgeMs, maxBytes } = retention;
   const limits = [
     maxAgeMs && `records of the last ${quantityText(maxAgeMs, timeUnits)}`,
     maxBytes && `at most ${quantityText(maxBytes, byteUnits)}`,
   ];
   const text = `${replicas} replicas, retention: ${limits.filter(Boolean).join(', ') || 'all records'}`;
+  if (archive?.afterMs !== undefined) return `${text}, archived after ${quantityText(archive.afterMs, timeUnits)}`;
   return compaction === undefined ? text : `${text}, ${compactionText(compaction)}`;
 }
 

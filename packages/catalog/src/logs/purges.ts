@@ -1,11 +1,12 @@
 import type { SystemStore } from '@commitlog/cluster';
-import type { Transaction } from '@commitlog/kv';
+import type { Operation, Transaction } from '@commitlog/kv';
 import type { Logger } from '@commitlog/runtime';
 import {
   encodeLog,
   entryChange,
   isForksOnly,
   keys,
+  prefixes,
   putReplica,
   readDeadLetterLogs,
   readEntry,
@@ -146,6 +147,7 @@ function purge(stored: StoredEntry, log: CatalogLog): Transaction {
     ...stored.replicas.map(({ replica }) => putReplica({ ...replica, state: 'left' })),
     { kind: 'put', key: keys.log(log.id), value: encodeLog({ ...log, state: 'purged' }) },
     { kind: 'delete', key: keys.deleted(log) },
+    ...archivePurge(log),
   ]);
 }
 
@@ -154,7 +156,17 @@ function removal(stored: StoredEntry): Transaction {
   return entryChange(stored, [
     { kind: 'delete', key: keys.log(stored.log.id) },
     { kind: 'delete', key: keys.deleted(stored.log) },
+    ...archivePurge(stored.log),
   ]);
+}
+
+/**
+ * Leaves a key for `sweepPurged`, so that no purge waits for the bucket. The removal writes it
+ * again, because a replica may have uploaded until then.
+ */
+function archivePurge({ id, settings }: CatalogLog): readonly Operation[] {
+  if (settings.archive === undefined) return [];
+  return [{ kind: 'put', key: `${prefixes.purgedArchives}${id}`, value: Buffer.alloc(0) }];
 }
 
 function isStoredNowhere({ log, replicas }: CatalogEntry | StoredEntry): boolean {

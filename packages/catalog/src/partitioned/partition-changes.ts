@@ -5,7 +5,7 @@ import { type Creation, wantedPartition } from '../logs/creation.js';
 import type { DeadLetterLogs } from '../logs/dead-letter-logs.js';
 import { contentTypeOf, type DeletionComponents, deletion, isLive, rewriting, undeleted } from '../logs/deletion.js';
 import type { LogNames } from '../logs/log-names.js';
-import { becomesCompacted, requireCompactable } from '../logs/log-settings.js';
+import { becomesCompacted, mergedSettings, requireCompactable, requireCompatible } from '../logs/log-settings.js';
 import { urgentPurge } from '../logs/purges.js';
 import { CatalogError } from '../records/catalog-error.js';
 import {
@@ -18,7 +18,7 @@ import {
   readEntry,
   type StoredEntry,
 } from '../records/catalog-records.js';
-import type { CatalogLog, LogPartition, PartitionedLog } from '../records/catalog-types.js';
+import type { CatalogLog, LogPartition, LogSettings, PartitionedLog } from '../records/catalog-types.js';
 import { endedAt, findPartitioned, partitionedPrefixes, placeIn, type Task } from '../records/partitioned-records.js';
 import { joined, nothing, type Part } from '../records/transact.js';
 
@@ -70,9 +70,12 @@ export class PartitionChanges {
    * @throws CatalogError
    */
   async check(all: PartitionedLog, task: Task, index: number): Promise<Part> {
-    if (task.changed?.includes('compaction')) {
+    if (task.changed?.includes('compaction') || task.changed?.includes('archive')) {
       const found = await this.live(all, index);
-      if (found === undefined || !becomesCompacted(found.log, all.settings)) return nothing;
+      if (found === undefined) return nothing;
+      const change = changeOf(all, task);
+      requireCompatible(found.log, change);
+      if (!becomesCompacted(found.log, change)) return nothing;
       await requireCompactable(found.log, this.#with.store);
       return { conditions: [{ key: keys.log(found.log.id), modRevision: found.revision }], operations: [] };
     }
@@ -111,8 +114,8 @@ export class PartitionChanges {
       }
       case 'change': {
         const found = await this.live(all, index);
-        const changed = Object.fromEntries(task.changed!.map((field) => [field, all.settings[field]]));
-        return found ? rewriting(found, { ...found.log, settings: { ...found.log.settings, ...changed } }) : nothing;
+        if (found === undefined) return nothing;
+        return rewriting(found, { ...found.log, settings: mergedSettings(found.log.settings, changeOf(all, task)) });
       }
       case 'grow': {
         const found = await this.live(all, index);
@@ -175,6 +178,12 @@ export class PartitionChanges {
       await names.reservedNaming(log, task),
     ]);
   }
+}
+
+/** The settings that a task gives to each partition. An adopted one may have its own archive. */
+function changeOf(all: PartitionedLog, { changed = [] }: Task): Partial<LogSettings> {
+  const settings: LogSettings = { archive: {}, ...all.settings };
+  return Object.fromEntries(changed.map((field) => [field, settings[field]]));
 }
 
 function grownPlace(all: PartitionedLog, index: number, { partition, state }: CatalogLog): LogPartition {

@@ -12,10 +12,12 @@ import type { LogCount } from '../logs/log-count.js';
 import {
   defaultSettings,
   existing,
+  mergedSettings,
   requireName,
   requireSettings,
   requireType,
   type SettingsComponents,
+  startsArchiving,
 } from '../logs/log-settings.js';
 import { findPartitions, otherCount, partitionNames } from '../logs/partitions.js';
 import { unreserved } from '../logs/reserved-names.js';
@@ -198,6 +200,7 @@ export class PartitionedCreation {
       throw needsUpgrade(
         `for partitions with a content type, another hash than crc32, or more than ${ordinaryMax} of them`,
       );
+    if (startsArchiving(settings)) await this.#with.requireBucket?.();
     const naming = await this.#naming(undefined, options.newLog(), {
       kind: 'create',
       isForced: options.isForced === true,
@@ -230,7 +233,7 @@ export class PartitionedCreation {
     const { random, clock } = this.#with;
     return {
       ...{ id: newId(random), name, count, hash: hash as PartitionHash },
-      settings: { ...defaultSettings, ...settings },
+      settings: mergedSettings(defaultSettings, settings),
       ...(contentType !== undefined && { contentType }),
       createdMs: clock.wallMs(),
     };

@@ -1,6 +1,6 @@
 import { pagesOf } from '@commitlog/cluster/internal';
 import type { LogNamesComponents } from '../logs/log-names.js';
-import { changedSettings, hasSettings, requireName, requireSettings } from '../logs/log-settings.js';
+import { changedSettings, hasSettings, requireName, requireSettings, startsArchiving } from '../logs/log-settings.js';
 import { partitionNames } from '../logs/partitions.js';
 import { CatalogError, conflict, needsUpgrade, notFound } from '../records/catalog-error.js';
 import { isChanged, logsPerTurn, ownCopy, readEntry, textOf } from '../records/catalog-records.js';
@@ -137,17 +137,16 @@ export class PartitionedLogs implements PartitionedCatalog {
 
   async change(id: string, settings: Partial<LogSettings>, options: ChangeOptions = {}): Promise<PartitionedLog> {
     requireSettings(settings, this.#with);
-    return await this.#run(id, options, (stored) => {
+    return await this.#run(id, options, async (stored) => {
       const log = requireLive(stored);
       if (isChanged(stored, options)) {
         if (hasSettings(log.settings, settings)) return { log };
         throw conflict(log.name, options);
       }
       const changed = Object.keys(settings) as (keyof LogSettings)[];
-      return {
-        log: { ...log, settings: changedSettings(log, settings, options, this.#with) },
-        task: { kind: 'change', changed },
-      };
+      const after = changedSettings(log, settings, options, this.#with);
+      if (startsArchiving(settings, log.settings)) await this.#with.requireBucket?.();
+      return { log: { ...log, settings: after }, task: { kind: 'change', changed } };
     });
   }
 

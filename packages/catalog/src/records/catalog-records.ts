@@ -25,6 +25,8 @@ export const prefixes = {
   deleted: 'deleted/',
   replicas: 'replicas/',
   seals: 'seals/',
+  /** Followed by the id of a purged log whose objects may still be in the bucket. */
+  purgedArchives: 'archive/purged/',
 } as const;
 
 /**

@@ -16,6 +16,10 @@ import type { Replicas } from '../replicas/replicas.js';
 export interface Inspector {
   getChecksums(request: inspectionV1.GetChecksumsRequest): Promise<inspectionV1.GetChecksumsResponse>;
   getMember(request: inspectionV1.GetMemberRequest): Promise<inspectionV1.GetMemberResponse>;
+  checkArchive(
+    request: inspectionV1.CheckArchiveRequest,
+    call: { readonly signal: AbortSignal },
+  ): Promise<inspectionV1.CheckArchiveResponse>;
 }
 
 export interface InspectionComponents {
@@ -26,6 +30,8 @@ export interface InspectionComponents {
 
 /** Maximum size of the batches in one answer, except for the last batch. */
 export const checksumBytesMax: number = 1024 * 1024;
+/** Maximum number of missing objects in one answer. */
+const missingMax = 100;
 /** How long an answer waits for a leader. */
 const confirmMsMax = 1500;
 /** The fields of a batch's header before this one depend on its index, which changes in a move. */
@@ -51,9 +57,27 @@ export class Inspection implements Inspector {
     const isEmpty = startOffset >= endOffset;
     const isConfirmed = (isEmpty || endOffset > replica.endOffset) && (await this.#isConfirmed(replica));
     const end = replica.endOffset;
-    const read =
-      isEmpty || startOffset >= end ? { batches: [], bytes: 0, generation: 0 } : await checksumsOf(replica, request);
-    return { ...read, startOffset: replica.firstOffset, endOffset: end, isConfirmed };
+    // All replicas share the archive, so there is nothing to compare in it.
+    const isLocal = !isEmpty && startOffset >= replica.firstLocalOffset && startOffset < end;
+    const read = isLocal ? await checksumsOf(replica, request) : { batches: [], bytes: 0, generation: 0 };
+    return { ...read, startOffset: replica.firstLocalOffset, endOffset: end, isConfirmed };
+  }
+
+  async checkArchive(
+    { logId }: inspectionV1.CheckArchiveRequest,
+    { signal }: { readonly signal: AbortSignal },
+  ): Promise<inspectionV1.CheckArchiveResponse> {
+    const replica = await this.#replicaOf(await this.#logOf(logId));
+    // A replica that has missed a trim names objects that were rightly deleted.
+    if (!(await this.#isConfirmed(replica))) throw refusal('no leader confirms that the replica is up to date');
+    const missing: string[] = [];
+    try {
+      for await (const object of replica.missingObjects(signal)) if (missing.push(object) === missingMax) break;
+      return { missing, problem: '' };
+    } catch (error) {
+      if (!isOfLog(error)) throw error;
+      return { missing, problem: error.message };
+    }
   }
 
   async getMember({ logId }: inspectionV1.GetMemberRequest): Promise<inspectionV1.GetMemberResponse> {
@@ -143,7 +167,7 @@ async function checksumsOf(
   } catch (error) {
     if (!isOfLog(error)) throw error;
     // The next request meets the error again, at its exact offset. A trim shows in the bounds.
-    if (read.bytes === 0 && startOffset >= replica.firstOffset) throw refusal(error.message);
+    if (read.bytes === 0 && startOffset >= replica.firstLocalOffset) throw refusal(error.message);
   }
   return read;
 }

@@ -31,6 +31,8 @@ type InspectionClient = ServiceClient<typeof inspectionV1.InspectionServiceDefin
 
 /** How long another node may take to answer. */
 const timeoutMs = 4000;
+/** The same if it lists all objects of a log. */
+const listingMs = 600_000;
 
 /** Compares replicas and recovers logs, for administrators. `inspector` answers other nodes. */
 export function recoveryServices(components: ReplicasServiceComponents): {
@@ -42,6 +44,7 @@ export function recoveryServices(components: ReplicasServiceComponents): {
   const inspector: Inspector = {
     getChecksums: (request) => withCatalog(() => inspection.getChecksums(request)),
     getMember: (request) => withCatalog(() => inspection.getMember(request)),
+    checkArchive: (request, call) => withCatalog(() => inspection.checkArchive(request, call)),
   };
   const forCall = (context: CallContext): ReplicasServiceComponents & LogRecoveryComponents => {
     requireUpgraded();
@@ -80,5 +83,6 @@ function remote(node: string, context: CallContext, forwarding: Pick<Forwarding,
   return {
     getChecksums: (request) => call((client, settings) => client.getChecksums(request, settings)),
     getMember: (request) => call((client, settings) => client.getMember(request, settings)),
+    checkArchive: (request, { signal }) => call((client) => client.checkArchive(request, { signal, timeoutMs: listingMs })),
   };
 }

@@ -3,11 +3,12 @@ import { abortedAfter } from '@commitlog/cluster/internal';
 import { sleep, untilAborted } from '@commitlog/runtime';
 import { notFound } from '../records/catalog-error.js';
 import type { Catalog, CatalogLog } from '../records/catalog-types.js';
-import { checksumBytesMax } from './inspection.js';
+import { checksumBytesMax, type Inspector } from './inspection.js';
 import { LogComparison, type LogComparisonComponents } from './log-comparison.js';
 
 export interface VerifyLogsComponents extends Omit<LogComparisonComponents, 'catalog' | 'silent' | 'onStep'> {
   readonly catalog: Pick<Catalog, 'find' | 'entries' | 'revision'>;
+  readonly inspectorOf: (node: string) => Pick<Inspector, 'getChecksums' | 'checkArchive'>;
   /** Awaited after each step and each log. */
   readonly onProgress: (progress: replicasV1.VerifyLogsResponse) => Promise<void>;
 }
@@ -57,7 +58,9 @@ export async function verifyLogs(
   const waiting = logs.values();
   const compareNext = async (): Promise<void> => {
     for (const log of waiting) {
-      const verified = await new LogComparison({ log, stepBytes }, ofLogs).run();
+      const compared = await new LogComparison({ log, stepBytes }, ofLogs).run();
+      const hasArchive = log.settings.archive !== undefined && compared.nodes.length > 0;
+      const verified = hasArchive ? await withArchive(log, compared, components) : compared;
       progress.logsDone += 1;
       await onProgress({ ...progress, verified });
       // A log without replicas waits for nothing, and thousands of them would block other work.
@@ -66,6 +69,30 @@ export async function verifyLogs(
   };
   await onProgress({ ...progress, verified: undefined });
   await Promise.all(Array.from({ length: comparingMax }, compareNext));
+}
+
+/** Adds what one replica finds out about the log's objects. */
+async function withArchive(
+  { id: logId }: CatalogLog,
+  compared: replicasV1.VerifiedLog,
+  { inspectorOf, signal }: VerifyLogsComponents,
+): Promise<replicasV1.VerifiedLog> {
+  const { nodes, omissions } = compared;
+  const node = nodes.find((each) => !omissions.some((omission) => omission.node === each));
+  // The comparison has already reported why no replica answers.
+  if (node === undefined) return compared;
+  const { missing, problem } = await inspectorOf(node)
+    .checkArchive({ logId }, { signal })
+    .catch((error: unknown) => {
+      if (signal.aborted || !(error instanceof ApiError)) throw error;
+      return { missing: [], problem: error.message };
+    });
+  const unchecked = { node, startOffset: 0n, reason: `the archive could not be checked: ${problem}` };
+  return {
+    ...compared,
+    omissions: problem === '' ? omissions : [...omissions, unchecked],
+    missingObjects: missing.length === 0 ? undefined : { names: missing },
+  };
 }
 
 function rateOf({ bytesPerSecond }: replicasV1.VerifyLogsRequest): number {

@@ -4,6 +4,7 @@ import { type Alarm, abortedAfter, CompleteMark, decodeClusterState, type Group 
 import { type MemberId, membersOf, nodeOf, storageOf } from '@commitlog/raft';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
 import type { Clock, Logger, Timer } from '@commitlog/runtime';
+import type { ClusterArchive } from '../archive/cluster-archive.js';
 import { SystemCatalog } from '../catalog.js';
 import { TaskSweeper } from '../partitioned/task-sweeper.js';
 import { checkedHealthOf } from '../placement/checked-health.js';
@@ -89,6 +90,8 @@ export class NodeLogs {
   readonly nodeRecords: NodeRecords;
   /** Whether this node has caught up in all groups, including `default` and `system`. */
   readonly catchUp: CatchUp;
+  /** @internal */
+  readonly archive: ClusterArchive | undefined;
   readonly #nodes: () => Nodes;
   readonly #placer: Placer;
   readonly #sweeper: TaskSweeper;
@@ -117,6 +120,7 @@ export class NodeLogs {
     // Applications create many logs at once.
     const store = new JoinedStore(system.store, { clock });
     const removed = (): ReadonlySet<string> => decodeClusterState(log.metadata)?.removed ?? new Set();
+    this.archive = components.archive;
     this.#store = store;
     this.#logger = logger;
     this.#clock = clock;
@@ -173,6 +177,11 @@ export class NodeLogs {
       hasMoreLogs: () => features.has('moreLogs'),
       hasTopics: () => features.has('kafka'),
       hasLaterCompaction: () => features.has('laterCompaction'),
+      hasArchives: () => features.has('archive'),
+      requireBucket: async () => {
+        const members = [...nodes()].flatMap(([node, state]) => (state === 'removed' ? [] : node));
+        await this.archive?.access.require(members.filter(isUp));
+      },
     });
     this.catalog = catalog;
     // oxlint-disable-next-line typescript/no-deprecated -- released programs read it
@@ -251,6 +260,7 @@ export class NodeLogs {
     this.catchUp.start();
     this.sealer.start();
     this.#sweeper.start();
+    this.archive?.start();
     this.#checkRegularly();
   }
 
@@ -344,6 +354,7 @@ export class NodeLogs {
     this.catchUp.stop();
     this.sealer.stop();
     this.#sweeper.stop();
+    this.archive?.stop();
     this.#generationEnds.stop();
     await this.replicas.close();
   }

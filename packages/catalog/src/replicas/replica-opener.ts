@@ -7,6 +7,7 @@ import {
   type RetentionSettings,
 } from '@commitlog/replicated-log';
 import { NewFiles } from '@commitlog/runtime';
+import type { ClusterArchive } from '../archive/cluster-archive.js';
 import { type CarrierContent, carrierCapacity } from '../logs/carriers.js';
 import type { Nodes } from '../placement/placement.js';
 import { memberOf } from '../records/catalog-records.js';
@@ -62,6 +63,8 @@ export interface ReplicaOpenerComponents
   readonly rules: MoveRules;
   /** @internal */
   readonly arrivalSpace: ArrivalSpace;
+  /** Without it, no replica archives. @internal */
+  readonly archive?: ClusterArchive;
   /** The nodes of the cluster. */
   readonly nodes: () => Nodes;
   readonly metrics: { problem(kind: string): void };
@@ -137,7 +140,7 @@ export class ReplicaOpener {
         ...{ node, dir: this.directoryOf(replica), storageId: replica.id, create: isNew },
         ...(isNew && !isCopied && founders && { founders: { voters: founders, learners: [] } }),
       },
-      { ...this.#componentsOf(replica), ...(files && { files }), fill, beforeJoining },
+      { ...this.#componentsOf(replica, log), ...(files && { files }), fill, beforeJoining },
     ).catch(async (error: unknown) => {
       // An unfinished copy may have filled the disk. If this fails, the next attempt deletes it.
       if (isCopied && !isFilled) await this.#deleteLeftovers(replica).catch(() => {});
@@ -149,13 +152,14 @@ export class ReplicaOpener {
     if (isNew && first !== undefined && (!isCopied || first === memberOf(replica))) replicated.found(first);
   }
 
-  #componentsOf(replica: CatalogReplica): ReplicatedLogComponents {
-    const { shared, logger, onLeader } = this.#with;
+  #componentsOf(replica: CatalogReplica, log: CatalogLog): ReplicatedLogComponents {
+    const { shared, archive, logger, onLeader } = this.#with;
     const { entry, onRole, onCarried, onFailed } = this.#owner;
     const reportElection = electionReporter(() => entry().log, logger);
     return {
       ...shared,
       ...logCompaction(() => entry().log, this.#with),
+      ...(archive && !log.isCarrier && { archive: archive.componentsOf(log, () => entry().log) }),
       // Raft calls this within a step.
       onRole: (role, term, leader, cause) => {
         reportElection(role, term, leader, cause);

@@ -1,0 +1,98 @@
+import type { ClusterArchive } from '@commitlog/catalog/internal';
+import type { Alarm } from '@commitlog/cluster/internal';
+import type { ArchiveStatus } from '@commitlog/replicated-log';
+import { Counter, Gauge, type Registry } from 'prom-client';
+
+interface Group {
+  readonly member: { readonly isLeader: boolean };
+  readonly archiveStatus: ArchiveStatus | undefined;
+}
+
+/** The replicas of a node, and its use of the bucket. */
+export interface Archives {
+  readonly archive: Pick<ClusterArchive, 'counts' | 'problems'> | undefined;
+  readonly replicas: { groups(): Iterable<readonly [log: { readonly name: string }, group: Group]> };
+}
+
+type LedArchive = ArchiveStatus & { readonly log: string };
+
+/** A log with a larger backlog gets a warning, also while its uploads succeed. */
+const backlogBytesMax = 4 * 2 ** 30;
+
+/** @param archives `undefined` while the node starts */
+export function registerArchiveMetrics(registry: Registry, archives: () => Archives | undefined): void {
+  const registers = [registry];
+  const gauge = (name: string, help: string, field: 'bytes' | 'backlogBytes'): void => {
+    new Gauge({
+      name,
+      help,
+      registers,
+      collect() {
+        const known = archives();
+        if (known === undefined) this.remove();
+        else this.set(sumOf(ledBy(known), field));
+      },
+    });
+  };
+  const counter = (name: string, help: string, field: keyof ClusterArchive['counts']): void => {
+    new Counter({
+      name,
+      help,
+      registers,
+      collect() {
+        const count = archives()?.archive?.counts[field];
+        this.reset();
+        if (count === undefined) this.remove();
+        else this.inc(count);
+      },
+    });
+  };
+  gauge('commitlog_archive_bytes', 'Size of the archives of the logs that this node leads.', 'bytes');
+  gauge('commitlog_archive_backlog_bytes', 'Bytes of these logs that are due for the archive.', 'backlogBytes');
+  counter('commitlog_archive_uploaded_bytes_total', 'Bytes that this node has stored in the bucket.', 'uploadedBytes');
+  counter('commitlog_archive_read_bytes_total', 'Bytes that this node has fetched for readers.', 'readBytes');
+  counter('commitlog_archive_deleted_objects_total', 'Archived objects that this node has deleted.', 'deletedObjects');
+  counter('commitlog_archive_failures_total', 'Failed uploads, reads and deletions of archived objects.', 'failures');
+}
+
+/** Makes no request, so the status works while the bucket hangs. */
+export function* archiveAlarms(archives: Archives): Generator<Alarm, void, undefined> {
+  const { unreachable, damaged = [], foreignClaim } = archives.archive?.problems ?? {};
+  if (unreachable !== undefined) {
+    const message = `It cannot use the bucket of the archive: ${unreachable}. Records stay on the disks, and it cannot read archived ones.`;
+    yield { kind: 'archive-unreachable', message, isWarning: true };
+  }
+  const behind = ledBy(archives).filter(isBehind);
+  if (behind.length > 0) {
+    const { log, problem } = behind.find((each) => each.problem !== undefined) ?? behind[0]!;
+    const logs = behind.length === 1 ? `"${log}"` : `${behind.length} logs, such as "${log}",`;
+    const cause = problem === undefined ? '' : ` The last attempt has failed: ${problem}.`;
+    const message = `${Math.ceil(sumOf(behind, 'backlogBytes') / 1e6)} MB of ${logs} wait for the archive.${cause} Watch the free disk space.`;
+    yield { kind: 'archive-backlog', message, isWarning: true };
+  }
+  if (damaged.length > 0) {
+    const message = `Objects of the archive are missing or damaged: ${damaged.join(', ')}. Put them back, or trim their records.`;
+    yield { kind: 'archive-damaged', message };
+  }
+  if (foreignClaim !== undefined) {
+    const folder = foreignClaim.slice(0, foreignClaim.lastIndexOf('/') + 1);
+    const message = `A cluster on copies of the same disks has used the archive, and has stored ${foreignClaim}. No archived records are deleted meanwhile. Once that cluster is gone for good, delete the objects in ${folder}.`;
+    yield { kind: 'archive-shared', message };
+  }
+}
+
+function isBehind({ backlogBytes, problem }: ArchiveStatus): boolean {
+  return backlogBytes > (problem === undefined ? backlogBytesMax : 0);
+}
+
+function ledBy({ replicas }: Archives): LedArchive[] {
+  const led: LedArchive[] = [];
+  for (const [{ name }, { member, archiveStatus }] of replicas.groups()) {
+    if (archiveStatus !== undefined && member.isLeader) led.push({ ...archiveStatus, log: name });
+  }
+  return led;
+}
+
+function sumOf(archives: readonly ArchiveStatus[], field: 'bytes' | 'backlogBytes'): number {
+  return archives.reduce((sum, archive) => sum + archive[field], 0);
+}

@@ -1,0 +1,112 @@
+import { setMaxListeners } from 'node:events';
+import type { Bucket } from '@commitlog/bucket';
+import type { SystemStore } from '@commitlog/cluster';
+import { type ArchiveComponents, type ArchiveObjects, NodeArchive } from '@commitlog/replicated-log';
+import type { Clock, Logger, Random } from '@commitlog/runtime';
+import { readEntry } from '../records/catalog-records.js';
+import type { CatalogLog, LogArchive } from '../records/catalog-types.js';
+import { AccessCheck, type SendProbe } from './access-check.js';
+import { Claims, type ClaimsInit } from './claims.js';
+import { MarkedBucket } from './marked-bucket.js';
+import { sweepPurged } from './purged-archives.js';
+import { Rounds } from './rounds.js';
+
+export interface ClusterArchiveInit extends ClaimsInit {
+  /** Memory for the archived records that this node reads. */
+  readonly readBytesMax: number;
+  /** Minimum time between two claims. Default: five minutes. */
+  readonly roundMs?: number | undefined;
+}
+
+export interface ClusterArchiveComponents {
+  /** `undefined` if the node's settings name no bucket. */
+  readonly bucket: Bucket | undefined;
+  readonly store: SystemStore;
+  /** Whether this node leads the system group. */
+  readonly isLeader: () => boolean;
+  readonly sendProbe: SendProbe;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+}
+
+export interface ArchiveProblems {
+  /** Why this node cannot use the bucket. */
+  readonly unreachable: string | undefined;
+  /** Some objects that were missing or damaged. */
+  readonly damaged: readonly string[];
+  /** The address of an object by which another cluster has shown itself. */
+  readonly foreignClaim: string | undefined;
+}
+
+/** Connects the archives of this node's replicas to the bucket and to the catalog. */
+export class ClusterArchive {
+  readonly access: AccessCheck;
+  readonly #store: SystemStore;
+  readonly #claims: Claims;
+  readonly #rounds: Rounds;
+  readonly #transfers: NodeArchive;
+  readonly #objectsOf: (logId: string) => ArchiveObjects;
+  readonly #stopped: AbortController = new AbortController();
+  #running: Promise<void> | undefined;
+
+  constructor(init: ClusterArchiveInit, components: ClusterArchiveComponents) {
+    const { clusterId, readBytesMax, roundMs = 300_000 } = init;
+    const { signal } = this.#stopped;
+    // Each log that reads the claims listens.
+    setMaxListeners(0, signal);
+    const bucket = new MarkedBucket(clusterId, { ...components, signal });
+    const claims = new Claims(init, { ...components, signal });
+    const shared = { ...components, bucket, claims, signal };
+    this.#store = components.store;
+    this.#claims = claims;
+    this.#transfers = new NodeArchive({ readBytesMax }, { ...components, bucket: () => bucket.open() });
+    this.#objectsOf = (logId) => this.#transfers.objectsOf(clusterId, logId);
+    this.access = new AccessCheck(init, shared);
+    const sweep = (): Promise<void> => sweepPurged({ ...shared, objectsOf: this.#objectsOf });
+    this.#rounds = new Rounds(roundMs, { ...shared, sweep });
+  }
+
+  get counts(): NodeArchive['counts'] {
+    return this.#transfers.counts;
+  }
+
+  get problems(): ArchiveProblems {
+    const { unreachable = this.#rounds.problem, damaged } = this.#transfers.problems;
+    return { unreachable, damaged, foreignClaim: this.#rounds.foreignClaim };
+  }
+
+  start(): void {
+    this.#running ??= this.#rounds.run();
+  }
+
+  stop(): void {
+    this.#stopped.abort(new Error('this node stops'));
+    this.#transfers.stop();
+  }
+
+  /**
+   * What a replica needs for its archive. It may upload and delete only while the log has the Raft
+   * group with which it was opened, because a recovery gives the same offsets to other records.
+   *
+   * @param described returns the log as this node's copy of the catalog has it
+   */
+  componentsOf({ id, group }: Pick<CatalogLog, 'id' | 'group'>, described: () => CatalogLog): ArchiveComponents {
+    const current = async (): Promise<LogArchive | undefined> => {
+      const log = (await readEntry(this.#store, id, { isCurrent: true }))?.log;
+      return log?.group === group ? policyOf(log) : undefined;
+    };
+    return {
+      objects: this.#objectsOf(id),
+      policy: () => policyOf(described()),
+      isCurrent: async (afterMs) => (await current())?.afterMs === afterMs,
+      round: () => this.#claims.round(),
+      mayDelete: async (notedRound) => (await this.#claims.mayDelete(notedRound)) && (await current()) !== undefined,
+    };
+  }
+}
+
+/** A deleted log uploads nothing. Neither does one whose move out of a carrier may be given up. */
+function policyOf({ state, carrier, settings: { archive } }: CatalogLog): LogArchive | undefined {
+  return archive === undefined || (state === 'active' && carrier === undefined) ? archive : {};
+}

@@ -1,0 +1,112 @@
+import { BucketError } from '@commitlog/bucket';
+import type { SystemStore } from '@commitlog/cluster';
+import { pagesOf } from '@commitlog/cluster/internal';
+import { bufferOf, type Clock, type Logger, sleep } from '@commitlog/runtime';
+import { ownCopy, prefixes } from '../records/catalog-records.js';
+import type { Claims, ClaimsRecord } from './claims.js';
+import type { MarkedBucket } from './marked-bucket.js';
+
+export interface RoundsComponents {
+  readonly store: SystemStore;
+  readonly claims: Claims;
+  readonly bucket: MarkedBucket;
+  /** Whether this node leads the system group. */
+  readonly isLeader: () => boolean;
+  /** Deletes the objects of purged logs. */
+  readonly sweep: () => Promise<void>;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Aborted when the node stops. */
+  readonly signal: AbortSignal;
+}
+
+/** A failed round is repeated at the next check. */
+const checksPerRound = 5;
+
+/**
+ * Renews the claims on the leader of the system group. Every node measures the time since the last
+ * round, so that elections neither hasten nor postpone the next one.
+ */
+export class Rounds {
+  readonly #roundMs: number;
+  readonly #with: RoundsComponents;
+  #record: ClaimsRecord | undefined;
+  /** When this node first saw the round of that record, on the monotonic clock. */
+  #seenMs = 0;
+  #problem: string | undefined;
+  #sweeping: Promise<void> | undefined;
+
+  constructor(roundMs: number, components: RoundsComponents) {
+    this.#roundMs = roundMs;
+    this.#with = components;
+  }
+
+  /** Why this node could not find the marker or renew the claim at its last check. */
+  get problem(): string | undefined {
+    return this.#problem;
+  }
+
+  /** The address of another cluster's claim. Only the leader reports it. */
+  get foreignClaim(): string | undefined {
+    return this.#with.isLeader() ? this.#record?.foreign : undefined;
+  }
+
+  /** Resolves when the node stops. */
+  async run(): Promise<void> {
+    const { clock, logger, signal } = this.#with;
+    for (;;) {
+      await sleep(this.#roundMs / checksPerRound, clock, signal);
+      if (signal.aborted) return;
+      try {
+        await this.#check();
+        this.#problem = undefined;
+      } catch (error) {
+        // The status reports a system group without a leader by itself.
+        const isOfBucket = error instanceof BucketError;
+        if (isOfBucket) this.#problem = error.message;
+        logger[isOfBucket ? 'warn' : 'debug']({ error }, 'could not check the bucket of the archive: trying again');
+      }
+    }
+  }
+
+  async #check(): Promise<void> {
+    const { claims, bucket, isLeader, clock } = this.#with;
+    const record = await this.#refresh();
+    if (record === undefined) return;
+    const isDue = isLeader() && clock.monotonicMs() - this.#seenMs >= this.#roundMs;
+    if ((bucket.isOpen && !isDue) || !(await this.#isInUse())) return;
+    // Also on followers, so that a wrong setting shows before a reader needs the bucket.
+    const opened = await bucket.open();
+    if (!isDue) return;
+    await claims.renew(record.round, opened);
+    await this.#refresh();
+    // A large log takes longer than a round, and the claims must go on.
+    this.#sweeping ??= this.#sweep();
+  }
+
+  async #refresh(): Promise<ClaimsRecord | undefined> {
+    const record = (await this.#with.claims.read({ isCurrent: false }))?.record;
+    if (record?.round !== this.#record?.round) this.#seenMs = this.#with.clock.monotonicMs();
+    this.#record = record;
+    return record;
+  }
+
+  /** After the last archived log is gone, an operator may remove the bucket. */
+  async #isInUse(): Promise<boolean> {
+    const purged = await this.#with.store.range({ prefix: prefixes.purgedArchives, limit: 1, ...ownCopy });
+    if (purged.entries.length > 0) return true;
+    for await (const { entries } of pagesOf({ prefix: prefixes.logs, ...ownCopy }, this.#with)) {
+      // Parsing all records would cost much more. A quotation mark inside a string is escaped.
+      if (entries.some(({ value }) => bufferOf(value).includes('"archive":{'))) return true;
+    }
+    return false;
+  }
+
+  async #sweep(): Promise<void> {
+    const { sweep, logger, signal } = this.#with;
+    await sweep().catch((error: unknown) => {
+      if (!signal.aborted) logger.warn({ error }, 'could not delete the archive of a purged log: trying again');
+    });
+    this.#sweeping = undefined;
+  }
+}
