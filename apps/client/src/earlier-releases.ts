@@ -5,6 +5,7 @@
  * - `2df7f95f` does not mark a refusal of JSON in the error's metadata, and has only
  *   `OpenPartitions` for partitioned logs.
  * - `e5a0065e` cannot turn on compaction for an existing log.
+ * - `789cb5f3` ignores the setting `archive`.
  */
 import { ApiError, type logV1, type ServiceClient } from '@commitlog/api/client';
 import { CommitlogError } from './errors.js';

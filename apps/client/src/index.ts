@@ -55,6 +55,8 @@ export type {
 export type { HandlerContext, Output, OutputRecord, TransformOutput } from './public/handler.js';
 export type {
   AdoptOptions,
+  Archive,
+  ArchiveSettings,
   CompactedLog,
   Compaction,
   CompactionRun,

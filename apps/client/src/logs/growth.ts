@@ -5,7 +5,7 @@ import type { LogScope } from '../connection/log-scope.js';
 import { featureMissing, isOfEarlierRelease } from '../earlier-releases.js';
 import { invalid } from '../failures.js';
 import type { LogChange, LogDescription } from '../public/logs.js';
-import { type LogKind, partitionedLogs } from './log-kinds.js';
+import { changeLog, type LogKind, partitionedLogs } from './log-kinds.js';
 import { describedPartitioned } from './log-messages.js';
 import { requirePartitioning } from './partitions-client.js';
 
@@ -35,9 +35,9 @@ export async function grow(
     });
     return describedPartitioned(partitioned);
   };
-  if (!growth.dryRun && (request.replicas ?? request.retention ?? request.compaction) !== undefined) {
+  if (!growth.dryRun && (request.replicas ?? request.retention ?? request.compaction ?? request.archive) !== undefined) {
     await ask(true);
-    await partitionedLogs.change(service, request, how);
+    await changeLog(service, { kind: partitionedLogs, request }, how);
   }
   return await ask(growth.dryRun);
 }

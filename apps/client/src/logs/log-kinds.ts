@@ -1,6 +1,6 @@
 import type { logsV1, ServiceClient } from '@commitlog/api/client';
 import type { CallTimeout } from '../connection/any-server.js';
-import { isOfEarlierRelease } from '../earlier-releases.js';
+import { featureMissing, requireEnabledCompaction, isOfEarlierRelease } from '../earlier-releases.js';
 import type { DeletedLog, LogDescription } from '../public/logs.js';
 import { described, describedPartitioned } from './log-messages.js';
 
@@ -54,3 +54,15 @@ export const partitionedLogs: LogKind = {
     describedPartitioned((await service.undeletePartitionedLog({ name, ...request }, how)).partitioned),
   purge: (service, { log: name, logId: id }, how) => service.purgePartitionedLog({ name, id }, how),
 };
+
+/** @throws CommitlogError `UNSUPPORTED` if a server of an earlier release has ignored a setting */
+export async function changeLog(
+  service: LogsService,
+  { kind, request }: { readonly kind: LogKind; readonly request: logsV1.ChangeLogRequest },
+  how: CallTimeout,
+): Promise<LogDescription> {
+  const changed = kind.change(service, request, how);
+  const log = await (request.enablesCompaction ? requireEnabledCompaction(changed) : changed);
+  if (request.archive?.afterMs !== undefined && log.archive === undefined) throw featureMissing('archive logs');
+  return log;
+}

@@ -20,7 +20,7 @@ import type {
 import { optionsCheck } from '../public/options.js';
 
 const durationMs = { ms: 1, s: 1000, min: 60_000, h: 3_600_000, d: 86_400_000 };
-const requireLogSettings = optionsCheck<LogSettings>('replicas', 'retention', 'compact');
+const requireLogSettings = optionsCheck<LogSettings>('replicas', 'retention', 'compact', 'archive');
 const requireRetention = optionsCheck<NonNullable<LogSettings['retention']>>('maxAge', 'maxAgeMs', 'maxBytes');
 
 /** @throws CommitlogError `INVALID_ARGUMENT` */
@@ -45,13 +45,13 @@ export function returnedSettings(settings: LogChange): LogChange {
 
 export function wireSettings(
   settings: LogSettings,
-): Pick<logsV1.CreateLogRequest, 'replicas' | 'retention' | 'compaction'> {
+): Pick<logsV1.CreateLogRequest, 'replicas' | 'retention' | 'compaction' | 'archive'> {
   requireLogSettings(settings);
-  const { replicas, retention, compact } = settings;
+  const { replicas, retention, compact, archive } = settings;
   if (replicas !== undefined && ![1, 3, 5].includes(replicas)) {
     throw invalid(`replicas: expected 1, 3 or 5, got ${String(replicas)}`);
   }
-  return { replicas, retention: wireRetention(retention), compaction: wireCompaction(compact) };
+  return { replicas, retention: wireRetention(retention), compaction: wireCompaction(compact), archive: wireArchive(archive) };
 }
 
 function wireRetention(retention: LogSettings['retention']): logsV1.Retention | undefined {
@@ -96,6 +96,19 @@ function wireCompaction(compact: LogSettings['compact']): logsV1.Compaction | un
   };
 }
 
+function wireArchive(archive: LogSettings['archive']): logsV1.Archive | undefined {
+  if (archive === undefined) return undefined;
+  if (archive === false) return {};
+  if (typeof archive !== 'object' || archive === null) {
+    throw invalid(`archive: expected false, or an object such as { after: '2d' }, got ${inspect(archive)}`);
+  }
+  const { after, afterMs, ...others } = archive;
+  // A misspelled age would turn the archive off.
+  const [other] = Object.entries(others).find(([, value]) => value !== undefined) ?? [];
+  if (other !== undefined) throw invalid(`archive: expected after or afterMs, got "${other}"`);
+  return { afterMs: wireLimit('archive.afterMs', after === undefined ? afterMs : msOf('archive.after', after), 1000) };
+}
+
 function wireLimit(name: string, value: number | undefined, min: number): bigint | undefined {
   if (value === undefined) return undefined;
   if (Number.isSafeInteger(value) && value >= min) return BigInt(value);
@@ -107,11 +120,12 @@ function wireLimit(name: string, value: number | undefined, min: number): bigint
  *
  * @throws CommitlogError `LOG_EXISTS`, `UNSUPPORTED`
  */
-export function requireCompaction(
+export function requireCreated(
   name: string,
-  { compact }: LogSettings,
-  log: { readonly compaction?: object | undefined } | undefined,
+  { compact, archive }: LogSettings,
+  log: logsV1.LogDescription | undefined,
 ): void {
+  if (wireArchive(archive)?.afterMs && log?.archive === undefined) throw settingsIgnored(name, 'an archive');
   if (compact && log?.compaction === undefined) throw settingsIgnored(name, 'compaction');
   if (compact !== false || log?.compaction === undefined) return;
   throw new CommitlogError('LOG_EXISTS', `the log "${name}" exists, and is compacted`);
@@ -206,14 +220,17 @@ function retentionOf({ maxAgeMs, maxBytes }: logsV1.Retention = {}): Retention {
   };
 }
 
+type TopicSetting = 'compaction' | 'archive' | 'kafka';
+
 function topicSettingsOf({
   compaction,
+  archive,
   kafka,
-}: Pick<logsV1.LogDescription, 'compaction' | 'kafka'>): Pick<LogDescription, 'compaction' | 'kafka'> {
+}: Pick<logsV1.LogDescription, TopicSetting>): Pick<LogDescription, TopicSetting> {
   const { minAgeMs, tombstoneMs } = compaction ?? {};
   const times = {
     ...(minAgeMs !== undefined && { minAgeMs: Number(minAgeMs) }),
     ...(tombstoneMs !== undefined && { tombstoneMs: Number(tombstoneMs) }),
   };
-  return { ...(compaction && { compaction: times }), ...(kafka && { kafka: kafka.values }) };
+  return { ...(compaction && { compaction: times }), ...(archive && { archive: archive.afterMs === undefined ? {} : { afterMs: Number(archive.afterMs) } }), ...(kafka && { kafka: kafka.values }) };
 }

@@ -2,7 +2,7 @@ import { inspect } from 'node:util';
 import type { logsV1 } from '@commitlog/api/client';
 import { type AnyServerOptions, askAnyServer, type CallTimeout, type Condition } from '../connection/any-server.js';
 import type { LogScope } from '../connection/log-scope.js';
-import { requireEnabledCompaction, settingsIgnored } from '../earlier-releases.js';
+import { settingsIgnored } from '../earlier-releases.js';
 import { CommitlogError } from '../errors.js';
 import { invalid } from '../failures.js';
 import type {
@@ -23,7 +23,7 @@ import { requireSettings } from '../public/settings.js';
 import type { Token, TokenSettings } from '../public/tokens.js';
 import { compactLogs } from './compaction-runs.js';
 import { grow, type PlannedChange, requireGrowth } from './growth.js';
-import { type LogKind, type LogsService, partitionedLogs, plainLogs } from './log-kinds.js';
+import { changeLog, type LogKind, type LogsService, partitionedLogs, plainLogs } from './log-kinds.js';
 import {
   compactionStatusOf,
   described,
@@ -31,7 +31,7 @@ import {
   forceOf,
   msOf,
   named,
-  requireCompaction,
+  requireCreated,
   returnedSettings,
   wireSettings,
 } from './log-messages.js';
@@ -72,7 +72,7 @@ export class LogsClient implements Logs {
     if (log?.contentType === undefined && (contentType !== undefined || ttl !== undefined)) {
       throw settingsIgnored(name, 'type and time to live');
     }
-    requireCompaction(name, settings, log);
+    requireCreated(name, settings, log);
     return described(log);
   }
 
@@ -132,8 +132,7 @@ export class LogsClient implements Logs {
     return await this.#call(
       async (client, how, { kind, request, growth }) => {
         if (growth !== undefined) return await grow(client, { growth, request }, how);
-        const changed = kind.change(client, request, how);
-        return await (request.enablesCompaction ? requireEnabledCompaction(changed) : changed);
+        return await changeLog(client, { kind, request }, how);
       },
       { readCondition },
     );

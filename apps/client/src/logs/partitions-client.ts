@@ -17,7 +17,7 @@ import { invalid } from '../failures.js';
 import type { AdoptOptions, NewLogSettings, PartitionedLogSettings } from '../public/logs.js';
 import { optionsCheck } from '../public/options.js';
 import { requireSettings } from '../public/settings.js';
-import { forceOf, named, requireCompaction, wireSettings } from './log-messages.js';
+import { forceOf, named, requireCreated, wireSettings } from './log-messages.js';
 
 /** A partitioned log that has all of its partitions. */
 export interface OpenPartitions extends PartitionLayout {
@@ -43,7 +43,7 @@ export async function createPartitioned(
   const { hash, contentType, ttl } = settings;
   if (ttl !== undefined) throw invalid('ttl: expected none, because partitions would expire one by one. Use retention');
   const request = { name: named(name), partitions, ...wireSettings(settings), force: forceOf(settings) };
-  const isBasic = hash !== 'murmur2' && contentType === undefined && request.compaction === undefined;
+  const isBasic = hash !== 'murmur2' && contentType === undefined && (request.compaction ?? request.archive?.afterMs) === undefined;
   const { logs } = scope;
   const call = (how: CallTimeout) =>
     logs.createPartitionedLog({ ...request, hash, contentType, refusesOrdinaryLogs }, how).catch((error: unknown) => {
@@ -52,7 +52,7 @@ export async function createPartitioned(
     });
   const feature = isBasic ? 'create partitioned logs' : 'store these settings of a partitioned log';
   const created = opened(await askAnyServer(scope, call, { feature }));
-  requireCompaction(name, settings, created.logs[0]);
+  requireCreated(name, settings, created.logs[0]);
   return created;
 }
 

@@ -8,8 +8,19 @@ export type PartitionHash = 'crc32' | 'murmur2';
 export interface Retention {
   /** Maximum age of a record, in milliseconds. */
   readonly maxAgeMs?: number;
-  /** Maximum size of the log on each server, in bytes. */
+  /** Maximum size of the log on each server, together with its archive, in bytes. */
   readonly maxBytes?: number;
+}
+
+/** An archive moves a log's older records from the servers' disks to their bucket. */
+export interface Archive {
+  /** Age at which records move, in milliseconds: at least 1,000. Absent: no more records move. */
+  readonly afterMs?: number;
+}
+
+/** As {@link Archive}. `after` is the same age as text. */
+export interface ArchiveSettings extends Archive {
+  readonly after?: Duration;
 }
 
 /** A compacted log keeps at least the newest record of each key. It refuses records without one. */
@@ -160,6 +171,11 @@ export interface LogSettings {
    * `true` or `enable`, and never off. It replaces the times as a whole. Default: false.
    */
   readonly compact?: boolean | CompactionSettings;
+  /**
+   * Moves older records to the bucket in the servers' settings, where they stay readable. `false`
+   * stops that, and brings no records back. It excludes compaction for good. Default: false.
+   */
+  readonly archive?: false | ArchiveSettings;
 }
 
 /**
@@ -178,6 +194,8 @@ export interface LogDescription {
   readonly retention: Retention;
   /** Only for a compacted log. */
   readonly compaction?: Compaction;
+  /** Only for a log whose archive was ever turned on. */
+  readonly archive?: Archive;
   /** Further settings that Kafka clients have given, by Kafka's names. */
   readonly kafka?: Readonly<Record<string, string>>;
   /** In milliseconds since 1970-01-01T00:00:00Z. */
