@@ -23,6 +23,15 @@ export interface ShownLog {
   readonly hasGrown?: boolean;
   /** Size on one node. */
   readonly bytes?: number;
+  /** Only for a log with an archive. */
+  readonly archive?: {
+    /** Size of the records in the bucket. */
+    readonly bytes: number;
+    /** Size of the records that are old enough, but still on the nodes. */
+    readonly backlogBytes: number;
+    /** Why the last request to the bucket has failed, or the backlog is unknown. */
+    readonly problem?: string | undefined;
+  };
   /** In ms since 1970. Absent for an empty log. */
   readonly lastAppendMs?: number;
   /** Lag of the consumer group that is furthest behind. Absent if no group reads the log. */
@@ -77,6 +86,8 @@ export interface ShownSettings {
   readonly retention?: string;
   /** Maximum size of the log on a node. Absent: unlimited. */
   readonly maxBytes?: string;
+  /** Age at which records are archived, or `off`. Absent if the log never had an archive. */
+  readonly archiveAfter?: string;
   readonly contentType: string;
   /** Absent: the log is not deleted by itself. */
   readonly ttl?: string;

@@ -75,7 +75,7 @@ async function createPartitioned(request: ConsoleRequest): Promise<ActionResults
 
 /** @param before has the limits and ages that stay if no parameter changes them */
 function settingsOf(parameters: Parameters, before?: LogSettings): Partial<LogSettings> {
-  const { replicas, retention: age, 'max-bytes': size } = parameters;
+  const { replicas, retention: age, 'max-bytes': size, 'archive-after': archiveAge } = parameters;
   const maxAgeMs = age === undefined ? before?.retention.maxAgeMs : limitOf(parameters, 'retention', timeUnits);
   const maxBytes = size === undefined ? before?.retention.maxBytes : limitOf(parameters, 'max-bytes', byteUnits);
   const retention = { ...(maxAgeMs !== undefined && { maxAgeMs }), ...(maxBytes !== undefined && { maxBytes }) };
@@ -84,7 +84,15 @@ function settingsOf(parameters: Parameters, before?: LogSettings): Partial<LogSe
     ...(replicas !== undefined && { replicas: wholeNumber(parameters, 'replicas') as LogSettings['replicas'] }),
     ...((age !== undefined || size !== undefined) && { retention }),
     ...(isSet(parameters, 'compact') && { compaction: before?.compaction ?? {} }),
+    ...(archiveAge !== undefined && { archive: archiveOf(archiveAge) }),
   };
+}
+
+function archiveOf(age: string): NonNullable<LogSettings['archive']> {
+  if (age === 'off') return {};
+  const afterMs = parseQuantity(age, timeUnits);
+  if (afterMs !== undefined && Number.isSafeInteger(afterMs) && afterMs >= 1000) return { afterMs };
+  throw invalid('archive-after', `expected an age of at least 1s, such as 2d, or off, got "${age.slice(0, 100)}"`);
 }
 
 /** @returns `undefined` if there is no limit */

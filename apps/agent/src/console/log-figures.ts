@@ -17,7 +17,7 @@ interface Figures {
   readonly groups: LogAnswer['groups'];
 }
 
-type State = Pick<ShownLog, 'start' | 'end' | 'bytes' | 'lastAppendMs'>;
+type State = Pick<ShownLog, 'start' | 'end' | 'bytes' | 'archive' | 'lastAppendMs'>;
 
 const risksWorstFirst = ['stopped', 'fragile', 'under-replicated'] as const;
 
@@ -59,7 +59,7 @@ async function ofLog(entry: CatalogEntry, cursors: readonly GroupCursor[], reque
 function summed(name: string, parts: readonly Figures[]): Figures {
   const partitions = parts.map(({ shown }) => shown);
   const isKnown = partitions.every(({ end, isMissing }) => isMissing || end !== undefined);
-  const sum = (field: keyof State): number => partitions.reduce((total, each) => total + (each[field] ?? 0), 0);
+  const sum = (field: 'start' | 'end' | 'bytes'): number => partitions.reduce((total, each) => total + (each[field] ?? 0), 0);
   const lags = new Map<string, number>();
   for (const group of parts.flatMap((part) => part.groups)) {
     lags.set(group.name, (lags.get(group.name) ?? 0) + (group.lag ?? 0));
@@ -69,12 +69,20 @@ function summed(name: string, parts: readonly Figures[]): Figures {
   const risk = risksWorstFirst.find((worst) => partitions.some((each) => each.risk === worst));
   const shown = {
     ...{ name, partitions, ...highestLag(groups) },
-    ...(isKnown && { start: sum('start'), end: sum('end'), bytes: sum('bytes') }),
+    ...(isKnown && { start: sum('start'), end: sum('end'), bytes: sum('bytes'), ...summedArchives(partitions) }),
     ...(partitions.some(({ isCompacted }) => isCompacted) && { isCompacted: true }),
     ...(lastAppendMs > 0 && { lastAppendMs }),
     ...(risk && { risk }),
   };
   return { shown, groups };
+}
+
+function summedArchives(partitions: readonly ShownLog[]): Pick<ShownLog, 'archive'> {
+  const archives = partitions.flatMap(({ archive }) => archive ?? []);
+  if (archives.length === 0) return {};
+  const sum = (field: 'bytes' | 'backlogBytes'): number => archives.reduce((total, each) => total + each[field], 0);
+  const problem = archives.find((each) => each.problem !== undefined)?.problem;
+  return { archive: { bytes: sum('bytes'), backlogBytes: sum('backlogBytes'), problem } };
 }
 
 function highestLag(groups: Figures['groups']): Pick<ShownLog, 'lag'> {
@@ -86,8 +94,8 @@ function highestLag(groups: Figures['groups']): Pick<ShownLog, 'lag'> {
 async function stateOf(log: string, { session, context }: ConsoleRequest): Promise<State> {
   try {
     const info = await untilAborted(session.logs.info({ log }), context.signal);
-    const { startOffset: start, endOffset: end, bytes, lastAppendTimeMs: lastAppendMs } = info;
-    return { start, end, bytes, ...(lastAppendMs !== undefined && { lastAppendMs }) };
+    const { startOffset: start, endOffset: end, bytes, archive, lastAppendTimeMs: lastAppendMs } = info;
+    return { start, end, bytes, ...(archive && { archive }), ...(lastAppendMs !== undefined && { lastAppendMs }) };
   } catch {
     return {};
   }

@@ -11,6 +11,8 @@ export interface ScanOptions {
   readonly before: number | undefined;
   /** Number of offsets in the first step back. Default: 4,096. */
   readonly firstWidth?: number;
+  /** Whether the first records may be in a bucket. Default: false. */
+  readonly mayBeArchived?: boolean;
 }
 
 /** Limits how long one step blocks the node. A single batch may be larger. */
@@ -46,11 +48,13 @@ export class LogScan {
   /** @throws ApiError */
   static async open(
     call: Call,
-    { from, before, firstWidth }: ScanOptions,
+    { from, before, firstWidth, mayBeArchived = false }: ScanOptions,
     session: Pick<Session, 'read'>,
   ): Promise<LogScan> {
-    const first = await readSome(session, call, { from: from ?? 'start' }, { recordsMax: 1, bytesMax: 1 });
-    const start = first.records[0]?.offset ?? first.next;
+    // The newest records must not wait for the bucket.
+    const place = from ?? (mayBeArchived ? 'end' : 'start');
+    const first = await readSome(session, call, { from: place }, { recordsMax: 1, bytesMax: 1 });
+    const start = from === undefined && mayBeArchived ? first.trimmedOffset : first.records[0]?.offset ?? first.next;
     const end = before ?? Math.max(first.end, start);
     const bounds = { start: Math.min(start, end), end, isBackward: from === undefined };
     const scan = new LogScan({ ...call, logId: first.logId }, bounds, session);

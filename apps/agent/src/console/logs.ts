@@ -172,6 +172,7 @@ function settingsOf(
 ): Omit<ShownSettings, 'contentType'> {
   const { maxAgeMs, maxBytes } = log.settings.retention;
   const replicas = entries.flatMap((entry) => entry.replicas);
+  const { archive } = log.settings;
   const ttlSeconds = log.stream?.ttlSeconds;
   return {
     logId: log.id,
@@ -180,6 +181,7 @@ function settingsOf(
     nodes: [...new Set(replicas.filter(({ state }) => state !== 'left').map(({ node }) => node))].sort(),
     ...(maxAgeMs !== undefined && { retention: exactText(maxAgeMs, timeUnits) }),
     ...(maxBytes !== undefined && { maxBytes: exactText(maxBytes, byteUnits) }),
+    ...(archive && { archiveAfter: archive.afterMs === undefined ? 'off' : exactText(archive.afterMs, timeUnits) }),
     ...(ttlSeconds !== undefined && { ttl: exactText(ttlSeconds * 1000, timeUnits) }),
   };
 }

@@ -15,6 +15,8 @@ export interface SomeRecords {
   readonly next: number;
   /** Offset of the next record that is appended. */
   readonly end: number;
+  /** Trims or retention have removed the records before this offset. 0 if that is unknown. */
+  readonly trimmedOffset: number;
   /** Size of the batches that were read. */
   readonly bytes: number;
   /** Id of the log, for the request that continues. Absent for `default`. */
@@ -31,7 +33,7 @@ export async function readSome(
   { recordsMax, bytesMax, before = Number.POSITIVE_INFINITY }: ReadLimits,
 ): Promise<SomeRecords> {
   const records: RecordView[] = [];
-  let [next, end, bytes] = [0, 0, 0];
+  let [next, end, trimmedOffset, bytes] = [0, 0, 0, 0];
   if (typeof options.from === 'object' && 'offset' in options.from) next = options.from.offset;
   let logId: string | undefined;
   let lineage: string | undefined;
@@ -43,7 +45,7 @@ export async function readSome(
     acceptsGaps: true,
   })) {
     logId ??= slice.logId;
-    ({ lineage } = slice);
+    ({ lineage, trimmedOffset = 0 } = slice);
     // A batch may begin before the requested offset.
     for (const record of recordsFrom(slice.bytes, next)) {
       if (records.push(record) === recordsMax) break;
@@ -54,5 +56,5 @@ export async function readSome(
     end = slice.endOffset;
     if (isFull || bytes >= bytesMax || next >= before) break;
   }
-  return { records, next, end, bytes, lineage, ...(logId !== undefined && { logId }) };
+  return { records, next, end, trimmedOffset, bytes, lineage, ...(logId !== undefined && { logId }) };
 }

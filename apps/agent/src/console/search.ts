@@ -51,7 +51,10 @@ async function search<Found extends object>(
   const matches = matcherOf(parameters);
   const [places, ends] = [placesOf(parameters, log), offsetsOf(parameters, 'before', log)];
   const parts = await eachPartition(log, request, async (call, partition) => {
-    const options = { from: places?.[partition], before: ends?.[partition] };
+    const entry = await session.names.entryOf(log.logs[partition]!, log.partitioned);
+    // A fork begins with the records of another log.
+    const mayBeArchived = (entry?.log.settings.archive ?? entry?.log.stream?.fork) !== undefined;
+    const options = { from: places?.[partition], before: ends?.[partition], mayBeArchived };
     return { partition, scan: await LogScan.open(call, options, session), found: [] as Found[] };
   });
   const endMs = clock.monotonicMs() + budget.ms;

@@ -16,6 +16,8 @@ const batchRecords = 7;
 /** A partitioned log in memory. Each step of a search takes 700 ms of virtual time. */
 class Partitions {
   start = 0;
+  /** Whether the first record is in a bucket that is down. */
+  isArchived = false;
   /** Compaction has left only each of this number of batches, and the last one. */
   keptEvery = 1;
   earlierCounts: number[] | undefined;
@@ -31,7 +33,8 @@ class Partitions {
     const partitioned = {
       find: async () => ({ id: 'a', name: 'orders', count: this.#values.length, earlierCounts: this.earlierCounts }),
     };
-    const catalog = { partitioned, find: async (id: string) => ({ log: { id, partition: { of: 'a' } } }) };
+    const settings = this.isArchived ? { archive: {} } : {};
+    const catalog = { partitioned, find: async (id: string) => ({ log: { id, settings, partition: { of: 'a' } } }) };
     const { names, permissions } = brokerWith({ logs: () => ({ catalog }) }).session(caller);
     const after = (_ms: number, run: () => void) => {
       this.#nowMs += 700;
@@ -51,7 +54,9 @@ class Partitions {
   async *#read({ log }: Call, { from }: ReadOptions): AsyncGenerator<Slice> {
     const values = this.#values[Number(log.split('/')[1])]!;
     const endOffset = values.length;
+    if (from === 'end') return yield { bytes: Buffer.alloc(0), nextOffset: endOffset, endOffset, trimmedOffset: this.start };
     let nextOffset = from === 'start' ? this.start : (from as { offset: number }).offset;
+    if (this.isArchived && nextOffset === this.start) throw new Error('the archive is unavailable');
     if (nextOffset < this.start) throw offsetOutOfRange(nextOffset, { start: this.start, end: endOffset });
     yield { bytes: Buffer.alloc(0), nextOffset, endOffset };
     while (nextOffset < endOffset) {
@@ -140,4 +145,10 @@ it('a download of a log that has grown finishes the former partition of a key fi
   log.earlierCounts = [1];
   const { ranges } = await downloadOf(log.request({ offset: 'start' }));
   expect(ranges.map(({ to }) => to)).toEqual([9000, 1000]);
+});
+
+it('a search of the newest records does not read the archive', async () => {
+  const log = Object.assign(new Partitions(valuesOf(5000, 2)), { start: 14, isArchived: true });
+  const { ranges } = await searchOf(log.request({ text: 'tea' }));
+  expect(ranges).toEqual([{ start: 14, from: 4800, to: 5000, end: 5000 }]);
 });

@@ -3,7 +3,7 @@ import type { Action } from './action.js';
 import { addressOf } from './address.js';
 import { commandText } from './command.js';
 import { element } from './dom.js';
-import { choiceField, flagField, limitField, requiredField, textField } from './fields.js';
+import { choiceField, type Field, flagField, limitField, requiredField, textField } from './fields.js';
 import { type Parameters, withLogId } from './server.js';
 import { countText, recordsText, sizeText } from './shown.js';
 
@@ -37,6 +37,7 @@ export function createLog(prefix: string): Action {
       compact,
       limitField('retention', 'Retention time'),
       limitField('max-bytes', 'Retention size per replica'),
+      { ...archiveField(), isHidden: () => compact.value() !== '' },
       {
         ...limitField('ttl', 'Delete log if idle for (TTL)', { none: 'never' }),
         isHidden: () => count.value() !== '' || compact.value() !== '',
@@ -51,7 +52,11 @@ export function createLog(prefix: string): Action {
   };
 }
 
-export function changeLog(log: string, settings: ShownSettings): Action {
+function archiveField(before = ''): Field {
+  return limitField('archive-after', 'Archive records after', { before, none: 'off', cleared: 'off' });
+}
+
+export function changeLog(log: string, settings: ShownSettings, isCompacted = false): Action {
   const before = (text: string | undefined) => (text === undefined ? {} : { before: text });
   return {
     name: 'change-log',
@@ -65,6 +70,7 @@ export function changeLog(log: string, settings: ShownSettings): Action {
         settings.hash === undefined ? 'Retention size per replica' : 'Retention size per partition',
         before(settings.maxBytes),
       ),
+      ...(isCompacted ? [] : [archiveField(settings.archiveAfter)]),
     ],
     label: 'Save',
     needsWarning: (parameters) => lossesOf(parameters).length > 0,
@@ -196,6 +202,7 @@ export function deleteLog(log: string, settings: ShownSettings): Action {
         start = 0,
         end,
         bytes = 0,
+        archive,
         groups,
         partitions,
         forks,
@@ -210,7 +217,7 @@ export function deleteLog(log: string, settings: ShownSettings): Action {
       if (end === undefined) {
         return `The log and all its ${parts}records will be deleted. Its size is unknown because none of its replicas is responding.${readers}${kept}`;
       }
-      return `The log and its ${parts}${isCompacted ? 'records' : recordsText(end - start)} (${sizeText(bytes)}) will be deleted.${readers}${kept}`;
+      return `The log and its ${parts}${isCompacted ? 'records' : recordsText(end - start)} (${sizeText(bytes + (archive?.bytes ?? 0))}) will be deleted.${readers}${kept}`;
     },
     run: async ({ parameters, server, signal }) => {
       const { isPending } = await server.act('delete-log', withLogId(parameters, settings.logId), signal);

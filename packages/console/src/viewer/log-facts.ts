@@ -95,12 +95,12 @@ export class LogFacts {
     return [
       offer(mayAppend, 'Append', appendRecord),
       offer(mayRead, 'Download', (log) => downloadRecords(log, this.#with.filter())),
-      offer(mayChange, 'Edit settings', (log) => changeLog(name, log.settings!)),
+      offer(mayChange, 'Edit settings', (log) => changeLog(name, log.settings!, log.isCompacted)),
       offer(mayChange && !isCompacted && partitions !== undefined, 'Add partitions', (log) =>
         growLog(name, log.settings!, log.partitions!.length),
       ),
       offer(mayChange && isCompacted, 'Compact now', (log) => compactLog(name, log.settings!)),
-      offer(mayChange && !isCompacted && partitionOf === undefined, 'Enable compaction', (log) =>
+      offer(mayChange && !isCompacted && !settings.archiveAfter && partitionOf === undefined, 'Enable compaction', (log) =>
         enableCompaction(name, log.settings!),
       ),
       offer(isAdmin && partitions === undefined, 'Delete old records', (log) => trimLog(name, log.settings!)),
@@ -111,17 +111,18 @@ export class LogFacts {
 }
 
 function figuresOf(log: LogAnswer): Cell[] {
-  const { name, end, bytes, lag } = log;
+  const { name, end, bytes, archive, lag } = log;
   return [
     fact('Records', recordCountOf(log)),
-    fact('Size', bytes === undefined ? '' : sizeText(bytes)),
+    fact(archive ? 'Size on disk' : 'Size', bytes === undefined ? '' : sizeText(bytes)),
+    fact('Archived', archive ? sizeText(archive.bytes) : ''),
     fact('Records/s', end === undefined ? '' : rateTrend(name, end) || '…'),
     fact('Lag', lagTrend(`log ${name}`, lag)),
   ];
 }
 
 function factsOf(log: LogAnswer): Cell[] {
-  const { settings, compaction, groups, partitionOf, lettersOf, forks } = log;
+  const { settings, compaction, archive, groups, partitionOf, lettersOf, forks } = log;
   const forkLinks = forks?.names.flatMap((name, at) => [at === 0 ? '' : ', ', logLink(name)]) ?? [];
   const relations = [
     fact('Partition of', partitionOf === undefined ? '' : logLink(partitionOf)),
@@ -139,6 +140,9 @@ function factsOf(log: LogAnswer): Cell[] {
     ...relations,
     fact('Retention', limits.join(', ') || 'unlimited'),
     ...(compaction === undefined ? [] : compactionFactsOf(compaction)),
+    fact('Archive after', settings.archiveAfter ?? ''),
+    fact('Archive backlog', archive ? sizeText(archive.backlogBytes) : ''),
+    fact('Archive problem', archive?.problem ?? ''),
     fact('Idle TTL', ttl),
     fact('Replicas', nodes.join(', ') || 'not assigned yet'),
     fact('Content type', contentType),

@@ -16,8 +16,9 @@ export const logColumns: readonly Column[] = [
 ];
 
 export function logRow(log: ShownLog): Row {
-  const { name, end, bytes, lag, lastAppendMs, partitions } = log;
+  const { name, end, bytes, archive, lag, lastAppendMs, partitions } = log;
   const problem = problemOf(log);
+  const archived = archive?.bytes ? ` + ${sizeText(archive.bytes)} archived` : '';
   return {
     key: name,
     cells: [
@@ -25,7 +26,7 @@ export function logRow(log: ShownLog): Row {
         ? logLink(name)
         : element('span', {}, logLink(name), ' ', element('span', { class: 'problem' }, problem)),
       recordCountOf(log),
-      bytes === undefined ? '' : sizeText(bytes),
+      bytes === undefined ? '' : `${sizeText(bytes)}${archived}`,
       rateTrend(name, end),
       lagTrend(`log ${name}`, lag),
       deadLettersOf(log),
