@@ -23,6 +23,10 @@ const variants = [
       'activeDeadlineSeconds: 2592000',
       'NODE_EXTRA_CA_CERTS, value: /bucket-ca/ca.crt',
       'policyTypes: [Ingress, Egress]',
+      'ARCHIVE_URL, value: "s3://acme/archive"',
+      'S3_ENDPOINT, value: "https://s3.example.com"',
+      'secretRef: { name: "archive-keys" }',
+      'secretName: "archive-ca"',
     ],
   },
   {
@@ -36,6 +40,9 @@ const variants = [
       'serviceAccountName: "backup"',
       '--s3-credentials=aws',
       '--s3-region=eu-west-1',
+      'serviceAccountName: "archive"',
+      'S3_CREDENTIALS, value: aws',
+      'S3_REGION, value: "eu-west-1"',
     ],
   },
 ];
@@ -45,6 +52,7 @@ const mistakes: Readonly<Record<string, RegExp>> = {
   'backup.enabled=true,backup.credentialsSecret=keys': /backup\.url is missing/,
   'backup.enabled=true,backup.url=s3://acme': /needs access to its bucket/,
   'backup.url=/backup/cluster': /does not match pattern/i,
+  'archive.url=s3://acme': /the archive needs access to its bucket/,
 };
 
 /**
@@ -62,7 +70,7 @@ export async function checkManifests(
     await shell(`helm lint --strict ${chart}`);
     const rendered = await shell(`helm template ${release} ${chart}`);
     for (const text of texts) assert(rendered.includes(text), `the manifests of ${values}.yaml lack ${text}`);
-    if (values === 'default') assert.doesNotMatch(rendered, /KAFKA_LISTEN|9092|p, commitlog-backup|component: backup/);
+    if (values === 'default') assert.doesNotMatch(rendered, /KAFKA_LISTEN|9092|AWS_|p, commitlog-backup|component: backup/);
     for (const document of parseAllDocuments(rendered)) {
       const resource = document.toJS() as Resource | null;
       // The API server knows these only where the Prometheus operator is installed.

@@ -75,6 +75,21 @@ kafka:
   # With NodePort: the port of the first pod, a multiple of 10. The others follow.
   firstNodePort: 30950
 
+# The S3 bucket for the older records of logs with `--archive-after`. docs/archive.md describes it.
+archive:
+  # s3://BUCKET/PREFIX. The bucket must exist. Do not remove this while any log has archived records.
+  url: ""
+  # For a server other than AWS, such as https://s3.example.com.
+  endpoint: ""
+  # Default: AWS_REGION in the pod, or us-east-1.
+  region: ""
+  # Secret with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Pods read it when they start.
+  credentialsSecret: ""
+  # An existing service account. Without `credentialsSecret`, the nodes use the account's IAM role.
+  serviceAccountName: ""
+  # Secret with the key `ca.crt`, if a private CA has issued the endpoint's certificate.
+  caSecret: ""
+
 # A CronJob that backs up all logs and consumer groups to an S3 bucket. It runs as the user
 # `commitlog-backup`, whose certificate and access rules the chart adds.
 backup:

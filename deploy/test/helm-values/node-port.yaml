@@ -29,3 +29,8 @@ networkPolicy:
     - ports: [{ port: 443 }]
 dashboard:
   enabled: true
+archive:
+  url: s3://acme/archive
+  endpoint: https://s3.example.com
+  credentialsSecret: archive-keys
+  caSecret: archive-ca

@@ -33,3 +33,7 @@ backup:
   serviceAccountName: backup
 networkPolicy:
   enabled: true
+archive:
+  url: s3://acme-archive
+  region: eu-west-1
+  serviceAccountName: archive

@@ -2,6 +2,13 @@
 {{- $certManager := .Values.certificates.certManager.enabled }}
 {{- $http := include "commitlog.http" . | fromJson }}
 {{- $kafka := include "commitlog.kafka" . | fromJson }}
+{{- $archive := dict }}
+{{- if (.Values.archive).url }}
+{{- $archive = .Values.archive }}
+{{- if not (or $archive.credentialsSecret $archive.serviceAccountName) }}
+{{- fail "the archive needs access to its bucket: set archive.credentialsSecret or archive.serviceAccountName" }}
+{{- end }}
+{{- end }}
 {{- $join := list }}
 {{- range until (int .Values.replicas) }}
 {{- $join = append $join (printf "%s:7654" (include "commitlog.host" (list $ (printf "%s-%d" $name .)))) }}
@@ -28,6 +35,9 @@ spec:
       {{- end }}
     spec:
       {{- include "commitlog.pod" . | nindent 6 }}
+      {{- with $archive.serviceAccountName }}
+      serviceAccountName: {{ . | quote }}
+      {{- end }}
       automountServiceAccountToken: false
       # A leader first transfers its leadership.
       terminationGracePeriodSeconds: 60
@@ -47,6 +57,10 @@ spec:
         - name: commitlog
           {{- include "commitlog.image" . | nindent 10 }}
           args: [agent]
+          {{- with $archive.credentialsSecret }}
+          envFrom:
+            - secretRef: { name: {{ . | quote }} }
+          {{- end }}
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
@@ -92,6 +106,23 @@ spec:
             {{- $port := eq .Values.external.type "NodePort" | ternary (printf "%d$(POD_INDEX)" (div $kafka.firstNodePort 10)) "9094" }}
             - { name: COMMITLOG_KAFKA_EXTERNAL_LISTEN, value: "0.0.0.0:9094" }
             - { name: COMMITLOG_KAFKA_EXTERNAL_ADVERTISE, value: {{ printf "%s:%s" (.Values.external.advertise | splitList ":" | first) $port | quote }} }
+            {{- end }}
+            {{- with $archive }}
+            - { name: COMMITLOG_ARCHIVE_URL, value: {{ .url | quote }} }
+            {{- with .endpoint }}
+            - { name: COMMITLOG_S3_ENDPOINT, value: {{ . | quote }} }
+            {{- end }}
+            {{- with .region }}
+            - { name: COMMITLOG_S3_REGION, value: {{ . | quote }} }
+            {{- end }}
+            {{- if not .credentialsSecret }}
+            - { name: COMMITLOG_S3_CREDENTIALS, value: aws }
+            {{- end }}
+            # Never fall back to the role of the machine.
+            - { name: AWS_EC2_METADATA_DISABLED, value: "true" }
+            {{- if .caSecret }}
+            - { name: NODE_EXTRA_CA_CERTS, value: /bucket-ca/ca.crt }
+            {{- end }}
             {{- end }}
             {{- /* Helm reads numbers as floats, and only JSON prints large ones without an exponent. */}}
             {{- range $setting, $value := omit (.Values.settings | default dict) "target-voters" }}
@@ -139,6 +170,9 @@ spec:
             {{- if and $http.enabled $http.tlsSecret }}
             - { name: http, mountPath: /http, readOnly: true }
             {{- end }}
+            {{- if $archive.caSecret }}
+            - { name: bucket-ca, mountPath: /bucket-ca, readOnly: true }
+            {{- end }}
       volumes:
         - name: certificates
           {{- if $certManager }}
@@ -173,6 +207,10 @@ spec:
         {{- if and $http.enabled $http.tlsSecret }}
         - name: http
           secret: { secretName: {{ $http.tlsSecret | quote }}, defaultMode: 0440 }
+        {{- end }}
+        {{- with $archive.caSecret }}
+        - name: bucket-ca
+          secret: { secretName: {{ . | quote }}, items: [{ key: ca.crt, path: ca.crt }] }
         {{- end }}
   volumeClaimTemplates:
     - metadata:
