@@ -13,7 +13,7 @@ export {
   readQuarantine,
 } from '@commitlog/cluster/internal';
 export type { GroupToRestore } from '@commitlog/groups/internal';
-export { type StoredHistory, savedHistory } from '@commitlog/replicated-log';
+export { archivedBatches, type StoredHistory, savedArchive, savedHistory } from '@commitlog/replicated-log';
 export type { Logger } from '@commitlog/runtime';
 export { Agent } from './agent.js';
 export {

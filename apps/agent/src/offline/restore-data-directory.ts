@@ -8,6 +8,7 @@ import { type GroupToRestore, RestoredGroups } from '@commitlog/groups/internal'
 import type { LogPosition } from '@commitlog/log';
 import type { RestoredRecords } from '@commitlog/replicated-log';
 import type { Clock, Files, Random } from '@commitlog/runtime';
+import { type ArchiveTarget, RestoredArchive, withoutArchive } from './restored-archive.js';
 import { restoreStore, type StoreContent } from './restored-store.js';
 
 /** The records of a log. */
@@ -56,6 +57,8 @@ export interface RestoreInit extends RecordsToRestore {
   readonly logs?: Iterable<LogToRestore> | AsyncIterable<LogToRestore>;
   /** Consumer groups. A cursor beyond the end of its log is moved to the end. */
   readonly groups?: readonly GroupToRestore[];
+  /** Without it, all records go to the disk, and no log keeps the setting `archive`. @internal */
+  readonly archive?: ArchiveTarget | undefined;
 }
 
 /** The end of a restored log. */
@@ -90,7 +93,7 @@ interface Components {
  *   invalid records. An incomplete directory cannot be started
  */
 export async function restoreDataDirectory(
-  { dir, nodeId, clusterName, ...source }: RestoreInit,
+  { dir, nodeId, clusterName, archive: target, ...source }: RestoreInit,
   components: Components,
 ): Promise<RestoredDirectory | undefined> {
   const { files, random } = components;
@@ -105,9 +108,10 @@ export async function restoreDataDirectory(
     const [clusterId, storageId] = [newId(random), newId(random)];
     const identity = { clusterId, clusterName, nodeId, storageId, state: 'whole', protocol: peerProtocol.max } as const;
     const replicas = new RestoredReplicas(identity, { ...components, directory });
+    const archive = target && new RestoredArchive(target, clusterId, components);
     let written: Awaited<ReturnType<typeof restoreLogs>>;
     try {
-      written = await restoreLogs(source, replicas, components);
+      written = await restoreLogs(source, { replicas, archive }, components);
     } finally {
       await replicas.close();
     }
@@ -125,8 +129,8 @@ export async function restoreDataDirectory(
 
 /** Writes the records of all logs, and returns the content of the store. */
 async function restoreLogs(
-  { logs = [], groups = [], ...first }: Omit<RestoreInit, 'dir' | 'nodeId' | 'clusterName'>,
-  replicas: RestoredReplicas,
+  { logs = [], groups = [], ...first }: Omit<RestoreInit, 'dir' | 'nodeId' | 'clusterName' | 'archive'>,
+  { replicas, archive }: { readonly replicas: RestoredReplicas; readonly archive: RestoredArchive | undefined },
   { clock, random }: Components,
 ): Promise<{ readonly content: StoreContent; readonly restored: RestoredDirectory } | undefined> {
   const consumers = new RestoredGroups(groups);
@@ -145,17 +149,20 @@ async function restoreLogs(
   consumers.add({ id: defaultLog, newId: defaultLog, name: defaultLog, nextOffset: firstEnd.nextOffset });
   for await (const log of logs) {
     const { id, name, stream, partitionOf, generationEnds = [], deadLettersOf } = log;
-    const end = await replicas.add(createdLog(log, idOf, random), observed(name, log));
+    const created = createdLog(archive ? log : withoutArchive(log), idOf, random);
+    const end = await replicas.add(created, { ...observed(name, log), archive: archive?.add(created.id, log.settings) });
     const nextOffset = end?.nextOffset ?? stream?.fork?.offset ?? 0;
     if (partitionOf !== undefined) {
-      replicas.partitions.add({ ...partitionOf, id: idOf(partitionOf.id) }, { name, generationEnds, nextOffset });
+      const whole = archive ? partitionOf : withoutArchive(partitionOf);
+      replicas.partitions.add({ ...whole, id: idOf(whole.id) }, { name, generationEnds, nextOffset });
     }
     consumers.add({ id, newId: idOf(id), name, nextOffset, source: end && deadLettersOf });
     if (end !== undefined) others.set(name, endOf(end));
   }
   const catalog = await replicas.finish();
+  const claims = (await archive?.finish()) ?? [];
   // After the logs: a group reads logs that are newer from their start.
-  const content = [...catalog.content, ...consumers.content(clock.wallMs())];
+  const content = [...catalog.content, ...claims, ...consumers.content(clock.wallMs())];
   return { content, restored: { ...endOf(firstEnd), others, warnings: [...catalog.warnings, ...cursors.warnings] } };
 }
 

@@ -15,7 +15,7 @@ export interface StoredLog extends ListedLog {
   readonly records: 'created' | 'elsewhere' | OwnRecords | RecordsToRestore;
 }
 
-interface OwnRecords extends Pick<StoredExtent, 'isClosed' | 'isStateLost' | 'history'> {
+interface OwnRecords extends Pick<StoredExtent, 'isClosed' | 'isStateLost' | 'history' | 'archive'> {
   readonly dir: string;
 }
 
@@ -60,8 +60,8 @@ export async function readStoredCluster(
 
 function recordsOf({ copies: [newest], isUnused, isOutdated }: StoredCopies): StoredLog['records'] {
   if (newest === undefined || isOutdated) return isUnused ? 'created' : 'elsewhere';
-  const { dir, carried, nextOffset, known, isClosed, isStateLost, history } = newest;
-  if (carried === undefined) return { dir, isClosed, ...(isStateLost && { isStateLost }), ...(history && { history }) };
+  const { dir, carried, nextOffset, known, isClosed, isStateLost, history, archive } = newest;
+  if (carried === undefined) return { dir, isClosed, ...(isStateLost && { isStateLost }), ...(history && { history }), ...(archive && { archive }) };
   if (nextOffset === 0 && !isClosed) return 'created';
   return { batches: carried.batches, emptyAt: { nextOffset, term: Math.max(known.term, 1) }, isClosed };
 }

@@ -11,7 +11,7 @@ type LaterSettings = Pick<
 
 /** A log in the backup of a cluster. */
 export interface BackedUpLog
-  extends Pick<LogDescription, 'name' | 'id' | 'retention' | 'compaction' | 'kafka' | 'createTimeMs'>,
+  extends Pick<LogDescription, 'name' | 'id' | 'retention' | 'compaction' | 'archive' | 'kafka' | 'createTimeMs'>,
     Partial<LaterSettings> {
   readonly replicas: 1 | 3 | 5;
   /** Whether nothing can be appended to the log. */

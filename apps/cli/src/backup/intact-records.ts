@@ -2,7 +2,8 @@ import type { RecordsToRestore } from '@commitlog/agent';
 import { appendTimeOf, baseOffsetOf, nextOffsetOf, termOf } from '@commitlog/record';
 import { batchWithin } from '@commitlog/record/format';
 import type { HistoryPart, OffsetRange } from './history-parts.js';
-import { changedError, isDamage, type LogCopy } from './log-copy.js';
+import { CommandError } from '../errors.js';
+import { archiveProblemAt, changedError, isDamage, type LogCopy } from './log-copy.js';
 
 /**
  * Offsets have no gaps, so a damaged log keeps the records on one side of its damage. With
@@ -156,6 +157,9 @@ async function survey(copy: LogCopy, signal: AbortSignal): Promise<Survey> {
     runs.length = 0;
     termEnds.clear();
   }
+  for (const { term, nextOffset } of copy.archive?.objects ?? []) {
+    termEnds.set(term, Math.max(termEnds.get(term) ?? 0, nextOffset));
+  }
   return { copy, runs: within(copy, runs), termEnds: termEnds.set(copy.term, copy.nextOffset), appendTime };
 }
 
@@ -197,7 +201,7 @@ function hasRecords({ firstOffset, nextOffset }: OffsetRange): boolean {
   return nextOffset > firstOffset;
 }
 
-/** @throws LogError `locked` if a copy no longer has a run */
+/** @throws LogError `locked`, CommandError `unreadable-file` if a copy no longer has a run */
 async function* batchesOf(runs: readonly Run[]): AsyncGenerator<Buffer, void, undefined> {
   for (const { copy, isHistory, firstOffset, nextOffset } of runs) {
     let expected = firstOffset;
@@ -209,6 +213,8 @@ async function* batchesOf(runs: readonly Run[]): AsyncGenerator<Buffer, void, un
       expected = Math.min(part.nextOffset, nextOffset);
       if (expected >= nextOffset) break;
     }
-    if (expected !== nextOffset) throw changedError(copy.dir);
+    if (expected === nextOffset) continue;
+    const problem = archiveProblemAt(copy, expected);
+    throw problem === undefined ? changedError(copy.dir) : new CommandError('unreadable-file', problem);
   }
 }

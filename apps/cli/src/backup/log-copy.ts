@@ -21,6 +21,14 @@ export interface LogCopy {
   readonly batches: AsyncIterable<Buffer>;
   /** Of a compacted log. It replaces the `batches` before its end. */
   readonly history?: CopiedHistory | undefined;
+  /** Of a replica whose first `batches` are in a bucket. */
+  readonly archive?: {
+    readonly endOffset: number;
+    /** The last batch of each object. The replica knows them without the bucket. */
+    readonly objects: readonly { readonly term: number; readonly nextOffset: number }[];
+    /** The cause of the first gap that `batches` has had there. */
+    readonly problem: () => string | undefined;
+  };
 }
 
 /** A log in the backup of a cluster. */
@@ -89,6 +97,11 @@ export function dataIn(entries: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
       for await (const entry of entries) if (typeOf(entry) === batchTypes.data) yield entry;
     },
   };
+}
+
+/** Why a copy lacks this offset, if it is an archived one. */
+export function archiveProblemAt({ archive }: LogCopy, offset: number): string | undefined {
+  return archive !== undefined && offset < archive.endOffset ? archive.problem() : undefined;
 }
 
 /** Whether the files of a log are damaged or missing, and not only locked or forbidden. */

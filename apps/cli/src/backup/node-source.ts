@@ -1,8 +1,9 @@
 import { basename, dirname } from 'node:path';
-import type { StoredCopies, StoredNode } from '@commitlog/agent';
+import type { ListedLog, StoredCopies, StoredNode } from '@commitlog/agent';
 import { CommandError } from '../errors.js';
 import { unreadable } from '../small-file.js';
 import type { World } from '../world.js';
+import { type SourceArchive, withArchive } from './archived-copy.js';
 import type { FoundCluster, FoundRecords } from './found-cluster.js';
 import { historyOfReplica } from './history-parts.js';
 import { dataIn, entriesIn } from './log-copy.js';
@@ -21,7 +22,7 @@ export function ownerOfSetAside(path: string): string | undefined {
  *
  * @throws CommandError `wrong-file` unless they belong to one cluster, `unreadable-file`; LogError
  */
-export async function clusterInNodes(paths: readonly string[], components: Components): Promise<FoundCluster> {
+export async function clusterInNodes(paths: readonly string[], components: Components, bucket?: SourceArchive): Promise<FoundCluster> {
   // Loaded on demand, because it contains a whole server.
   const { AgentError, readIdentity, readStoredNodes } = await import('@commitlog/agent');
   const nodes: StoredNode[] = [];
@@ -47,23 +48,24 @@ export async function clusterInNodes(paths: readonly string[], components: Compo
     { nodes, skipsDamage: true },
     components,
   );
-  const recordsOf = (name: string, stored: StoredCopies): FoundRecords => ({
+  const recordsOf = ({ id: logId, name }: Pick<ListedLog, 'id' | 'name'>, stored: StoredCopies): FoundRecords => ({
     ...stored,
-    copies: stored.copies.map(({ dir, firstOffset, nextOffset, known, isClosed, carried, history }) => {
+    copies: stored.copies.map(({ dir, firstOffset, nextOffset, known, isClosed, carried, history, archive }) => {
       const entries = entriesIn({ dir, cluster: clusterId }, components);
-      return {
+      const local = {
         ...{ dir, firstOffset, nextOffset, term: known.term, isClosed },
         batches: carried?.batches ?? dataIn(entries),
         history: history && historyOfReplica(history, entries),
       };
+      return archive ? withArchive(local, { ...archive, clusterId, logId }, bucket) : local;
     }),
     mayLackResults: true,
     warnings: warningsOf(name, stored),
   });
   return {
     ...{ clusterId, groups, catalogDamage },
-    first: recordsOf('default', first),
-    others: logs.map(({ log, stored }) => ({ log, found: recordsOf(log.name, stored) })),
+    first: recordsOf({ id: 'default', name: 'default' }, first),
+    others: logs.map(({ log, stored }) => ({ log, found: recordsOf(log, stored) })),
     warnings: [
       ...unreadableCatalogs.map(({ message }) => `a copy of the catalog is not used: ${message}`),
       ...unusedSetAside.map((dir) =>

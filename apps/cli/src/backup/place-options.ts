@@ -66,13 +66,14 @@ export async function placeOf(named: string, options: PlaceOptions, invocation: 
 }
 
 /** An aborted request rejects with the reason of its signal, so that must be an expected error. */
-function interruptionOf(world: World): AbortSignal {
+export function interruptionOf(world: World): AbortSignal {
   const controller = new AbortController();
   void whenAborted(world.interruption()).then(() => controller.abort(new CommandError('interrupted', 'interrupted')));
   return controller.signal;
 }
 
-async function openBucket(url: string, options: PlaceOptions, { world, pathOf }: Invocation): Promise<Bucket> {
+/** @throws CommandError `usage` for an invalid address, endpoint or region */
+export async function openBucket(url: string, options: PlaceOptions, { world, pathOf }: Invocation): Promise<Bucket> {
   const { s3Endpoint: endpoint, s3Region: region, s3CredentialsFile: file } = options;
   const credentials = file === undefined ? options.s3Credentials : { file: pathOf(file) };
   let hasWarned = false;

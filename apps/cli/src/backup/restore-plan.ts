@@ -2,6 +2,7 @@ import type { LogToRestore, RecordsToRestore } from '@commitlog/agent';
 import type { FoundRecords } from './found-cluster.js';
 import type { OffsetRange } from './history-parts.js';
 import { intactRecords, type Side } from './intact-records.js';
+import { archiveProblemAt } from './log-copy.js';
 import { restorableLogs } from './restorable-logs.js';
 import type { RestoreSource } from './restore-source.js';
 
@@ -61,7 +62,9 @@ export async function planRestore(source: RestoreSource, options: Options): Prom
     for (const { message } of unreadable) warnings.add(`a copy is not used, and may have newer records: ${message}`);
     const { records, losses } = await intactRecords(newest, older, { ...options, isCompacted });
     const reason = `cannot read the batches in ${newest.dir}${isCompacted ? lostKeys : ''}`;
-    for (const loss of losses) lost.push({ log, ...loss, reason });
+    for (const loss of losses) {
+ lost.push({ log, ...loss, reason: archiveProblemAt(newest, loss.damaged[0]!.firstOffset) ?? reason });
+}
     if (isEndLost)
       lost.push({ log, firstOffset: newest.nextOffset, reason: 'a damaged entry hides the end of the log' });
     return { ...records, ...(mayLackResults && { mayLackResults }) };

@@ -10,6 +10,8 @@ interface Outcome {
   readonly sources: readonly string[];
   readonly dataDir: string;
   readonly nodeId: string;
+  /** The address of the new cluster's archive. */
+  readonly archive?: string | undefined;
   readonly source: RestoreSource;
   readonly plan: RestorePlan;
   readonly restored: RestoredDirectory;
@@ -22,7 +24,7 @@ const rowsMax = 50;
 const columns = ['log', numeric('records'), 'offsets', numeric('last term'), 'last append'];
 
 /** What `restore` prints. */
-export function restoreReport({ sources, dataDir, nodeId, source, plan, restored, counts }: Outcome): Result {
+export function restoreReport({ sources, dataDir, nodeId, archive, source, plan, restored, counts }: Outcome): Result {
   const { missing, lost } = plan;
   const byName = plan.others.toSorted((one, other) => (one.name < other.name ? -1 : 1));
   const ends = byName.map(({ name, stream }) => {
@@ -50,10 +52,11 @@ export function restoreReport({ sources, dataDir, nodeId, source, plan, restored
   const notes = [
     ...(missing.length === 0 ? [] : [`  missing      ${missingInWords(missing)}\n`]),
     ...lossesInWords(source, plan).map((loss) => `  lost         ${loss}\n`),
+    ...archiveNotes(source, archive).map((note) => `  archive      ${note}\n`),
   ];
   const catalogDamage = source.catalogDamage?.message;
   return {
-    json: { source: sources[0], sources, dataDir, nodeId, ...ofDefault, logs, groups, missing, lost, catalogDamage },
+    json: { source: sources[0], sources, dataDir, nodeId, archive, ...ofDefault, logs, groups, missing, lost, catalogDamage },
     text: `restored ${some(records, 'record')} of ${some(logs.length, 'log')}${andGroups} to ${dataDir}
 
 ${table(columns, rows, { rowsMax })}
@@ -63,6 +66,12 @@ ${notes.join('')}  may be lost  ${possibleLoss(source)}
 Start node ${nodeId} with this directory. Then start the other nodes with empty directories and --join.
 `,
   };
+}
+
+function archiveNotes({ others, clusterId }: RestoreSource, url: string | undefined): readonly string[] {
+  if (!others.some(({ log }) => log.settings.archive !== undefined)) return [];
+  const former = `The former archive is not used. It stays in its bucket, below ${clusterId}/, until you delete it.`;
+  return url === undefined ? [former] : [`Set archive.url to ${url} on all nodes.`, former];
 }
 
 export function missingInWords(missing: readonly string[]): string {

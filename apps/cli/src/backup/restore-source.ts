@@ -2,6 +2,7 @@ import { CommandError } from '../errors.js';
 import { isDataDirectory, logDirectoryIn } from '../log-directory.js';
 import { requireDirectory } from '../small-file.js';
 import type { World } from '../world.js';
+import type { SourceArchive } from './archived-copy.js';
 import type { BackupPlace } from './backup-place.js';
 import { clusterInBackup } from './backup-source.js';
 import { DirectoryPlace } from './directory/directory-place.js';
@@ -23,7 +24,7 @@ export interface RestoreSource extends FoundCluster {
  *
  * @throws CommandError `usage`, `wrong-file`, `unreadable-file`; LogError
  */
-export async function sourceIn(places: readonly BackupPlace[], components: Components): Promise<RestoreSource> {
+export async function sourceIn(places: readonly BackupPlace[], components: Components, archive?: SourceArchive): Promise<RestoreSource> {
   const nodeDirs: string[] = [];
   const backups: (FoundCluster & { readonly dir: string })[] = [];
   for (const [dir, place] of new Map(places.map((each) => [each.name, each]))) {
@@ -38,7 +39,7 @@ export async function sourceIn(places: readonly BackupPlace[], components: Compo
     );
   }
   if (nodeDirs.length === 0) return { ...backup!, nodes: 0 };
-  const cluster = await clusterInNodes(nodeDirs, components);
+  const cluster = await clusterInNodes(nodeDirs, components, archive);
   const nodes = new Set(nodeDirs.map((dir) => ownerOfSetAside(dir) ?? dir)).size;
   if (backup === undefined) return { ...cluster, nodes };
   requireSameCluster({ ...cluster, dir: nodeDirs[0]! }, backup);

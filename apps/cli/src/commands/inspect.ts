@@ -25,7 +25,8 @@ export function inspectCommand(parent: Command, { world, pathOf, print }: Invoca
         throw new LogError('wrong-directory', message, { path: dir, cause });
       });
       const compacted = await compactedRange(description, world);
-      print({ json: { ...description, compacted }, text: inWords(description, compacted) });
+      const archived = await archivedRange(description, world);
+      print({ json: { ...description, compacted, archived }, text: inWords(description, compacted, archived) });
     });
 }
 
@@ -45,9 +46,16 @@ async function compactedRange(
   return summary?.last && { firstOffset, nextOffset };
 }
 
+async function archivedRange({ dir, start }: LogDescription, world: World): Promise<OffsetRange | undefined> {
+  if (basename(dir) !== 'log' || start.index === 0) return undefined;
+  const { savedArchive } = await import('@commitlog/agent');
+  return await savedArchive(dirname(dir), world);
+}
+
 function inWords(
   { dir, identity, start, segments, hardState, synced, checkpoints, files }: LogDescription,
   compacted: OffsetRange | undefined,
+  archived: OffsetRange | undefined,
 ): string {
   const { end } = segments.at(-1)!;
   const facts = [
@@ -57,6 +65,7 @@ function inWords(
     ...(compacted
       ? [['compacted', `offsets ${range(compacted.firstOffset, compacted.nextOffset - 1)}, with gaps`]]
       : []),
+    ...(archived ? [['archived', `offsets ${range(archived.firstOffset, archived.nextOffset - 1)}`]] : []),
     ['end', `index ${count(end.index)}, next offset ${count(end.nextOffset)}, term ${end.term}; there may be more`],
     [
       'synced',

@@ -81,11 +81,12 @@ function reportOf({ name, compaction = {} }: LogDetails, gain: Gain): string {
  * @throws CommandError unless the user agrees
  */
 export async function confirmCompaction(
-  { name, compaction, retention }: LogDescription,
+  { name, compaction, archive, retention }: LogDescription,
   { yes = false }: { readonly yes?: boolean },
   { world }: Invocation,
 ): Promise<void> {
-  if (compaction !== undefined) return;
+  // The cluster refuses it for a log with an archive.
+  if (compaction !== undefined || archive !== undefined) return;
   world.err.write(`Compaction removes each record of "${name}" whose key has a newer one, also if a group has not read it yet.
 It may begin at once, and cannot be turned off. Earlier records without a key stay. From then on, these are refused:
   - reads and forks by the Durable Streams protocol (HTTP)

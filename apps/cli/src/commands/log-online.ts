@@ -64,12 +64,36 @@ function printInfo(info: Info, invocation: Invocation): void {
         ? `none; the next offset is ${count(end)}`
         : `${atMost(info)}${count(records)}, offsets ${range(start, end - 1)}`,
     ],
-    ['appended', info.firstAppend === null ? 'never' : `${info.firstAppend} to ${info.lastAppend ?? 'now'}`],
+    ['appended', appendedText(info)],
     ['batches', `committed up to index ${count(info.commitIndex)}, from ${count(info.startIndex)} on`],
     ['on disk', `${size(info.bytes)} in ${some(info.segments, 'segment')}`],
+    ...archiveFacts(info),
     ['producers', count(info.producers)],
   ]);
   invocation.print({ json: info, text: told });
+}
+
+function appendedText({ firstAppend, lastAppend, records, archive }: Info): string {
+  if (firstAppend !== null) return `${firstAppend} to ${lastAppend ?? 'now'}`;
+  // The first time is in the bucket, which has not answered.
+  return archive && records > 0 ? `until ${lastAppend ?? 'now'}` : 'never';
+}
+
+function archiveFacts({ start, archive }: Info): readonly (readonly [string, string])[] {
+  if (archive === undefined) return [];
+  const { bytes, end, backlogBytes, problem } = archive;
+  return [
+    ['archived', end > start ? `${size(bytes)}, offsets ${range(start, end - 1)}` : 'nothing'],
+    ['backlog', backlogBytes > 0 ? `${size(backlogBytes)} to archive` : 'none'],
+    ...(problem === undefined ? [] : [['problem', problem] as const]),
+  ];
+}
+
+/** The sums over the partitions, if any of them has an archive. */
+function archiveOf(partitions: readonly Info[]): { readonly bytes: number; readonly backlogBytes: number } | undefined {
+  const archives = partitions.flatMap(({ archive }) => archive ?? []);
+  const sum = (field: 'bytes' | 'backlogBytes'): number => archives.reduce((total, each) => total + each[field], 0);
+  return archives.length === 0 ? undefined : { bytes: sum('bytes'), backlogBytes: sum('backlogBytes') };
 }
 
 /** Of a compacted log, only the number of offsets is known. */
@@ -80,17 +104,22 @@ function atMost({ isCompacted }: { readonly isCompacted?: boolean | undefined })
 function printPartitions(log: string, partitions: readonly Info[], { print }: Invocation): void {
   const records = partitions.reduce((sum, each) => sum + each.records, 0);
   const bytes = partitions.reduce((sum, each) => sum + each.bytes, 0);
-  const numbers = ['records', 'start', 'end', 'on disk'].map(numeric);
+  const archive = archiveOf(partitions);
+  const numbers = ['records', 'start', 'end', 'on disk', ...(archive ? ['archived', 'backlog'] : [])].map(numeric);
   const rows = partitions.map((each) => [
     each.log,
     ...[each.records, each.start, each.end].map(count),
     size(each.bytes),
+    ...(archive ? [size(each.archive?.bytes ?? 0), size(each.archive?.backlogBytes ?? 0)] : []),
     each.lastAppend ?? 'never',
   ]);
   const isCompacted = partitions.some((each) => each.isCompacted);
   const sentence = `"${log}" has ${atMost({ isCompacted })}${some(records, 'record')} in ${some(partitions.length, 'partition')}, ${size(bytes)} on disk`;
-  const text = `${sentence}\n\n${table(['partition', ...numbers, 'last append'], rows)}`;
-  print({ json: { log, records, bytes, partitions }, lines: partitions, text });
+  const archived = archive ? ` and ${size(archive.bytes)} archived` : '';
+  const failing = partitions.find((each) => each.archive?.problem !== undefined);
+  const problem = failing ? `\nThe archive of ${failing.log} has a problem: ${failing.archive!.problem}` : '';
+  const text = `${sentence}${archived}${problem}\n\n${table(['partition', ...numbers, 'last append'], rows)}`;
+  print({ json: { log, records, bytes, ...(archive && { archive }), partitions }, lines: partitions, text });
 }
 
 export function logTrimCommand(parent: Command, invocation: Invocation): void {
@@ -172,6 +201,14 @@ function shown(info: adminV1.GetLogInfoResponse) {
     commitIndex: Number(commitIndex),
     lastIndex: Number(lastIndex),
     bytes: Number(bytes),
+    ...(info.archivedBytes !== undefined && {
+      archive: {
+        bytes: Number(info.archivedBytes),
+        end: Number(info.localStartOffset),
+        backlogBytes: Number(info.archiveBacklogBytes ?? 0),
+        problem: info.archiveProblem,
+      },
+    }),
     segments,
     producers,
     firstAppend: momentOf(info.firstAppendTimeMs),

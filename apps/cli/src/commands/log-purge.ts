@@ -20,7 +20,7 @@ interface PurgeOptions extends ConnectionOptions, Selection {
   readonly yes?: boolean;
 }
 
-type DeletedLog = Pick<LogDescription, 'name' | 'id'>;
+type DeletedLog = Pick<LogDescription, 'name' | 'id' | 'archive'>;
 
 /** Number of logs that are purged at the same time. */
 const parallelMax = 100;
@@ -58,8 +58,9 @@ export function logPurgeCommand(parent: Command, invocation: Invocation): void {
             world.err.write(`Purged ${purged} of ${some(chosen.length, 'deleted log')} before this error:\n`);
           throw failures[0]!.reason;
         }
-        const text = `purged ${some(chosen.length, 'deleted log')}. The nodes erase the records now\n`;
-        print({ json: { logs: chosen }, text });
+        const later = chosen.some(({ archive }) => archive) ? ', and archived ones after an hour or more' : '';
+        const text = `purged ${some(chosen.length, 'deleted log')}. The nodes erase the records now${later}\n`;
+        print({ json: { logs: chosen.map((log) => ({ name: log.name, id: log.id })) }, text });
       }),
     );
 }
@@ -87,7 +88,7 @@ async function deletedLogs(
     [log.id, log.partition?.id, log.deadLettersOf].includes(id) ||
     (partitions !== undefined && log.deadLettersOf !== undefined && log.name.startsWith(`${name}/`));
   return {
-    found: found.map(({ name, id }) => ({ name, id })),
+    found,
     forked: sources.filter((log) => log.forks && found.some((whole) => isPartOf(log, whole))),
   };
 }

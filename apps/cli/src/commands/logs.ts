@@ -11,7 +11,7 @@ import type {
   PartitionHash,
 } from '@commitlog/client';
 import { tombstoneMsDefault } from '@commitlog/record';
-import { exactText, timeUnits } from '@commitlog/runtime';
+import { exactText, parseQuantity, timeUnits } from '@commitlog/runtime';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { mapAtOnce } from '../backup/at-once.js';
 import { placementsOf } from '../cluster/placements.js';
@@ -37,6 +37,8 @@ interface SettingsOptions extends ConnectionOptions {
   readonly retention?: number;
   /** `Infinity` without a limit. */
   readonly maxBytes?: number;
+  /** In ms. */
+  readonly archiveAfter?: number | 'off';
   readonly compact?: boolean;
   /** In ms. */
   readonly minAge?: number;
@@ -75,6 +77,7 @@ export function logsCommands(parent: Command, invocation: Invocation): void {
   const defaults = {
     replicas: '; default: 3',
     limit: ' (default: unlimited)',
+    archive: ' (default: off)',
     minAge: ' (default: 0)',
     tombstoneAge: ` (default: ${exactText(tombstoneMsDefault, timeUnits)})`,
   };
@@ -188,7 +191,7 @@ Examples:
     );
   withSettings(
     parent.command('change'),
-    { replicas: '', limit: ', or unlimited', minAge: '', tombstoneAge: '' },
+    { replicas: '', limit: ', or unlimited', archive: ', or off', minAge: '', tombstoneAge: '' },
     invocation,
   )
     .description('change the given settings of a log, and keep the others')
@@ -209,6 +212,7 @@ Examples:
       `
 Examples:
   commitlog log change orders --retention 7d --max-bytes unlimited
+  commitlog log change orders --archive-after 2d
   commitlog log change orders --partitions 16
   commitlog log change customers --compact`,
     )
@@ -227,7 +231,7 @@ Examples:
       await withChange(options, invocation, async ({ logs }) => {
         if (!partitions && Object.keys(settingsOf(options)).length === 0) {
           const text =
-            'nothing was changed: give --partitions, --replicas, --retention, --max-bytes, --compact, --min-age or --tombstone-age\n';
+            'nothing was changed: give --partitions, --replicas, --retention, --max-bytes, --archive-after, --compact, --min-age or --tombstone-age\n';
           return print({ json: shown(await logs.describe(name)), text });
         }
         const log = await logs.change(name, (before) => ({ ...settingsOf(options, before), partitions, unordered }));
@@ -335,10 +339,10 @@ async function createPartitions(
 /** @param defaults what the help says about a setting that is not given */
 function withSettings(
   command: Command,
-  defaults: Readonly<Record<'replicas' | 'limit' | 'minAge' | 'tombstoneAge', string>>,
+  defaults: Readonly<Record<'replicas' | 'limit' | 'archive' | 'minAge' | 'tombstoneAge', string>>,
   invocation: Invocation,
 ): Command {
-  for (const option of ['retention', 'min-age', 'tombstone-age']) warnOfMissingUnit(command, option, invocation);
+  for (const option of ['retention', 'archive-after', 'min-age', 'tombstone-age']) warnOfMissingUnit(command, option, invocation);
   return withConnection(command)
     .option(
       '--replicas <number>',
@@ -346,7 +350,8 @@ function withSettings(
       replicas,
     )
     .option('--retention <age>', `maximum age of a record, such as 30d${defaults.limit}`, limit(duration))
-    .option('--max-bytes <size>', `maximum size of the log on each node${defaults.limit}`, limit(bytes))
+    .option('--max-bytes <size>', `maximum size of the log on each node, together with its archive${defaults.limit}`, limit(bytes))
+    .option('--archive-after <age>', `move records to the nodes' bucket at this age, such as 2d${defaults.archive}`, archiveAge)
     .option('--min-age <age>', `a compacted log keeps each record at least this long${defaults.minAge}`, durationOrZero)
     .option(
       '--tombstone-age <age>',
@@ -361,6 +366,13 @@ function replicas(text: string): 1 | 3 | 5 {
   throw new InvalidArgumentError('Allowed choices are 1, 3, 5.');
 }
 
+function archiveAge(text: string): number | 'off' {
+  if (text === 'off') return text;
+  const ms = parseQuantity(text, timeUnits);
+  if (ms !== undefined && Number.isSafeInteger(ms) && ms >= 1000) return ms;
+  throw new InvalidArgumentError('Expected an age of at least 1s, such as 2d, or off.');
+}
+
 /** A quantity, or `unlimited`. */
 function limit(parse: (text: string) => number): (text: string) => number {
   return (text) => (text === 'unlimited' ? Number.POSITIVE_INFINITY : parse(text));
@@ -368,7 +380,7 @@ function limit(parse: (text: string) => number): (text: string) => number {
 
 /** @param before has the limits and ages that stay if no option changes them */
 function settingsOf(options: SettingsOptions, before?: LogDescription): LogSettings {
-  const { replicas, retention, maxBytes, compact, minAge, tombstoneAge } = options;
+  const { replicas, retention, maxBytes, archiveAfter, compact, minAge, tombstoneAge } = options;
   const maxAgeMs = retention ?? before?.retention.maxAgeMs ?? Number.POSITIVE_INFINITY;
   const size = maxBytes ?? before?.retention.maxBytes ?? Number.POSITIVE_INFINITY;
   const limits = {
@@ -382,6 +394,7 @@ function settingsOf(options: SettingsOptions, before?: LogDescription): LogSetti
   return {
     ...(replicas !== undefined && { replicas }),
     ...((retention ?? maxBytes) !== undefined && { retention: limits }),
+    ...(archiveAfter !== undefined && { archive: archiveAfter !== 'off' && { afterMs: archiveAfter } }),
     ...((compact ?? minAge ?? tombstoneAge) !== undefined && {
       compact: { ...before?.compaction, ...ages, enable: compact === true },
     }),

@@ -1,13 +1,14 @@
 import { join } from 'node:path';
 import type { RecordsToRestore, RestoredDirectory, RestoreInit } from '@commitlog/agent';
-import { isBucketAddress } from '@commitlog/bucket';
+import { BucketError, isBucketAddress } from '@commitlog/bucket';
 import { isNoSpace, LogError } from '@commitlog/log';
 import { countOf, isStub } from '@commitlog/record';
 import { hasErrorCode } from '@commitlog/runtime';
 import { type Command, Option } from 'commander';
 import { requireValidSetting } from '../agent-settings.js';
 import type { Side } from '../backup/intact-records.js';
-import { type PlaceOptions, placeOf, requireBucketForFlags, withPlaceOptions } from '../backup/place-options.js';
+import { placeOf, requireBucketForFlags, withPlaceOptions } from '../backup/place-options.js';
+import { type ArchiveOptions, archiveWarnings, openArchives } from '../backup/restore-archives.js';
 import { planRestore, type RestorePlan } from '../backup/restore-plan.js';
 import { lossesInWords, missingInWords, restoreReport } from '../backup/restore-report.js';
 import { selected } from '../backup/restore-selection.js';
@@ -21,7 +22,7 @@ import { count, some } from '../presentation/quantity.js';
 import { makeDirectory, unreadable } from '../small-file.js';
 import type { World } from '../world.js';
 
-interface RestoreOptions extends PlaceOptions {
+interface RestoreOptions extends ArchiveOptions {
   readonly nodeId: string;
   readonly clusterName: string;
   readonly skipDamaged?: boolean;
@@ -49,6 +50,8 @@ export function restoreCommand(parent: Command, invocation: Invocation): void {
       'restore only this log or partitioned log, with its dead letters and groups; may be repeated',
       listOf(nonEmpty),
     )
+    .option('--archive <url>', 'archive.url of the new cluster; the older records of archived logs go there instead of the disk', nonEmpty)
+    .option('--source-archive <url>', 'archive.url of the stopped nodes, which is only read (default: that of --archive)', nonEmpty)
     .option('--skip-damaged', 'restore the rest if records are damaged in all sources, and list what is lost')
     .addOption(
       new Option('--keep <records>', 'with --skip-damaged: keep the records of a log before its damage, or after it')
@@ -87,15 +90,18 @@ async function restore(directories: readonly string[], options: RestoreOptions, 
       'a data directory cannot be in a bucket: name the backup first, then the directory to create',
     );
   }
-  requireBucketForFlags(named, options);
+  if ((options.archive ?? options.sourceArchive) === undefined) requireBucketForFlags(named, options);
   const dir = pathOf(target);
   await requireValidSetting('node-id', nodeId);
   await requireValidSetting('cluster-name', clusterName);
   await requireNew(dir, world);
   const places = await Promise.all(named.map((each) => placeOf(each, options, invocation)));
   const sources = places.map(({ name }) => name);
-  const found = await sourceIn(places, world);
+  const archives = await openArchives(options, invocation);
+  const found = await sourceIn(places, world, archives.source);
   const source = options.log === undefined ? found : selected(found, options.log);
+  const warn = (warning: string): void => world.err.write(`commitlog: warning: ${warning}\n`);
+  archiveWarnings(source, options).forEach(warn);
   const signal = world.interruption();
   const checking = new Progress(world.err, world.clock);
   const onProgress = (log: string): void => checking.show(() => `checking ${log}`);
@@ -104,10 +110,10 @@ async function restore(directories: readonly string[], options: RestoreOptions, 
     requireGoing(signal);
   });
   if (!options.skipDamaged) requireIntact(source, plan);
-  const warn = (warning: string): void => world.err.write(`commitlog: warning: ${warning}\n`);
   plan.warnings.forEach(warn);
   await makeDirectory(dir, world);
-  const { restored, counts } = await write({ dir, nodeId, clusterName, groups: source.groups }, plan, signal, world);
+  const init = { dir, nodeId, clusterName, groups: source.groups, archive: archives.target };
+  const { restored, counts } = await write(init, plan, signal, world);
   if (restored === undefined) {
     const missing = plan.missing.length === 0 ? [] : [`Missing are ${missingInWords(plan.missing)}`];
     const lost = lossesInWords(source, plan).map((loss) => `Lost: ${loss}`);
@@ -115,7 +121,7 @@ async function restore(directories: readonly string[], options: RestoreOptions, 
     throw new CommandError('wrong-file', message, { path: sources[0]! });
   }
   restored.warnings.forEach(warn);
-  print(restoreReport({ sources, dataDir: dir, nodeId, source, plan, restored, counts }));
+  print(restoreReport({ sources, dataDir: dir, nodeId, archive: options.archive, source, plan, restored, counts }));
 }
 
 /** @throws LogError `damaged`; CommandError `wrong-file` if a backup lacks a directory or its list */
@@ -132,7 +138,7 @@ function requireIntact(source: RestoreSource, plan: RestorePlan): void {
 
 /** Creates the data directory, and counts the records of each log. */
 async function write(
-  init: Pick<RestoreInit, 'dir' | 'nodeId' | 'clusterName' | 'groups'>,
+  init: Pick<RestoreInit, 'dir' | 'nodeId' | 'clusterName' | 'groups' | 'archive'>,
   { first, others }: RestorePlan,
   signal: AbortSignal,
   world: World,
@@ -163,9 +169,10 @@ async function write(
     if (hasErrorCode(cause, 'LOCKED', 'not-this-node')) {
       throw new CommandError('file-exists', (cause as Error).message, { path: dir, cause });
     }
-    if (hasErrorCode(cause, 'unreadable-file')) {
+    const isFailedUpload = cause instanceof BucketError || hasErrorCode(cause, 'unconfirmed');
+    if (isFailedUpload || hasErrorCode(cause, 'unreadable-file')) {
       const message = `${dir} is incomplete: ${(cause as Error).message}. Remove the directory, then try again`;
-      throw new CommandError('unreadable-file', message, { path: dir, cause });
+      throw new CommandError(isFailedUpload ? 'unwritable-file' : 'unreadable-file', message, { path: dir, cause });
     }
     if (!isCausedByFullDisk(cause)) throw cause;
     const message = `${dir} is incomplete: the disk, a quota or the file size limit is exhausted. Remove the directory, free some space, then try again`;

@@ -26,6 +26,7 @@ export function shown({ createTimeMs, expireTimeMs, deleteTimeMs, ...log }: LogD
   return {
     ...{ name, id, state, replicas, retention, contentType, created: moment(createTimeMs) },
     ...(log.compaction && { compaction: log.compaction }),
+    ...(log.archive && { archive: log.archive }),
     ...(log.kafka && { kafka: log.kafka }),
     ...(partitions !== undefined && { partitions, hash }),
     ...(log.earlierPartitions && { earlierPartitions: log.earlierPartitions }),
@@ -118,14 +119,16 @@ function topicFacts({ compaction, kafka = {} }: LogDescription, parts: readonly 
   return [['compaction', rules.join(', ')], ...compactionFacts(parts), ...settings];
 }
 
-export function kept({ retention, compaction }: Pick<LogDescription, 'retention' | 'compaction'>): string {
+export function kept({ retention, compaction, archive }: Pick<LogDescription, 'retention' | 'compaction' | 'archive'>): string {
   const { maxAgeMs, maxBytes } = retention;
   const limits = [
     ...(maxAgeMs === undefined ? [] : [`for ${age(maxAgeMs)}`]),
     ...(maxBytes === undefined ? [] : [`up to ${size(maxBytes)}`]),
   ];
   if (compaction !== undefined) return ['the newest of each key', ...limits].join(', ');
-  return limits.length === 0 ? 'all are kept' : `kept ${limits.join(', ')}`;
+  const retained = limits.length === 0 ? 'all are kept' : `kept ${limits.join(', ')}`;
+  if (archive === undefined) return retained;
+  return `${retained}, ${archive.afterMs === undefined ? 'archiving is off' : `archived after ${age(archive.afterMs)}`}`;
 }
 
 /** The column of partitions appears only if a log has some. */

@@ -37,6 +37,7 @@ interface MemberSettings extends Omit<LogStorageSettings, 'founders' | 'firstOff
 interface RestoredArchive {
   readonly objects: ArchiveObjects;
   readonly beforeTime: number;
+  readonly signal?: AbortSignal;
   /** @internal */
   readonly limits?: ArchiveLimits;
 }
@@ -103,10 +104,9 @@ export async function restoreLog(
 async function writeArchived(
   member: FirstMember,
   batches: AsyncIterable<Buffer>,
-  { objects, beforeTime, limits }: RestoredArchive,
+  { objects, beforeTime, limits, signal = new AbortController().signal }: RestoredArchive,
 ): Promise<void> {
   const { objectBytes, indexObjects } = withDefaults(limits);
-  const { signal } = new AbortController();
   const source = batches[Symbol.asyncIterator]();
   let next = await source.next();
   let end: LogPosition | undefined;
