@@ -378,3 +378,34 @@ tests:
       - alertname: CommitlogDeadLetters
         eval_time: 24m
         exp_alerts: []
+
+  - name: one node cannot archive, while another catches up despite some retries
+    interval: 1m
+    input_series:
+      - series: commitlog_archive_failures_total{job="a", instance="n1"}
+        values: 0+5x70
+      - series: commitlog_archive_failures_total{job="a", instance="n2"}
+        values: 0+1x70
+      - series: commitlog_archive_uploaded_bytes_total{job="a", instance="n1"}
+        values: 1000+0x70
+      - series: commitlog_archive_uploaded_bytes_total{job="a", instance="n2"}
+        values: 0+1000x70
+      - series: commitlog_archive_backlog_bytes{job="a", instance="n1"}
+        values: 5000000000+1000x70
+      - series: commitlog_archive_backlog_bytes{job="a", instance="n2"}
+        values: 9000000000-1000x70
+    alert_rule_test:
+      - alertname: CommitlogArchiveFailing
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: a, instance: n1 }
+            exp_annotations:
+              summary: Requests of n1 to the archive keep failing
+              description: Records stay on the disks, and reads of archived ones may fail. See "The bucket is down".
+      - alertname: CommitlogArchiveBacklog
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: a, instance: n1 }
+            exp_annotations:
+              summary: n1 does not catch up with archiving
+              description: The disks may fill up. See "The bucket is down".

@@ -1,6 +1,6 @@
 # Alerts for Prometheus. Each one has a test in alerts.test.yaml. The descriptions name sections of
-# docs/recover.md and docs/secure.md. Nodes with the same job, and in Kubernetes the same namespace,
-# are one cluster.
+# docs/recover.md, docs/archive.md and docs/secure.md. Nodes with the same job, and in Kubernetes the
+# same namespace, are one cluster.
 groups:
   - name: commitlog
     rules:
@@ -103,6 +103,27 @@ groups:
         annotations:
           summary: The disk of {{ $labels.instance }} is full
           description: Appends fail when the disks of a majority are full. See "A disk is full".
+
+      # Single failures are normal, and are retried.
+      - alert: CommitlogArchiveFailing
+        expr: >
+          increase(commitlog_archive_failures_total[10m]) > 0
+          unless increase(commitlog_archive_uploaded_bytes_total[10m]) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: Requests of {{ $labels.instance }} to the archive keep failing
+          description: Records stay on the disks, and reads of archived ones may fail. See "The bucket is down".
+
+      - alert: CommitlogArchiveBacklog
+        expr: commitlog_archive_backlog_bytes > 4 * 2^30 and delta(commitlog_archive_backlog_bytes[30m]) >= 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} does not catch up with archiving"
+          description: The disks may fill up. See "The bucket is down".
 
       - alert: CommitlogDiskDamaged
         expr: commitlog_raft_unreadable_batches > 0
