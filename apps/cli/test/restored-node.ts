@@ -1,4 +1,5 @@
 import { type Agent, createAgent } from '@commitlog/agent';
+import type { Bucket } from '@commitlog/bucket';
 import { onTestFinished } from 'vitest';
 import { type ConnectedNode, connectedTo } from './one-node.js';
 
@@ -11,11 +12,11 @@ export interface StartedNode extends ConnectedNode {
 type Settings = Record<string, string | boolean>;
 
 /** Starts a node on a directory, until the test ends. */
-export async function agentAt(dir: string, settings: Settings = {}): Promise<Agent> {
+export async function agentAt(dir: string, settings: Settings = {}, bucket?: Bucket): Promise<Agent> {
   const addresses = { listen: '127.0.0.1:0', 'admin-addr': '127.0.0.1:0', 'gossip.profile': 'local' };
   const agent = createAgent(
     { 'node-id': 'n1', 'data-dir': dir, insecure: true, ...addresses, ...settings },
-    { logger },
+    { logger, ...(bucket && { openBucket: () => bucket }) },
   );
   onTestFinished(() => agent.stop());
   await agent.start();
@@ -23,8 +24,8 @@ export async function agentAt(dir: string, settings: Settings = {}): Promise<Age
 }
 
 /** Starts the node `n1` on a directory, with a client. */
-export async function startedAt(dir: string, settings: Settings = {}): Promise<StartedNode> {
-  const agent = await agentAt(dir, settings);
+export async function startedAt(dir: string, settings: Settings = {}, bucket?: Bucket): Promise<StartedNode> {
+  const agent = await agentAt(dir, settings, bucket);
   const node = await connectedTo(agent);
   return { ...node, stop: () => node.client.close().then(() => agent.stop()) };
 }

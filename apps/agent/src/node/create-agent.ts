@@ -3,7 +3,7 @@ import { S3Bucket } from '@commitlog/bucket/s3';
 import type { Logger } from '@commitlog/runtime';
 import { nodeClock, nodeDatagrams, nodeFiles, nodeRandom } from '@commitlog/runtime/node';
 import { livePage } from '@commitlog/timeline';
-import { Agent } from '../agent.js';
+import { Agent, type AgentComponents } from '../agent.js';
 import { resolveConfiguration } from '../configuration/configuration.js';
 import type { Configuration, SettingPath } from '../configuration/settings.js';
 import { descriptorsMax } from './descriptors.js';
@@ -25,6 +25,8 @@ export interface CreateAgentOptions {
   readonly onFailed?: (error: unknown) => void;
   /** Called when `stop` has closed everything. */
   readonly onStopped?: () => void;
+  /** Replaces the bucket of the settings, in tests. @internal */
+  readonly openBucket?: AgentComponents['openBucket'];
 }
 
 /**
@@ -56,7 +58,7 @@ export function agentOf(configuration: Configuration, options: CreateAgentOption
     hosts: nodeHostNames,
     serveHttp,
     loadKafkaSockets: async () => (await import('./kafka-sockets.js')).kafkaSockets(),
-    openBucket: () => bucketOf(configuration),
+    openBucket: options.openBucket ?? (() => bucketOf(configuration)),
     timelinePage: livePage,
     version,
     descriptorsMax: descriptorsMax(),

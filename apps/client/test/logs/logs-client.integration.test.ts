@@ -23,6 +23,9 @@ test.each<[string, unknown, string]>([
   ['an age without a unit', { retention: { maxAge: '30' } }, "expected a duration such as '30d'"],
   ['a retention', { retention: '30d' }, "retention: expected an object such as { maxAge: '30d' }, got '30d'"],
   ['a limit', { retention: { age: '30d' } }, `retention: expected maxAge, maxAgeMs or maxBytes, got "age"`],
+  ['an archive', { archive: true }, "archive: expected false, or an object such as { after: '2d' }"],
+  ['an option of the archive', { archive: { age: '2d' } }, 'archive: expected after or afterMs, got "age"'],
+  ['an age for the archive', { archive: { afterMs: 999 } }, 'archive.afterMs'],
   ['a size', { retention: { maxBytes: -1 } }, 'retention.maxBytes'],
 ])('refuses %s that is not possible', async (_what, settings, message) => {
   const log = await connect({ servers, insecure: true, lazy: true });
@@ -33,14 +36,14 @@ test.each<[string, unknown, string]>([
   await log.close();
 });
 
-/** The address of a server that answers each request to create or delete a log with `answer`. */
+/** The address of a server that answers each request to create, change or delete a log. */
 async function serve(answer: () => { log: logsV1.LogDescription }, onDescribe = () => {}) {
   const describeLog = () => {
     onDescribe();
     return { log: logsV1.LogDescription.fromPartial({}), replicas: [] };
   };
   const server = newServer();
-  serveOnly(server, logsV1.LogsDefinition, { describeLog, createLog: answer, deleteLog: answer });
+  serveOnly(server, logsV1.LogsDefinition, { describeLog, createLog: answer, changeLog: answer, deleteLog: answer });
   serveOnly(server, logV1.LogDefinition, { getServers: () => ({ term: 1n, servers: [] }) });
   await server.start();
   onTestFinished(() => server.stop(0));
@@ -52,6 +55,14 @@ async function connectTo(...how: Parameters<typeof serve>) {
   onTestFinished(() => log.close());
   return log;
 }
+
+test('fails if an older server ignores the archive', async () => {
+  const { logs } = await connectTo(() => ({ log: logsV1.LogDescription.fromPartial({}) }));
+  for (const call of ['create', 'change'] as const) {
+    await expect(logs[call]('orders', { archive: { after: '2d' } })).rejects.toMatchObject({ code: 'UNSUPPORTED' });
+    await logs[call]('orders', { archive: false });
+  }
+});
 
 test('asks again while the servers have no leader', async () => {
   let asked = 0;

@@ -639,9 +639,10 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.getByRole('link', { name: 'chat/42' }).click();
     await page.getByRole('button', { name: 'Edit settings' }).click();
     await page.getByLabel('Retention time').fill('');
+    await page.getByLabel('Archive records after').fill('2d');
     await page.keyboard.press('Enter');
     await page.getByText('Saved the settings of chat/42.').waitFor();
-    expect(log.actions.splice(0)).toEqual(['change-log?log=chat/42&retention=unlimited&log-id=a1']);
+    expect(log.actions.splice(0)).toEqual(['change-log?log=chat/42&retention=unlimited&archive-after=2d&log-id=a1']);
     await page.getByRole('button', { name: 'Edit settings' }).click();
     await page.getByLabel('Retention time').fill('30s');
     await page.getByLabel('Retention size').fill('1GiB');

@@ -1,0 +1,97 @@
+import { existsSync } from 'node:fs';
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { SimulatedBucket } from '@commitlog/bucket/simulated';
+import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
+import { expect, it } from 'vitest';
+import { lastLine, scratch, typed } from '../command-line.js';
+import { startedAt, valuesOf } from '../restored-node.js';
+
+const url = 's3://acme/archive';
+
+/** A node with a bucket. Commands go to the node that was started last. */
+async function withBucket() {
+  const { dir } = await scratch();
+  const bucket = new SimulatedBucket({ url }, { clock: nodeClock, random: nodeRandom });
+  const environment: Record<string, string> = {};
+  const start = async (name: string, settings = {}) => {
+    const node = await startedAt(join(dir, name), { 'http.addr': '127.0.0.1:0', ...settings }, bucket);
+    Object.assign(environment, node.environment);
+    return node;
+  };
+  const run = (line: string) => typed(line.split(' '), { cwd: dir, environment, openBucket: async () => bucket });
+  const restore = (line: string) => run(`restore ${line} --node-id n1`);
+  return { dir, bucket, start, run, restore, first: await start('first', { bootstrap: true, 'target-voters': 1 }) };
+}
+
+it('sets and shows the archive in commands and the console, and keeps it in a backup', async () => {
+  const { first, run, restore, start } = await withBucket();
+  const ask = (path: string, method = 'GET') => fetch(`${first.agent.httpUrl}/console/${path}`, { method });
+  expect(await run('log create orders --partitions 2 --archive-after 2d')).toMatchObject({ status: 0 });
+  expect((await run('log describe orders')).out).toContain('all are kept, archived after 2 d');
+  expect((await run('log change orders --retention 30d')).out).toContain('archived after 2 d');
+  expect((await run('log change orders --archive-after 500ms')).err).toContain('at least 1s');
+  expect((await run('log change orders --archive-after off')).out).toContain('archiving is off');
+  expect((await run('log change orders --compact')).err).toContain('it has an archive');
+  expect((await ask('change-log?log=orders&archive-after=soon', 'POST')).status).toBe(400);
+  await ask('change-log?log=orders&archive-after=12h', 'POST');
+  const shown = { settings: { archiveAfter: '12h' }, archive: { bytes: 0, backlogBytes: 0 } };
+  expect(await (await ask('log?log=orders')).json()).toMatchObject(shown);
+  await first.client.logs.change('orders', { partitions: 4, archive: { after: '1h' } });
+  await first.client.log('orders/0').append('tea');
+  await run('backup backup');
+  await first.stop();
+
+  expect((await restore(`backup kept --archive ${url}`)).out).toContain(`Set archive.url to ${url}`);
+  await start('kept');
+  expect(lastLine((await run('log describe orders --json')).out).archive).toEqual({ afterMs: 3_600_000 });
+  expect((await run('log info orders')).out).toMatch(/has 1 record .* and 0 B archived/);
+  await run('log delete orders --yes');
+  expect((await run('log purge orders --yes')).out).toContain('archived ones after an hour');
+
+  expect((await restore('backup dropped')).err).toContain('"orders" will have no archive');
+  await start('dropped');
+  expect((await run('log describe orders --json')).out).toMatch(/^(?!.*archive).*orders\/3/s);
+});
+
+it('restores archived records from a backup, from nodes, and from both', async () => {
+  const { dir, bucket, first, run, restore, start } = await withBucket();
+  await first.client.logs.create('orders', { archive: { after: '1d' } });
+  // Then a restore archives all records, so the test need not wait for their age.
+  await first.client.logs.change('orders', { archive: false });
+  for (const value of ['water', 'tea', 'milk']) await first.client.log('orders').append(value);
+  await run('backup backup');
+  await first.stop();
+
+  bucket.faultOf = () => 'deny';
+  expect(await restore(`backup second --archive ${url}`)).toMatchObject({ status: 2 });
+  expect(existsSync(join(dir, 'second'))).toBe(false);
+  bucket.faultOf = ({ key }) => (key.includes('/logs/') ? 'deny' : undefined);
+  expect((await restore(`backup failed --archive ${url}`)).err).toContain('failed is incomplete');
+  bucket.faultOf = () => undefined;
+  expect((await restore(`backup second --archive ${url}`)).err).toContain('archiving is off for "orders"');
+  const key = [...bucket.objects.keys()].find((each) => each.includes('/logs/'))!;
+  const second = await start('second');
+  await second.client.logs.trim('orders', { before: 1 });
+  // This backup has no term in common with the records on the disk.
+  expect(await run('backup later')).toMatchObject({ status: 0 });
+  await second.client.log('orders').append('bread');
+  expect((await run('log info orders')).out).toMatch(/archived +\d+ B, offsets 1 to 2\n *backlog +none/);
+  await second.stop();
+  const replica = (await readdir(join(dir, 'second/logs'))).find((name) => name !== 'default')!;
+  expect((await run(`log inspect second/logs/${replica}/log`)).out).toMatch(/archived +offsets \d to 2/);
+
+  expect((await restore('second none')).err).toContain('--source-archive');
+  bucket.faultOf = (request) => (request.method === 'list' || request.key !== key ? undefined : 'deny');
+  expect(await restore(`second none --archive ${url} --skip-damaged`)).toMatchObject({ status: 2 });
+  bucket.faultOf = () => undefined;
+  expect((await restore(`second local --source-archive ${url}`)).out).toMatch(/orders +3 +1 to 3/);
+  expect(await restore(`second third --archive ${url}`)).toMatchObject({ status: 0 });
+
+  bucket.objects.delete(key);
+  expect(await valuesOf(await start('third'), 'orders')).toEqual(['tea', 'milk', 'bread']);
+  expect((await restore(`second none --archive ${url}`)).err).toContain(`${key}: the object does not exist`);
+  expect(existsSync(join(dir, 'none'))).toBe(false);
+  expect((await restore('second later both')).out).toMatch(/orders +3 +1 to 3/);
+  expect((await restore('second rest --skip-damaged --keep newest')).out).toMatch(/orders +1 +3 /);
+});
