@@ -3,7 +3,7 @@ import { readWhole, writeNew } from './side-file.js';
 
 /**
  * The empty file `ARCHIVED`, which is durable before archived batches leave the disk. Without it, a
- * member that has lost its snapshot would take them for trimmed, and as leader delete their objects.
+ * member that has lost its snapshot would take them for trimmed, and as leader delete them.
  */
 export class ArchiveMark {
   readonly #directory: string;
