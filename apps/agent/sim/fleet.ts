@@ -1,4 +1,5 @@
 import { type ApiChannel, ApiError } from '@commitlog/api';
+import { SimulatedBucket } from '@commitlog/bucket/simulated';
 import type { NodeState, Nodes, Zones } from '@commitlog/catalog';
 import type { Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
@@ -24,6 +25,7 @@ export class Fleet {
   readonly quorums: Quorums;
   readonly channels: Channels;
   readonly raftLinks: RaftLinks;
+  readonly bucket: SimulatedBucket;
   readonly #cluster = { id: 'c'.repeat(32) };
   readonly #with: FleetComponents;
 
@@ -31,6 +33,7 @@ export class Fleet {
     const { world, mayBeGone = (group) => !this.#serves(group) } = components;
     this.#with = components;
     this.gossip = new Gossip(world, () => this.nodes);
+    this.bucket = new SimulatedBucket({ latencyMs: 10, pageSize: 3 }, world);
     this.raftLinks = new RaftLinks(world.clock);
     this.channels = new Channels(world, components.sometimes);
     const hosts = () => this.nodes.flatMap(({ service }) => service?.host ?? []);
@@ -96,6 +99,7 @@ export class Fleet {
         raftLinks: this.raftLinks,
         cluster: this.#cluster,
         quorums: this.quorums,
+        bucket: this.bucket,
       },
     );
     this.nodes.push(node);

@@ -1,4 +1,4 @@
-import { adminV1, type CallContext, logsV1, logV1, manyLogsV1 } from '@commitlog/api';
+import { adminV1, type CallContext, logsV1, logV1, manyLogsV1, replicasV1 } from '@commitlog/api';
 import { inspectionV1, membershipV1, peerProtocol, requestsV1, systemV1 } from '@commitlog/api/peer';
 import { Tokens } from '@commitlog/auth/server';
 import { DataDirectory, type Identity, type NodeGroup } from '@commitlog/cluster';
@@ -24,7 +24,7 @@ export interface NodeServiceInit {
 }
 
 export interface NodeServiceComponents
-  extends Pick<ClusterNodeComponents, 'files' | 'clock' | 'random' | 'logger' | 'network' | 'onFailed'> {
+  extends Pick<ClusterNodeComponents, 'files' | 'clock' | 'random' | 'logger' | 'network' | 'bucket' | 'onFailed'> {
   readonly server: Server;
   /** The last host that the network has created. */
   readonly host: () => ObservedHost;
@@ -75,6 +75,7 @@ export class NodeService implements Service {
         metrics: { problem: () => {}, observeAppend: () => () => {}, observeCompaction: () => {} },
         retention: { checkMs: init.plan.retentionCheckMs },
         pendingBytesMax: init.plan.pendingBytesMax,
+        archiveRoundMs: init.plan.archiveRoundMs,
         smallLogLimits: init.plan.smallLogLimits,
         carrierSettings: init.plan.carrierSettings,
       });
@@ -104,6 +105,7 @@ export class NodeService implements Service {
     server.serve(manyLogsV1.ManyLogsDefinition, node.manyLogsService);
     server.serve(logsV1.LogsDefinition, node.logsService);
     server.serve(adminV1.AdminServiceDefinition, node.adminService);
+    server.serve(replicasV1.ReplicasServiceDefinition, node.replicasService);
     server.serve(systemV1.SystemServiceDefinition, node.systemService);
     server.serve(requestsV1.RequestServiceDefinition, node.requestService);
     server.serve(inspectionV1.InspectionServiceDefinition, node.inspectionService);

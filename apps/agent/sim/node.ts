@@ -1,4 +1,5 @@
 import type { ApiChannel } from '@commitlog/api';
+import type { Bucket } from '@commitlog/bucket';
 import type { Network, StorageIds } from '@commitlog/cluster/test/internals.js';
 import { type CommitHint, type CommitHints, memberId } from '@commitlog/raft';
 import { isNoSpace } from '@commitlog/replicated-log';
@@ -30,6 +31,7 @@ export interface NodeComponents {
   /** The cluster that a new disk joins. A restore gives it another id. */
   readonly cluster: { id: string };
   readonly quorums: Quorums;
+  readonly bucket: Bucket;
 }
 
 /**
@@ -45,6 +47,8 @@ export class SimulatedNode extends SimulatedMember<NodeService, Plan> {
   hasReturned = false;
   /** When its next process starts, on the world's clock; `undefined` if none is planned. */
   startsAtMs: number | undefined;
+  /** The bucket in the settings of its next process. */
+  bucket: Bucket | undefined;
   readonly zone: string | undefined;
   /** For the calls of clients. */
   readonly channel: ApiChannel;
@@ -56,6 +60,7 @@ export class SimulatedNode extends SimulatedMember<NodeService, Plan> {
   constructor({ node, isFounder, zone }: NodeInit, components: NodeComponents) {
     super(node, components);
     this.zone = zone;
+    this.bucket = components.bucket;
     this.channel = components.channels.open(node);
     this.#isFounder = isFounder;
     this.#with = components;
@@ -98,6 +103,7 @@ export class SimulatedNode extends SimulatedMember<NodeService, Plan> {
       { node, zone, plan: world.plan, clusterId: cluster.id, isFounder: this.#isFounder && this.wipes === 0 },
       {
         ...{ files, clock, random, onFailed, network },
+        bucket: this.bucket,
         ...{ server: channels.listen(endpoint), host: () => host!, logger: this.#logger() },
       },
     );

@@ -30,6 +30,8 @@ export interface Plan extends ChannelsPlan {
   readonly carrierSettings: Pick<SharedLogSettings, 'carriedRangeBytes' | 'cleaning'>;
   /** Size of the appends that may wait at a leader. Default: that of the product. */
   readonly pendingBytesMax?: number;
+  /** Time between two claims on the archive. Default: that of the product. */
+  readonly archiveRoundMs?: number;
   /** Whether nodes are removed without being drained, and added again with their disks. */
   readonly hasReturns: boolean;
   /** Interval between the checks of retention, in ms. A carrier compacts its segments then. */

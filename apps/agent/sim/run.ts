@@ -2,6 +2,8 @@ import { Sometimes } from '@commitlog/simulation';
 import { describe, type RunComponents, runWorld, Violation, World } from '@commitlog/simulation/cluster';
 import type { SeedResult } from '@commitlog/simulation/swarm';
 import { Administrator } from './administrator.js';
+import { ArchiveRun, drawArchivePlan } from './archive/archive-run.js';
+import { CopiesRun } from './archive/copies-run.js';
 import { Checks } from './checks.js';
 import { Faults } from './faults.js';
 import { Fleet } from './fleet.js';
@@ -41,6 +43,8 @@ export async function runSeed(seed: string, components: RunComponents): Promise<
   const sometimes = new Sometimes([...states, ...statusStates, ...growthStates, ...ageingStates]);
   // These have small clusters of their own.
   const sideRuns = [
+    { name: 'copies', plan: drawArchivePlan(seed), Run: CopiesRun },
+    { name: 'archive', plan: drawArchivePlan(seed), Run: ArchiveRun },
     { name: 'status', plan: drawStatusPlan(seed), Run: StatusRun },
     { name: 'growth', plan: drawGrowthPlan(seed), Run: GrowthRun },
     { name: 'space', plan: drawSpacePlan(seed), Run: SpaceRun },

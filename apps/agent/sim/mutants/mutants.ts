@@ -1,4 +1,5 @@
 import type { Mutant } from '@commitlog/simulation/mutants';
+import { archiveMutants } from './archive-mutants.js';
 import { growthMutants } from './growth-mutants.js';
 
 /**
@@ -6,6 +7,7 @@ import { growthMutants } from './growth-mutants.js';
  * node. Their patches name files below the root of the repository.
  */
 export const mutants: readonly Mutant[] = [
+  ...archiveMutants,
   ...growthMutants,
   {
     name: 'in-sync-while-it-answers',

@@ -23,3 +23,12 @@ it('names log, offsets and nodes with status 1, also if the comparison ends earl
     '',
   ]);
 });
+
+it('names the missing objects of an archive, with status 1', () => {
+  const verified = { log: 'orders', missingObjects: { names: ['s3://acme/7'] } };
+  const report = new VerifyReport();
+  report.add(replicasV1.VerifyLogsResponse.fromPartial({ logsTotal: 1, logsDone: 1, verified }));
+  expect(report.status).toBe(1);
+  expect(report.result.text).toMatch(/^missing in the archive of orders: s3:.*7\n.*: archived records are missing\n$/);
+  expect(report.result.json).toMatchObject({ missingObjects: [{ log: 'orders', object: 's3://acme/7' }] });
+});

@@ -43,7 +43,7 @@ export interface ClaimsComponents {
 }
 
 /** Number of rounds without a foreign claim after which garbage may be deleted. */
-export const cleanRounds = 12;
+const cleanRounds = 12;
 /** A PUT that takes effect many rounds late must not look foreign. */
 const tokensMax = 64;
 /** Another cluster's listing has several pages, and could miss a single claim that is replaced. */

@@ -29,6 +29,8 @@ export class TestSystem extends TestStore {
   allowsMoreLogs = true;
   hasTopics = true;
   hasHyphenParts = true;
+  hasArchives = true;
+  requireBucket: () => Promise<void> = async () => {};
   readonly catalog: SystemCatalog = this.catalogOn(this.store);
 
   catalogOn(store: SystemStore): SystemCatalog {
@@ -41,6 +43,8 @@ export class TestSystem extends TestStore {
       hasHyphenParts: () => this.hasHyphenParts,
       hasMoreLogs: () => this.allowsMoreLogs,
       hasTopics: () => this.hasTopics,
+      hasArchives: () => this.hasArchives,
+      requireBucket: () => this.requireBucket(),
     });
   }
 

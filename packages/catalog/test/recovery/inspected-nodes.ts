@@ -10,7 +10,7 @@ export function inspecting({ system, running }: LogNodes): LogRecoveryComponents
   const { store, clock, random } = system;
   const inspectorOf = (node: string): Inspector => {
     const { replicas } = running.get(node) ?? {};
-    if (replicas === undefined) return { getChecksums: unanswered, getMember: unanswered };
+    if (replicas === undefined) return { getChecksums: unanswered, getMember: unanswered, checkArchive: unanswered };
     return new Inspection({ store, replicas, clock });
   };
   return {
