@@ -22,6 +22,7 @@ import {
   onlyCopy,
   type StoredCopy,
 } from '../backup-place.js';
+import { commandError } from '../bucket-error.js';
 import { changedError } from '../log-copy.js';
 import { type BackupBucket, type BucketLimits, defaultLimits } from './backup-bucket.js';
 import { BucketChange } from './bucket-change.js';
@@ -212,10 +213,4 @@ export class BucketPlace implements BackupPlace {
 /** The names of the copies, first those that a restore reads, in its order. */
 function inReadingOrder({ contents, copies }: BucketList): string[] {
   return [...new Set([...usedCopies(contents), ...Object.keys(copies)])].filter((name) => name in copies);
-}
-
-function commandError(error: unknown, code: CommandError['code']): unknown {
-  return error instanceof BucketError
-    ? new CommandError(code, error.message, { path: error.url, cause: error })
-    : error;
 }
