@@ -15,6 +15,7 @@ export { decodeClusterState } from './members/cluster-state.js';
 export { abortedAfter, type Group, handOverAll, leadsOthers } from './members/hand-over.js';
 export { isGone, tagNames } from './members/roster.js';
 export { nextOdd, oddUpTo } from './members/voter-count.js';
+export { countInZone } from './members/zones.js';
 export { ClusterView } from './node/cluster-view.js';
 export { joinIfNew } from './node/joining.js';
 export { LocalNode } from './node/local-node.js';

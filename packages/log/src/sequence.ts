@@ -2,7 +2,7 @@ import { appendTimeOf, baseOffsetOf, countOf, indexOf, termOf } from '@commitlog
 import type { LogPosition } from './position.js';
 
 /** The point after the batch at `at`. */
-export function positionAfter(bytes: Buffer, at: number): LogPosition {
+export function positionAfter(bytes: Buffer, at = 0): LogPosition {
   return {
     index: indexOf(bytes, at),
     term: termOf(bytes, at),

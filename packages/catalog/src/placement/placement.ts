@@ -1,4 +1,4 @@
-import { nextOdd, oddUpTo } from '@commitlog/cluster/internal';
+import { countInZone, nextOdd, oddUpTo } from '@commitlog/cluster/internal';
 import type { CatalogEntry, CatalogReplica } from '../records/catalog-types.js';
 
 /**
@@ -240,11 +240,6 @@ function spread(
     left.delete(next!);
   }
   return chosen;
-}
-
-/** How many of the given nodes are in the same zone as a node. */
-export function countInZone(node: string, others: readonly string[], zones: Zones): number {
-  return others.filter((other) => zones.get(other) === zones.get(node)).length;
 }
 
 export function nodesOf(replicas: readonly CatalogReplica[]): readonly string[] {

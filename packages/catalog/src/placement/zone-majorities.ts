@@ -1,5 +1,5 @@
-import type { Alarm } from '@commitlog/cluster/internal';
-import { countInZone, type Nodes, type Zones } from './placement.js';
+import { type Alarm, countInZone } from '@commitlog/cluster/internal';
+import type { Nodes, Zones } from './placement.js';
 
 /** With fewer zones, one of them always has the majority. */
 const zonesMin = 3;

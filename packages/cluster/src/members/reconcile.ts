@@ -1,5 +1,6 @@
 import { type Configuration, isJoint, type MemberId, type MemberSet, nodeOf } from '@commitlog/raft';
 import { nextOdd } from './voter-count.js';
+import { countInZone } from './zones.js';
 
 /** What the leader knows of a node. */
 export interface KnownNode {
@@ -169,8 +170,8 @@ function spreadOverZones(view: ClusterView, settings: ReconcileSettings): Change
   const { voters } = configuration;
   const ready = inEmptiestZone(view, readyLearners(view, settings), voters);
   if (ready === undefined) return undefined;
-  const most = countInZone(view, ready, voters) + 2;
-  const out = voters.find((voter) => voter !== self && countInZone(view, voter, voters) >= most);
+  const most = votersInZone(view, ready, voters) + 2;
+  const out = voters.find((voter) => voter !== self && votersInZone(view, voter, voters) >= most);
   return out && swap(view, out, ready, `${nodeOf(out)} is in the same zone as another voter`);
 }
 
@@ -180,12 +181,12 @@ function inEmptiestZone(
   learners: readonly MemberId[],
   voters: readonly MemberId[],
 ): MemberId | undefined {
-  return [...learners].sort((one, other) => countInZone(view, one, voters) - countInZone(view, other, voters))[0];
+  return [...learners].sort((one, other) => votersInZone(view, one, voters) - votersInZone(view, other, voters))[0];
 }
 
 /** How many of these voters are in the same zone as a member. */
-function countInZone({ zones }: ClusterView, member: MemberId, voters: readonly MemberId[]): number {
-  return voters.filter((voter) => zones.get(nodeOf(voter)) === zones.get(nodeOf(member))).length;
+function votersInZone({ zones }: ClusterView, member: MemberId, voters: readonly MemberId[]): number {
+  return countInZone(nodeOf(member), voters.map(nodeOf), zones);
 }
 
 /**

@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type FinishedObject, ObjectWriter, type StoredObject, urlOf } from '@commitlog/bucket';
-import { LogError, type LogPosition, origin } from '@commitlog/log';
+import { LogError, type LogPosition, origin, positionAfter } from '@commitlog/log';
 import { baseOffsetOf, batchBytesMaxLargest, batches, indexOf, termOf } from '@commitlog/record';
 import { type CopySummary, isCompactedBackup, summaryOf } from '../compacted-copy.js';
 import type { CheckOptions, CopyWriter, DamagedFile } from '../copy-writer.js';
 import type { BackupBucket } from './backup-bucket.js';
-import { type CopyObject, endOfObjects, type ListedCopy, positionAfter } from './bucket-list.js';
+import { type CopyObject, endOfObjects, type ListedCopy } from './bucket-list.js';
 import { type OnDamage, readCopy } from './copy-reader.js';
 import type { Transfers } from './transfers.js';
 

@@ -1,7 +1,6 @@
 import { crc32 } from 'node:zlib';
 import { BucketError, contentBytesMax, type StoredObject } from '@commitlog/bucket';
 import type { LogPosition } from '@commitlog/log';
-import { appendTimeOf, indexOf, nextOffsetOf, termOf } from '@commitlog/record';
 import type { StoredContents } from '../backup-contents.js';
 import { copyNamed } from '../backup-place.js';
 import type { CopySummary } from '../compacted-copy.js';
@@ -88,13 +87,4 @@ export function keysOf({ objects }: ListedCopy): string[] {
 /** The point after the first `count` objects of a copy. Default: after all. */
 export function endOfObjects({ start, objects }: ListedCopy, count: number = objects.length): LogPosition {
   return objects[count - 1]?.end ?? start;
-}
-
-export function positionAfter(entry: Buffer): LogPosition {
-  return {
-    index: indexOf(entry),
-    term: termOf(entry),
-    nextOffset: nextOffsetOf(entry),
-    appendTime: appendTimeOf(entry),
-  };
 }

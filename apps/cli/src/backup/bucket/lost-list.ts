@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import { ObjectScan } from '@commitlog/bucket';
-import type { LogPosition } from '@commitlog/log';
+import { type LogPosition, positionAfter } from '@commitlog/log';
 import { baseOffsetOf, batchBytesMaxLargest, batches, indexOf } from '@commitlog/record';
 import { copyNamed, onlyCopy } from '../backup-place.js';
 import type { BackupBucket } from './backup-bucket.js';
-import { type BucketList, type CopyObject, emptyList, namedKeys, positionAfter } from './bucket-list.js';
+import { type BucketList, type CopyObject, emptyList, namedKeys } from './bucket-list.js';
 import type { DataObject } from './keys.js';
 
 interface LostList {

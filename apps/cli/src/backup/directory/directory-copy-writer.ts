@@ -1,15 +1,5 @@
-import { type CompleteLog, type LogPosition, openLog, slicesAndDamage } from '@commitlog/log';
-import {
-  appendTimeOf,
-  batchBytesMaxLargest,
-  batches,
-  batchTypes,
-  countOf,
-  indexOf,
-  nextOffsetOf,
-  termOf,
-  typeOf,
-} from '@commitlog/record';
+import { type CompleteLog, type LogPosition, openLog, positionAfter, slicesAndDamage } from '@commitlog/log';
+import { batchBytesMaxLargest, batches, batchTypes, countOf, nextOffsetOf, typeOf } from '@commitlog/record';
 import { CommandError } from '../../errors.js';
 import type { World } from '../../world.js';
 import { type CopySummary, summaryOf } from '../compacted-copy.js';
@@ -61,8 +51,7 @@ export class DirectoryCopyWriter implements CopyWriter {
 
   get tail(): LogPosition {
     const last = this.#group.at(-1);
-    if (last === undefined) return this.#log.tail;
-    return { index: indexOf(last), term: termOf(last), nextOffset: nextOffsetOf(last), appendTime: appendTimeOf(last) };
+    return last === undefined ? this.#log.tail : positionAfter(last);
   }
 
   get sourceId(): string | undefined {
