@@ -1,4 +1,4 @@
-import { checkAccess, ObjectWriter, readObjects, uploadObject, withRetries } from '@commitlog/bucket';
+import { checkAccess, ObjectReader, ObjectWriter, uploadObject, withRetries } from '@commitlog/bucket';
 import { SimulatedBucket } from '@commitlog/bucket/simulated';
 import { batches, encodeBatch, records, stampBatch } from '@commitlog/record';
 import { nodeClock as clock, nodeRandom as random } from '@commitlog/runtime/node';
@@ -14,8 +14,7 @@ for (const [offset, order] of ['tea', 'milk', 'bread'].entries()) {
 }
 const object = await uploadObject(bucket, 'orders/1', writer.finish());
 
-for await (const slice of readObjects(bucket, [object], { from: 1 })) {
-  for (const batch of batches(slice)) {
-    for (const { offset, value } of records(batch)) console.log(offset, `${value}`);
-  }
+const reader = await ObjectReader.open(bucket, object);
+for (const batch of batches(await reader.read({ from: 1 }))) {
+  for (const { offset, value } of records(batch)) console.log(offset, `${value}`);
 }

@@ -23,5 +23,5 @@ export { contentBytesMax, objectBytesMax } from './limits.js';
 export { type Block, checksumOf, type StoredObject } from './objects/object-index.js';
 export { ObjectReader, type ReadOptions } from './objects/object-reader.js';
 export { type FinishedObject, ObjectWriter, uploadObject } from './objects/object-writer.js';
-export { ObjectScan, readObjects, type ScanOptions } from './objects/scan.js';
+export { ObjectScan, type ScanOptions } from './objects/scan.js';
 export { type BucketComponents, type RetrySettings, withRetries } from './retries.js';

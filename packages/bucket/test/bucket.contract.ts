@@ -1,6 +1,6 @@
 import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
 import { beforeEach, expect, it } from 'vitest';
-import { type Bucket, checkAccess, hasConditionalPut, type ListOptions, listAll, readObjects } from '../src/index.js';
+import { type Bucket, checkAccess, hasConditionalPut, type ListOptions, listAll, ObjectReader } from '../src/index.js';
 import { batchAt, collect, upload } from './world.js';
 
 /** What every store must do. `create` returns an empty bucket. */
@@ -99,7 +99,8 @@ export function bucketContract(create: () => Bucket): void {
 
   it('reads a large object of batches from an offset', async () => {
     const batches = [0, 2, 4].map((offset) => batchAt(offset, 5_500_000, `${offset} fill`));
-    const slices = await collect(readObjects(bucket, [await upload(bucket, 'a', batches)], { from: 3 }));
-    expect(Buffer.concat(slices).equals(Buffer.concat(batches.slice(1)))).toBe(true);
+    const reader = await ObjectReader.open(bucket, await upload(bucket, 'a', batches));
+    const slice = await reader.read({ from: 3, bytesMax: Infinity });
+    expect(slice.equals(Buffer.concat(batches.slice(1)))).toBe(true);
   });
 }

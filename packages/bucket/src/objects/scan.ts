@@ -4,20 +4,10 @@ import type { Bucket, RequestOptions } from '../bucket.js';
 import { childController } from '../child-controller.js';
 import { type BucketError, isBucketError } from '../errors.js';
 import { objectBytesMax } from '../limits.js';
-import {
-  batchesFrom,
-  blocksFrom,
-  checkBlock,
-  type Download,
-  downloadBlocks,
-  downloadIndex,
-  downloadObject,
-} from './download.js';
+import { checkBlock, type Download, downloadObject } from './download.js';
 import type { StoredObject } from './object-index.js';
 
 export interface ScanOptions extends RequestOptions {
-  /** Begin with the first batch that ends after this offset. It should be in the first object. */
-  readonly from?: number | undefined;
   /** Maximum size of the objects in memory or in flight, but at least one. Default: 48 MiB. */
   readonly aheadBytes?: number | undefined;
   /** If set, damaged blocks and missing objects are skipped, and reported here in their order. */
@@ -30,26 +20,6 @@ interface Requested {
 }
 
 const requestsMax = 16;
-
-/**
- * Reads objects in the given order, and yields slices of whole, checked batches. A slice stays
- * valid, and keeps its whole object in memory. Leaving the loop aborts the requests in flight.
- *
- * @throws BucketError after all slices before the failure
- */
-export async function* readObjects(
-  bucket: Bucket,
-  objects: Iterable<StoredObject>,
-  options: ScanOptions = {},
-): AsyncGenerator<Buffer, void> {
-  const all = [...objects];
-  const scan = new ObjectScan(bucket, all, options);
-  try {
-    for (const position of all.keys()) yield* scan.read(position, options);
-  } finally {
-    scan.close();
-  }
-}
 
 /** Reads one object at a time, and meanwhile downloads those that follow it. */
 export class ObjectScan {
@@ -69,7 +39,12 @@ export class ObjectScan {
     setMaxListeners(0, this.#scan.signal);
   }
 
-  /** Like {@link readObjects}, for the object at any position. Reads may overlap. */
+  /**
+   * Yields the slices of whole, checked batches of the object at any position. A slice stays valid,
+   * and keeps its whole object in memory. Reads may overlap.
+   *
+   * @throws BucketError after all slices before the failure
+   */
   async *read(position: number, { onDamage }: Pick<ScanOptions, 'onDamage'> = {}): AsyncGenerator<Buffer, void> {
     this.#moveTo(position);
     const requested = this.#ahead.get(position)!;
@@ -105,36 +80,24 @@ export class ObjectScan {
 
   #request(position: number): Requested {
     const request = childController(this.#scan.signal);
-    const from = position === 0 ? this.#options.from : undefined;
-    const download = downloadFrom(this.#bucket, this.#objects[position]!, from, request.signal);
+    const download = downloadObject(this.#bucket, this.#objects[position]!, { signal: request.signal });
     // The error is thrown when this object is read, which may never happen.
     download.catch(() => {});
     return { download, request };
   }
 }
 
-async function downloadFrom(
-  bucket: Bucket,
-  object: StoredObject,
-  from: number | undefined,
-  signal: AbortSignal,
-): Promise<Download> {
-  if (from === undefined) return await downloadObject(bucket, object, { signal });
-  const { blocks } = await downloadIndex(bucket, object, { signal });
-  return await downloadBlocks(bucket, object.key, blocksFrom(blocks, from), { signal });
-}
-
-async function* slicesOf(requested: Requested, { from, signal, onDamage }: ScanOptions): AsyncGenerator<Buffer, void> {
+async function* slicesOf(requested: Requested, { signal, onDamage }: ScanOptions): AsyncGenerator<Buffer, void> {
   const skipOrThrow = (error: unknown): undefined => {
     if (onDamage === undefined || !isBucketError(error, 'damaged', 'missing')) throw error;
     onDamage(error);
   };
   const download = await requested.download.catch(skipOrThrow);
   if (download === undefined) return;
-  for (const block of blocksFrom(download.blocks, from)) {
+  for (const block of download.blocks) {
     signal?.throwIfAborted();
     try {
-      yield batchesFrom(checkBlock(download, block), from);
+      yield checkBlock(download, block);
     } catch (error) {
       skipOrThrow(error);
     }

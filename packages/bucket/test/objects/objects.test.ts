@@ -10,9 +10,9 @@ import { describe, expect, it, vi } from 'vitest';
 import {
   type Bucket,
   ObjectReader,
+  ObjectScan,
   ObjectWriter,
   objectBytesMax,
-  readObjects,
   type ScanOptions,
   type StoredObject,
   withRetries,
@@ -25,7 +25,10 @@ const sample = (fill = 'a') => [2, 4, 8, 12, 14].map((offset) => batchAt(offset,
 const damaged = { code: 'damaged', url: 's3://simulated/a' };
 
 async function scan(bucket: Bucket, objects: StoredObject[], options?: ScanOptions): Promise<Buffer> {
-  return Buffer.concat(await collect(readObjects(bucket, objects, options)));
+  const reader = new ObjectScan(bucket, objects, options);
+  const slices: Buffer[] = [];
+  for (const position of objects.keys()) slices.push(...(await collect(reader.read(position, options))));
+  return Buffer.concat(slices);
 }
 
 function controlBatch(bytes: number): Buffer {
@@ -70,21 +73,10 @@ describe('writing', () => {
   });
 });
 
-describe.each<[string, (bucket: Bucket, object: StoredObject, from?: number) => Promise<Buffer>]>([
-  ['readObjects', (bucket, object, from) => scan(bucket, [object], { from })],
-  ['ObjectReader', async (bucket, object, from) => (await ObjectReader.open(bucket, object)).read({ from })],
+describe.each<[string, (bucket: Bucket, object: StoredObject) => Promise<Buffer>]>([
+  ['ObjectScan', (bucket, object) => scan(bucket, [object])],
+  ['ObjectReader', async (bucket, object) => (await ObjectReader.open(bucket, object)).read()],
 ])('%s', (_, read) => {
-  it('reads from every offset, also in gaps', async () => {
-    const { store } = simulate();
-    const batches = sample();
-    const object = await upload(store, 'a', batches);
-    for (let from = 0; from < 18; from += 1) {
-      expect(await read(store, object, from)).toEqual(
-        Buffer.concat(batches.filter((each) => nextOffsetOf(each) > from)),
-      );
-    }
-  });
-
   it('reads an object with only control batches, as in the backup of a compacted log', async () => {
     const { store } = simulate();
     const batches = [100, 300_000, 200].map(controlBatch);
@@ -103,16 +95,11 @@ describe.each<[string, (bucket: Bucket, object: StoredObject, from?: number) => 
     }
   });
 
-  it.each([0, 1])('detects another object with the same offsets and size after %i requests', async (requests) => {
+  it('detects another object with the same offsets and size', async () => {
     const { store } = simulate();
     const object = await upload(store, 'a', sample());
-    await upload(store, 'b', sample('b'));
-    store.requests.getRange = 0;
-    store.faultOf = () => {
-      if (store.requests.getRange > requests) store.objects.set('a', store.objects.get('b')!);
-      return undefined;
-    };
-    await expect(read(store, object, 8)).rejects.toMatchObject(damaged);
+    await upload(store, 'a', sample('b'));
+    await expect(read(store, object)).rejects.toMatchObject(damaged);
   });
 
   it('tells a newer format from damage', async () => {
@@ -121,6 +108,22 @@ describe.each<[string, (bucket: Bucket, object: StoredObject, from?: number) => 
     const checksum = checksumOf(store.objects.get('a')!.fill(2, 4, 5).subarray(0, 32));
     await expect(read(store, { ...object, checksum })).rejects.toMatchObject({ code: 'unsupported' });
   });
+});
+
+it('a reader begins at every offset, also in gaps', async () => {
+  const { store } = simulate();
+  const batches = sample();
+  const reader = await ObjectReader.open(store, await upload(store, 'a', batches));
+  for (let from = 0; from < 18; from += 1) {
+    expect(await reader.read({ from })).toEqual(Buffer.concat(batches.filter((each) => nextOffsetOf(each) > from)));
+  }
+});
+
+it('a reader detects an object that was replaced after it has read the index', async () => {
+  const { store } = simulate();
+  const reader = await ObjectReader.open(store, await upload(store, 'a', sample()));
+  await upload(store, 'a', sample('b'));
+  await expect(reader.read({ from: 8 })).rejects.toMatchObject(damaged);
 });
 
 it('a small read requests only the block with its offset', async () => {
@@ -151,12 +154,12 @@ describe('a scan', () => {
     expect([clock.monotonicMs(), store.requests.getRange]).toEqual([30 * roundTrips, 32]);
   });
 
-  it('aborts its requests when the loop is left', async () => {
+  it('aborts its requests when it is closed', async () => {
     const { store, clock, components, run, objects } = await filled();
     store.faultOf = ({ key }) => (key === '0' ? undefined : 'hang');
-    const slices = readObjects(withRetries(store, {}, components), objects);
-    await run(slices.next());
-    await slices.return();
+    const reader = new ObjectScan(withRetries(store, {}, components), objects);
+    await run(collect(reader.read(0)));
+    reader.close();
     await expect(run(new Promise(() => {}))).rejects.toThrow('without a timer');
     expect([clock.monotonicMs(), store.requests.getRange]).toEqual([30, 16]);
   });
@@ -164,9 +167,9 @@ describe('a scan', () => {
   it('yields what precedes a missing object, and then names it', async () => {
     const { store, run, objects } = await filled();
     store.objects.delete('1');
-    const slices = readObjects(store, objects);
-    expect((await run(slices.next())).value).toEqual(batches[0]);
-    await expect(run(slices.next())).rejects.toMatchObject({ code: 'missing', url: 's3://simulated/1' });
+    const reader = new ObjectScan(store, objects);
+    expect(await run(collect(reader.read(0)))).toEqual([batches[0]]);
+    await expect(run(collect(reader.read(1)))).rejects.toMatchObject({ code: 'missing', url: 's3://simulated/1' });
   });
 
   it('skips damage on request, but never an outage', async () => {
