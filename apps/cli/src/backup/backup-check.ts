@@ -57,12 +57,6 @@ export function endsEarly({ name, nextOffset }: BackedUpLog, end: number): strin
   return `the log "${name}" ends at offset ${end}, but BACKUP.json expects ${nextOffset}`;
 }
 
-/** The error for an address without a complete backup. */
-export function noBackupError({ name }: BackupPlace): CommandError {
-  const message = `${name} has no backup: check the address, and that \`commitlog backup\` has finished once`;
-  return new CommandError('wrong-file', message, { path: name });
-}
-
 type UniqueKey = 'id' | 'name' | 'directory';
 const uniqueKeys: readonly UniqueKey[] = ['id', 'name', 'directory'];
 

@@ -2,7 +2,6 @@ import { CommandError } from '../errors.js';
 import type { BackedUpLog, BackupContents } from './backup-contents.js';
 import { type BackupChange, type BackupPlace, directoriesIn } from './backup-place.js';
 import { unusedCopies } from './earlier-copies.js';
-import { setAsideOfOneLog } from './one-log-backup.js';
 
 /* Changes to a backup that need no cluster. */
 
@@ -22,9 +21,9 @@ export async function deleteCopies(place: BackupPlace, named: readonly string[])
     for (const copy of copies) await change.remove(copy);
     return copies;
   };
-  if ((await setAsideOfOneLog(place)).length > 0) {
+  if ((await place.kind()) === 'one-log') {
     const work = async (change: BackupChange): Promise<readonly string[]> => {
-      const copies = await removeFrom(await setAsideOfOneLog(place), change);
+      const copies = await removeFrom(await place.copies(), change);
       await change.publish();
       return [...copies];
     };

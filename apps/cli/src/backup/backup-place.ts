@@ -47,17 +47,21 @@ export interface ChangeOptions {
 export interface BackupPlace {
   /** Its path or address. */
   readonly name: string;
+  /** Whether it is on a disk, where a command may also find a node or one of its logs. */
+  readonly isLocal: boolean;
   /** The path or address of a copy, for messages. */
   pathOf(copy: string): string;
   /** `node` is the data directory of a node. */
   kind(): Promise<'empty' | 'cluster' | 'one-log' | 'node'>;
   /** @returns `undefined` unless this is the backup of a cluster */
   contents(): Promise<FoundContents | undefined>;
+  /** The error for a place that has neither a list nor {@link onlyCopy}. */
+  noBackupError(): CommandError;
   /** The names of the lists that {@link BackupChange.keep} has saved. */
   keptNames(): Promise<readonly string[]>;
   /** @throws CommandError `wrong-file` if that list is damaged */
   keptContents(name: string): Promise<BackupContents | undefined>;
-  /** All copies in the backup of a cluster, including unused ones and those of a running change. */
+  /** All copies except {@link onlyCopy}, including unused ones and those of a running change. */
   copies(): Promise<readonly string[]>;
   /**
    * @returns `undefined` if the copy does not exist
@@ -92,12 +96,11 @@ export interface BackupChange {
    */
   setAside(copyOrList: string): Promise<string>;
   /**
-   * Moves what an unfinished run has added to a copy to `damaged/`. Close its writer first. Only a
-   * place that hides such records from a restore has this method.
+   * Moves what an unfinished run has added to a copy to `damaged/`. Close its writer first.
    *
-   * @returns their new address, or `undefined` if there are none
+   * @returns their new address, or `undefined` if the place hides no such records from a restore
    */
-  setProgressAside?(copy: string): string | undefined;
+  setProgressAside(copy: string): string | undefined;
   /** Deletes a copy that the list does not use, at the latest in {@link publish}. */
   remove(copy: string): Promise<void>;
   /**

@@ -2,10 +2,9 @@ import type { GroupToRestore, ListedLog } from '@commitlog/agent';
 import type { LogDescription } from '@commitlog/client';
 import { CommandError } from '../errors.js';
 import { mapAtOnce } from './at-once.js';
-import { endsEarly, noBackupError, requireDistinct } from './backup-check.js';
+import { endsEarly, requireDistinct } from './backup-check.js';
 import type { BackedUpGroup, BackedUpLog } from './backup-contents.js';
 import { type BackupPlace, copyNamed, directoriesIn, onlyCopy } from './backup-place.js';
-import { DirectoryPlace } from './directory/directory-place.js';
 import type { FoundCluster, FoundRecords } from './found-cluster.js';
 import { copyInBackup, isDamage, plainCopyOf } from './log-copy.js';
 
@@ -83,12 +82,9 @@ function unlistedLog(directory: string): BackedUpLog {
 }
 
 async function onlyLogIn(place: BackupPlace): Promise<FoundRecords> {
-  const dir = place.name;
   const stored = await place.read(onlyCopy);
-  if (stored !== undefined) return { copies: [plainCopyOf(stored, dir)], isEndLost: stored.isEndLost === true };
-  if (!(place instanceof DirectoryPlace)) throw noBackupError(place);
-  const message = `${dir} is neither a backup nor the data directory of a node: expected BACKUP.json, MANIFEST or IDENTITY in it`;
-  throw new CommandError('wrong-file', message, { path: dir });
+  if (stored === undefined) throw place.noBackupError();
+  return { copies: [plainCopyOf(stored, place.name)], isEndLost: stored.isEndLost === true };
 }
 
 async function recordsOf(log: BackedUpLog, place: BackupPlace): Promise<FoundRecords> {

@@ -2,11 +2,10 @@ import type { Commitlog } from '@commitlog/client';
 import { exitStatus, isExpected, statusOf } from '../errors.js';
 import { BackupLog, type Update, type UpdateOptions } from './backup-log.js';
 import { type BackupChange, type BackupPlace, type OpenBackup, onlyCopy } from './backup-place.js';
-import { DirectoryPlace } from './directory/directory-place.js';
 import { withoutStaleProgress } from './stale-progress.js';
 
 interface OneLogUpdate extends Update {
-  /** The names from {@link setAsideOfOneLog}. */
+  /** The copies that the backup keeps of unfinished runs and lost lists. */
   readonly setAside: readonly string[];
 }
 
@@ -25,14 +24,9 @@ export function updateOneLog(place: BackupPlace, log: Commitlog, options: Update
       throw error;
     });
     await change.publish();
-    return { ...update, setAside: await setAsideOfOneLog(place) };
+    return { ...update, setAside: await place.copies() };
   };
   return place.change(run, { isOneLog: true, repairs: options.repairs });
-}
-
-/** What the backup of one log keeps of unfinished runs and lost lists. Only a bucket has any. */
-export async function setAsideOfOneLog(place: BackupPlace): Promise<readonly string[]> {
-  return place instanceof DirectoryPlace || (await place.kind()) !== 'one-log' ? [] : await place.copies();
 }
 
 async function copy(log: Commitlog, open: OpenBackup, options: UpdateOptions): Promise<Update> {

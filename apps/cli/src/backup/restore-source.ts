@@ -5,7 +5,6 @@ import type { World } from '../world.js';
 import type { SourceArchive } from './archived-copy.js';
 import type { BackupPlace } from './backup-place.js';
 import { clusterInBackup } from './backup-source.js';
-import { DirectoryPlace } from './directory/directory-place.js';
 import type { FoundCluster, FoundRecords } from './found-cluster.js';
 import { clusterInNodes, ownerOfSetAside, requireSameCluster } from './node-source.js';
 
@@ -28,7 +27,7 @@ export async function sourceIn(places: readonly BackupPlace[], components: Compo
   const nodeDirs: string[] = [];
   const backups: (FoundCluster & { readonly dir: string })[] = [];
   for (const [dir, place] of new Map(places.map((each) => [each.name, each]))) {
-    if (place instanceof DirectoryPlace && (await isNode(dir, components))) nodeDirs.push(dir);
+    if (place.isLocal && (await isNode(dir, components))) nodeDirs.push(dir);
     else backups.push({ ...(await clusterInBackup(place)), dir });
   }
   const [backup, second] = backups;

@@ -21,7 +21,7 @@ export async function withoutStaleProgress<T>(
     return await update();
   } catch (error) {
     if (!(error instanceof BrokenOff) || error.reason !== 'other-records') throw error;
-    const address = change.setProgressAside?.(copy);
+    const address = change.setProgressAside(copy);
     if (address === undefined) throw error;
     // Before the update, because a run publishes its list even if this log fails.
     onWarning?.(`an unfinished run has copied records that the cluster lacks. Moving them to ${address}`);

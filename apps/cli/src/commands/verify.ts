@@ -1,9 +1,8 @@
 import { type Finding, LogError, type Verification, type VerifySettings, verifyLog } from '@commitlog/log';
 import type { Files } from '@commitlog/runtime';
 import type { Command } from 'commander';
-import { checkContents, noBackupError, withLogNames } from '../backup/backup-check.js';
+import { checkContents, withLogNames } from '../backup/backup-check.js';
 import { type BackupPlace, copyNamed, directoriesIn, type FoundContents, onlyCopy } from '../backup/backup-place.js';
-import { DirectoryPlace } from '../backup/directory/directory-place.js';
 import { unusedCopies } from '../backup/earlier-copies.js';
 import { type PlaceOptions, placeOf, requireBucketForFlags, withPlaceOptions } from '../backup/place-options.js';
 import { exitStatus } from '../errors.js';
@@ -46,7 +45,7 @@ export function verifyCommand(parent: Command, invocation: Invocation): void {
       const progress = new Progress(world.err, world.clock);
       const onProgress = (bytes: number, allBytes: number): void => progress.show(() => shown(bytes, allBytes));
       const contents = await place.contents();
-      const isBackup = contents !== undefined || !(place instanceof DirectoryPlace);
+      const isBackup = contents !== undefined || !place.isLocal;
       const verifying = isBackup
         ? verifyBackup(place, contents, onProgress)
         : verifyDirectory(place.name, onProgress, world);
@@ -63,7 +62,7 @@ async function verifyBackup(
   progress: OnProgress,
 ): Promise<Report> {
   if (contents === undefined) {
-    if ((await place.read(onlyCopy)) === undefined) throw noBackupError(place);
+    if ((await place.read(onlyCopy)) === undefined) throw place.noBackupError();
     return { dir: place.name, ...(await place.verify(onlyCopy, progress)) };
   }
   const copies = (await directoriesIn(place)).map(copyNamed);

@@ -43,6 +43,7 @@ export interface BucketPlaceSettings {
  */
 export class BucketPlace implements BackupPlace {
   readonly name: string;
+  readonly isLocal = false;
   readonly #backup: BackupBucket;
   readonly #requests: AbortController;
   #access: Promise<void> | undefined;
@@ -81,6 +82,11 @@ export class BucketPlace implements BackupPlace {
     const path = this.pathOf(listKeys(list.number)[0]);
     const contents = list.contents ? parseContents(JSON.stringify(list.contents), path) : { logs: [], groups: [] };
     return damage ? { ...contents, damage: new CommandError('wrong-file', damage.message, { path }) } : contents;
+  }
+
+  noBackupError(): CommandError {
+    const message = `${this.name} has no backup: check the address, and that \`commitlog backup\` has finished once`;
+    return new CommandError('wrong-file', message, { path: this.name });
   }
 
   async keptNames(): Promise<readonly string[]> {

@@ -50,6 +50,9 @@ export class DirectoryChange implements BackupChange {
     return kept;
   }
 
+  /** A restore from a directory includes the records of unfinished runs. */
+  setProgressAside(): undefined {}
+
   async remove(copy: string): Promise<void> {
     const { files } = this.#with;
     // A crash must not leave a part of a log in `logs`.

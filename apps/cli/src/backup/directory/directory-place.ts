@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { type Verification, verifyLog } from '@commitlog/log';
 import { hasErrorCode } from '@commitlog/runtime';
 import { whileLocked } from '../../directory-lock.js';
+import { CommandError } from '../../errors.js';
 import { logDirectoryIn } from '../../log-directory.js';
 import { unreadable } from '../../small-file.js';
 import type { World } from '../../world.js';
@@ -24,6 +25,7 @@ type Components = Pick<World, 'files' | 'clock'>;
 /** A backup on a disk. Each copy is a subdirectory, but a single log uses the directory itself. */
 export class DirectoryPlace implements BackupPlace {
   readonly name: string;
+  readonly isLocal = true;
   readonly #with: Components;
 
   constructor(dir: string, components: Components) {
@@ -48,6 +50,11 @@ export class DirectoryPlace implements BackupPlace {
     return salvageContents(this.name, this.#with);
   }
 
+  noBackupError(): CommandError {
+    const message = `${this.name} is neither a backup nor the data directory of a node: expected BACKUP.json, MANIFEST or IDENTITY in it`;
+    return new CommandError('wrong-file', message, { path: this.name });
+  }
+
   async keptNames(): Promise<readonly string[]> {
     return (await this.#namesIn(this.name)).filter(isKeptName);
   }
@@ -57,6 +64,8 @@ export class DirectoryPlace implements BackupPlace {
   }
 
   async copies(): Promise<readonly string[]> {
+    // Subdirectories next to a single log are not part of its backup.
+    if ((await this.kind()) === 'one-log') return [];
     const logs = await this.#namesIn(join(this.name, 'logs'));
     const damaged = await this.#namesIn(join(this.name, 'damaged'));
     return [...logs.map(copyNamed), ...damaged.map((name) => `damaged/${name}`)];

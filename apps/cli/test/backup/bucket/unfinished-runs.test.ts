@@ -68,7 +68,7 @@ it.each([1, 1000])(
     const later = entryAt(3, Buffer.from('after the restore'));
     stampBatch(later, { index: 4, term: 2, baseOffset: 3, appendTime: 100 });
     await runOne(async (change) => {
-      change.setProgressAside!(onlyCopy);
+      change.setProgressAside(onlyCopy);
       await withWriter(change, onlyCopy, (writer) => writer.add(later).then(() => writer.sync()));
       await change.publish();
     });
@@ -86,7 +86,7 @@ it('names the progress of a compacted log that was set aside as an earlier copy'
   });
   await run((change) => withWriter(change, copy, (writer) => compact(writer, 2)));
   await run(async (change) => {
-    change.setProgressAside!(copy);
+    change.setProgressAside(copy);
     await withWriter(change, copy, (writer) => compact(writer, 3));
     await change.publish();
   });
