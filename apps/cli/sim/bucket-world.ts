@@ -6,6 +6,7 @@ import {
   type SimulatedBucketSettings,
 } from '@commitlog/bucket/simulated';
 import { SeededRandom, SimulatedClock } from '@commitlog/simulation';
+import type { BackupChange, ChangeOptions } from '../src/backup/backup-place.js';
 import type { BucketLimits } from '../src/backup/bucket/backup-bucket.js';
 import { BucketPlace } from '../src/backup/bucket/bucket-place.js';
 
@@ -16,6 +17,8 @@ export interface CommandSettings extends SimulatedBucketSettings {
   /** Each call of the bucket waits for this, outside of its deadline. */
   readonly before?: (number: number) => Promise<void> | undefined;
 }
+
+export type ChangeSettings = CommandSettings & Partial<ChangeOptions>;
 
 /** One process with its own connection to the bucket. */
 export interface Command {
@@ -49,6 +52,18 @@ export class BucketWorld {
     const bucket = before === undefined ? retrying : delayed(retrying, before);
     const small = { objectBytes: 640, alwaysListed: 0, ...limits };
     return { place: new BucketPlace({ limits: small }, { ...components, bucket }), requests };
+  }
+
+  /** Runs a command that changes the backup. Unless `work` publishes, that run is unfinished. */
+  async change(
+    work: (change: BackupChange) => Promise<unknown>,
+    { isOneLog = false, repairs = false, ...settings }: ChangeSettings = {},
+  ): Promise<Command> {
+    const command = this.command(settings);
+    // Like `commitlog backup`, so that the numbers of requests are the same.
+    await this.run(command.place.kind());
+    await this.run(command.place.change(work, { isOneLog, repairs }));
+    return command;
   }
 
   /** Runs timers until the promise is settled. */

@@ -51,6 +51,8 @@ export interface TypedOptions {
   readonly drained?: Output['drained'];
   /** Default: the real files. */
   readonly files?: World['files'];
+  /** Default: the real clock. */
+  readonly clock?: World['clock'];
   /** Default: fails the test. */
   readonly openBucket?: World['openBucket'];
   /** Starts fake agents. */
@@ -81,7 +83,7 @@ export async function typed(args: readonly string[], options: TypedOptions = {})
   setMaxListeners(0, patient.signal);
   const status = await run(args, {
     files,
-    clock: nodeClock,
+    clock: options.clock ?? nodeClock,
     random: nodeRandom,
     crypto: globalThis.crypto,
     environment,

@@ -1,65 +1,19 @@
-import { randomBytes } from 'node:crypto';
-import { readdir, readFile, writeFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseAddress } from '@commitlog/bucket';
-import { SimulatedBucket } from '@commitlog/bucket/simulated';
-import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
+import type { SimulatedBucket } from '@commitlog/bucket/simulated';
 import { describe, expect, it, vi } from 'vitest';
-import { lastLine, scratch, type TypedOptions, typed } from '../command-line.js';
+import { newPlace, url } from '../backup-places.js';
+import { type TypedOptions, typed } from '../command-line.js';
 import { type ConnectedNode, oneNode } from '../one-node.js';
-import { startedAt, valuesOf } from '../restored-node.js';
+import { valuesOf } from '../restored-node.js';
 
 const shared = oneNode();
-const url = 's3://acme/cluster';
+const withPlace = async (kind: string) => newPlace(kind, await shared.emptied());
 
-/** Random padding keeps a word readable in the stored bytes. */
-const padded = (word: string): string => `${word} ${randomBytes(2000).toString('hex')}`;
 const wordsOf = async (node: ConnectedNode, log: string): Promise<string> =>
   (await valuesOf(node, log)).map((value) => value.split(' ')[0]).join(' ');
-
-/** In command lines, `PLACE` stands for the backup. */
-async function withPlace(kind: string) {
-  const { dir } = await scratch();
-  const { client, environment } = await shared.emptied();
-  const bucket = new SimulatedBucket({ url, pageSize: 3 }, { clock: nodeClock, random: nodeRandom });
-  const place = kind === 'bucket' ? url : join(dir, 'backup');
-  const run = (line: string, options: TypedOptions = {}) =>
-    typed(
-      line.split(' ').map((word) => word.replace('PLACE', place)),
-      { cwd: dir, environment, openBucket: async () => bucket, ...options },
-    );
-  const json = async (line: string, options?: TypedOptions): Promise<Record<string, unknown>> => {
-    const result = await run(`${line} --json`, options);
-    expect(result.status, `${result.err}${result.out}`).toBe(0);
-    return lastLine(result.out);
-  };
-  const stored = async (): Promise<Map<string, Buffer>> => {
-    if (kind === 'bucket') return bucket.objects;
-    const names = (await readdir(place, { recursive: true })).filter((name) => /\.(log|json)$/.test(name));
-    return new Map(await Promise.all(names.map(async (name) => [name, await readFile(join(place, name))] as const)));
-  };
-  return {
-    dir,
-    client,
-    bucket,
-    place,
-    run,
-    json,
-    append: async (log: string, words: string, key?: string): Promise<void> => {
-      for (const word of words.split(' ')) await client.log(log).append(padded(word), { key });
-    },
-    has: async (word: string): Promise<boolean> => [...(await stored()).values()].some((bytes) => bytes.includes(word)),
-    damage: async (word: string): Promise<void> => {
-      const [name, bytes] = [...(await stored())].find(([, each]) => each.includes(word))!;
-      bytes[bytes.indexOf(word)]! ^= 1;
-      if (kind !== 'bucket') await writeFile(join(place, name), bytes);
-    },
-    restored: async (name = 'new') => {
-      await json(`restore PLACE ${name} --node-id n1`);
-      return await startedAt(join(dir, name));
-    },
-  };
-}
 
 const listing = (fields: object): unknown => expect.arrayContaining([expect.objectContaining(fields)]);
 
@@ -248,6 +202,26 @@ describe.each(['backup PLACE', 'log verify PLACE', 'restore PLACE new --node-id 
     expect(await run(line, { interruption: stop.signal })).toMatchObject({ status: 130 });
     bucket.faultOf = () => undefined;
     expect(await json('log verify PLACE')).toMatchObject({ records: 1 });
+  });
+});
+
+it.each([
+  { fault: 'deny', status: 2 },
+  { fault: 'hang', status: 130 },
+] as const)('says how to repeat a restore that ends with $status while it writes', async ({ fault, status }) => {
+  const { dir, client, bucket, run, json, append } = await withPlace('bucket');
+  await client.logs.create('orders');
+  await append('orders', 'tea');
+  await json('backup PLACE');
+  const stop = new AbortController();
+  bucket.faultOf = () => {
+    if (!existsSync(join(dir, 'new'))) return undefined;
+    if (fault === 'hang') queueMicrotask(() => stop.abort());
+    return fault;
+  };
+  expect(await run('restore PLACE new --node-id n1', { interruption: stop.signal })).toMatchObject({
+    status,
+    err: expect.stringMatching(/new is incomplete: .*Remove the directory, then try again\n$/),
   });
 });
 

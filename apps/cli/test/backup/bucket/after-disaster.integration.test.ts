@@ -1,24 +1,17 @@
 import { join } from 'node:path';
-import { SimulatedBucket } from '@commitlog/bucket/simulated';
-import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
 import { expect, it } from 'vitest';
 import { decodeList, encodeList } from '../../../src/backup/bucket/bucket-list.js';
 import { listKeys } from '../../../src/backup/bucket/keys.js';
-import { scratch, typed } from '../../command-line.js';
+import { newPlace, url } from '../../backup-places.js';
 import { oneNode } from '../../one-node.js';
 import { startedAt, valuesOf } from '../../restored-node.js';
 
 const shared = oneNode();
-const url = 's3://acme/cluster';
 
 async function backedUp(flags: string) {
-  const { dir } = await scratch();
-  const node = await shared.emptied();
-  const bucket = new SimulatedBucket({ url }, { clock: nodeClock, random: nodeRandom });
-  const run = (line: string, environment = node.environment) =>
-    typed(line.trim().split(' '), { cwd: dir, environment, openBucket: async () => bucket });
-  await node.client.logs.create('orders');
-  const orders = node.client.log('orders');
+  const { dir, client, bucket, run } = await newPlace('bucket', await shared.emptied());
+  await client.logs.create('orders');
+  const orders = client.log('orders');
   await orders.append('tea');
   await run(`backup ${url} ${flags}`);
   return { dir, orders, objects: bucket.objects, run };
@@ -41,7 +34,7 @@ it.each([
   await run(`restore ${url} first --node-id n1`);
   const restored = await startedAt(join(dir, 'first'));
   await restored.client.log(log).append('bread');
-  const result = await run(`backup ${url} ${flags.replace('orders', log)}`, restored.environment);
+  const result = await run(`backup ${url} ${flags.replace('orders', log)}`, restored);
   expect(result).toMatchObject({ status: 0 });
   expect(result.err).not.toContain('starts again');
   expect([...objects.values()].some((content) => content.includes('milk'))).toBe(true);

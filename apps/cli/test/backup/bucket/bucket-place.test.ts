@@ -2,7 +2,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
 import { stampBatch } from '@commitlog/record';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { BucketWorld, type Command, type CommandSettings } from '../../../sim/bucket-world.js';
+import { BucketWorld, type ChangeSettings, type Command } from '../../../sim/bucket-world.js';
 import {
   addControl,
   backUp,
@@ -28,24 +28,16 @@ beforeEach(() => {
   world = new BucketWorld(1, nextTurn);
 });
 
-type Settings = CommandSettings & { readonly repairs?: boolean; readonly isOneLog?: boolean };
-
 const place = () => world.command().place;
 const dataRequests = ({ requests }: Command, method: string) =>
   requests.filter((request) => request.method === method && /^data\/./.test(request.key)).length;
 const damage = (key: string) => world.objects.get(key)!.fill(0xff, 40, 44);
 
-async function run(
-  work: (change: BackupChange) => Promise<unknown>,
-  { repairs = false, isOneLog = false, ...settings }: Settings = {},
-) {
-  const command = world.command(settings);
-  await command.place.kind();
-  await world.run(command.place.change((change) => work(change).then(() => change.publish()), { isOneLog, repairs }));
-  return command;
+function run(work: (change: BackupChange) => Promise<unknown>, settings?: ChangeSettings) {
+  return world.change((change) => work(change).then(() => change.publish()), settings);
 }
 
-function write(work: (writer: CopyWriter) => Promise<void>, settings?: Settings) {
+function write(work: (writer: CopyWriter) => Promise<void>, settings?: ChangeSettings) {
   return run((change) => withWriter(change, 'log', work), { ...settings, isOneLog: true });
 }
 

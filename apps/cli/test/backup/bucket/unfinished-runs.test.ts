@@ -26,9 +26,9 @@ beforeEach(() => {
   world = new BucketWorld(1, nextTurn);
 });
 
-const place = () => world.command({ limits: { progressMs: 0 } }).place;
-const run = (work: (change: BackupChange) => Promise<void>) =>
-  place().change(work, { isOneLog: false, repairs: false });
+const limits = { progressMs: 0 };
+const place = () => world.command({ limits }).place;
+const run = (work: (change: BackupChange) => Promise<void>) => world.change(work, { limits });
 
 it.each<[string, () => Promise<unknown>]>([
   ['--delete-copy', () => deleteCopies(place(), ['logs/gone'])],
@@ -51,7 +51,7 @@ it.each<[string, () => Promise<unknown>]>([
 });
 
 it('keeps the progress of a single log hidden when an edit publishes a list', async () => {
-  const runOne: typeof run = (work) => place().change(work, { isOneLog: true, repairs: false });
+  const runOne: typeof run = (work) => world.change(work, { limits, isOneLog: true });
   await runOne((change) => withWriter(change, onlyCopy, (writer) => extend(writer, 1)).then(() => change.publish()));
   await runOne((change) => withWriter(change, onlyCopy, (writer) => extend(writer, 30)));
   await runOne((change) => change.publish());
@@ -61,8 +61,7 @@ it('keeps the progress of a single log hidden when an edit publishes a list', as
 it.each([1, 1000])(
   'leaves out abandoned progress after the loss of all lists, in objects of %i bytes',
   async (objectBytes) => {
-    const runOne: typeof run = (work) =>
-      world.command({ limits: { progressMs: 0, objectBytes } }).place.change(work, { isOneLog: true, repairs: false });
+    const runOne: typeof run = (work) => world.change(work, { limits: { ...limits, objectBytes }, isOneLog: true });
     await runOne((change) => withWriter(change, onlyCopy, (writer) => extend(writer, 3)).then(() => change.publish()));
     for (const end of [6, 30]) await runOne((change) => withWriter(change, onlyCopy, (writer) => extend(writer, end)));
     const later = entryAt(3, Buffer.from('after the restore'));
