@@ -21,6 +21,11 @@ export interface RetrySettings {
   readonly requestMs?: number | undefined;
   /** The slowest link that meets the deadlines. Concurrent requests share it. Default: 256 KiB. */
   readonly bytesPerSecondMin?: number | undefined;
+  /**
+   * For links of unknown speed: each missed deadline doubles that of the next attempt, and the
+   * fourth ends the call. Default: all attempts get the same time.
+   */
+  readonly growsDeadlines?: boolean | undefined;
   /** Called with each error that is retried, for logs and metrics. */
   readonly onRetry?: ((error: BucketError) => void) | undefined;
   /** Called every 30 s while calls are waiting and none of them ends. */
@@ -42,6 +47,9 @@ type Send<T> = (signal: AbortSignal) => Promise<T>;
 
 const firstDelayMs = 200;
 const delayMsMax = 10_000;
+const doublingsMax = 3;
+
+class MissedDeadline extends BucketError {}
 
 /**
  * Gives each request a deadline, and retries `temporary` errors with growing delays. If `bucket` is
@@ -116,13 +124,15 @@ class RetryingBucket implements Bucket {
   }
 
   async #makeAttempts<T>(request: Request, send: Send<T>): Promise<T> {
-    const { attempts = 8, onRetry } = this.#settings;
+    const { attempts = 8, growsDeadlines, onRetry } = this.#settings;
+    let doublings = 0;
     for (let attempt = 1; ; attempt += 1) {
       request.signal?.throwIfAborted();
       try {
-        return await this.#withDeadline(request, send);
+        return await this.#withDeadline(request, 2 ** doublings, send);
       } catch (error) {
-        if (!isBucketError(error, 'temporary') || attempt >= attempts) throw error;
+        if (growsDeadlines && error instanceof MissedDeadline) doublings += 1;
+        if (!isBucketError(error, 'temporary') || attempt >= attempts || doublings > doublingsMax) throw error;
         onRetry?.(error);
       }
       const delayMs = Math.min(firstDelayMs * 2 ** (attempt - 1), delayMsMax);
@@ -130,7 +140,7 @@ class RetryingBucket implements Bucket {
     }
   }
 
-  async #withDeadline<T>({ key, bytes, signal }: Request, send: Send<T>): Promise<T> {
+  async #withDeadline<T>({ key, bytes, signal }: Request, factor: number, send: Send<T>): Promise<T> {
     const { requestMs = 10_000, bytesPerSecondMin = 256 * 1024 } = this.#settings;
     const link = { sharers: 1 };
     this.#inFlight.add(link);
@@ -138,13 +148,13 @@ class RetryingBucket implements Bucket {
     let timer: Timer | undefined;
     // Requests that begin later extend the deadline.
     const checkDeadline = (waitedMs: number): void => {
-      const deadlineMs = requestMs + Math.floor((1000 * bytes * link.sharers) / bytesPerSecondMin);
+      const deadlineMs = factor * (requestMs + Math.floor((1000 * bytes * link.sharers) / bytesPerSecondMin));
       if (waitedMs < deadlineMs) {
         timer = this.#clock.after(deadlineMs - waitedMs, () => checkDeadline(deadlineMs));
         return;
       }
       const problem = `no complete answer within ${deadlineMs} ms: check the endpoint and the network`;
-      attempt.abort(new BucketError('temporary', urlOf(this, key), problem));
+      attempt.abort(new MissedDeadline('temporary', urlOf(this, key), problem));
     };
     const attempt = childController(signal);
     checkDeadline(0);

@@ -69,6 +69,13 @@ it('gives concurrent uploads the time to share a slow link', async () => {
   await expect(run(bucket.put('alone', content))).rejects.toThrow('within 42000 ms');
 });
 
+it('doubles only a missed deadline on request, and gives up at the fourth', async () => {
+  const { store, components, run } = simulate({}, ['fail-before', 'hang', 'hang', 'hang', 'hang']);
+  const bucket = withRetries(store, { growsDeadlines: true }, components);
+  await expect(run(bucket.put('a', Buffer.alloc(256 * 1024)))).rejects.toThrow('within 88000 ms');
+  expect(store.requests.put).toBe(5);
+});
+
 it('reports a hanging bucket every 30 s, once for all calls', async () => {
   const { store, clock, components, run } = simulate();
   store.faultOf = () => 'hang';

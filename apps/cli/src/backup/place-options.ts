@@ -85,7 +85,8 @@ export async function openBucket(url: string, options: PlaceOptions, { world, pa
     world.err.write(`commitlog: warning: still waiting for ${url}: no request has finished in ${waitedMs / 1000} s\n`);
   };
   try {
-    return withRetries(await world.openBucket({ url, endpoint, region, credentials }), { onRetry, onStall }, world);
+    const bucket = await world.openBucket({ url, endpoint, region, credentials });
+    return withRetries(bucket, { growsDeadlines: true, onRetry, onStall }, world);
   } catch (cause) {
     throw cause instanceof BucketError ? new CommandError('usage', cause.message, { cause }) : cause;
   }
