@@ -65,7 +65,7 @@ export function keptEntry(headIndex: number, offset: number): Buffer {
 /** Makes the calls of `CompactedBackup`. */
 export async function compact(writer: CopyWriter, generation: number): Promise<void> {
   const old = writer.isNew ? undefined : await writer.summary(writer.start, { readsAll: false });
-  if (old?.head?.generation === generation) return;
+  if (old?.head?.generation === generation) return await writer.sync();
   await writer.seal();
   const start = writer.tail;
   await addControl(writer, encodeHead({ logId: 'c', generation, firstOffset: 0 }));

@@ -29,7 +29,7 @@ export interface CopyWriter {
   /** Describes the compacted copy that begins after `start`. Sync it first. */
   summary(start: LogPosition, options: CheckOptions): Promise<CopySummary>;
   damage(options: CheckOptions & { readonly signal: AbortSignal }): Promise<readonly DamagedFile[]>;
-  /** A new copy joins the backup only if it was synced and is usable. */
+  /** A new copy, or hidden progress, joins the backup only if it was synced and is usable. */
   close(options: { readonly isUsable: boolean }): Promise<void>;
 }
 

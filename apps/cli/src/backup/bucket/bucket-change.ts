@@ -1,5 +1,4 @@
 import { basename } from 'node:path';
-import { isDeepStrictEqual } from 'node:util';
 import {
   BucketError,
   type FinishedObject,
@@ -33,8 +32,8 @@ export class BucketChange implements BackupChange {
   readonly #copies: Map<string, ListedCopy>;
   readonly #kept: Map<string, string>;
   readonly #setAside: Map<string, readonly string[]>;
-  /** The names of the copies that this run has opened. */
-  readonly #opened: Set<string> = new Set();
+  /** The progress of earlier runs that this one has neither continued nor set aside. */
+  readonly #unfinished: Map<string, ListedCopy>;
   /** The keys of the objects that could not be read. */
   readonly #damaged: Set<string> = new Set();
   /** Guards `#newest`, because writers publish their progress at any time. */
@@ -51,6 +50,7 @@ export class BucketChange implements BackupChange {
     this.#copies = new Map(Object.entries({ ...base.copies, ...base.progress }));
     this.#kept = new Map(Object.entries(base.kept));
     this.#setAside = new Map(Object.entries(base.setAside));
+    this.#unfinished = new Map(Object.entries(base.progress));
     this.#newest = { ...base, run: randomId(backup.random) };
     this.#progressAtMs = backup.clock.monotonicMs() + backup.limits.progressMs;
   }
@@ -74,7 +74,6 @@ export class BucketChange implements BackupChange {
   async open(name: string): Promise<CopyWriter> {
     // Objects without any list would look like damage.
     await this.begin();
-    this.#opened.add(name);
     return new BucketCopyWriter(this.#copies.get(name), {
       backup: this.#backup,
       transfers: this.#transfers,
@@ -91,14 +90,14 @@ export class BucketChange implements BackupChange {
     const keys = name === listName ? await this.#saveDamagedList() : keysOf(this.#copies.get(name)!);
     const newName = this.#setKeysAside(name, keys);
     this.#copies.delete(name);
+    this.#unfinished.delete(name);
     return urlOf(this.#backup.bucket, keys.length === 1 ? keys[0]! : newName);
   }
 
   setProgressAside(name: string): string | undefined {
-    const [published, progress] = [this.#base.copies[name], this.#base.progress[name]];
+    const [published, progress] = [this.#base.copies[name], this.#unfinished.get(name)];
     if (published === undefined || progress === undefined) return undefined;
-    // Once this run has added records, the copy is its own.
-    if (!isDeepStrictEqual(this.#copies.get(name)?.objects, progress.objects)) return undefined;
+    this.#unfinished.delete(name);
     const shared = new Set(keysOf(published));
     const added = keysOf(progress).filter((key) => !shared.has(key));
     this.#copies.set(name, published);
@@ -107,6 +106,7 @@ export class BucketChange implements BackupChange {
 
   async remove(name: string): Promise<void> {
     this.#copies.delete(name);
+    this.#unfinished.delete(name);
     this.#setAside.delete(name);
   }
 
@@ -147,8 +147,8 @@ export class BucketChange implements BackupChange {
     const progress: Record<string, ListedCopy> = {};
     // The replaced contents count too, because `--return-to` can bring them back.
     for (const name of [onlyCopy, ...usedCopies(contents), ...usedCopies(list.contents)]) {
-      const [published, unfinished] = [this.#base.copies[name], this.#base.progress[name]];
-      if (published === undefined || unfinished === undefined || this.#opened.has(name)) continue;
+      const [published, unfinished] = [this.#base.copies[name], this.#unfinished.get(name)];
+      if (published === undefined || unfinished === undefined) continue;
       copies[name] = published;
       progress[name] = unfinished;
     }
@@ -179,6 +179,7 @@ export class BucketChange implements BackupChange {
   async #save(name: string, copy: ListedCopy): Promise<void> {
     const { clock, limits } = this.#backup;
     this.#copies.set(name, copy);
+    this.#unfinished.delete(name);
     if (clock.monotonicMs() < this.#progressAtMs) return;
     this.#progressAtMs = clock.monotonicMs() + limits.progressMs;
     const changed = [...this.#copies].filter(([each, { objects }]) => objects !== this.#base.copies[each]?.objects);

@@ -125,7 +125,7 @@ export class BucketCopyWriter implements CopyWriter {
 
   async close({ isUsable }: { readonly isUsable: boolean }): Promise<void> {
     await this.#uploaded;
-    if (isUsable && (this.#isSynced || !this.isNew)) await this.#with.save(this.#stored);
+    if (isUsable && this.#isSynced) await this.#with.save(this.#stored);
   }
 
   get #stored(): ListedCopy {
@@ -216,6 +216,7 @@ export class BucketCopyWriter implements CopyWriter {
       throw new LogError('mend', `the fetched entries are not those of ${object.key}`);
     }
     this.#objects = this.#objects.toSpliced(at, 1, ...part.#objects);
+    await this.#with.save(this.#stored);
   }
 
   /** The number of objects up to an index, at which one of them must end. */

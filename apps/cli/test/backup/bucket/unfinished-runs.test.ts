@@ -34,6 +34,10 @@ it.each<[string, () => Promise<unknown>]>([
   ['--delete-copy', () => deleteCopies(place(), ['logs/gone'])],
   ['--return-to', async () => returnTo(place(), (await place().keptNames())[0]!)],
   ['a run that cannot read the logs', () => run((change) => change.publish())],
+  [
+    'a run that opens a copy, but cannot compare it with its log,',
+    () => run((change) => withWriter(change, 'logs/large', async () => {}).then(() => change.publish())),
+  ],
 ])('%s neither publishes nor loses the progress of a killed run', async (_, command) => {
   await completeRun(world);
   await completeRun(world);
