@@ -50,7 +50,7 @@ export class BucketWorld {
     };
     const retrying = faultOf === undefined ? store : withRetries(store, {}, components);
     const bucket = before === undefined ? retrying : delayed(retrying, before);
-    const small = { objectBytes: 640, alwaysListed: 0, ...limits };
+    const small = { objectBytes: 640, ...limits };
     return { place: new BucketPlace({ limits: small }, { ...components, bucket }), requests };
   }
 

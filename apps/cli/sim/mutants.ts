@@ -32,7 +32,7 @@ export const mutants: readonly Mutant[] = [
         file: `${backup}/bucket-change.ts`,
         find: 'this.#newest = list;',
         replace:
-          'this.#newest = list; await sweep({ base: this.#base, list, earlierLists, repairs: false }, this.#backup);',
+          'this.#newest = list; await sweep({ list, earlierLists }, this.#backup);',
       },
     ],
   },
@@ -51,18 +51,6 @@ export const mutants: readonly Mutant[] = [
         find: 'const { url } = this.#backup.bucket;',
         replace:
           'const { url } = this.#backup.bucket; for (const name of this.#copies.keys()) if (!contents.logs.some((log) => name.endsWith(log.directory))) this.#copies.delete(name);',
-      },
-    ],
-  },
-  {
-    name: 'lists-deleted-first',
-    trap: 'after a killed sweep, a run without changes leaves erased values',
-    isRare: true,
-    patches: [
-      {
-        file: `${backup}/sweep.ts`,
-        find: 'await deleteAll(garbage, backup);',
-        replace: 'await deleteAll(earlierLists, backup); await deleteAll(garbage, backup);',
       },
     ],
   },

@@ -144,7 +144,8 @@ function retried(world: BucketWorld, fault: BucketFault): Promise<void> {
       await completeRun(world);
       await world.drain();
       strictEqual(await restore(world.command().place), world.version);
-      await completeRun(world);
+      // Even a run without new records removes a late upload.
+      await backUp(world, world.command().place);
     }
     await requireClean(world);
     return command;
@@ -192,6 +193,7 @@ async function requireClean(world: BucketWorld): Promise<void> {
   deepStrictEqual(secretsIn(world), [world.version]);
   const lists = world.keysWith('lists/');
   strictEqual(lists.length, 2);
+  strictEqual(world.keysWith('probe').length, 1);
   const text = world.objects.get(lists[0]!)!.toString();
   deepStrictEqual(
     world.keysWith('data/').filter((key) => !text.includes(key)),

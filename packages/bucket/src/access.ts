@@ -5,7 +5,7 @@ import { damagedError, isBucketError } from './errors.js';
 import { isKey } from './limits.js';
 import { type BucketComponents, withRetries } from './retries.js';
 
-/** The keys of temporary objects begin with this. A killed check can leave one behind. */
+/** The keys of the checks' objects begin with this. */
 export const probePrefix = 'probe-';
 
 export interface AccessOptions extends RequestOptions {
@@ -28,9 +28,7 @@ export async function checkAccess(
   // This comes first, because some servers create a missing bucket at the first write.
   const { objects } = await quick.list({ limit: 10, signal });
   if (access === 'write') {
-    await withProbeKey(quick, { signal }, components.random, async (key) => {
-      await putAndCompare(quick, key, Buffer.from(key), { signal });
-    });
+    await checkWrites(quick, { signal }, components.random);
     return;
   }
   const object = objects.find(({ key }) => isKey(key));
@@ -43,24 +41,21 @@ export async function checkAccess(
 
 /**
  * Whether the server obeys `ifAbsent`. It cannot tell whether the server also does so in a race.
+ * All callers share one small object. It stays, because its deletion would mislead another caller.
  *
  * @throws BucketError if a request fails for another reason
  */
-export async function hasConditionalPut(
-  bucket: Bucket,
-  { signal }: RequestOptions,
-  { random }: Pick<BucketComponents, 'random'>,
-): Promise<boolean> {
-  return await withProbeKey(bucket, { signal }, random, async (key) => {
-    await bucket.put(key, Buffer.from('first'), { signal });
-    try {
-      await bucket.put(key, Buffer.from('second'), { ifAbsent: true, signal });
-      return false;
-    } catch (error) {
-      if (!isBucketError(error, 'conflict', 'unsupported')) throw error;
-      return error.code === 'conflict';
-    }
-  });
+export async function hasConditionalPut(bucket: Bucket, { signal }: RequestOptions): Promise<boolean> {
+  const key = `${probePrefix}condition`;
+  try {
+    // They differ, because a retry that finds its own content succeeds.
+    for (const content of ['first', 'second']) await bucket.put(key, Buffer.from(content), { ifAbsent: true, signal });
+  } catch (error) {
+    if (!isBucketError(error, 'conflict', 'unsupported')) throw error;
+    return error.code === 'conflict';
+  }
+  await bucket.delete(key, { signal });
+  return false;
 }
 
 /** @throws BucketError `damaged` or `missing` if the server does not return what it has accepted */
@@ -76,18 +71,12 @@ export async function putAndCompare(
   if (!stored.equals(content)) throw damagedError(urlOf(bucket, key), 'it differs from what was just uploaded');
 }
 
-async function withProbeKey<T>(
-  bucket: Bucket,
-  options: RequestOptions,
-  random: Random,
-  probe: (key: string) => Promise<T>,
-): Promise<T> {
+async function checkWrites(bucket: Bucket, options: RequestOptions, random: Random): Promise<void> {
   const key = probePrefix + Buffer.from(random.bytes(12)).toString('hex');
-  const result = await probe(key).catch(async (error: unknown) => {
+  await putAndCompare(bucket, key, Buffer.from(key), options).catch(async (error: unknown) => {
     // The first error names the cause, so a failure to clean up must not replace it.
     await bucket.delete(key, options).catch(() => {});
     throw error;
   });
   await bucket.delete(key, options);
-  return result;
 }

@@ -36,6 +36,6 @@ it.each([
 
 it.each([true, false])('the probe survives a lost answer; conditions are ignored: %s', async (ignoresConditions) => {
   const { store, components, run } = simulate({ ignoresConditions }, [undefined, 'fail-after']);
-  expect(await run(hasConditionalPut(withRetries(store, {}, components), {}, components))).toBe(!ignoresConditions);
-  expect(store.objects.size).toBe(0);
+  expect(await run(hasConditionalPut(withRetries(store, {}, components), {}))).toBe(!ignoresConditions);
+  expect(store.objects.size).toBe(ignoresConditions ? 0 : 1);
 });

@@ -76,11 +76,11 @@ export function bucketContract(create: () => Bucket): void {
     await Promise.all(Array.from({ length: 8 }, (_, number) => race(`lists/${number}`)));
   });
 
-  it('passes the checks, which leave no objects', async () => {
+  it('passes the checks, which leave only one object', async () => {
     const components = { clock: nodeClock, random: nodeRandom };
     await checkAccess(bucket, { access: 'write' }, components);
-    expect(await hasConditionalPut(bucket, {}, components)).toBe(true);
-    expect(await keysOf()).toEqual([]);
+    expect([await hasConditionalPut(bucket, {}), await hasConditionalPut(bucket, {})]).toEqual([true, true]);
+    expect(await keysOf()).toEqual(['probe-condition']);
   });
 
   it('sends nothing after an abort', async () => {

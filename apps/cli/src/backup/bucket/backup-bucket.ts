@@ -8,15 +8,12 @@ export interface BucketLimits {
   readonly transferBytes: number;
   /** Time after which a run publishes its progress. */
   readonly progressMs: number;
-  /** Number of objects up to which even a run without changes lists them all: one page. */
-  readonly alwaysListed: number;
 }
 
 export const defaultLimits: BucketLimits = {
   objectBytes: 8 * 1024 * 1024,
   transferBytes: 33 * 1024 * 1024,
   progressMs: 5 * 60_000,
-  alwaysListed: 1000,
 };
 
 /** Number of objects that are uploaded, or deleted, at a time. */

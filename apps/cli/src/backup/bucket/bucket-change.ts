@@ -121,8 +121,7 @@ export class BucketChange implements BackupChange {
   async publish(contents?: BackupContents): Promise<void> {
     const { url } = this.#backup.bucket;
     const earlierLists = await this.#publishNext(this.#finalList(contents));
-    const run = { base: this.#base, list: this.#newest, earlierLists, repairs: this.#repairs };
-    const missing = await sweep(run, this.#backup).catch((cause: unknown) => {
+    const missing = await sweep({ list: this.#newest, earlierLists }, this.#backup).catch((cause: unknown) => {
       if (!(cause instanceof BucketError)) throw cause;
       const message = `the backup is complete, but replaced objects, which may have erased values, stay until the next run: ${cause.message}`;
       throw new CommandError('unwritable-file', message, { path: url, cause });
@@ -172,7 +171,7 @@ export class BucketChange implements BackupChange {
     const advice = this.#repairs
       ? 'commitlog log verify names their copies, and --delete-copy removes an unused one'
       : "add --repair, and check the bucket's lifecycle rules";
-    const message = `the new records were backed up, but ${objects} missing or damaged: ${advice}`;
+    const message = `the backup was updated, but ${objects} missing or damaged: ${advice}`;
     throw new LogError('damaged', message, { path: bucket.url });
   }
 

@@ -8,6 +8,7 @@ import {
   childController,
   hasConditionalPut,
   isBucketError,
+  probePrefix,
   urlOf,
 } from '@commitlog/bucket';
 import type { Finding, Verification } from '@commitlog/log';
@@ -167,10 +168,13 @@ export class BucketPlace implements BackupPlace {
     }
     const { damage } = await this.#find();
     if (isOneLog && damage !== undefined && !repairs) throw refusal(`${damage.message}: add --repair to replace it`);
-    if (await hasConditionalPut(bucket, { signal }, this.#backup)) return;
-    const problem =
-      "the server lacks conditional writes (If-None-Match), so two runs could delete each other's records: upgrade it, or back up to a directory";
-    throw new BucketError('unsupported', this.name, problem);
+    if (!(await hasConditionalPut(bucket, { signal }))) {
+      const problem =
+        "the server lacks conditional writes (If-None-Match), so two runs could delete each other's records: upgrade it, or back up to a directory";
+      throw new BucketError('unsupported', this.name, problem);
+    }
+    // No such object exists. This finds a missing permission before the run, instead of at its end.
+    await bucket.delete(`${probePrefix}deletion`, { signal });
   }
 
   async *#entriesOf(copy: ListedCopy, list: BucketList, onDamage: OnDamage): AsyncGenerator<Buffer, void> {

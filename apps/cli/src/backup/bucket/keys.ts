@@ -51,10 +51,10 @@ export async function newestNumber(backup: BackupBucket): Promise<number> {
   return (await storedLists(backup)).at(-1)?.number ?? 0;
 }
 
-/** The objects with this number or a higher one, in that order. */
-export async function storedData(from: number, { bucket, signal }: BackupBucket): Promise<DataObject[]> {
+/** In the order of their numbers. */
+export async function storedData({ bucket, signal }: BackupBucket): Promise<DataObject[]> {
   const objects: DataObject[] = [];
-  for await (const object of listAll(bucket, { prefix: 'data/', startAfter: `data/${digitsOf(from)}`, signal })) {
+  for await (const object of listAll(bucket, { prefix: 'data/', signal })) {
     const match = dataPattern.exec(object.key);
     if (match !== null) objects.push({ ...object, number: Number(match[1]), owner: match[2]!, checksum: match[3]! });
   }

@@ -39,13 +39,13 @@ async function readLastOf(lists: readonly NumberedObject[], backup: BackupBucket
   const before = lists.findLast((list) => list.number === number - 1);
   const read = before && (await readList(before.key, before.number, backup));
   const previous = read instanceof BucketError ? undefined : read;
-  const objects = (await storedData(0, backup)).filter((object) => object.number <= number);
+  const objects = (await storedData(backup)).filter((object) => object.number <= number);
   return { list: await replaceLostList({ number, previous, objects }, backup), damage: main, isSubstitute: true };
 }
 
 /** A first run stores a list before any records. So records alone are not a new backup. */
 async function withoutLists(backup: BackupBucket): Promise<FoundList> {
-  const objects = await storedData(0, backup);
+  const objects = await storedData(backup);
   const number = objects.at(-1)?.number;
   if (number === undefined) return { list: emptyList };
   const damage = new BucketError('missing', urlOf(backup.bucket, 'lists/'), 'the backup has records, but no list');

@@ -1,16 +1,12 @@
-import { isDeepStrictEqual } from 'node:util';
 import { mapAtOnce } from '../at-once.js';
 import { type BackupBucket, requestsMax } from './backup-bucket.js';
 import { type BucketList, keysOf, namedKeys } from './bucket-list.js';
 import { type NumberedObject, newestNumber, storedData } from './keys.js';
 
 interface FinishedRun {
-  /** The list that it began from. */
-  readonly base: BucketList;
   /** Its final list, which is published. */
   readonly list: BucketList;
   readonly earlierLists: readonly NumberedObject[];
-  readonly repairs: boolean;
 }
 
 /**
@@ -19,22 +15,14 @@ interface FinishedRun {
  *
  * @returns the keys of records that the list names, but the bucket lacks
  */
-export async function sweep(run: FinishedRun, backup: BackupBucket): Promise<readonly string[]> {
-  const { base, list, earlierLists } = run;
+export async function sweep({ list, earlierLists }: FinishedRun, backup: BackupBucket): Promise<readonly string[]> {
   const named = namedKeys(list);
-  const listsAll = run.repairs || named.size <= backup.limits.alwaysListed || mayHaveOldGarbage(run, named);
-  const stored = await storedData(listsAll ? 0 : base.number + 1, backup);
+  const stored = await storedData(backup);
   const garbage = stored.filter(({ key, number }) => number <= list.number && !named.has(key));
+  // The lists go first, because the previous one replaces a lost list, and then needs its objects.
+  await deleteAll(earlierLists, backup);
   await deleteAll(garbage, backup);
-  const missing = listsAll ? await missingKeys(list, stored, backup) : [];
-  // Earlier lists make the next run list all objects. So they go last, and one stays with damage.
-  await deleteAll(earlierLists.slice(missing.length > 0 ? 1 : 0), backup);
-  return missing;
-}
-
-function mayHaveOldGarbage({ base, earlierLists }: FinishedRun, named: ReadonlySet<string>): boolean {
-  const isSweepUnfinished = earlierLists.some(({ number }) => number !== base.number);
-  return isSweepUnfinished || !isDeepStrictEqual(named, namedKeys(base));
+  return await missingKeys(list, stored, backup);
 }
 
 async function missingKeys(

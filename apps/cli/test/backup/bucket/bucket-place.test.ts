@@ -183,7 +183,6 @@ describe('damage', () => {
     world.objects.delete(world.keysWith('-gone-')[0]!);
     await expect(completeRun(world)).rejects.toMatchObject({ code: 'damaged' });
     await expect(backUp(world, place())).rejects.toMatchObject({ code: 'damaged' });
-    expect(world.keysWith('lists/')).toHaveLength(3);
     await run((change) => change.remove('logs/gone'));
     expect(await restore(place())).toBe(2);
   });
@@ -208,6 +207,16 @@ describe('damage', () => {
     expect((await summaryOf((await place().read('logs/compacted'))!)).head).toMatchObject({ generation: 1 });
   });
 
+  it('keeps the objects of the previous list as long as that list', async () => {
+    await completeRun(world);
+    const denied = completeRun(world, {
+      faultOf: ({ method, key }) => (method === 'delete' && key.startsWith('lists/') ? 'deny' : undefined),
+    });
+    await expect(denied).rejects.toThrow('the backup is complete, but');
+    world.keysWith('3.json').forEach(damage);
+    expect(await restore(place())).toBe(1);
+  });
+
   it('repairs a single log that has lost its lists and an object', async () => {
     await write((writer) => extend(writer, 3), { limits: { objectBytes: 1 } });
     for (const key of [...world.keysWith('lists/'), world.keysWith('data/')[1]!]) world.objects.delete(key);
@@ -230,6 +239,22 @@ describe('the bucket', () => {
     expect(world.keysWith('BACKUP-')).toHaveLength(10);
     expect(await place().keptContents((await place().keptNames())[0]!)).toMatchObject({ clusterId: '1' });
     expect([...world.objects.keys()]).toEqual(expect.arrayContaining(foreign));
+  });
+
+  it('loses a late upload of an erased value in a run without changes', async () => {
+    await completeRun(world);
+    const [key] = world.keysWith('-compacted-');
+    const content = world.objects.get(key!)!;
+    await completeRun(world);
+    world.objects.set(key!, content);
+    await backUp(world, place());
+    expect(secretsIn(world)).toEqual([2]);
+  });
+
+  it('is refused before any upload if it denies deletions', async () => {
+    const denied = completeRun(world, { faultOf: ({ method }) => (method === 'delete' ? 'deny' : undefined) });
+    await expect(denied).rejects.toMatchObject({ code: 'unwritable-file' });
+    expect(world.keysWith('/')).toEqual([]);
   });
 
   it('is refused if it ignores conditions', async () => {
