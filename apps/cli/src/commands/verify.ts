@@ -63,7 +63,7 @@ async function verifyBackup(
 ): Promise<Report> {
   if (contents === undefined) {
     if ((await place.read(onlyCopy)) === undefined) throw place.noBackupError();
-    return { dir: place.name, ...(await place.verify(onlyCopy, progress)) };
+    return { dir: place.name, ...(await place.verify(onlyCopy, progress)), unusedCopies: await place.copies() };
   }
   const copies = (await directoriesIn(place)).map(copyNamed);
   const { sum, byPath } = await verifyEach(

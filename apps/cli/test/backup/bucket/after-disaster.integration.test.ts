@@ -39,6 +39,7 @@ it.each([
   expect(result.err).not.toContain('starts again');
   expect([...objects.values()].some((content) => content.includes('milk'))).toBe(true);
   const setAside = /damaged\/\S+/.exec(result.err)?.[0];
+  expect((await run(`log verify ${url}`)).out).toContain(`unused  ${setAside}`);
   expect(await run(`backup ${url} --delete-copy ${setAside}`)).toMatchObject({ status: 0 });
   expect([...objects.values()].some((content) => content.includes('milk'))).toBe(false);
   await run(`restore ${url} second --node-id n1`);
