@@ -35,6 +35,12 @@ export interface Compaction {
   tombstoneMs?: bigint | undefined;
 }
 
+/** Older records move from the disks to the bucket in the nodes' settings, and stay readable. */
+export interface Archive {
+  /** The age at which records move, in milliseconds: at least 1,000. Absent: no further ones move. */
+  afterMs?: bigint | undefined;
+}
+
 /** The compaction of a log, as its leader knows it. */
 export interface CompactionStatus {
   /** Absent before the first run has ended. */
@@ -142,7 +148,11 @@ export interface LogDescription {
     | Compaction
     | undefined;
   /** Only if a Kafka client has given such settings. */
-  kafka?: KafkaSettings | undefined;
+  kafka?:
+    | KafkaSettings
+    | undefined;
+  /** Only if the archive is on, or has ever been. */
+  archive?: Archive | undefined;
 }
 
 /** The logs that read records of another one: its forks, and their forks. */
@@ -199,7 +209,11 @@ export interface PartitionedLogDescription {
     | KafkaSettings
     | undefined;
   /** Only for a log that has grown. */
-  growth?: Growth | undefined;
+  growth?:
+    | Growth
+    | undefined;
+  /** As in LogDescription. */
+  archive?: Archive | undefined;
 }
 
 /** A log whose first records are those of another one. */
@@ -250,7 +264,14 @@ export interface CreateLogRequest {
    * Makes it a compacted log. That cannot be turned off. Servers of earlier releases ignore this
    * field: check the response.
    */
-  compaction?: Compaction | undefined;
+  compaction?:
+    | Compaction
+    | undefined;
+  /**
+   * Excludes `compaction`. Returns FAILED_PRECONDITION if a running node cannot use the bucket.
+   * Servers of earlier releases ignore this field: check the response.
+   */
+  archive?: Archive | undefined;
 }
 
 export interface CreateLogResponse {
@@ -326,7 +347,11 @@ export interface ChangeLogRequest {
    * Whether `compaction` may make the log a compacted one, which cannot be undone. Otherwise it is
    * refused for a log without compaction.
    */
-  enablesCompaction?: boolean | undefined;
+  enablesCompaction?:
+    | boolean
+    | undefined;
+  /** As in CreateLogRequest. An empty message turns the archive off. Absent: unchanged. */
+  archive?: Archive | undefined;
 }
 
 export interface ChangeLogResponse {
@@ -520,6 +545,7 @@ export interface CreatePartitionedLogRequest {
     | undefined;
   /** As in CreateLogRequest, for all partitions. */
   compaction?: Compaction | undefined;
+  archive?: Archive | undefined;
 }
 
 export interface CreatePartitionedLogResponse {
@@ -584,6 +610,7 @@ export interface ChangePartitionedLogRequest {
   unchangedSince?: bigint | undefined;
   compaction?: Compaction | undefined;
   enablesCompaction?: boolean | undefined;
+  archive?: Archive | undefined;
 }
 
 export interface ChangePartitionedLogResponse {
@@ -843,6 +870,64 @@ export const Compaction: MessageFns<Compaction> = {
     message.tombstoneMs = (object.tombstoneMs !== undefined && object.tombstoneMs !== null)
       ? BigInt(object.tombstoneMs)
       : undefined;
+    return message;
+  },
+};
+
+function createBaseArchive(): Archive {
+  return { afterMs: undefined };
+}
+
+export const Archive: MessageFns<Archive> = {
+  encode(message: Archive, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.afterMs !== undefined) {
+      if (BigInt.asUintN(64, message.afterMs) !== message.afterMs) {
+        throw new globalThis.Error("value provided for field message.afterMs of type uint64 too large");
+      }
+      writer.uint32(80).uint64(message.afterMs);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Archive {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseArchive();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.afterMs = reader.uint64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<Archive>, I>>(base?: I): Archive {
+    return Archive.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<Archive>, I>>(object: I): Archive {
+    const message = createBaseArchive();
+    message.afterMs = (object.afterMs !== undefined && object.afterMs !== null) ? BigInt(object.afterMs) : undefined;
     return message;
   },
 };
@@ -1352,6 +1437,7 @@ function createBaseLogDescription(): LogDescription {
     forks: undefined,
     compaction: undefined,
     kafka: undefined,
+    archive: undefined,
   };
 }
 
@@ -1416,6 +1502,9 @@ export const LogDescription: MessageFns<LogDescription> = {
     }
     if (message.kafka !== undefined) {
       KafkaSettings.encode(message.kafka, writer.uint32(202).fork()).join();
+    }
+    if (message.archive !== undefined) {
+      Archive.encode(message.archive, writer.uint32(210).fork()).join();
     }
     return writer;
   },
@@ -1561,6 +1650,14 @@ export const LogDescription: MessageFns<LogDescription> = {
             message.kafka = KafkaSettings.decode(reader, reader.uint32());
             continue;
           }
+          case 26: {
+            if (tag !== 210) {
+              break;
+            }
+
+            message.archive = Archive.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1609,6 +1706,9 @@ export const LogDescription: MessageFns<LogDescription> = {
       : undefined;
     message.kafka = (object.kafka !== undefined && object.kafka !== null)
       ? KafkaSettings.fromPartial(object.kafka)
+      : undefined;
+    message.archive = (object.archive !== undefined && object.archive !== null)
+      ? Archive.fromPartial(object.archive)
       : undefined;
     return message;
   },
@@ -1813,6 +1913,7 @@ function createBasePartitionedLogDescription(): PartitionedLogDescription {
     compaction: undefined,
     kafka: undefined,
     growth: undefined,
+    archive: undefined,
   };
 }
 
@@ -1862,6 +1963,9 @@ export const PartitionedLogDescription: MessageFns<PartitionedLogDescription> = 
     }
     if (message.growth !== undefined) {
       Growth.encode(message.growth, writer.uint32(178).fork()).join();
+    }
+    if (message.archive !== undefined) {
+      Archive.encode(message.archive, writer.uint32(186).fork()).join();
     }
     return writer;
   },
@@ -1983,6 +2087,14 @@ export const PartitionedLogDescription: MessageFns<PartitionedLogDescription> = 
             message.growth = Growth.decode(reader, reader.uint32());
             continue;
           }
+          case 23: {
+            if (tag !== 186) {
+              break;
+            }
+
+            message.archive = Archive.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2026,6 +2138,9 @@ export const PartitionedLogDescription: MessageFns<PartitionedLogDescription> = 
       : undefined;
     message.growth = (object.growth !== undefined && object.growth !== null)
       ? Growth.fromPartial(object.growth)
+      : undefined;
+    message.archive = (object.archive !== undefined && object.archive !== null)
+      ? Archive.fromPartial(object.archive)
       : undefined;
     return message;
   },
@@ -2211,6 +2326,7 @@ function createBaseCreateLogRequest(): CreateLogRequest {
     ttlMs: undefined,
     force: undefined,
     compaction: undefined,
+    archive: undefined,
   };
 }
 
@@ -2239,6 +2355,9 @@ export const CreateLogRequest: MessageFns<CreateLogRequest> = {
     }
     if (message.compaction !== undefined) {
       Compaction.encode(message.compaction, writer.uint32(130).fork()).join();
+    }
+    if (message.archive !== undefined) {
+      Archive.encode(message.archive, writer.uint32(138).fork()).join();
     }
     return writer;
   },
@@ -2312,6 +2431,14 @@ export const CreateLogRequest: MessageFns<CreateLogRequest> = {
             message.compaction = Compaction.decode(reader, reader.uint32());
             continue;
           }
+          case 17: {
+            if (tag !== 138) {
+              break;
+            }
+
+            message.archive = Archive.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2339,6 +2466,9 @@ export const CreateLogRequest: MessageFns<CreateLogRequest> = {
     message.force = object.force ?? undefined;
     message.compaction = (object.compaction !== undefined && object.compaction !== null)
       ? Compaction.fromPartial(object.compaction)
+      : undefined;
+    message.archive = (object.archive !== undefined && object.archive !== null)
+      ? Archive.fromPartial(object.archive)
       : undefined;
     return message;
   },
@@ -2734,6 +2864,7 @@ function createBaseChangeLogRequest(): ChangeLogRequest {
     unchangedSince: undefined,
     compaction: undefined,
     enablesCompaction: undefined,
+    archive: undefined,
   };
 }
 
@@ -2759,6 +2890,9 @@ export const ChangeLogRequest: MessageFns<ChangeLogRequest> = {
     }
     if (message.enablesCompaction !== undefined) {
       writer.uint32(120).bool(message.enablesCompaction);
+    }
+    if (message.archive !== undefined) {
+      Archive.encode(message.archive, writer.uint32(130).fork()).join();
     }
     return writer;
   },
@@ -2824,6 +2958,14 @@ export const ChangeLogRequest: MessageFns<ChangeLogRequest> = {
             message.enablesCompaction = reader.bool();
             continue;
           }
+          case 16: {
+            if (tag !== 130) {
+              break;
+            }
+
+            message.archive = Archive.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2853,6 +2995,9 @@ export const ChangeLogRequest: MessageFns<ChangeLogRequest> = {
       ? Compaction.fromPartial(object.compaction)
       : undefined;
     message.enablesCompaction = object.enablesCompaction ?? undefined;
+    message.archive = (object.archive !== undefined && object.archive !== null)
+      ? Archive.fromPartial(object.archive)
+      : undefined;
     return message;
   },
 };
@@ -4272,6 +4417,7 @@ function createBaseCreatePartitionedLogRequest(): CreatePartitionedLogRequest {
     force: undefined,
     refusesOrdinaryLogs: undefined,
     compaction: undefined,
+    archive: undefined,
   };
 }
 
@@ -4303,6 +4449,9 @@ export const CreatePartitionedLogRequest: MessageFns<CreatePartitionedLogRequest
     }
     if (message.compaction !== undefined) {
       Compaction.encode(message.compaction, writer.uint32(146).fork()).join();
+    }
+    if (message.archive !== undefined) {
+      Archive.encode(message.archive, writer.uint32(154).fork()).join();
     }
     return writer;
   },
@@ -4392,6 +4541,14 @@ export const CreatePartitionedLogRequest: MessageFns<CreatePartitionedLogRequest
             message.compaction = Compaction.decode(reader, reader.uint32());
             continue;
           }
+          case 19: {
+            if (tag !== 154) {
+              break;
+            }
+
+            message.archive = Archive.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4421,6 +4578,9 @@ export const CreatePartitionedLogRequest: MessageFns<CreatePartitionedLogRequest
     message.refusesOrdinaryLogs = object.refusesOrdinaryLogs ?? undefined;
     message.compaction = (object.compaction !== undefined && object.compaction !== null)
       ? Compaction.fromPartial(object.compaction)
+      : undefined;
+    message.archive = (object.archive !== undefined && object.archive !== null)
+      ? Archive.fromPartial(object.archive)
       : undefined;
     return message;
   },
@@ -4966,6 +5126,7 @@ function createBaseChangePartitionedLogRequest(): ChangePartitionedLogRequest {
     unchangedSince: undefined,
     compaction: undefined,
     enablesCompaction: undefined,
+    archive: undefined,
   };
 }
 
@@ -4991,6 +5152,9 @@ export const ChangePartitionedLogRequest: MessageFns<ChangePartitionedLogRequest
     }
     if (message.enablesCompaction !== undefined) {
       writer.uint32(120).bool(message.enablesCompaction);
+    }
+    if (message.archive !== undefined) {
+      Archive.encode(message.archive, writer.uint32(130).fork()).join();
     }
     return writer;
   },
@@ -5056,6 +5220,14 @@ export const ChangePartitionedLogRequest: MessageFns<ChangePartitionedLogRequest
             message.enablesCompaction = reader.bool();
             continue;
           }
+          case 16: {
+            if (tag !== 130) {
+              break;
+            }
+
+            message.archive = Archive.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5085,6 +5257,9 @@ export const ChangePartitionedLogRequest: MessageFns<ChangePartitionedLogRequest
       ? Compaction.fromPartial(object.compaction)
       : undefined;
     message.enablesCompaction = object.enablesCompaction ?? undefined;
+    message.archive = (object.archive !== undefined && object.archive !== null)
+      ? Archive.fromPartial(object.archive)
+      : undefined;
     return message;
   },
 };

@@ -384,7 +384,23 @@ export interface GetLogInfoResponse {
     | string
     | undefined;
   /** Only for a compacted log, which may have fewer records than offsets. */
-  isCompacted?: boolean | undefined;
+  isCompacted?:
+    | boolean
+    | undefined;
+  /** The next fields are only for a log with an archive. This is the size of the batches there. */
+  archivedBytes?:
+    | bigint
+    | undefined;
+  /** Size of the batches on the disk that are old enough for the archive. */
+  archiveBacklogBytes?:
+    | bigint
+    | undefined;
+  /** The records before this offset are only in the archive. */
+  localStartOffset?:
+    | bigint
+    | undefined;
+  /** Why the last attempt to archive records has failed. */
+  archiveProblem?: string | undefined;
 }
 
 export interface TrimLogRequest {
@@ -2440,6 +2456,10 @@ function createBaseGetLogInfoResponse(): GetLogInfoResponse {
     lastAppendTimeMs: undefined,
     logId: undefined,
     isCompacted: undefined,
+    archivedBytes: undefined,
+    archiveBacklogBytes: undefined,
+    localStartOffset: undefined,
+    archiveProblem: undefined,
   };
 }
 
@@ -2507,6 +2527,27 @@ export const GetLogInfoResponse: MessageFns<GetLogInfoResponse> = {
     }
     if (message.isCompacted !== undefined) {
       writer.uint32(104).bool(message.isCompacted);
+    }
+    if (message.archivedBytes !== undefined) {
+      if (BigInt.asUintN(64, message.archivedBytes) !== message.archivedBytes) {
+        throw new globalThis.Error("value provided for field message.archivedBytes of type uint64 too large");
+      }
+      writer.uint32(112).uint64(message.archivedBytes);
+    }
+    if (message.archiveBacklogBytes !== undefined) {
+      if (BigInt.asUintN(64, message.archiveBacklogBytes) !== message.archiveBacklogBytes) {
+        throw new globalThis.Error("value provided for field message.archiveBacklogBytes of type uint64 too large");
+      }
+      writer.uint32(120).uint64(message.archiveBacklogBytes);
+    }
+    if (message.localStartOffset !== undefined) {
+      if (BigInt.asUintN(64, message.localStartOffset) !== message.localStartOffset) {
+        throw new globalThis.Error("value provided for field message.localStartOffset of type uint64 too large");
+      }
+      writer.uint32(128).uint64(message.localStartOffset);
+    }
+    if (message.archiveProblem !== undefined) {
+      writer.uint32(138).string(message.archiveProblem);
     }
     return writer;
   },
@@ -2628,6 +2669,38 @@ export const GetLogInfoResponse: MessageFns<GetLogInfoResponse> = {
             message.isCompacted = reader.bool();
             continue;
           }
+          case 14: {
+            if (tag !== 112) {
+              break;
+            }
+
+            message.archivedBytes = reader.uint64() as bigint;
+            continue;
+          }
+          case 15: {
+            if (tag !== 120) {
+              break;
+            }
+
+            message.archiveBacklogBytes = reader.uint64() as bigint;
+            continue;
+          }
+          case 16: {
+            if (tag !== 128) {
+              break;
+            }
+
+            message.localStartOffset = reader.uint64() as bigint;
+            continue;
+          }
+          case 17: {
+            if (tag !== 138) {
+              break;
+            }
+
+            message.archiveProblem = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2668,6 +2741,16 @@ export const GetLogInfoResponse: MessageFns<GetLogInfoResponse> = {
       : undefined;
     message.logId = object.logId ?? undefined;
     message.isCompacted = object.isCompacted ?? undefined;
+    message.archivedBytes = (object.archivedBytes !== undefined && object.archivedBytes !== null)
+      ? BigInt(object.archivedBytes)
+      : undefined;
+    message.archiveBacklogBytes = (object.archiveBacklogBytes !== undefined && object.archiveBacklogBytes !== null)
+      ? BigInt(object.archiveBacklogBytes)
+      : undefined;
+    message.localStartOffset = (object.localStartOffset !== undefined && object.localStartOffset !== null)
+      ? BigInt(object.localStartOffset)
+      : undefined;
+    message.archiveProblem = object.archiveProblem ?? undefined;
     return message;
   },
 };

@@ -34,6 +34,13 @@ export interface VerifiedLog {
   /** At most 100. The comparison of the log ends there. */
   differences: Difference[];
   omissions: Omission[];
+  /** Only if the bucket lacks objects of the log's archive. */
+  missingObjects?: MissingObjects | undefined;
+}
+
+export interface MissingObjects {
+  /** At most 100. */
+  names: string[];
 }
 
 /** Consecutive batches in which replicas differ. */
@@ -303,7 +310,7 @@ export const VerifyLogsResponse: MessageFns<VerifyLogsResponse> = {
 };
 
 function createBaseVerifiedLog(): VerifiedLog {
-  return { log: "", nodes: [], differences: [], omissions: [] };
+  return { log: "", nodes: [], differences: [], omissions: [], missingObjects: undefined };
 }
 
 export const VerifiedLog: MessageFns<VerifiedLog> = {
@@ -319,6 +326,9 @@ export const VerifiedLog: MessageFns<VerifiedLog> = {
     }
     for (const v of message.omissions) {
       Omission.encode(v!, writer.uint32(34).fork()).join();
+    }
+    if (message.missingObjects !== undefined) {
+      MissingObjects.encode(message.missingObjects, writer.uint32(42).fork()).join();
     }
     return writer;
   },
@@ -368,6 +378,14 @@ export const VerifiedLog: MessageFns<VerifiedLog> = {
             message.omissions.push(Omission.decode(reader, reader.uint32()));
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.missingObjects = MissingObjects.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -389,6 +407,64 @@ export const VerifiedLog: MessageFns<VerifiedLog> = {
     message.nodes = object.nodes?.map((e) => e) || [];
     message.differences = object.differences?.map((e) => Difference.fromPartial(e)) || [];
     message.omissions = object.omissions?.map((e) => Omission.fromPartial(e)) || [];
+    message.missingObjects = (object.missingObjects !== undefined && object.missingObjects !== null)
+      ? MissingObjects.fromPartial(object.missingObjects)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseMissingObjects(): MissingObjects {
+  return { names: [] };
+}
+
+export const MissingObjects: MessageFns<MissingObjects> = {
+  encode(message: MissingObjects, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.names) {
+      writer.uint32(10).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): MissingObjects {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseMissingObjects();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.names.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<MissingObjects>, I>>(base?: I): MissingObjects {
+    return MissingObjects.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<MissingObjects>, I>>(object: I): MissingObjects {
+    const message = createBaseMissingObjects();
+    message.names = object.names?.map((e) => e) || [];
     return message;
   },
 };

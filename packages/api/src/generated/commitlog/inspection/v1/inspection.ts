@@ -14,7 +14,7 @@ export interface GetChecksumsRequest {
 }
 
 export interface GetChecksumsResponse {
-  /** The bounds of the committed records on this replica. */
+  /** The bounds of the committed records on this replica, without those in the archive. */
   startOffset: number;
   endOffset: number;
   /**
@@ -119,6 +119,27 @@ export interface DiskSpace {
   uncompactedBytes: number;
   /** Number of compacted logs. */
   logs: number;
+}
+
+export interface CheckBucketRequest {
+  /** The id of a temporary object that the caller has stored. */
+  probe: string;
+}
+
+export interface CheckBucketResponse {
+  /** Empty if the check has succeeded. */
+  problem: string;
+}
+
+export interface CheckArchiveRequest {
+  logId: string;
+}
+
+export interface CheckArchiveResponse {
+  /** Why the check could not be completed. Otherwise empty. */
+  problem: string;
+  /** The log's objects that the bucket lacks: at most 100. */
+  missing: string[];
 }
 
 function createBaseGetChecksumsRequest(): GetChecksumsRequest {
@@ -1138,6 +1159,238 @@ export const DiskSpace: MessageFns<DiskSpace> = {
   },
 };
 
+function createBaseCheckBucketRequest(): CheckBucketRequest {
+  return { probe: "" };
+}
+
+export const CheckBucketRequest: MessageFns<CheckBucketRequest> = {
+  encode(message: CheckBucketRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.probe !== "") {
+      writer.uint32(10).string(message.probe);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CheckBucketRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCheckBucketRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.probe = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<CheckBucketRequest>, I>>(base?: I): CheckBucketRequest {
+    return CheckBucketRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<CheckBucketRequest>, I>>(object: I): CheckBucketRequest {
+    const message = createBaseCheckBucketRequest();
+    message.probe = object.probe ?? "";
+    return message;
+  },
+};
+
+function createBaseCheckBucketResponse(): CheckBucketResponse {
+  return { problem: "" };
+}
+
+export const CheckBucketResponse: MessageFns<CheckBucketResponse> = {
+  encode(message: CheckBucketResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.problem !== "") {
+      writer.uint32(10).string(message.problem);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CheckBucketResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCheckBucketResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.problem = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<CheckBucketResponse>, I>>(base?: I): CheckBucketResponse {
+    return CheckBucketResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<CheckBucketResponse>, I>>(object: I): CheckBucketResponse {
+    const message = createBaseCheckBucketResponse();
+    message.problem = object.problem ?? "";
+    return message;
+  },
+};
+
+function createBaseCheckArchiveRequest(): CheckArchiveRequest {
+  return { logId: "" };
+}
+
+export const CheckArchiveRequest: MessageFns<CheckArchiveRequest> = {
+  encode(message: CheckArchiveRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.logId !== "") {
+      writer.uint32(10).string(message.logId);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CheckArchiveRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCheckArchiveRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.logId = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<CheckArchiveRequest>, I>>(base?: I): CheckArchiveRequest {
+    return CheckArchiveRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<CheckArchiveRequest>, I>>(object: I): CheckArchiveRequest {
+    const message = createBaseCheckArchiveRequest();
+    message.logId = object.logId ?? "";
+    return message;
+  },
+};
+
+function createBaseCheckArchiveResponse(): CheckArchiveResponse {
+  return { problem: "", missing: [] };
+}
+
+export const CheckArchiveResponse: MessageFns<CheckArchiveResponse> = {
+  encode(message: CheckArchiveResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.problem !== "") {
+      writer.uint32(10).string(message.problem);
+    }
+    for (const v of message.missing) {
+      writer.uint32(18).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CheckArchiveResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCheckArchiveResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.problem = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.missing.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<CheckArchiveResponse>, I>>(base?: I): CheckArchiveResponse {
+    return CheckArchiveResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<CheckArchiveResponse>, I>>(object: I): CheckArchiveResponse {
+    const message = createBaseCheckArchiveResponse();
+    message.problem = object.problem ?? "";
+    message.missing = object.missing?.map((e) => e) || [];
+    return message;
+  },
+};
+
 export type InspectionServiceDefinition = typeof InspectionServiceDefinition;
 export const InspectionServiceDefinition = {
   name: "InspectionService",
@@ -1181,6 +1434,26 @@ export const InspectionServiceDefinition = {
       requestType: ListLedGroupsRequest as typeof ListLedGroupsRequest,
       requestStream: false,
       responseType: ListLedGroupsResponse as typeof ListLedGroupsResponse,
+      responseStream: false,
+      options: { _unknownFields: { 407290: [new Uint8Array([4, 110, 111, 100, 101]) as Uint8Array] } },
+    },
+    /** Checks that this node can list, write, read and delete in the same bucket as the caller. */
+    checkBucket: {
+      isAddedLater: true,
+      name: "CheckBucket",
+      requestType: CheckBucketRequest as typeof CheckBucketRequest,
+      requestStream: false,
+      responseType: CheckBucketResponse as typeof CheckBucketResponse,
+      responseStream: false,
+      options: { _unknownFields: { 407290: [new Uint8Array([4, 110, 111, 100, 101]) as Uint8Array] } },
+    },
+    /** Checks that the bucket has the objects that this node's replica of a log names. */
+    checkArchive: {
+      isAddedLater: true,
+      name: "CheckArchive",
+      requestType: CheckArchiveRequest as typeof CheckArchiveRequest,
+      requestStream: false,
+      responseType: CheckArchiveResponse as typeof CheckArchiveResponse,
       responseStream: false,
       options: { _unknownFields: { 407290: [new Uint8Array([4, 110, 111, 100, 101]) as Uint8Array] } },
     },
