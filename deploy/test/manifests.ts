@@ -70,7 +70,8 @@ export async function checkManifests(
     await shell(`helm lint --strict ${chart}`);
     const rendered = await shell(`helm template ${release} ${chart}`);
     for (const text of texts) assert(rendered.includes(text), `the manifests of ${values}.yaml lack ${text}`);
-    if (values === 'default') assert.doesNotMatch(rendered, /KAFKA_LISTEN|9092|AWS_|p, commitlog-backup|component: backup/);
+    if (values === 'default')
+      assert.doesNotMatch(rendered, /KAFKA_LISTEN|9092|AWS_|p, commitlog-backup|component: backup/);
     for (const document of parseAllDocuments(rendered)) {
       const resource = document.toJS() as Resource | null;
       // The API server knows these only where the Prometheus operator is installed.

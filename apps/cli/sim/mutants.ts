@@ -31,8 +31,7 @@ export const mutants: readonly Mutant[] = [
       {
         file: `${backup}/bucket-change.ts`,
         find: 'this.#newest = list;',
-        replace:
-          'this.#newest = list; await sweep({ list, earlierLists }, this.#backup);',
+        replace: 'this.#newest = list; await sweep({ list, earlierLists }, this.#backup);',
       },
     ],
   },

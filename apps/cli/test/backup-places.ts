@@ -20,7 +20,10 @@ export async function newPlace(kind: string, { client, environment }: ConnectedN
   const place = kind === 'bucket' ? url : join(dir, 'backup');
   const run = (line: string, options: TypedOptions = {}) =>
     typed(
-      line.trim().split(' ').map((word) => word.replace('PLACE', place)),
+      line
+        .trim()
+        .split(' ')
+        .map((word) => word.replace('PLACE', place)),
       { cwd: dir, environment, openBucket: async () => bucket, ...options },
     );
   const json = async (line: string, options?: TypedOptions): Promise<Record<string, unknown>> => {

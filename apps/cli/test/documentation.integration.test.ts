@@ -11,7 +11,18 @@ import { packageDirectory, program, scratch, typed } from './command-line.js';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
-const operations = ['sizing', 'deploy', 'secure', 'monitor', 'change', 'upgrade', 'recover', 'limits', 'compaction', 'archive'];
+const operations = [
+  'sizing',
+  'deploy',
+  'secure',
+  'monitor',
+  'change',
+  'upgrade',
+  'recover',
+  'limits',
+  'compaction',
+  'archive',
+];
 const pages = [
   { name: 'apps/cli/README.md', page: read('apps/cli/README.md') },
   { name: 'the pages on operations', page: operations.map((name) => read(`docs/${name}.md`)).join('\n') },

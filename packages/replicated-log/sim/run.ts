@@ -68,7 +68,9 @@ class LogRun {
     const nodes = ['a', 'b', 'c', 'd', 'e'].slice(0, plan.members);
     const store = plan.archive && new Store(plan.archive, world, sometimes);
     this.#store = store;
-    this.#members = nodes.map((node) => (store ? new ArchivedMember(node, store) : new Member(node, { world, sometimes })));
+    this.#members = nodes.map((node) =>
+      store ? new ArchivedMember(node, store) : new Member(node, { world, sometimes }),
+    );
     this.#decay = new Decay(this.#members, { world, sometimes });
     this.#cluster = new Cluster({ members: this.#members, ...this.#decay.ofCluster }, { world, sometimes });
     const members = this.#members.map(forCallers);

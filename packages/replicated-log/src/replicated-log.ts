@@ -133,7 +133,16 @@ export class ReplicatedLog extends ServedLog {
     // No record is too old at the time 0.
     const nowMs = (): number => (isClockTrusted() ? clock.wallMs() : 0);
     const measure = storage.measure.bind(storage);
-    super({ state, group, appender, reader, administration, compactor, objects, archiveStatus: () => archiver()?.status });
+    super({
+      state,
+      group,
+      appender,
+      reader,
+      administration,
+      compactor,
+      objects,
+      archiveStatus: () => archiver()?.status,
+    });
     this.#newArchiver = () => {
       const { archive: node } = components;
       if (node === undefined || (node.policy() ?? state.archive) === undefined) return undefined;

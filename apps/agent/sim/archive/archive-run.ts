@@ -152,7 +152,9 @@ export class ArchiveRun extends HealthyRun {
   }
 
   #info(channel?: ApiChannel): Promise<adminV1.GetLogInfoResponse> {
-    return this.#onAnyNode((any) => (channel ?? any).client(adminV1.AdminServiceDefinition).getLogInfo({ log }, settings));
+    return this.#onAnyNode((any) =>
+      (channel ?? any).client(adminV1.AdminServiceDefinition).getLogInfo({ log }, settings),
+    );
   }
 
   #onAnyNode<T>(call: (channel: ApiChannel) => Promise<T>): Promise<T> {
@@ -180,7 +182,9 @@ export class ArchiveRun extends HealthyRun {
 }
 
 function change(channel: ApiChannel, archive: logsV1.Archive): Promise<unknown> {
-  return channel.client(logsV1.LogsDefinition).changeLog(logsV1.ChangeLogRequest.fromPartial({ log, archive }), settings);
+  return channel
+    .client(logsV1.LogsDefinition)
+    .changeLog(logsV1.ChangeLogRequest.fromPartial({ log, archive }), settings);
 }
 
 function hasAlarm({ service }: SimulatedNode, kind: string): boolean {

@@ -10,7 +10,15 @@ const roundMs = 10_000;
 const afterMs = 1000;
 /** Enough for the 12 rounds that a deletion waits for. */
 const waitRounds = 25;
-const faults: readonly BucketFault[] = ['hang', 'hang-after', 'fail-before', 'fail-after', 'late', 'short-page', 'deny'];
+const faults: readonly BucketFault[] = [
+  'hang',
+  'hang-after',
+  'fail-before',
+  'fail-after',
+  'late',
+  'short-page',
+  'deny',
+];
 const log: CatalogLog = {
   id: 'log',
   name: 'orders',

@@ -4,28 +4,116 @@ const claims = 'packages/catalog/src/archive/claims.ts';
 
 /** Each breaks one of the cluster's rules in docs/internals/archive.md. */
 export const archiveMutants: readonly Mutant[] = [
-{
-name: 'archive-ignores-foreign-claims', trap: "a cluster deletes objects that its copy still serves", patches: [{ file: claims, find: "Math.max(notedRound, cleanSince)", replace: "notedRound" }] },
-{
-name: 'archive-deletes-without-waiting', trap: "a copy deletes objects before the original has shown itself", patches: [{ file: claims, find: "Math.max(notedRound, cleanSince)", replace: "cleanSince" }] },
-{
-name: 'archive-keeps-its-token', trap: "a copy makes the same claim as the original, so neither sees the other", patches: [{ file: claims, find: "if (!stored.record.isStored) return stored;", replace: "if (stored.record.round > 0) return stored;" }] },
-{
-name: 'archive-counts-failed-rounds', trap: "the wait ends during an outage, in which no cluster sees the other", patches: [{ file: claims, find: "listAll(bucket,", replace: "listAll({ list: (page) => bucket.list(page).catch(() => ({ objects: [] })) }," }, { file: claims, find: "if (!listed.has(newest))", replace: "if (false)" }] },
-{
-name: 'archive-claims-before-the-commit', trap: "after a crash, a cluster takes its own claim for that of a copy", patches: [{ file: claims, find: "await this.#write({ ...stored.record, tokens, isStored: false }, stored.revision)", replace: "{ ...stored, record: { ...stored.record, tokens } }" }] },
-{
-name: 'archive-rounds-without-a-pause', trap: "the wait ends before a restarted original has made its claim", patches: [{ file: "packages/catalog/src/archive/rounds.ts", find: ">= this.#roundMs", replace: ">= 0" }] },
-{
-name: 'archive-ignores-the-group', trap: "a leader that a recovery has fenced deletes the objects of the new group", patches: [{ file: "packages/catalog/src/archive/cluster-archive.ts", find: "log?.group === group", replace: "log" }] },
-{
-name: 'archive-ignores-the-marker', trap: "a node with another bucket uploads records that the others cannot read", patches: [{ file: "packages/catalog/src/archive/marked-bucket.ts", find: "!(await hasObject(bucket, key, this.#with.signal))", replace: "false" }] },
-{
-name: 'archive-ignores-the-probe', trap: "the archive is turned on although the nodes have different buckets", patches: [{ file: "packages/catalog/src/archive/access-check.ts", find: "if (problem !== '')", replace: "if (false)" }] },
-{
-name: 'archive-forgotten-when-off', trap: "a purge leaves the objects of a log whose archive was turned off", patches: [{ file: "packages/catalog/src/logs/log-settings.ts", find: "(archive.afterMs ?? settings.archive)", replace: "archive.afterMs" }, { file: "packages/catalog/src/logs/log-settings.ts", find: ": { ...settings, ...others };", replace: ": { ...settings, ...others, archive: undefined };" }] },
-{
-name: 'archive-purge-leaves-no-key', trap: "the objects of a purged log stay in the bucket", patches: [{ file: "packages/catalog/src/logs/purges.ts", find: "if (settings.archive === undefined) return [];", replace: "return [];" }] },
-{
-name: 'archive-purge-does-not-wait', trap: "a purge on a copy deletes the original's objects", patches: [{ file: "packages/catalog/src/archive/purged-archives.ts", find: "claims.mayDelete(Number(textOf(value)))", replace: "Promise.resolve(true)" }] },
+  {
+    name: 'archive-ignores-foreign-claims',
+    trap: 'a cluster deletes objects that its copy still serves',
+    patches: [{ file: claims, find: 'Math.max(notedRound, cleanSince)', replace: 'notedRound' }],
+  },
+  {
+    name: 'archive-deletes-without-waiting',
+    trap: 'a copy deletes objects before the original has shown itself',
+    patches: [{ file: claims, find: 'Math.max(notedRound, cleanSince)', replace: 'cleanSince' }],
+  },
+  {
+    name: 'archive-keeps-its-token',
+    trap: 'a copy makes the same claim as the original, so neither sees the other',
+    patches: [
+      {
+        file: claims,
+        find: 'if (!stored.record.isStored) return stored;',
+        replace: 'if (stored.record.round > 0) return stored;',
+      },
+    ],
+  },
+  {
+    name: 'archive-counts-failed-rounds',
+    trap: 'the wait ends during an outage, in which no cluster sees the other',
+    patches: [
+      {
+        file: claims,
+        find: 'listAll(bucket,',
+        replace: 'listAll({ list: (page) => bucket.list(page).catch(() => ({ objects: [] })) },',
+      },
+      { file: claims, find: 'if (!listed.has(newest))', replace: 'if (false)' },
+    ],
+  },
+  {
+    name: 'archive-claims-before-the-commit',
+    trap: 'after a crash, a cluster takes its own claim for that of a copy',
+    patches: [
+      {
+        file: claims,
+        find: 'await this.#write({ ...stored.record, tokens, isStored: false }, stored.revision)',
+        replace: '{ ...stored, record: { ...stored.record, tokens } }',
+      },
+    ],
+  },
+  {
+    name: 'archive-rounds-without-a-pause',
+    trap: 'the wait ends before a restarted original has made its claim',
+    patches: [{ file: 'packages/catalog/src/archive/rounds.ts', find: '>= this.#roundMs', replace: '>= 0' }],
+  },
+  {
+    name: 'archive-ignores-the-group',
+    trap: 'a leader that a recovery has fenced deletes the objects of the new group',
+    patches: [
+      { file: 'packages/catalog/src/archive/cluster-archive.ts', find: 'log?.group === group', replace: 'log' },
+    ],
+  },
+  {
+    name: 'archive-ignores-the-marker',
+    trap: 'a node with another bucket uploads records that the others cannot read',
+    patches: [
+      {
+        file: 'packages/catalog/src/archive/marked-bucket.ts',
+        find: '!(await hasObject(bucket, key, this.#with.signal))',
+        replace: 'false',
+      },
+    ],
+  },
+  {
+    name: 'archive-ignores-the-probe',
+    trap: 'the archive is turned on although the nodes have different buckets',
+    patches: [
+      { file: 'packages/catalog/src/archive/access-check.ts', find: "if (problem !== '')", replace: 'if (false)' },
+    ],
+  },
+  {
+    name: 'archive-forgotten-when-off',
+    trap: 'a purge leaves the objects of a log whose archive was turned off',
+    patches: [
+      {
+        file: 'packages/catalog/src/logs/log-settings.ts',
+        find: '(archive.afterMs ?? settings.archive)',
+        replace: 'archive.afterMs',
+      },
+      {
+        file: 'packages/catalog/src/logs/log-settings.ts',
+        find: ': { ...settings, ...others };',
+        replace: ': { ...settings, ...others, archive: undefined };',
+      },
+    ],
+  },
+  {
+    name: 'archive-purge-leaves-no-key',
+    trap: 'the objects of a purged log stay in the bucket',
+    patches: [
+      {
+        file: 'packages/catalog/src/logs/purges.ts',
+        find: 'if (settings.archive === undefined) return [];',
+        replace: 'return [];',
+      },
+    ],
+  },
+  {
+    name: 'archive-purge-does-not-wait',
+    trap: "a purge on a copy deletes the original's objects",
+    patches: [
+      {
+        file: 'packages/catalog/src/archive/purged-archives.ts',
+        find: 'claims.mayDelete(Number(textOf(value)))',
+        replace: 'Promise.resolve(true)',
+      },
+    ],
+  },
 ];

@@ -1,6 +1,12 @@
 import type { Bucket } from '@commitlog/bucket';
 import { NodeLogs } from '@commitlog/catalog';
-import { ClusterArchive, probeSender, type SharedLogSettings, type SmallLogLimits, sealSender } from '@commitlog/catalog/internal';
+import {
+  ClusterArchive,
+  probeSender,
+  type SharedLogSettings,
+  type SmallLogLimits,
+  sealSender,
+} from '@commitlog/catalog/internal';
 import type { NodeComponents, NodeParts } from '@commitlog/cluster/internal';
 import { rewindCursors } from '@commitlog/groups/internal';
 import { CompactionPace } from '@commitlog/replicated-log';

@@ -87,7 +87,8 @@ export function resolveConfiguration(sources: ConfigurationSources): ResolvedCon
     const isText = form === 'text' || form === 'path';
     const parsed = kind.safeParse(isText ? (spelling ?? value) : value);
     const home = form === 'path' && parsed.success ? inHome(parsed.data as string, environment.HOME) : undefined;
-    if (!parsed.success) problems.push({ path, value: withoutSecret(value, form), origin, expected: expectedBy(parsed.error) });
+    if (!parsed.success)
+      problems.push({ path, value: withoutSecret(value, form), origin, expected: expectedBy(parsed.error) });
     else if (home === null) problems.push({ path, value, origin, expected: 'a whole path, because HOME is not set' });
     else values[path] = home ?? parsed.data;
   }

@@ -59,7 +59,8 @@ async function ofLog(entry: CatalogEntry, cursors: readonly GroupCursor[], reque
 function summed(name: string, parts: readonly Figures[]): Figures {
   const partitions = parts.map(({ shown }) => shown);
   const isKnown = partitions.every(({ end, isMissing }) => isMissing || end !== undefined);
-  const sum = (field: 'start' | 'end' | 'bytes'): number => partitions.reduce((total, each) => total + (each[field] ?? 0), 0);
+  const sum = (field: 'start' | 'end' | 'bytes'): number =>
+    partitions.reduce((total, each) => total + (each[field] ?? 0), 0);
   const lags = new Map<string, number>();
   for (const group of parts.flatMap((part) => part.groups)) {
     lags.set(group.name, (lags.get(group.name) ?? 0) + (group.lag ?? 0));

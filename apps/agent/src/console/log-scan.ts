@@ -54,7 +54,7 @@ export class LogScan {
     // The newest records must not wait for the bucket.
     const place = from ?? (mayBeArchived ? 'end' : 'start');
     const first = await readSome(session, call, { from: place }, { recordsMax: 1, bytesMax: 1 });
-    const start = from === undefined && mayBeArchived ? first.trimmedOffset : first.records[0]?.offset ?? first.next;
+    const start = from === undefined && mayBeArchived ? first.trimmedOffset : (first.records[0]?.offset ?? first.next);
     const end = before ?? Math.max(first.end, start);
     const bounds = { start: Math.min(start, end), end, isBackward: from === undefined };
     const scan = new LogScan({ ...call, logId: first.logId }, bounds, session);

@@ -33,7 +33,13 @@ export async function recordsOf(request: ConsoleRequest): Promise<RecordsAnswer>
     const from = last === undefined ? place! : { last: shareOf(last) };
     const first = typeof place === 'object' && 'offset' in place ? place.offset : 0;
     if (last !== undefined && place !== undefined) await requireNotGoneBack(session, call, place);
-    const { records, next, bytes: _, trimmedOffset: _trimmed, ...rest } = await readSome(session, call, { from }, share);
+    const {
+      records,
+      next,
+      bytes: _,
+      trimmedOffset: _trimmed,
+      ...rest
+    } = await readSome(session, call, { from }, share);
     const shown = records
       .filter(({ offset }) => offset >= first)
       .map((record) => ({ ...(partitioned && { partition }), ...shownRecord(record, share.bytesMax) }));

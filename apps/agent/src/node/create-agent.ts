@@ -69,7 +69,12 @@ export function agentOf(configuration: Configuration, options: CreateAgentOption
 }
 
 function bucketOf(configuration: Configuration): S3Bucket | undefined {
-  const { 'archive.url': url, 's3.endpoint': endpoint, 's3.region': region, 's3.credentials-file': file } = configuration;
+  const {
+    'archive.url': url,
+    's3.endpoint': endpoint,
+    's3.region': region,
+    's3.credentials-file': file,
+  } = configuration;
   if (url === undefined) return undefined;
   const credentials = file === undefined ? configuration['s3.credentials'] : { file };
   return new S3Bucket({ url, endpoint, region, credentials }, { environment: process.env });

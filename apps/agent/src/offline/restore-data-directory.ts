@@ -150,7 +150,10 @@ async function restoreLogs(
   for await (const log of logs) {
     const { id, name, stream, partitionOf, generationEnds = [], deadLettersOf } = log;
     const created = createdLog(archive ? log : withoutArchive(log), idOf, random);
-    const end = await replicas.add(created, { ...observed(name, log), archive: archive?.add(created.id, log.settings) });
+    const end = await replicas.add(created, {
+      ...observed(name, log),
+      archive: archive?.add(created.id, log.settings),
+    });
     const nextOffset = end?.nextOffset ?? stream?.fork?.offset ?? 0;
     if (partitionOf !== undefined) {
       const whole = archive ? partitionOf : withoutArchive(partitionOf);

@@ -61,7 +61,14 @@ export async function readStoredCluster(
 function recordsOf({ copies: [newest], isUnused, isOutdated }: StoredCopies): StoredLog['records'] {
   if (newest === undefined || isOutdated) return isUnused ? 'created' : 'elsewhere';
   const { dir, carried, nextOffset, known, isClosed, isStateLost, history, archive } = newest;
-  if (carried === undefined) return { dir, isClosed, ...(isStateLost && { isStateLost }), ...(history && { history }), ...(archive && { archive }) };
+  if (carried === undefined)
+    return {
+      dir,
+      isClosed,
+      ...(isStateLost && { isStateLost }),
+      ...(history && { history }),
+      ...(archive && { archive }),
+    };
   if (nextOffset === 0 && !isClosed) return 'created';
   return { batches: carried.batches, emptyAt: { nextOffset, term: Math.max(known.term, 1) }, isClosed };
 }

@@ -54,7 +54,8 @@ class Partitions {
   async *#read({ log }: Call, { from }: ReadOptions): AsyncGenerator<Slice> {
     const values = this.#values[Number(log.split('/')[1])]!;
     const endOffset = values.length;
-    if (from === 'end') return yield { bytes: Buffer.alloc(0), nextOffset: endOffset, endOffset, trimmedOffset: this.start };
+    if (from === 'end')
+      return yield { bytes: Buffer.alloc(0), nextOffset: endOffset, endOffset, trimmedOffset: this.start };
     let nextOffset = from === 'start' ? this.start : (from as { offset: number }).offset;
     if (this.isArchived && nextOffset === this.start) throw new Error('the archive is unavailable');
     if (nextOffset < this.start) throw offsetOutOfRange(nextOffset, { start: this.start, end: endOffset });

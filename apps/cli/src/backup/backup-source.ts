@@ -120,7 +120,13 @@ function listedOf(log: BackedUpLog): ListedLog {
   return { id, name, settings: settingsOf(log), createdMs, ...streamOf(log), ...purpose };
 }
 
-function settingsOf({ replicas, retention, compaction, archive, kafka }: BackedUpLog | LogDescription): ListedLog['settings'] {
+function settingsOf({
+  replicas,
+  retention,
+  compaction,
+  archive,
+  kafka,
+}: BackedUpLog | LogDescription): ListedLog['settings'] {
   const optional = { ...(compaction && { compaction }), ...(archive && { archive }), ...(kafka && { kafka }) };
   return { replicas: replicas as BackedUpLog['replicas'], retention, ...optional };
 }

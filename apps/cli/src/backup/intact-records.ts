@@ -1,8 +1,8 @@
 import type { RecordsToRestore } from '@commitlog/agent';
 import { appendTimeOf, baseOffsetOf, nextOffsetOf, termOf } from '@commitlog/record';
 import { batchWithin } from '@commitlog/record/format';
-import type { HistoryPart, OffsetRange } from './history-parts.js';
 import { CommandError } from '../errors.js';
+import type { HistoryPart, OffsetRange } from './history-parts.js';
 import { archiveProblemAt, changedError, isDamage, type LogCopy } from './log-copy.js';
 
 /**

@@ -22,7 +22,11 @@ export function ownerOfSetAside(path: string): string | undefined {
  *
  * @throws CommandError `wrong-file` unless they belong to one cluster, `unreadable-file`; LogError
  */
-export async function clusterInNodes(paths: readonly string[], components: Components, bucket?: SourceArchive): Promise<FoundCluster> {
+export async function clusterInNodes(
+  paths: readonly string[],
+  components: Components,
+  bucket?: SourceArchive,
+): Promise<FoundCluster> {
   // Loaded on demand, because it contains a whole server.
   const { AgentError, readIdentity, readStoredNodes } = await import('@commitlog/agent');
   const nodes: StoredNode[] = [];

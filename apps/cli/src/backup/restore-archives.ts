@@ -45,6 +45,8 @@ export function archiveWarnings({ others }: RestoreSource, { archive: url }: Arc
   if (first === undefined) return [];
   const logs = `"${first}"${more.length === 0 ? '' : ` and ${count(more.length)} more`}`;
   return url === undefined
-    ? [`${logs} will have no archive, so all records must fit on the disk. To keep it, add --archive s3://BUCKET/PREFIX`]
+    ? [
+        `${logs} will have no archive, so all records must fit on the disk. To keep it, add --archive s3://BUCKET/PREFIX`,
+      ]
     : [`archiving is off for ${logs}, but all restored records go to ${url}. New ones will stay on the disks`];
 }

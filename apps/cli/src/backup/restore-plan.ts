@@ -63,8 +63,8 @@ export async function planRestore(source: RestoreSource, options: Options): Prom
     const { records, losses } = await intactRecords(newest, older, { ...options, isCompacted });
     const reason = `cannot read the batches in ${newest.dir}${isCompacted ? lostKeys : ''}`;
     for (const loss of losses) {
- lost.push({ log, ...loss, reason: archiveProblemAt(newest, loss.damaged[0]!.firstOffset) ?? reason });
-}
+      lost.push({ log, ...loss, reason: archiveProblemAt(newest, loss.damaged[0]!.firstOffset) ?? reason });
+    }
     if (isEndLost)
       lost.push({ log, firstOffset: newest.nextOffset, reason: 'a damaged entry hides the end of the log' });
     return { ...records, ...(mayLackResults && { mayLackResults }) };

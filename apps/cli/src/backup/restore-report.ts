@@ -56,7 +56,19 @@ export function restoreReport({ sources, dataDir, nodeId, archive, source, plan,
   ];
   const catalogDamage = source.catalogDamage?.message;
   return {
-    json: { source: sources[0], sources, dataDir, nodeId, archive, ...ofDefault, logs, groups, missing, lost, catalogDamage },
+    json: {
+      source: sources[0],
+      sources,
+      dataDir,
+      nodeId,
+      archive,
+      ...ofDefault,
+      logs,
+      groups,
+      missing,
+      lost,
+      catalogDamage,
+    },
     text: `restored ${some(records, 'record')} of ${some(logs.length, 'log')}${andGroups} to ${dataDir}
 
 ${table(columns, rows, { rowsMax })}

@@ -23,7 +23,11 @@ export interface RestoreSource extends FoundCluster {
  *
  * @throws CommandError `usage`, `wrong-file`, `unreadable-file`; LogError
  */
-export async function sourceIn(places: readonly BackupPlace[], components: Components, archive?: SourceArchive): Promise<RestoreSource> {
+export async function sourceIn(
+  places: readonly BackupPlace[],
+  components: Components,
+  archive?: SourceArchive,
+): Promise<RestoreSource> {
   const nodeDirs: string[] = [];
   const backups: (FoundCluster & { readonly dir: string })[] = [];
   for (const [dir, place] of new Map(places.map((each) => [each.name, each]))) {

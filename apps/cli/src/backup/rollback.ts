@@ -42,7 +42,8 @@ function lossOfLog({ old, now }: EntryPair): string | undefined {
   if (old.directory !== undefined && now.directory !== old.directory) return `${log} starts again in another directory`;
   if (old.isClosed && !now.isClosed) return `${log} is no longer closed`;
   const settings = ['replicas', 'retention', 'compaction', 'kafka'] as const;
-  const hasSameSettings = settings.every((name) => isDeepStrictEqual(now[name], old[name])) && now.archive?.afterMs === old.archive?.afterMs;
+  const hasSameSettings =
+    settings.every((name) => isDeepStrictEqual(now[name], old[name])) && now.archive?.afterMs === old.archive?.afterMs;
   // The settings of `default` are not restored.
   return hasSameSettings || old.name === 'default' ? undefined : `${log} has other settings`;
 }

@@ -342,7 +342,8 @@ function withSettings(
   defaults: Readonly<Record<'replicas' | 'limit' | 'archive' | 'minAge' | 'tombstoneAge', string>>,
   invocation: Invocation,
 ): Command {
-  for (const option of ['retention', 'archive-after', 'min-age', 'tombstone-age']) warnOfMissingUnit(command, option, invocation);
+  for (const option of ['retention', 'archive-after', 'min-age', 'tombstone-age'])
+    warnOfMissingUnit(command, option, invocation);
   return withConnection(command)
     .option(
       '--replicas <number>',
@@ -350,8 +351,16 @@ function withSettings(
       replicas,
     )
     .option('--retention <age>', `maximum age of a record, such as 30d${defaults.limit}`, limit(duration))
-    .option('--max-bytes <size>', `maximum size of the log on each node, together with its archive${defaults.limit}`, limit(bytes))
-    .option('--archive-after <age>', `move records to the nodes' bucket at this age, such as 2d${defaults.archive}`, archiveAge)
+    .option(
+      '--max-bytes <size>',
+      `maximum size of the log on each node, together with its archive${defaults.limit}`,
+      limit(bytes),
+    )
+    .option(
+      '--archive-after <age>',
+      `move records to the nodes' bucket at this age, such as 2d${defaults.archive}`,
+      archiveAge,
+    )
     .option('--min-age <age>', `a compacted log keeps each record at least this long${defaults.minAge}`, durationOrZero)
     .option(
       '--tombstone-age <age>',

@@ -50,8 +50,16 @@ export function restoreCommand(parent: Command, invocation: Invocation): void {
       'restore only this log or partitioned log, with its dead letters and groups; may be repeated',
       listOf(nonEmpty),
     )
-    .option('--archive <url>', 'archive.url of the new cluster; the older records of archived logs go there instead of the disk', nonEmpty)
-    .option('--source-archive <url>', 'archive.url of the stopped nodes, which is only read (default: that of --archive)', nonEmpty)
+    .option(
+      '--archive <url>',
+      'archive.url of the new cluster; the older records of archived logs go there instead of the disk',
+      nonEmpty,
+    )
+    .option(
+      '--source-archive <url>',
+      'archive.url of the stopped nodes, which is only read (default: that of --archive)',
+      nonEmpty,
+    )
     .option('--skip-damaged', 'restore the rest if records are damaged in all sources, and list what is lost')
     .addOption(
       new Option('--keep <records>', 'with --skip-damaged: keep the records of a log before its damage, or after it')

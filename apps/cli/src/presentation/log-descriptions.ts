@@ -119,7 +119,11 @@ function topicFacts({ compaction, kafka = {} }: LogDescription, parts: readonly 
   return [['compaction', rules.join(', ')], ...compactionFacts(parts), ...settings];
 }
 
-export function kept({ retention, compaction, archive }: Pick<LogDescription, 'retention' | 'compaction' | 'archive'>): string {
+export function kept({
+  retention,
+  compaction,
+  archive,
+}: Pick<LogDescription, 'retention' | 'compaction' | 'archive'>): string {
   const { maxAgeMs, maxBytes } = retention;
   const limits = [
     ...(maxAgeMs === undefined ? [] : [`for ${age(maxAgeMs)}`]),

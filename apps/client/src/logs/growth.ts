@@ -35,7 +35,10 @@ export async function grow(
     });
     return describedPartitioned(partitioned);
   };
-  if (!growth.dryRun && (request.replicas ?? request.retention ?? request.compaction ?? request.archive) !== undefined) {
+  if (
+    !growth.dryRun &&
+    (request.replicas ?? request.retention ?? request.compaction ?? request.archive) !== undefined
+  ) {
     await ask(true);
     await changeLog(service, { kind: partitionedLogs, request }, how);
   }

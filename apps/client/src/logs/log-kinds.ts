@@ -1,6 +1,6 @@
 import type { logsV1, ServiceClient } from '@commitlog/api/client';
 import type { CallTimeout } from '../connection/any-server.js';
-import { featureMissing, requireEnabledCompaction, isOfEarlierRelease } from '../earlier-releases.js';
+import { featureMissing, isOfEarlierRelease, requireEnabledCompaction } from '../earlier-releases.js';
 import type { DeletedLog, LogDescription } from '../public/logs.js';
 import { described, describedPartitioned } from './log-messages.js';
 

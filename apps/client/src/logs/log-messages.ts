@@ -51,7 +51,12 @@ export function wireSettings(
   if (replicas !== undefined && ![1, 3, 5].includes(replicas)) {
     throw invalid(`replicas: expected 1, 3 or 5, got ${String(replicas)}`);
   }
-  return { replicas, retention: wireRetention(retention), compaction: wireCompaction(compact), archive: wireArchive(archive) };
+  return {
+    replicas,
+    retention: wireRetention(retention),
+    compaction: wireCompaction(compact),
+    archive: wireArchive(archive),
+  };
 }
 
 function wireRetention(retention: LogSettings['retention']): logsV1.Retention | undefined {
@@ -232,5 +237,9 @@ function topicSettingsOf({
     ...(minAgeMs !== undefined && { minAgeMs: Number(minAgeMs) }),
     ...(tombstoneMs !== undefined && { tombstoneMs: Number(tombstoneMs) }),
   };
-  return { ...(compaction && { compaction: times }), ...(archive && { archive: archive.afterMs === undefined ? {} : { afterMs: Number(archive.afterMs) } }), ...(kafka && { kafka: kafka.values }) };
+  return {
+    ...(compaction && { compaction: times }),
+    ...(archive && { archive: archive.afterMs === undefined ? {} : { afterMs: Number(archive.afterMs) } }),
+    ...(kafka && { kafka: kafka.values }),
+  };
 }

@@ -43,7 +43,8 @@ export async function createPartitioned(
   const { hash, contentType, ttl } = settings;
   if (ttl !== undefined) throw invalid('ttl: expected none, because partitions would expire one by one. Use retention');
   const request = { name: named(name), partitions, ...wireSettings(settings), force: forceOf(settings) };
-  const isBasic = hash !== 'murmur2' && contentType === undefined && (request.compaction ?? request.archive?.afterMs) === undefined;
+  const isBasic =
+    hash !== 'murmur2' && contentType === undefined && (request.compaction ?? request.archive?.afterMs) === undefined;
   const { logs } = scope;
   const call = (how: CallTimeout) =>
     logs.createPartitionedLog({ ...request, hash, contentType, refusesOrdinaryLogs }, how).catch((error: unknown) => {

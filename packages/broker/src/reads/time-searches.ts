@@ -78,7 +78,10 @@ export class TimeSearches {
     return await router.read<TimedOffset | undefined>(call.log, caller, {
       logId,
       here: (replica) =>
-        untilAborted(withApiErrors(this.#search({ log: call.log, replica, time, signal: caller.signal })), caller.signal),
+        untilAborted(
+          withApiErrors(this.#search({ log: call.log, replica, time, signal: caller.signal })),
+          caller.signal,
+        ),
       there: (peer) =>
         features.has('timeSearches')
           ? peer.findTime(found, time)

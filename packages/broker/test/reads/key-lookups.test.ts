@@ -28,7 +28,12 @@ function logOf(keys: (string | undefined)[], { archivedEnd = 0, bucket = Promise
     read: (_log: string, _caller: unknown, { here }: { here: (replica: object, found: object) => unknown }) =>
       here({ lastArchived: { nextOffset: archivedEnd } }, {}),
   };
-  const components = { reader: { read }, router, features: { has: () => archivedEnd > 0 }, clock: new SimulatedClock() };
+  const components = {
+    reader: { read },
+    router,
+    features: { has: () => archivedEnd > 0 },
+    clock: new SimulatedClock(),
+  };
   const lookups = new KeyLookups(components as unknown as KeyLookupsComponents);
   const offsetOf = async (key: string, bytesMax?: number, name = 'state') => {
     const found = await lookups.find(

@@ -44,7 +44,11 @@ export class MarkedBucket {
   unchecked(): Bucket {
     const { bucket } = this.#with;
     if (bucket !== undefined) return withRetries(bucket, { attempts: 2, requestMs: 4000 }, this.#with);
-    throw new BucketError('settings', 'archive.url', 'the setting is missing: set it to s3://BUCKET/PREFIX on all nodes');
+    throw new BucketError(
+      'settings',
+      'archive.url',
+      'the setting is missing: set it to s3://BUCKET/PREFIX on all nodes',
+    );
   }
 
   /** The bucket, once it has shown the marker. @throws BucketError */

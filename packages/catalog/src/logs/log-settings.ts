@@ -70,7 +70,9 @@ export function requireSettings(
     throw invalid('archive.afterMs', `a whole number from ${archiveAfterMsMin} up, which is 1 s`, afterMs);
   }
   if (afterMs !== undefined && compaction !== undefined) {
-    throw new CatalogError('invalid', 'a compacted log cannot have an archive: choose one of them', { field: 'archive' });
+    throw new CatalogError('invalid', 'a compacted log cannot have an archive: choose one of them', {
+      field: 'archive',
+    });
   }
   if (archive !== undefined && hasArchives?.() === false) throw needsUpgrade('for the archive');
   const { length } = JSON.stringify(kafka ?? {});

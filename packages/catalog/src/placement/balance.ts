@@ -1,7 +1,15 @@
 import { countInZone } from '@commitlog/cluster/internal';
 import type { CatalogEntry, CatalogLog, CatalogReplica } from '../records/catalog-types.js';
 import type { CopyLimit } from './copy-limit.js';
-import { freeNodes, isAtRest, isInService, type Nodes, nodesOf, type PlacementChange, type Zones } from './placement.js';
+import {
+  freeNodes,
+  isAtRest,
+  isInService,
+  type Nodes,
+  nodesOf,
+  type PlacementChange,
+  type Zones,
+} from './placement.js';
 import { preferredLeader } from './preferred-leader.js';
 
 /** A replica moves to a node that has less load. */

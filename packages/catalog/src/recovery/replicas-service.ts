@@ -83,6 +83,7 @@ function remote(node: string, context: CallContext, forwarding: Pick<Forwarding,
   return {
     getChecksums: (request) => call((client, settings) => client.getChecksums(request, settings)),
     getMember: (request) => call((client, settings) => client.getMember(request, settings)),
-    checkArchive: (request, { signal }) => call((client) => client.checkArchive(request, { signal, timeoutMs: listingMs })),
+    checkArchive: (request, { signal }) =>
+      call((client) => client.checkArchive(request, { signal, timeoutMs: listingMs })),
   };
 }

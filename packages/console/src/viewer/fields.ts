@@ -39,7 +39,11 @@ export function flagField(option: string, label: string): Field {
 }
 
 /** A field for a limit. Empty means that there is none. Only a change counts. */
-export function limitField(option: string, label: string, { before = '', none = 'unlimited', cleared = 'unlimited' } = {}): Field {
+export function limitField(
+  option: string,
+  label: string,
+  { before = '', none = 'unlimited', cleared = 'unlimited' } = {},
+): Field {
   const input = element('input', { ...plain, value: before, placeholder: none });
   const value = (): string => {
     const text = input.value.trim();

@@ -100,8 +100,10 @@ export class LogFacts {
         growLog(name, log.settings!, log.partitions!.length),
       ),
       offer(mayChange && isCompacted, 'Compact now', (log) => compactLog(name, log.settings!)),
-      offer(mayChange && !isCompacted && !settings.archiveAfter && partitionOf === undefined, 'Enable compaction', (log) =>
-        enableCompaction(name, log.settings!),
+      offer(
+        mayChange && !isCompacted && !settings.archiveAfter && partitionOf === undefined,
+        'Enable compaction',
+        (log) => enableCompaction(name, log.settings!),
       ),
       offer(isAdmin && partitions === undefined, 'Delete old records', (log) => trimLog(name, log.settings!)),
       // Without one of its partitions, a log could not take some keys.

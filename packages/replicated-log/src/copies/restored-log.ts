@@ -132,7 +132,8 @@ async function writeArchived(
     if (end !== undefined) {
       await member.begin(placeAfter(end), { archive: { firstOffset: stored[0]!.firstOffset, objects: stored } });
     }
-    for (; !next.done; next = await source.next()) await member.append(withoutProducer(next.value), placeOf(next.value));
+    for (; !next.done; next = await source.next())
+      await member.append(withoutProducer(next.value), placeOf(next.value));
   } finally {
     await source.return?.();
   }

@@ -43,7 +43,8 @@ export class ReadWindow {
     const bytes = Math.max(block.bytes, requestBytesMin, Math.min(windowBytes / requestsMax, requestBytesMax));
     while (this.#ends.length < Math.min(this.#usedBlocks, requestsMax, this.#downloads.aheadBytesMax / bytes)) {
       const next = continuationOf(this.#ends.at(-1) ?? reached, upcoming);
-      if (next === undefined || !this.#downloads.prefetch(this.#keys.locate(next.object), { at: next.at, bytes })) break;
+      if (next === undefined || !this.#downloads.prefetch(this.#keys.locate(next.object), { at: next.at, bytes }))
+        break;
       this.#ends.push({ object: next.object, at: Math.min(next.at + bytes, next.object.objectBytes) });
     }
     this.#usedBlocks += 1;

@@ -174,7 +174,8 @@ export class Reader {
     const { history, archive, start } = state;
     let offset = bytes.length > 0 ? baseOffsetOf(bytes) : nextOffset;
     if (history !== undefined && start.appendTime >= time) offset = offsetBeforeTime(history, time);
-    if (archive?.objects.some(({ appendTime }) => appendTime >= time)) offset = await this.#archive.offsetAt(time, signal);
+    if (archive?.objects.some(({ appendTime }) => appendTime >= time))
+      offset = await this.#archive.offsetAt(time, signal);
     // Batches after the commit index may be replaced by others with an earlier time.
     return { ...everything, beforeTime: time, from: { index: Math.max(first, start.index + 1) }, offset };
   }

@@ -17,7 +17,11 @@ export class ArchivedLogs extends Logs {
   mayDelete = false;
 
   constructor(seed: string, settings: Partial<ReplicatedLogSettings> = {}) {
-    super(seed, { archive: { objectBytes: 2 * batchBytes, indexObjects: 3 }, retention: { checkMs: 100 }, ...settings });
+    super(seed, {
+      archive: { objectBytes: 2 * batchBytes, indexObjects: 3 },
+      retention: { checkMs: 100 },
+      ...settings,
+    });
     this.newArchive = () => ({
       objects: this.newObjects(),
       policy: () => this.policy,

@@ -67,18 +67,21 @@ test('the backlog grows, and retention works, while an upload hangs', async () =
   expect([leader.firstOffset, leader.archiveStatus!.backlogBytes]).toEqual([20, 0]);
 });
 
-test.each(['no setting', 'an outdated policy', 'compaction', 'a shared group'])('uploads nothing with %s', async (why) => {
-  const logs = new ArchivedLogs(why);
-  logs.policy = undefined;
-  const leader = await logs.write(2);
-  expect(leader.archiveStatus).toBeUndefined();
-  if (why === 'compaction') leader.enableCompaction();
-  if (why === 'a shared group') await logs.settled(leader.carried('tea').append(batchOf(['green'])));
-  logs.isCurrent = why !== 'an outdated policy';
-  if (why !== 'no setting') logs.policy = { afterMs: 1 };
-  await logs.pass(500);
-  expect(logs.bucket.requests.put).toBe(0);
-});
+test.each(['no setting', 'an outdated policy', 'compaction', 'a shared group'])(
+  'uploads nothing with %s',
+  async (why) => {
+    const logs = new ArchivedLogs(why);
+    logs.policy = undefined;
+    const leader = await logs.write(2);
+    expect(leader.archiveStatus).toBeUndefined();
+    if (why === 'compaction') leader.enableCompaction();
+    if (why === 'a shared group') await logs.settled(leader.carried('tea').append(batchOf(['green'])));
+    logs.isCurrent = why !== 'an outdated policy';
+    if (why !== 'no setting') logs.policy = { afterMs: 1 };
+    await logs.pass(500);
+    expect(logs.bucket.requests.put).toBe(0);
+  },
+);
 
 test('a trim inside an index is exact, needs no bucket, and later frees whole objects', async () => {
   const logs = new ArchivedLogs('trim');

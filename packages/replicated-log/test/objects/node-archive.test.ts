@@ -188,7 +188,9 @@ describe('reads', () => {
     ['highest', [6, 2, 8]],
   ] as const)('find the untrimmed objects that reach a time, by %s', async (order, expected) => {
     const { archive } = await tree([99, 50, 10, 70, 50]);
-    const found = await archive.all(archive.objects.reaching({ ...archive.state, firstOffset: 3 }, { time: 50, order }));
+    const found = await archive.all(
+      archive.objects.reaching({ ...archive.state, firstOffset: 3 }, { time: 50, order }),
+    );
     expect(found.map(({ firstOffset }) => firstOffset)).toEqual(expected);
   });
 });
