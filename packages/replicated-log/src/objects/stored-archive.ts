@@ -1,5 +1,5 @@
 import type { Buffer } from 'node:buffer';
-import { type Bucket, type BucketError, isBucketError, readObjects, type StoredObject, urlOf } from '@commitlog/bucket';
+import { type Bucket, type BucketError, isBucketError, ObjectScan, type StoredObject, urlOf } from '@commitlog/bucket';
 import { batchBytesMaxLargest, batches } from '@commitlog/record';
 import type { Archive, ArchivedObject } from '../archive/archive-types.js';
 import { decodeIndex, ObjectKeys } from './object-format.js';
@@ -34,8 +34,15 @@ export async function* archivedBatches(
     yield* archivedBatches(bucket, { ...archive, objects }, options);
   }
   const data = kept.filter(({ level }) => level === 0).map((object) => keys.locate(object));
-  for await (const slice of readObjects(bucket, data, options)) {
-    yield* batches(slice, { isChecked: true, batchBytesMax: batchBytesMaxLargest });
+  const scan = new ObjectScan(bucket, data, options);
+  try {
+    for (const position of data.keys()) {
+      for await (const slice of scan.read(position, options)) {
+        yield* batches(slice, { isChecked: true, batchBytesMax: batchBytesMaxLargest });
+      }
+    }
+  } finally {
+    scan.close();
   }
 }
 
