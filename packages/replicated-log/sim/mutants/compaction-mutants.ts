@@ -181,7 +181,7 @@ const ofSpace: readonly Mutant[] = [
   ]),
   planted('history-never-expires', 'retention removes no record of the history', [
     'retention/retention.ts',
-    ' ?? (await this.#retainedHistory.find(policy, nowMs()))',
+    ' ?? (await earlier.find(policy, nowMs()))',
     '',
   ]),
   planted('partial-segment-stays', 'replaced values stay in the segment that has the boundary', [
