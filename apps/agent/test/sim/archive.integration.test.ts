@@ -12,7 +12,7 @@ const drain = (): Promise<void> => new Promise((resolve) => process.nextTick(res
 it.each([
   ['three nodes archive a small log, read it back, and delete its objects', ArchiveRun],
   ['a cluster and its copy delete nothing until one of them is gone', CopiesRun],
-])('%s', { timeout: 60_000 }, async (_, Run) => {
+])('%s', async (_, Run) => {
   const plan = { ...drawArchivePlan(seed), smallBytesMax: 50_000 };
   const { violation } = await runWorld(
     (components) => {
