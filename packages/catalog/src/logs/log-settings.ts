@@ -74,7 +74,7 @@ export function requireSettings(
       field: 'archive',
     });
   }
-  if (archive !== undefined && hasArchives?.() === false) throw needsUpgrade('for the archive');
+  if (afterMs !== undefined && hasArchives?.() === false) throw needsUpgrade('for the archive');
   const { length } = JSON.stringify(kafka ?? {});
   if (length > kafkaCharactersMax) throw invalid('kafka', `at most ${kafkaCharactersMax} characters`, length);
   if ((compaction ?? kafka) !== undefined && hasTopics?.() === false) {

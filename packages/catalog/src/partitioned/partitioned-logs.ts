@@ -143,7 +143,11 @@ export class PartitionedLogs implements PartitionedCatalog {
         if (hasSettings(log.settings, settings)) return { log };
         throw conflict(log.name, options);
       }
-      const changed = Object.keys(settings) as (keyof LogSettings)[];
+      // Older nodes cannot read a task that names the archive, and no log has one to turn off yet.
+      const knowsArchives = log.settings.archive !== undefined || this.#with.hasArchives?.() !== false;
+      const changed = (Object.keys(settings) as (keyof LogSettings)[]).filter(
+        (field) => knowsArchives || field !== 'archive',
+      );
       const after = changedSettings(log, settings, options, this.#with);
       if (startsArchiving(settings, log.settings)) await this.#with.requireBucket?.();
       return { log: { ...log, settings: after }, task: { kind: 'change', changed } };

@@ -36,6 +36,20 @@ it('refuses a short age, the log default, and a cluster with older nodes', () =>
     await expect(catalog.create('orders', on)).rejects.toMatchObject({ code: 'needs-upgrade' });
   }));
 
+it('accepts an archive that is off during an upgrade, and stores nothing about it', () =>
+  inCatalog(async (catalog, system) => {
+    system.hasArchives = false;
+    const transact = vi.spyOn(system.member, 'transact');
+    await catalog.create('orders', off);
+    await catalog.change('orders', off);
+    const { partitioned } = await catalog.partitioned.open('visits', { count: 17, settings: off });
+    await catalog.partitioned.change(partitioned!.id, { ...off, replicas: 1 });
+    const operations = transact.mock.calls.flatMap(([transaction]) => transaction.do ?? []);
+    const stored = operations.map((each) => (each.kind === 'put' ? Buffer.from(each.value).toString() : '')).join();
+    expect(stored).toContain('"changed":["replicas"]');
+    expect(stored).not.toContain('archive');
+  }));
+
 it('excludes compaction in either order, also after the archive is turned off', () =>
   inCatalog(async (catalog) => {
     await expect(catalog.create('both', { ...on, ...compacted })).rejects.toThrow('choose one');
