@@ -4,6 +4,7 @@
  * @packageDocumentation
  */
 
+export { isArchiveOf } from '@commitlog/catalog/internal';
 export { AgentError, type AgentErrorCode, type Identity } from '@commitlog/cluster';
 export {
   type DecidedFinding,

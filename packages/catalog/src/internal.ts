@@ -7,7 +7,7 @@
 export { probeSender } from './archive/access-check.js';
 export { firstClaims } from './archive/claims.js';
 export { ClusterArchive } from './archive/cluster-archive.js';
-export { foundArchive } from './archive/marked-bucket.js';
+export { foundArchive, isArchiveOf } from './archive/marked-bucket.js';
 export { contentTypeOf } from './logs/deletion.js';
 export { logsMax } from './logs/log-count.js';
 export { copyAdvice, defaultSettings } from './logs/log-settings.js';

@@ -28,6 +28,8 @@ export interface LogCopy {
     readonly objects: readonly { readonly term: number; readonly nextOffset: number }[];
     /** The cause of the first gap that `batches` has had there. */
     readonly problem: () => string | undefined;
+    /** Keeps a missing or wrong address from counting as damage. @throws CommandError `usage` */
+    readonly requireBucket: (log: string) => Promise<void>;
   };
 }
 

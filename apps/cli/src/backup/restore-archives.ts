@@ -21,7 +21,7 @@ interface RestoreArchives {
 /** @throws CommandError `usage`, `unreadable-file`, `unwritable-file` for a wrong setting */
 export async function openArchives(options: ArchiveOptions, invocation: Invocation): Promise<RestoreArchives> {
   const { world } = invocation;
-  const open = async (url: string | undefined, access: 'read' | 'write'): Promise<SourceArchive | undefined> => {
+  const open = async (url: string | undefined, access: 'read' | 'write'): Promise<RestoreInit['archive']> => {
     if (url === undefined) return undefined;
     const bucket = await openBucket(url, options, invocation);
     const signal = interruptionOf(world);
@@ -30,7 +30,7 @@ export async function openArchives(options: ArchiveOptions, invocation: Invocati
     });
     return { bucket, signal };
   };
-  const source = await open(options.sourceArchive, 'read');
+  const source = options.sourceArchive === 'none' ? 'none' : await open(options.sourceArchive, 'read');
   const target = await open(options.archive, 'write');
   return { source: source ?? target, target };
 }

@@ -41,7 +41,7 @@ const noRecords: RecordsToRestore = { batches: { async *[Symbol.asyncIterator]()
 /**
  * Reads all records once, so that all damage is known before anything is written.
  *
- * @throws LogError if a source is in use
+ * @throws LogError if a source is in use; CommandError if a needed archive cannot be read
  */
 export async function planRestore(source: RestoreSource, options: Options): Promise<RestorePlan> {
   const missing: string[] = [];
@@ -63,7 +63,10 @@ export async function planRestore(source: RestoreSource, options: Options): Prom
     const { records, losses } = await intactRecords(newest, older, { ...options, isCompacted });
     const reason = `cannot read the batches in ${newest.dir}${isCompacted ? lostKeys : ''}`;
     for (const loss of losses) {
-      lost.push({ log, ...loss, reason: archiveProblemAt(newest, loss.damaged[0]!.firstOffset) ?? reason });
+      const { firstOffset } = loss.damaged[0]!;
+      for (const { archive } of copies)
+        if (archive && firstOffset < archive.endOffset) await archive.requireBucket(log);
+      lost.push({ log, ...loss, reason: archiveProblemAt(newest, firstOffset) ?? reason });
     }
     if (isEndLost)
       lost.push({ log, firstOffset: newest.nextOffset, reason: 'a damaged entry hides the end of the log' });

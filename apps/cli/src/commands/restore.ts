@@ -57,7 +57,7 @@ export function restoreCommand(parent: Command, invocation: Invocation): void {
     )
     .option(
       '--source-archive <url>',
-      'archive.url of the stopped nodes, which is only read (default: that of --archive)',
+      'archive.url of the stopped nodes, which is only read, or none if it is lost (default: that of --archive)',
       nonEmpty,
     )
     .option('--skip-damaged', 'restore the rest if records are damaged in all sources, and list what is lost')

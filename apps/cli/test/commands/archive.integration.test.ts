@@ -19,7 +19,9 @@ async function withBucket() {
     Object.assign(environment, node.environment);
     return node;
   };
-  const run = (line: string) => typed(line.split(' '), { cwd: dir, environment, openBucket: async () => bucket });
+  const openBucket = async (named: { url: string }) =>
+    named.url === url ? bucket : new SimulatedBucket({ url: named.url }, { clock: nodeClock, random: nodeRandom });
+  const run = (line: string) => typed(line.split(' '), { cwd: dir, environment, openBucket });
   const restore = (line: string) => run(`restore ${line} --node-id n1`);
   return { dir, bucket, start, run, restore, first: await start('first', { bootstrap: true, 'target-voters': 1 }) };
 }
@@ -43,7 +45,7 @@ it('sets and shows the archive in commands and the console, and keeps it in a ba
   await first.stop();
 
   expect((await restore(`backup kept --archive ${url}`)).out).toContain(`Set archive.url to ${url}`);
-  await start('kept');
+  expect(await valuesOf(await start('kept'), 'orders/0')).toEqual(['tea']);
   expect(lastLine((await run('log describe orders --json')).out).archive).toEqual({ afterMs: 3_600_000 });
   expect((await run('log info orders')).out).toMatch(/has 1 record .* and 0 B archived/);
   await run('log delete orders --yes');
@@ -81,7 +83,10 @@ it('restores archived records from a backup, from nodes, and from both', async (
   const replica = (await readdir(join(dir, 'second/logs'))).find((name) => name !== 'default')!;
   expect((await run(`log inspect second/logs/${replica}/log`)).out).toMatch(/archived +offsets \d to 2/);
 
-  expect((await restore('second none')).err).toContain('--source-archive');
+  for (const flag of ['', ' --source-archive s3://acme/typo', ' --archive s3://acme/new']) {
+    const refused = await restore(`second none --skip-damaged${flag}`);
+    expect(refused).toMatchObject({ status: 2, err: expect.stringContaining('archive.url as --source-archive') });
+  }
   bucket.faultOf = (request) => (request.method === 'list' || request.key !== key ? undefined : 'deny');
   expect(await restore(`second none --archive ${url} --skip-damaged`)).toMatchObject({ status: 2 });
   bucket.faultOf = () => undefined;
@@ -92,6 +97,8 @@ it('restores archived records from a backup, from nodes, and from both', async (
   expect(await valuesOf(await start('third'), 'orders')).toEqual(['tea', 'milk', 'bread']);
   expect((await restore(`second none --archive ${url}`)).err).toContain(`${key}: the object does not exist`);
   expect(existsSync(join(dir, 'none'))).toBe(false);
-  expect((await restore('second later both')).out).toMatch(/orders +3 +1 to 3/);
-  expect((await restore('second rest --skip-damaged --keep newest')).out).toMatch(/orders +1 +3 /);
+  expect((await restore('second later both --archive s3://acme/new')).out).toMatch(/orders +3 +1 to 3/);
+  for (const target of [`rest --source-archive ${url}`, 'disk --source-archive none']) {
+    expect((await restore(`second ${target} --skip-damaged --keep newest`)).out).toMatch(/orders +1 +3 /);
+  }
 });

@@ -16,6 +16,11 @@ export async function foundArchive(bucket: Bucket, clusterId: string, signal?: A
   await putAndCompare(bucket, markerKey(clusterId), Buffer.from(text), { signal });
 }
 
+/** Whether a bucket has a cluster's marker. @throws BucketError @internal */
+export function isArchiveOf(bucket: Bucket, clusterId: string, signal: AbortSignal): Promise<boolean> {
+  return hasObject(bucket, markerKey(clusterId), signal);
+}
+
 /**
  * Keeps a node from using the wrong bucket. Its uploads would be out of the other nodes' reach,
  * and it would take all other objects for lost.
