@@ -69,6 +69,8 @@ type Lag = Pick<groupsV1.GroupLog, 'endOffset' | 'lag' | 'lagMs'>;
 export class GroupAdministration {
   readonly #with: GroupAdministrationComponents;
   readonly #asking: TaskLimit = new TaskLimit(askingMax);
+  /** The age of a lag needs a record, which may be in a bucket that hangs. */
+  readonly #reading: TaskLimit = new TaskLimit(askingMax);
 
   constructor(components: GroupAdministrationComponents) {
     this.#with = components;
@@ -401,11 +403,11 @@ export class GroupAdministration {
     const lags = new Map<string, Lag>();
     const late = new AbortController();
     const timer = clock.after(Math.min(Math.max(deadlineMs - nowMs, 0) / 2, lagsMsMax), () => late.abort());
-    const ask = async ({ log, stored }: CursorOf): Promise<void> => {
-      if (!late.signal.aborted) await this.#addLag(lags, log, stored!.cursor, nowMs);
+    const ask = async (cursor: CursorOf): Promise<void> => {
+      for await (const lag of this.#lagOf(cursor, nowMs, late.signal)) lags.set(cursor.log.id, lag);
     };
     try {
-      await untilAborted(Promise.all(cursors.map((each) => this.#asking.run(() => ask(each)))), late.signal);
+      await untilAborted(Promise.all(cursors.map(ask)), late.signal);
     } catch (error) {
       if (!late.signal.aborted) throw error;
     } finally {
@@ -414,17 +416,23 @@ export class GroupAdministration {
     return lags;
   }
 
-  /** Fields are absent if the log does not answer. */
-  async #addLag(lags: Map<string, Lag>, log: IndexedLog, cursor: number, nowMs: number): Promise<void> {
+  /** Yields the lag, and then the same with its age, as far as the log answers. */
+  async *#lagOf({ log, stored }: CursorOf, nowMs: number, late: AbortSignal): AsyncGenerator<Lag, void> {
     const { positions } = this.#with;
+    const inTurn = <T>(turns: TaskLimit, ask: () => Promise<T>): Promise<T> =>
+      turns.run(async () => {
+        late.throwIfAborted();
+        return await ask();
+      });
     try {
-      const { offset, endOffset } = await positions.find(log.name, { offset: cursor }, log.id);
+      const from = { offset: stored!.cursor };
+      const { offset, endOffset } = await inTurn(this.#asking, () => positions.find(log.name, from, log.id));
       const lag = Math.max(endOffset - offset, 0);
       const counted = { endOffset: BigInt(endOffset), lag: BigInt(lag) };
-      // Only the age needs the record, which may be in a bucket that is down.
-      lags.set(log.id, counted);
-      const lagMs = lag === 0 ? 0 : Math.max(nowMs - (await positions.appendTimeAt(log.name, offset, log.id)), 0);
-      lags.set(log.id, { ...counted, lagMs: BigInt(lagMs) });
+      yield counted;
+      const readTime = (): Promise<number> => positions.appendTimeAt(log.name, offset, log.id);
+      const lagMs = lag === 0 ? 0 : Math.max(nowMs - (await inTurn(this.#reading, readTime)), 0);
+      yield { ...counted, lagMs: BigInt(lagMs) };
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
     }

@@ -34,6 +34,17 @@ it('describes a lag without its age if the oldest record cannot be read', async 
   expect(logs.map(({ lag, lagMs }) => [lag, lagMs])).toEqual([[7n, undefined]]);
 });
 
+it('describes all lags while the reads for their ages hang', async () => {
+  const names = Array.from({ length: 70 }, (_, at) => `orders/${at}`);
+  const groups = await TestGroups.open(names);
+  await groups.member().sync();
+  for (const name of names) groups.logs.set(name, { start: 0, end: 7 });
+  vi.spyOn(groups.positions, 'appendTimeAt').mockReturnValue(new Promise(() => {}));
+  const request = { group: 'billing', after: '', limit: 1000 };
+  const { logs } = await groups.result((of, who) => of.describe(request, who, groups.system.clock.wallMs() + 1000));
+  expect(logs.map(({ lag }) => lag)).toEqual(names.map(() => 7n));
+});
+
 it('cuts error texts, and shows them only to callers that may consume the log', async () => {
   const isAllowed = ({ subject }: Principal & { subject?: string }, action: string) =>
     subject === 'worker' || action === (subject === 'monitor' ? 'describe' : 'admin');
