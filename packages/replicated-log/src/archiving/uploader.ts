@@ -39,6 +39,8 @@ export class Uploader {
   /** It outlives a failed attempt, so that each retry does not leave another copy in the bucket. */
   #upload: Upload | undefined;
   #backlogBytes = 0;
+  /** When `run` was last called. */
+  #beganMs = 0;
 
   constructor(limits: Required<ArchiveLimits>, components: UploaderComponents) {
     this.#limits = limits;
@@ -62,6 +64,7 @@ export class Uploader {
 
   /** Archives until no object is due. One call at a time. */
   async run(signal: AbortSignal): Promise<void> {
+    this.#beganMs = this.#with.nowMs();
     try {
       while (await this.#archiveSome(signal)) await this.measure();
     } catch (error) {
@@ -125,8 +128,10 @@ export class Uploader {
     const due = await this.#backlog.after(start, afterMs, nowMs());
     if (due === undefined) return undefined;
     // A quiet log collects records for a while, or it would make an object at each check.
-    const isOverdue = due.firstTime < nowMs() - afterMs - Math.min(afterMs, objectSpanMsMax);
-    return isOverdue || due.bytes >= this.#limits.objectBytes || group.status.isRefusingData ? due : undefined;
+    const waitMs = group.status.isRefusingData ? 0 : Math.min(afterMs, objectSpanMsMax);
+    // More batches become old during each upload, and would make an endless row of small objects.
+    const isOverdue = due.firstTime < this.#beganMs - afterMs - waitMs;
+    return isOverdue || due.bytes >= this.#limits.objectBytes ? due : undefined;
   }
 
   /** Stores as many of the batches as fit into one object. Control batches are left out. */

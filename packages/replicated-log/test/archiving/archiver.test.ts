@@ -1,3 +1,4 @@
+import { sleep } from '@commitlog/runtime';
 import { expect, test } from 'vitest';
 import { batchOf, valuesIn } from '../logs.js';
 import { ArchivedLogs, batchBytes, valueAt } from './archived-logs.js';
@@ -39,6 +40,19 @@ test('does not wait for a full object while the disks are full', async () => {
   for (const disk of logs.disks) disk.capacityBytes = disk.usedBytes;
   await logs.pass(3000);
   expect(leader.firstLocalOffset).toBe(2);
+});
+
+test('with full disks, does not make an object of each batch that becomes old during an upload', async () => {
+  const logs = new ArchivedLogs('trickle', { archive: {}, retention: { checkMs: 1000 } });
+  const put = logs.bucket.put.bind(logs.bucket);
+  logs.bucket.put = (...request) => sleep(150, logs.clock).then(() => put(...request));
+  logs.policy = { afterMs: 5000 };
+  const leader = await logs.write(0);
+  for (let at = 0; at < 20; at += 1) await logs.write(1).then(() => logs.pass(100));
+  for (const disk of logs.disks) disk.capacityBytes = disk.usedBytes;
+  await logs.pass(7000);
+  expect(leader.firstLocalOffset).toBeGreaterThan(0);
+  expect(logs.bucket.requests.put).toBeLessThanOrEqual(4);
 });
 
 test('commits the objects before a failure, reports it, and continues later', async () => {
