@@ -42,6 +42,7 @@ interface Lane {
 
 /** After an outage has shown, reads fail for this time without a request. */
 const pauseMs = 1000;
+const slowFailureMs = 5000;
 /** An idle node does not notice a repair, so it forgets a finding that no request repeats. */
 const findingMs = { failure: 2 * 60_000, damage: 60 * 60_000 } as const;
 const damagedMax = 8;
@@ -55,7 +56,8 @@ export class ArchiveBucket {
   readonly #writes: Lane;
   /** The addresses of objects, by their damaged parts. */
   readonly #damaged: Map<string, Finding> = new Map();
-  #outage: Finding | undefined;
+  /** With a key, it concerns only that object. */
+  #outage: (Finding & { readonly key: string | undefined }) | undefined;
 
   constructor({ requestMs }: Pick<RetrySettings, 'requestMs'>, components: ArchiveBucketComponents) {
     this.#with = components;
@@ -73,10 +75,12 @@ export class ArchiveBucket {
   }
 
   /** Only `stop` aborts the request, because readers share it. */
-  async read<T>(request: (bucket: Bucket, signal: AbortSignal) => Promise<T>): Promise<T> {
+  async read<T>(key: string, request: (bucket: Bucket, signal: AbortSignal) => Promise<T>): Promise<T> {
     const { signal } = this.#stopped;
-    if (this.#isRecent(this.#outage, pauseMs)) throw unavailable(this.#outage!.text);
+    const isPaused = this.#isRecent(this.#outage, pauseMs) && (this.#outage!.key ?? key) === key;
+    if (isPaused) throw unavailable(this.#outage!.text);
     const bucket = await this.#open(this.#reads, signal);
+    const beganMs = this.#with.clock.monotonicMs();
     try {
       const result = await request(bucket, signal).catch((error: unknown) => {
         if (!isBucketError(error, 'damaged')) throw error;
@@ -88,7 +92,7 @@ export class ArchiveBucket {
       return result;
     } catch (error) {
       if (!(error instanceof BucketError)) throw error;
-      if (error.code === 'temporary') this.#outage = this.#finding(error.message);
+      if (error.code === 'temporary') this.#pauseAfter(error, key, beganMs);
       if (error.code !== 'missing' && error.code !== 'damaged') throw this.#failed(this.#reads, error);
       this.counts.failures += 1;
       const message = `archived records cannot be read: ${error.message}. Put a copy of the object back, or trim the log up to the offset in its name`;
@@ -132,6 +136,15 @@ export class ArchiveBucket {
 
   stop(): void {
     this.#stopped.abort(closed());
+  }
+
+  /**
+   * A server may fail at once for one object, whose reader then retries without end. So only a slow
+   * failure pauses all reads, which empties the queue that has grown meanwhile.
+   */
+  #pauseAfter({ message }: BucketError, key: string, beganMs: number): void {
+    const finding = this.#finding(message);
+    this.#outage = { ...finding, key: finding.atMs - beganMs < slowFailureMs ? key : undefined };
   }
 
   #newLane(settings: RetrySettings): Lane {

@@ -102,22 +102,24 @@ export class Downloads {
 
   #loadIndex(index: StoredObject): Promise<Loaded<readonly ArchivedObject[]>> {
     const { key, bytes } = index;
-    return this.#bucket.read(async (bucket, signal) => {
+    return this.#bucket.read(key, async (bucket, signal) => {
       const content = await bucket.getRange(key, { at: 0, bytes }, { signal });
       return { value: decodeIndex(content, index, urlOf(bucket, key)), bytes };
     });
   }
 
   async #loadHead(object: StoredObject): Promise<Loaded<OpenObject>> {
-    const reader = await this.#bucket.read((bucket, signal) => ObjectReader.open(bucket, object, { signal }));
+    const reader = await this.#bucket.read(object.key, (bucket, signal) =>
+      ObjectReader.open(bucket, object, { signal }),
+    );
     return { value: { key: object.key, reader }, bytes: reader.blocks.length * blockEntryBytes };
   }
 
   /** Makes one request, from the first block to the last. */
-  #loadBlocks({ reader }: OpenObject, blocks: readonly Block[]): Promise<Loaded<Buffer>>[] {
+  #loadBlocks({ key, reader }: OpenObject, blocks: readonly Block[]): Promise<Loaded<Buffer>>[] {
     const [first, last] = [blocks[0]!, blocks.at(-1)!];
     const from = reader.blocks.findLast(({ at }) => at < first.at)?.nextOffset;
-    const loading = this.#bucket.read(async (_, signal) => {
+    const loading = this.#bucket.read(key, async (_, signal) => {
       const content = await reader.read({ from, bytesMax: last.at + last.bytes - first.at, signal });
       this.#bucket.counts.readBytes += content.length;
       return content;

@@ -49,7 +49,7 @@ export class MissingObjects {
     const { keys, signal } = this.#settings;
     const [wanted, lowest] = [keys.keyOf(object), keys.keyOf({ ...object, id: '' })];
     while ((this.#listed.at(-1)?.key ?? '') < wanted && (!this.#listing || this.#listing.token !== undefined)) {
-      const listing = this.#with.bucket.read(async (bucket) => {
+      const listing = this.#with.bucket.read(keys.prefix, async (bucket) => {
         const { objects, token } = await bucket.list({ prefix: keys.prefix, token: this.#listing?.token, signal });
         this.#listed = [...this.#listed, ...objects].filter(({ key }) => key >= lowest);
         this.#listing = { url: bucket.url, token };

@@ -111,6 +111,15 @@ describe('reads', () => {
     expect(archive.node.problems).toEqual({ damaged: [] });
   });
 
+  it('continue while the server fails for only one other object', async () => {
+    const archive = new TestArchive();
+    const lost = await archive.add(1);
+    await archive.add(1);
+    archive.bucket.faultOf = ({ key }) => (key === lost ? 'fail-before' : undefined);
+    await expect(archive.all(archive.slices())).rejects.toMatchObject({ code: 'unconfirmed' });
+    expect(await archive.all(archive.slices({ beforeOffset: 1 }))).toEqual([archive.batches[1]]);
+  });
+
   it('make no request for a second after an outage has shown', async () => {
     const { archive, bucket } = await tree();
     bucket.faultOf = () => 'fail-before';
