@@ -256,7 +256,8 @@ describe('a deletion', () => {
 
 it('names the objects that the bucket lacks, except trimmed ones', async () => {
   const { archive, bucket, keys, indexes } = await tree();
-  bucket.faultOf = () => 'short-page';
+  // A listing with only short pages would never reach its last key.
+  bucket.faultOf = () => (bucket.requests.list % 2 === 0 ? 'short-page' : undefined);
   const missing = () => archive.all(archive.objects.missing({ ...archive.state, firstOffset: 2 }, signal));
   const original = new Map(bucket.objects);
   for (const key of [keys[0], keys[1], indexes[1]]) bucket.objects.delete(key!);
