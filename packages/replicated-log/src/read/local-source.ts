@@ -58,6 +58,8 @@ export class LocalSource implements Source {
           const wantedBefore = read.wanted;
           const compaction = isCompacted?.() ? viewOf(state) : undefined;
           for (const stored of dataSlices(bytes, read.unwanted)) {
+            // The caller may have paused after the previous slice.
+            if (read.wanted > wantedBefore) this.#checks.requireUntrimmed(read);
             const slice = this.#checks.served(stored, read);
             if (slice !== undefined) yield read.pass(compaction ? { ...slice, compaction } : slice, closedAt);
           }

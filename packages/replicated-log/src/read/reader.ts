@@ -177,7 +177,7 @@ export class Reader {
     if (archive?.objects.some(({ appendTime }) => appendTime >= time))
       offset = await this.#archive.offsetAt(time, signal);
     // Batches after the commit index may be replaced by others with an earlier time.
-    return { ...everything, beforeTime: time, from: { index: Math.max(first, start.index + 1) }, offset };
+    return { ...everything, beforeTime: time, from: { index: Math.max(first, state.start.index + 1) }, offset };
   }
 
   /** Waits until this member has everything that is committed now. */

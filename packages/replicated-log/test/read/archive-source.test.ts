@@ -79,6 +79,17 @@ it('hides the records before a trim, also from a read in progress', async () => 
   }
 });
 
+it('hides trimmed local records that a paused read has in memory', async () => {
+  const { logs, leader } = await archived();
+  // This entry ends the first slice.
+  await logs.settled(leader.trim(2));
+  await logs.write(2);
+  const slices = leader.read({ from: { offset: 16 } });
+  expect(await logs.settled(slices.next())).toMatchObject({ value: { nextOffset: 20 } });
+  await logs.settled(leader.trim(22));
+  await expect(logs.settled(slices.next())).rejects.toMatchObject({ code: 'out-of-range', requested: 20, first: 22 });
+});
+
 it('never reports an outage or a missing object as a trim', async () => {
   const { logs, read } = await archived();
   logs.bucket.faultOf = () => 'deny';
