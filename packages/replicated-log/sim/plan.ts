@@ -74,7 +74,7 @@ export function drawPlan(seed: string): Plan {
 }
 
 function withArchive(plan: Plan, random: SeededRandom): Plan {
-  const isArchived = random.chance(0.4) && !plan.isCarried;
+  const isArchived = !(random.chance(0.6) || plan.isCarried);
   return isArchived ? { ...plan, isCarried: false, archive: drawArchive(random) } : plan;
 }
 

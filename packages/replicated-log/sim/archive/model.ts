@@ -57,6 +57,9 @@ export class Model {
       const what = `${node} begins at ${firstOffset}, expected ${least} to ${this.firstOffset}`;
       world.violated('the log begins where its trims say', what);
     }
+    if (start.index > this.#startIndex) {
+      world.violated('an ignored entry has no effect', `${node} starts after ${start.index}, not ${this.#startIndex}`);
+    }
     if (archive === undefined) return;
     const { objects } = archive;
     const ends = [Math.min(archive.firstOffset, objects[0]?.firstOffset ?? start.nextOffset)];

@@ -1,6 +1,8 @@
 import type { SeededRandom } from '@commitlog/simulation';
 import type { ArchiveLimits } from '../../src/archive/archive-types.js';
 
+const stages = ['spoil-object', 'lose-snapshot', 'hang-bucket', 'fill-follower', 'fill-all', 'trim-uploads'] as const;
+
 /** The random choices for an archived log. Its objects are tiny, so that it has many indexes. */
 export interface ArchivePlan {
   readonly afterMs: number;
@@ -13,6 +15,8 @@ export interface ArchivePlan {
   readonly trimsMs: number;
   /** Probability that an operation of a disk takes time. */
   readonly slowRate: number;
+  /** The staged fault at the end of the run. */
+  readonly stage: (typeof stages)[number];
 }
 
 export function drawArchive(random: SeededRandom): ArchivePlan {
@@ -23,5 +27,6 @@ export function drawArchive(random: SeededRandom): ArchivePlan {
     faultRate: random.pick([0.02, 0.15]),
     trimsMs: random.pick([800, 5000]),
     slowRate: random.pick([0, 0, 0.05]),
+    stage: random.pick(stages),
   };
 }

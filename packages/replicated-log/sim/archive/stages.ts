@@ -31,16 +31,22 @@ export class ArchiveStages {
 
   /** Leaves an empty log, and an empty bucket. */
   async run(isClosed: boolean): Promise<void> {
-    const { world } = this.#store;
-    const stages = [() => this.#spoilObject(), () => this.#loseSnapshot()];
+    const { plan } = this.#store;
+    const stages = {
+      'spoil-object': () => this.#spoilObject(),
+      'lose-snapshot': () => this.#loseSnapshot(),
+      'hang-bucket': () => this.#hangBucket(),
+      'fill-follower': () => (this.#cluster.members.length > 1 ? this.#fillFollower() : this.#fillAll()),
+      'fill-all': () => this.#fillAll(),
+      'trim-uploads': () => this.#trimUploads(),
+    };
     if (!isClosed) {
-      stages.push(
-        () => this.#hangBucket(),
-        () => (this.#cluster.members.length > 1 ? this.#fillFollower() : this.#fillAll()),
-        () => this.#fillAll(),
-      );
+      // Trims may have left no object.
+      await this.#write(3000);
+      await this.drain();
     }
-    await world.random.pick(stages)();
+    // The other stages append.
+    await stages[isClosed && plan.stage !== 'lose-snapshot' ? 'spoil-object' : plan.stage]();
     this.#store.afterMs = () => 1;
     await this.#cluster.healAndConverge([]);
     await this.drain();
@@ -57,16 +63,17 @@ export class ArchiveStages {
     const original = model.stored.get(key)!;
     const flipped = Buffer.from(original);
     flipped[world.random.below(flipped.length)]! ^= 1;
-    const spoiled = world.random.pick([undefined, flipped, this.#forged(object)]);
-    if (spoiled === undefined) Map.prototype.delete.call(model.stored, key);
-    else model.stored.set(key, spoiled);
-    await this.#restartAll();
-    await this.#succeed('an error names a damaged object', async (log) => {
-      await checkedRead(log, { from: 'start' }, this.#store).catch((error: ReplicatedLogError) => {
-        if (error.code !== 'damaged' || !error.message.includes(key)) throw error;
-        sometimes.reached('archive: an error named a damaged object');
+    for (const spoiled of [undefined, flipped, this.#forged(object)]) {
+      if (spoiled === undefined) Map.prototype.delete.call(model.stored, key);
+      else model.stored.set(key, spoiled);
+      await this.#restartAll();
+      await this.#succeed('an error names a damaged object', async (log) => {
+        await checkedRead(log, { from: 'start' }, this.#store).catch((error: ReplicatedLogError) => {
+          if (error.code !== 'damaged' || !error.message.includes(key)) throw error;
+          sometimes.reached('archive: an error named a damaged object');
+        });
       });
-    });
+    }
     model.stored.set(key, original);
   }
 
@@ -139,6 +146,25 @@ export class ArchiveStages {
     this.#store.afterMs = () => 1;
     await this.drain();
     this.#store.sometimes.reached('archive: records left full disks');
+  }
+
+  /** A trim begins with a request of an upload, so that either entry may overtake the other. */
+  async #trimUploads(): Promise<void> {
+    const store = this.#store;
+    const { model, world, plan } = store;
+    for (let round = 0; round < 4; round += 1) {
+      store.afterMs = () => undefined;
+      await this.#write(2000);
+      store.onUpload = async (nextOffset) => {
+        if (nextOffset < model.endOffset) return;
+        await world.wait(2 * plan.latencyMs + 1);
+        const { leader } = this.#cluster;
+        if (leader !== undefined) await ask(leader, (log) => log.trim(nextOffset - 1));
+      };
+      store.afterMs = () => 1;
+      await this.drain();
+      store.onUpload = undefined;
+    }
   }
 
   /** Retention empties the log. Then all objects go, and the requests end. */

@@ -21,6 +21,8 @@ export class Store {
   outage: BucketFault | undefined;
   /** Returns `undefined` while archiving is off. */
   afterMs: () => number | undefined;
+  /** Runs during each upload, and gets the end of its object. */
+  onUpload: ((nextOffset: number) => Promise<void>) | undefined;
 
   constructor(plan: ArchivePlan, world: World<Plan>, sometimes: Sometimes) {
     this.plan = plan;
@@ -52,9 +54,16 @@ export class Store {
     const { random, isHealed } = this.world;
     const fault = this.outage ?? (!isHealed && random.chance(this.plan.faultRate) ? random.pick(faults) : undefined);
     this.world.trace('request', { method, key, fault });
+    if (method === 'put') this.#watchUpload(key);
     if (fault === 'late' && method === 'put') this.sometimes.reached('archive: an upload arrived late');
     // A healthy bucket may return short pages, too.
     return fault ?? (method === 'list' && random.chance(0.5) ? 'short-page' : undefined);
+  }
+
+  #watchUpload(key: string): void {
+    const nextOffset = Number.parseInt(key.split('/').at(-1)!, 10);
+    if (nextOffset > this.model.endOffset) this.world.violated('only committed batches are uploaded', key);
+    void this.onUpload?.(nextOffset);
   }
 
   #checkDeletion(key: string): void {

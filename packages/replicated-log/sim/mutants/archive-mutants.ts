@@ -3,9 +3,12 @@ import type { Mutant } from '@commitlog/simulation/mutants';
 /** A file below `replicated-log/src`, a text in it, and its replacement. */
 type Edit = readonly [file: string, find: string, replace: string];
 
+/** `--quick` has only these, which the first seed catches early. */
+const quick = ['not-saved', 'failed-upload-trimmed', 'index-omits-a-child', 'never-indexed', 'sweeps-to-its-end'];
+
 function planted(name: string, trap: string, ...edits: readonly Edit[]): Mutant {
   const patches = edits.map(([file, find, replace]) => ({ file: `replicated-log/src/${file}`, find, replace }));
-  return { name: `archive-${name}`, trap, isRare: true, patches };
+  return { name: `archive-${name}`, trap, isRare: !quick.includes(name), patches };
 }
 
 const [changes, uploader, sweeper] = ['state/history-changes.ts', 'archiving/uploader.ts', 'archiving/sweeper.ts'];

@@ -7,11 +7,16 @@ test('old records leave all disks, and every member serves them after a power cu
   const logs = new ArchivedLogs('archive');
   const values = await valuesIn(await logs.write(21));
   await logs.archiveAll();
-  for (const at of [0, 1, 2]) {
-    await logs.cutPower(at);
+  const filesWithRecords = (at: number): string[] => {
     const disk = logs.disks[at]!;
-    expect(disk.paths().filter((path) => Buffer.from(disk.bytesOf(path)).includes('.'.repeat(300)))).toEqual([]);
+    return disk.paths().filter((path) => Buffer.from(disk.bytesOf(path)).includes('.'.repeat(300)));
+  };
+  for (const at of [0, 1, 2]) {
+    expect(filesWithRecords(at)).toEqual([]);
+    // A power cut may undo the removal of a segment, which the start then repeats.
+    await logs.cutPower(at);
     const log = await logs.start(at);
+    expect(filesWithRecords(at)).toEqual([]);
     expect(await logs.settled(valuesIn(log))).toEqual(values);
     expect(log.archiveStatus).toEqual({ bytes: 21 * batchBytes, endOffset: 42, backlogBytes: 0 });
   }

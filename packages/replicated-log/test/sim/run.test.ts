@@ -5,16 +5,16 @@ import { runSeed } from '../../sim/run.js';
 
 const drain = (): Promise<void> => nextTurn();
 
-test('two runs with the same seed produce identical traces, with and without compaction', async () => {
+test('two runs with the same seed produce identical traces, with compaction or an archive', async () => {
   const trace = async (seed: string): Promise<string> => {
     const { traceHash, violation } = await runSeed(seed, { drain, onTrace: () => {} });
     expect(violation).toBeNull();
     return traceHash!;
   };
-  const [compacted, other] = ['0x21', '0xde65ff42'];
-  expect([compacted, other].map((seed) => 'compaction' in drawPlan(seed))).toEqual([true, false]);
-  const first = [await trace(compacted), await trace(other)];
-  expect([await trace(compacted), await trace(other)]).toEqual(first);
+  const [compacted, archived] = ['0x21', '0x5eed'];
+  expect(['compaction' in drawPlan(compacted), 'archive' in drawPlan(archived)]).toEqual([true, true]);
+  const first = [await trace(compacted), await trace(archived)];
+  expect([await trace(compacted), await trace(archived)]).toEqual(first);
   expect(first[0]).not.toBe(first[1]);
 });
 
