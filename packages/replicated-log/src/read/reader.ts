@@ -167,7 +167,7 @@ export class Reader {
     const found = await log.read({ from: { time }, maxBytes: 1, throughIndex }).catch((error: unknown) => {
       if (log.start.index === searched) throw this.#checks.translated(error, state.start.nextOffset);
     });
-    // The search may have missed batches that were removed meanwhile, and are in another source now.
+    // The search may have missed batches that have moved to another source meanwhile.
     if (!found || log.start.index !== searched) return await this.#atTime(time, signal);
     const { bytes } = found;
     const first = bytes.length > 0 ? indexOf(bytes) : throughIndex + 1;
