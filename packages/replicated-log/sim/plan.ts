@@ -65,6 +65,8 @@ export function drawPlan(seed: string): Plan {
   // The model forgets no producer. The checks at the end take as long as the omitted rounds.
   return {
     ...plan,
+    // Planted bugs give every seed a compacted log, which cannot share its group.
+    isCarried: false,
     hasExactTrims,
     hasExpiry: false,
     producersMax: 1000,
