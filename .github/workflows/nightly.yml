@@ -46,8 +46,9 @@ jobs:
         with:
           node-version: "20.20"
       # The runner already has a JDK, Maven, Go and Python, which the Kafka clients need.
+      # The scenario `bucket` and the soak test install their S3 server with micromamba.
       - uses: mamba-org/setup-micromamba@v2
-        if: matrix.name == 'deploy'
+        if: matrix.name == 'deploy' || startsWith(matrix.run, 'pnpm cluster:')
       # Without root, the scenarios that cut the network or fill a disk would be skipped.
       - name: ${{ matrix.run }}
         run: sudo env "PATH=$PWD/node_modules/.bin:$PATH" bash -c "npm run -s setup && $SUITE"

@@ -17,6 +17,7 @@ import {
 import { createAuthority, saveIssued } from '@commitlog/auth';
 import { freePorts, nodeClock, nodeFiles, nodeRandom } from '@commitlog/runtime/node';
 import { engineOptions } from '../../apps/agent/src/node/engine.js';
+import { sum } from '../../scripts/kit/statistics.js';
 import type { Place } from './network.js';
 import { until } from './waiting.js';
 
@@ -55,6 +56,8 @@ export interface ProcessSettings {
   readonly program?: readonly string[];
   /** Additional flags for all nodes. */
   readonly flags?: readonly string[];
+  /** Additional variables for all nodes. */
+  readonly environment?: NodeJS.ProcessEnv | undefined;
   /** Additional lines for the policy. */
   readonly rules?: string;
   /** Whether gossip and new voters have the timing of users. Default: a faster one. */
@@ -214,7 +217,7 @@ export class ProcessCluster {
   run(node: NodeProcess, [command, ...args]: readonly string[]): void {
     this.stopped.throwIfAborted();
     const log = openSync(this.logPath(node), 'a');
-    const env = { ...process.env, FAULT_PATH: this.faultPath(node) };
+    const env = { ...process.env, ...this.#settings.environment, FAULT_PATH: this.faultPath(node) };
     const child = spawn(command!, args, { cwd: packageDirectory, env, stdio: ['ignore', log, log] });
     node.process = child;
     child.once('exit', () => {
@@ -345,6 +348,11 @@ export class ProcessCluster {
     if (answer === undefined) return {};
     const lines = (await answer.text()).matchAll(/^(\w+) (\S+)$/gm);
     return Object.fromEntries([...lines].map(([, name, value]) => [name!, Number(value)]));
+  }
+
+  /** The sum of a metric over the running nodes. */
+  async total(metric: string): Promise<number> {
+    return sum(await Promise.all(this.running.map(async (node) => (await this.gauges(node))[metric] ?? 0)));
   }
 
   /** Kills all nodes, and removes a temporary directory. */

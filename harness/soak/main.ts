@@ -14,10 +14,12 @@
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { canStartS3Server } from '@commitlog/bucket/test-server';
 import { integer, readFlags, toggle } from '../../scripts/kit/flags.js';
 import { printResult, stepPrinter } from '../../scripts/kit/output.js';
 import { exitOnInterrupt } from '../cluster/interrupt.js';
 import { ProcessCluster } from '../cluster/process-cluster.js';
+import { createSoakBucket } from './bucket.js';
 import { calendarPreload } from './calendar.js';
 import { driftOf, problemsOf } from './judge.js';
 import { runSoak } from './run.js';
@@ -29,18 +31,32 @@ const flags = readFlags('pnpm cluster:soak', {
   keep: toggle,
 });
 const print = stepPrinter(flags);
-exitOnInterrupt();
-const settings = { hasDefaultTiming: true, hasHttp: true, hasKafka: true, hasTokens: true, preload: calendarPreload };
-const cluster = await ProcessCluster.launch(
-  flags.keep ? { ...settings, dir: await mkdtemp(join(tmpdir(), 'commitlog-soak-')) } : settings,
-);
-await cluster.untilAllVote();
-print(`three nodes run in ${cluster.dir}`);
-// Each log is read as often in a short run as in a long one, which would leave no time to append.
-const logs = flags.logs ?? Math.min(2000, 200 * flags.minutes);
-const { counts, samples } = await runSoak({ ...flags, logs }, cluster, print);
-await cluster.stop();
-const problems = problemsOf(counts, samples);
-print(problems.length === 0 ? 'passed' : `FAILED: ${problems.join('; ')}`);
-printResult(flags, { ...counts, drift: driftOf(samples) });
-process.exit(problems.length === 0 ? 0 : 1);
+const bucket = canStartS3Server() ? await createSoakBucket() : undefined;
+if (bucket === undefined) print('skipped the archived log: its S3 server needs micromamba');
+exitOnInterrupt(bucket?.close);
+const hasPassed = await soak().finally(bucket?.close);
+process.exit(hasPassed ? 0 : 1);
+
+async function soak(): Promise<boolean> {
+  const settings = {
+    hasDefaultTiming: true,
+    hasHttp: true,
+    hasKafka: true,
+    hasTokens: true,
+    preload: calendarPreload,
+    environment: bucket?.environment,
+  };
+  const cluster = await ProcessCluster.launch(
+    flags.keep ? { ...settings, dir: await mkdtemp(join(tmpdir(), 'commitlog-soak-')) } : settings,
+  );
+  await Promise.all([cluster.untilAllVote(), bucket?.start()]);
+  print(`three nodes run in ${cluster.dir}`);
+  // Each log is read as often in a short run as in a long one, which would leave no time to append.
+  const logs = flags.logs ?? Math.min(2000, 200 * flags.minutes);
+  const { counts, samples } = await runSoak({ ...flags, logs, hasArchive: bucket !== undefined }, cluster, print);
+  await cluster.stop();
+  const problems = problemsOf(counts, samples);
+  print(problems.length === 0 ? 'passed' : `FAILED: ${problems.join('; ')}`);
+  printResult(flags, { ...counts, drift: driftOf(samples) });
+  return problems.length === 0;
+}

@@ -14,6 +14,8 @@ export interface SoakSettings {
   readonly logs: number;
   /** Appends per second. Default: half of what the first rounds reach. */
   readonly rate: number | undefined;
+  /** Whether the nodes have a bucket. */
+  readonly hasArchive: boolean;
 }
 
 /** The age that the cluster reaches. Its certificates are valid for 90 days. */
@@ -33,7 +35,7 @@ const failedMax = 10_000;
  * first few do the same work, so a slow machine makes the run longer instead of its data smaller.
  */
 export async function runSoak(
-  { minutes, logs, rate }: SoakSettings,
+  { minutes, logs, rate, hasArchive }: SoakSettings,
   cluster: ProcessCluster,
   print: (line: string) => void,
 ): Promise<{ readonly counts: Counts; readonly samples: readonly Sample[] }> {
@@ -46,7 +48,10 @@ export async function runSoak(
   const client = await connectSdk(cluster);
   const calendar = new Calendar(cluster);
   const accounts = new Accounts(client, print);
-  const workload = new Workload({ logs, stepMs, growthMs: finalAgeMs / 4 }, { cluster, client, calendar, accounts });
+  const workload = new Workload(
+    { logs, stepMs, growthMs: finalAgeMs / 4, hasArchive },
+    { cluster, client, calendar, accounts },
+  );
   const fullRates: number[] = [];
   const append = async (round: number): Promise<void> => {
     if (round < measuringRounds) {
@@ -74,6 +79,12 @@ export async function runSoak(
     await sleep(Math.max(0, (round + 1) * roundMs - elapsedMs));
   }
   await workload.auditAll();
+  if (hasArchive) {
+    await accounts.attempt('the archive', () => workload.untilArchiveIsRead());
+    const total = (name: string): Promise<number> => cluster.total(`commitlog_archive_${name}_total`);
+    const [uploaded, read, failures] = await Promise.all(['uploaded_bytes', 'read_bytes', 'failures'].map(total));
+    print(`archive: ${uploaded} bytes uploaded, ${read} bytes read, ${failures} failures`);
+  }
   await client.close();
   for (const quarter of [1, 2, 3, 4]) {
     const { cpuPerRecord, heap, disk } = meansOf(quarterOf(samples, quarter));

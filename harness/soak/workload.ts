@@ -1,6 +1,6 @@
 import type { Commitlog, PartitionedLog } from '@commitlog/client';
 import { forEachNumber } from '../../scripts/kit/load.js';
-import { within } from '../cluster/waiting.js';
+import { until, within } from '../cluster/waiting.js';
 import { type Calendar, dayMs } from './calendar.js';
 import { type Keeping, Ledger } from './ledger.js';
 import { type VisitComponents, visitByHttp, visitByKafka, visitBySdk } from './visitors.js';
@@ -12,6 +12,8 @@ export interface WorkloadSettings {
   readonly stepMs: number;
   /** Until this age of the cluster, logs without an age limit get records. */
   readonly growthMs: number;
+  /** Whether one log has an archive. */
+  readonly hasArchive: boolean;
 }
 
 export interface WorkloadComponents extends VisitComponents {
@@ -36,6 +38,7 @@ export class Workload {
   readonly #expiring: readonly Ledger[];
   readonly #lasting: readonly Ledger[];
   readonly #compacted: Ledger;
+  readonly #archived: Ledger | undefined;
   /** The logs of each visitor. */
   readonly #visited: Readonly<Record<'sdk' | 'kafka', readonly Ledger[][]> & { http: readonly Ledger[] }>;
   readonly #longAgeMs: number;
@@ -46,14 +49,15 @@ export class Workload {
   constructor(settings: WorkloadSettings, components: WorkloadComponents) {
     this.#settings = settings;
     this.#with = components;
-    const { logs, stepMs } = settings;
+    const { logs, stepMs, hasArchive } = settings;
     // A record must outlast a step, so that the next round can read it.
     const short = { maxAgeMs: Math.round(Math.max(dayMs, 1.5 * stepMs)) };
     const long = { maxAgeMs: Math.round(Math.max(3 * dayMs, 2.5 * stepMs)) };
     this.#longAgeMs = long.maxAgeMs;
     this.#expiring = [...this.#add('sessions/', logs / 4, short), ...this.#add('tenants/', logs / 2, long)];
-    this.#lasting = this.#add('archives/', logs / 4, {});
+    this.#lasting = this.#add('accounts/', logs / 4, {});
     this.#compacted = this.#add('profiles-', 1, { keys: compactedKeys })[0]!;
+    this.#archived = hasArchive ? this.#add('clicks-', 1, long)[0] : undefined;
     this.#visited = {
       sdk: Array.from({ length: visitors.sdk }, (_, at) => this.#add(`sdk/${at}/`, logs / 40, long)),
       kafka: Array.from({ length: visitors.kafka }, (_, at) => this.#add(`kafka-${at}-`, topicsPerVisitor, long)),
@@ -64,10 +68,12 @@ export class Workload {
   /** Creates the logs, and starts a consumer group that runs until the client is closed. */
   async start(): Promise<void> {
     const { client, accounts } = this.#with;
+    // Records are old enough for the archive after one step.
+    const archive = { afterMs: Math.round(this.#settings.stepMs / 4) };
     await forEach([...this.#ledgers.values()], 64, async (ledger) => {
       const { maxAgeMs, keys } = ledger.keeping;
       const settings = maxAgeMs === undefined ? { compact: keys !== undefined } : { retention: { maxAgeMs } };
-      await client.logs.create(ledger.log, settings);
+      await client.logs.create(ledger.log, ledger === this.#archived ? { ...settings, archive } : settings);
       await accounts.append(ledger, keys ?? 1);
     });
     const retention = { maxAgeMs: this.#longAgeMs };
@@ -77,11 +83,15 @@ export class Workload {
     void accounts.attempt('the lasting group', () => consumer.runBatches(() => {}));
   }
 
-  /** Of 20 appends, one goes to the compacted log, two to partitions, and 17 to small logs. */
+  /**
+   * Of 100 appends, one goes to the archived log, five to the compacted one, ten to partitions, and
+   * the others to small logs.
+   */
   appendNext(): Promise<void> {
     const { accounts, calendar } = this.#with;
     const turn = this.#appends++;
     const count = 1 + (turn % 7);
+    if (turn % 100 === 1 && this.#archived !== undefined) return accounts.append(this.#archived, count);
     if (turn % 20 === 0) return accounts.append(this.#compacted, count);
     if (turn % 10 === 5) return this.#appendOrders(`${turn}`, count);
     const lasting = calendar.ageMs < this.#settings.growthMs ? this.#lasting.length : 0;
@@ -115,8 +125,21 @@ export class Workload {
     return forEach([...this.#ledgers.values()], 16, (ledger) => this.#with.accounts.audit(ledger));
   }
 
+  /** Audits the archived log until records have come from the bucket, as they usually have. */
+  untilArchiveIsRead(): Promise<void> {
+    const { cluster, accounts } = this.#with;
+    const isRead = async (): Promise<boolean> => {
+      await accounts.audit(this.#archived!);
+      return (await cluster.total('commitlog_archive_read_bytes_total')) > 0;
+    };
+    return until('a node serves archived records', isRead, { timeoutMs: 90_000, pauseMs: 1000 });
+  }
+
   /** As many as possible, such that each record is still read before it expires. */
-  #roundsPerAudit({ keeping: { maxAgeMs, keys } }: Ledger): number {
+  #roundsPerAudit(ledger: Ledger): number {
+    // Its records are also to be read between their upload and their expiry.
+    if (ledger === this.#archived) return 1;
+    const { maxAgeMs, keys } = ledger.keeping;
     const { stepMs, growthMs } = this.#settings;
     const everyMs = maxAgeMs ?? (keys === undefined ? growthMs : dayMs);
     return Math.max(1, Math.floor(everyMs / stepMs - 0.25));

@@ -51,6 +51,16 @@ const startMsMax = 120_000;
  * gateway is a process of its own, so that a restart does not wait for that again.
  */
 export async function startS3Server(): Promise<S3Server> {
+  const server = await createS3Server();
+  await server.start().catch(async (error: unknown) => {
+    await server.close();
+    throw error;
+  });
+  return server;
+}
+
+/** Like {@link startS3Server}, but the caller calls `start`, and can do other work before. */
+export async function createS3Server({ allowsUnsigned = false } = {}): Promise<S3Server> {
   clearAwsVariables();
   const program = await installSeaweedFs();
   const s3 = await newPorts();
@@ -60,6 +70,7 @@ export async function startS3Server(): Promise<S3Server> {
   const environment = environmentFor(endpoint);
   const readOnlyEnvironment = { ...environment, AWS_ACCESS_KEY_ID: 'test-reader-key' };
   const identities = [identityOf(environment, ['Admin']), identityOf(readOnlyEnvironment, ['Read', 'List'])];
+  if (allowsUnsigned) identities.push({ name: 'anonymous', actions: ['Read', 'List', 'Write'] });
   await writeFile(join(dir, 's3.json'), JSON.stringify({ identities }));
   const storage = run([program, ...storageArguments(dir, services)], dir);
   let gateway: Running | undefined;
@@ -86,10 +97,6 @@ export async function startS3Server(): Promise<S3Server> {
       await rm(dir, { recursive: true, force: true });
     },
   };
-  await server.start().catch(async (error: unknown) => {
-    await server.close();
-    throw error;
-  });
   return server;
 }
 
