@@ -148,7 +148,7 @@ export class ReplicatedLog extends ServedLog {
       if (node === undefined || (node.policy() ?? state.archive) === undefined) return undefined;
       const canArchive = (): boolean => !isCompacted() && !Number.isFinite(carried.firstNeeded);
       const [confirm, commit] = [administration.confirm.bind(administration), appender.archive.bind(appender)];
-      const parts = { log, state, group, node, nowMs, canArchive, confirm, commit, reportDamage };
+      const parts = { log, state, group, node, clock, nowMs, canArchive, confirm, commit, reportDamage };
       return new Archiver({ ...settings.archive, batchBytesMax }, parts);
     };
     this.#newCompactor = () =>
@@ -442,6 +442,8 @@ export class ReplicatedLog extends ServedLog {
     this.#space.drop();
     if (this.#storage.isCompacted) this.enableCompaction();
     this.#compactor?.onApplied(entries);
+    this.#archiver ??= this.#newArchiver();
+    if (!this.#isEnded) this.#archiver?.onApplied(entries);
     this.#appender.notify();
   }
 
@@ -456,7 +458,7 @@ export class ReplicatedLog extends ServedLog {
     this.#isEnded = true;
     this.#retention.stop();
     this.#compactor?.stop();
-    this.#archiver?.abort();
+    this.#archiver?.stop();
     this.#cleaner.stop();
     this.#space.stop();
     void this.#scrub.stop();

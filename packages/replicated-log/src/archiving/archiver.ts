@@ -1,5 +1,8 @@
+import type { Entry } from '@commitlog/raft';
+import type { Clock } from '@commitlog/runtime';
 import { referenceBytesMax } from '../archive/archive-changes.js';
 import type { ArchivedObject, ArchiveLimits, ArchiveStatus } from '../archive/archive-types.js';
+import { EarlyChecks } from './early-checks.js';
 import { withDefaults } from './object-limits.js';
 import { ServedObjects } from './served-objects.js';
 import { Sweeper } from './sweeper.js';
@@ -18,17 +21,19 @@ export class Archiver {
   readonly #served: ServedObjects;
   readonly #uploader: Uploader;
   readonly #sweeper: Sweeper;
+  readonly #earlyChecks: EarlyChecks;
   readonly #running: Map<Task, AbortController> = new Map();
   /** Why the last run of a task has failed. */
   readonly #problems: Map<Task, string> = new Map();
 
-  constructor(settings: ArchiverSettings, components: UploaderComponents) {
+  constructor(settings: ArchiverSettings, components: UploaderComponents & { readonly clock: Clock }) {
     const limits = withDefaults(settings);
     const entryObjects = Math.min(limits.entryObjects, Math.floor(settings.batchBytesMax / referenceBytesMax) - 1);
     this.#with = components;
     this.#served = new ServedObjects(components.state, components.node.objects);
     this.#uploader = new Uploader({ ...limits, entryObjects }, components);
     this.#sweeper = new Sweeper(components);
+    this.#earlyChecks = new EarlyChecks(limits.objectBytes, components.clock, () => this.#uploadEarly());
   }
 
   /** See {@link ServedObjects}. */
@@ -58,10 +63,26 @@ export class Archiver {
     this.#start('sweep', (signal) => this.#sweeper.run(signal));
   }
 
-  /** Call this when the member loses its leadership, or ends. */
+  /** Followers count too, so that a new leader continues at the same pace. */
+  onApplied(entries: readonly Entry[]): void {
+    for (const { data } of entries) this.#earlyChecks.onGrown(data.length);
+  }
+
+  /** Call this when the member loses its leadership. */
   abort(): void {
     for (const running of this.#running.values()) running.abort();
     this.#problems.clear();
+  }
+
+  stop(): void {
+    this.#earlyChecks.stop();
+    this.abort();
+  }
+
+  #uploadEarly(): void {
+    // Only regular checks retry, because each failed upload may leave an object behind.
+    if (!this.#with.group.isLeader || this.#problems.has('upload')) return;
+    this.#start('upload', (signal) => this.#uploader.run(signal));
   }
 
   #start(task: Task, run: (signal: AbortSignal) => Promise<void>): void {

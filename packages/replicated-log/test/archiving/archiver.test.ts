@@ -38,6 +38,21 @@ test('uploads a full object when it is due, and the rest when that is overdue', 
   ]);
 });
 
+test('a busy log does not wait for the regular check, except after a failure', async () => {
+  const logs = new ArchivedLogs('busy', { retention: { checkMs: 30_000 } });
+  logs.policy = { afterMs: 1500 };
+  const leader = await logs.write(4);
+  await logs.pass(3000);
+  expect(leader.firstLocalOffset).toBe(8);
+
+  logs.bucket.faultOf = () => 'deny';
+  await logs.write(4);
+  await logs.until('a failure', () => leader.archiveStatus!.problem !== undefined);
+  const { put } = logs.bucket.requests;
+  await logs.pass(3000);
+  expect(logs.bucket.requests.put).toBe(put);
+});
+
 test('does not wait for a full object while the disks are full', async () => {
   const logs = new ArchivedLogs('full');
   logs.policy = { afterMs: 2000 };
