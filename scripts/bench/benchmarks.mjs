@@ -54,8 +54,8 @@ export const benchmarks = {
     builds: ['prepare'],
   },
   bucket: {
-    measures: 'backups in an S3 bucket compared with plain transfers and with a directory',
-    minutes: 5,
+    measures: 'backups and archived reads in an S3 bucket compared with plain transfers and with a disk',
+    minutes: 9,
     main: 'harness/bench/bucket/main.ts',
     builds: ['prepare'],
   },

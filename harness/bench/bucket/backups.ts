@@ -1,14 +1,13 @@
 /** The speed and memory of `backup`, `log verify` and `restore`, for one large log. */
-import { randomBytes } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { S3Server } from '@commitlog/bucket/test-server';
-import { forEachNumber } from '../../../scripts/kit/load.js';
-import { median, rounded } from '../../../scripts/kit/statistics.js';
 import { ProcessCluster, withoutElections } from '../../cluster/process-cluster.js';
 import { connectSdk } from '../../cluster/sdk.js';
 import { type Cost, costOf } from './command-cost.js';
-import { type PlainSeconds, timePlainTransfers } from './plain.js';
+import { type Figures, figuresOf } from './figures.js';
+import { type PlainSeconds, timePlainTransfers } from './programs.js';
+import { appendRandom } from './random-records.js';
 
 /** `delayed` is the bucket behind the proxy. */
 const places = ['directory', 'bucket', 'delayed'] as const;
@@ -23,19 +22,7 @@ interface Turn extends Readonly<Record<Command, Cost>> {
   readonly plain: PlainSeconds | undefined;
 }
 
-/** The medians of the rounds. */
-interface Figures {
-  readonly mbPerSecond: number;
-  readonly range: readonly [slowest: number, fastest: number];
-  readonly peakRssMb: number;
-  readonly plainMbPerSecond?: number;
-  /** The command's speed, divided by that of the plain transfer in the same turn. */
-  readonly ofPlain?: number;
-}
-
 const log = 'orders';
-const valueBytes = 1000;
-const recordsPerBatch = 250;
 
 /** Measures all places in rounds, and then the delayed bucket once with ten times the data. */
 export async function measureBackups(
@@ -64,18 +51,13 @@ export async function measureBackups(
   const sdk = await connectSdk(cluster, { deadlineMs: 120_000 });
   // A small log would move to files of its own during the rounds.
   await sdk.logs.create(log, { replicas: 1 });
-  const append = (sizeMb: number): Promise<void> =>
-    forEachNumber({ count: (sizeMb * 1e6) / (valueBytes * recordsPerBatch), inFlight: 8 }, async () => {
-      await sdk.log(log).appendBatch(randomBatch());
-    });
-
-  await append(megabytes);
+  await appendRandom(sdk.log(log), megabytes);
   const turns: Turn[] = [];
   for (let round = 0; round < rounds; round += 1) {
     // Each round begins with another place.
     for (const at of places.keys()) turns.push(await turnOf(places[(round + at) % places.length]!, megabytes));
   }
-  await append(9 * megabytes);
+  await appendRandom(sdk.log(log), 9 * megabytes);
   const delayedTenfold = summaryOf([await turnOf('delayed', 10 * megabytes)], 10 * megabytes);
   await sdk.close();
   await cluster.stop();
@@ -94,26 +76,10 @@ export async function measureBackups(
   };
 }
 
-/** Compression gains nothing on these values. */
-function randomBatch(): { value: Buffer }[] {
-  const noise = randomBytes(valueBytes * recordsPerBatch);
-  return Array.from({ length: recordsPerBatch }, (_, at) => ({
-    value: noise.subarray(at * valueBytes, (at + 1) * valueBytes),
-  }));
-}
-
 function summaryOf(turns: readonly Turn[], megabytes: number): Record<Command, Figures> {
-  const figuresOf = (command: Command): Figures => {
-    const speeds = turns.map((turn) => rounded(megabytes / turn[command].seconds, 1));
-    const figures: Figures = {
-      mbPerSecond: median(speeds),
-      range: [Math.min(...speeds), Math.max(...speeds)],
-      peakRssMb: median(turns.map((turn) => turn[command].peakRssMb)),
-    };
-    const plainSpeeds = turns.flatMap(({ plain }) => (plain ? [megabytes / plain[directions[command]]] : []));
-    if (plainSpeeds.length === 0) return figures;
-    const ofPlain = rounded(median(speeds.map((speed, at) => speed / plainSpeeds[at]!)), 2);
-    return { ...figures, plainMbPerSecond: rounded(median(plainSpeeds), 1), ofPlain };
+  const of = (command: Command): Figures => {
+    const rounds = turns.map((turn) => ({ ...turn[command], plainSeconds: turn.plain?.[directions[command]] }));
+    return figuresOf(rounds, megabytes);
   };
-  return { backup: figuresOf('backup'), verify: figuresOf('verify'), restore: figuresOf('restore') };
+  return { backup: of('backup'), verify: of('verify'), restore: of('restore') };
 }

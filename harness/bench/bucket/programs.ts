@@ -1,19 +1,32 @@
+/** Like a command, each measured client gets a process, because the proxy runs in this one. */
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import type { S3Server } from '@commitlog/bucket/test-server';
+import type { ProcessCluster } from '../../cluster/process-cluster.js';
+import { sdkSettingsOf } from '../../cluster/sdk.js';
 
 export interface PlainSeconds {
   readonly upload: number;
   readonly download: number;
 }
 
-/** Times plain transfers. Like a command they get a process, because the proxy runs in this one. */
-export async function timePlainTransfers(
-  url: string,
-  bytes: number,
-  env: S3Server['environment'],
-): Promise<PlainSeconds> {
-  const args = [...process.execArgv, fileURLToPath(new URL('plain-transfers.ts', import.meta.url)), url, String(bytes)];
-  return JSON.parse((await promisify(execFile)(process.execPath, args, { env })).stdout);
+export function timePlainTransfers(url: string, bytes: number, env: S3Server['environment']): Promise<PlainSeconds> {
+  return resultOf('plain-transfers.ts', [url, String(bytes)], env);
+}
+
+/** Times a read of `log`, after one of `warmUpLog`. */
+export function timeRead(
+  cluster: ProcessCluster,
+  warmUpLog: string,
+  log: string,
+): Promise<{ readonly seconds: number; readonly bytes: number }> {
+  return resultOf('timed-read.ts', [JSON.stringify(sdkSettingsOf(cluster)), warmUpLog, log], {});
+}
+
+async function resultOf<T>(file: string, args: readonly string[], env: NodeJS.ProcessEnv): Promise<T> {
+  const main = fileURLToPath(new URL(file, import.meta.url));
+  return JSON.parse(
+    (await promisify(execFile)(process.execPath, [...process.execArgv, main, ...args], { env })).stdout,
+  );
 }
