@@ -15,12 +15,14 @@
  *
  * `overload` lasts for --seconds, by default 120. Instead of `"cycles"` and `"recoveryMs"` it has
  * `"reordered"`, `"refused"`, `"elections"` and `"peakRssMb"`. `growing` has `"reordered"` and
- * `"longestPauseMs"` instead. If one of these two runs alone, its numbers are at the top level too.
+ * `"longestPauseMs"` instead, and `bucket` has `"archivedBytes"`, `"diskBytes"` and `"restored"`.
+ * If one of these three runs alone, its numbers are at the top level too.
  */
 
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { canStartS3Server, installSeaweedFs } from '@commitlog/bucket/test-server';
 import { integer, operands, readFlags, toggle } from '../../scripts/kit/flags.js';
 import { exitOnInterrupt } from '../cluster/interrupt.js';
 import { isIsolated, rerunIsolated, whyNotIsolated } from '../cluster/isolation.js';
@@ -43,21 +45,22 @@ const { cycles, records, seconds, keep, names, json } = readFlags('pnpm cluster:
 });
 const options = { cycles, recordsMin: records, overloadMs: 1000 * seconds, keep };
 const wanted = scenarios.filter(({ name }) => names.length === 0 || names.includes(name));
+const needs = wanted.flatMap(needsOf);
 const whyNoNetwork = isIsolated ? undefined : await whyNotIsolated();
 if (!isIsolated && whyNoNetwork === undefined) {
   // The isolated run reaches no registry. Without the clients, only their scenario fails.
   for (const scenario of wanted.filter(({ hasKafka }) => hasKafka)) {
     await ('isOverload' in scenario ? installOverloadClients() : installKafkaClients()).catch(console.error);
   }
+  if (needs.includes('bucket') && canStartS3Server()) await installSeaweedFs().catch(console.error);
   process.exit(await rerunIsolated());
 }
 
 exitOnInterrupt(interrupt);
 const missing = {
   network: whyNoNetwork,
-  disks: wanted.flatMap(needsOf).includes('disks')
-    ? await LoopDisk.missing(await mkdtemp(join(tmpdir(), 'commitlog-disk-')))
-    : undefined,
+  bucket: canStartS3Server() ? undefined : 'its S3 server needs micromamba',
+  disks: needs.includes('disks') ? await LoopDisk.missing(await mkdtemp(join(tmpdir(), 'commitlog-disk-'))) : undefined,
 };
 const outcomes: Outcome[] = [];
 const skipped: { readonly name: string; readonly why: string }[] = [];
@@ -98,6 +101,10 @@ function summaryOf(outcome: Outcome): string {
   }
   if ('longestPauseMs' in outcome) {
     return `${verdict}: ${records}, ${outcome.reordered} reordered; a growth delayed an append by up to ${outcome.longestPauseMs} ms`;
+  }
+  if ('archivedBytes' in outcome) {
+    const { restored, archivedBytes, diskBytes } = outcome;
+    return `${verdict}: ${records}, ${restored} restored; the archive had ${(archivedBytes / diskBytes).toFixed(1)} times the size of a disk`;
   }
   const { cycles, revived, recoveryMs } = outcome;
   const { p50, p99, max } = recoveryMs;

@@ -1,12 +1,14 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { createS3Server } from '@commitlog/bucket/test-server';
 import { showProgress } from '../../scripts/kit/output.js';
 import { percentile } from '../../scripts/kit/statistics.js';
 import { isIsolated } from '../cluster/isolation.js';
 import { Network } from '../cluster/network.js';
 import { installedProgram, ProcessCluster } from '../cluster/process-cluster.js';
 import { programOf, runnableRelease } from '../upgrade/release.js';
+import { type BucketOutcome, type BucketSetup, runBucket } from './bucket/bucket.js';
 import { CompactedLoad } from './compaction/compacted-load.js';
 import { LoopDisks } from './disk.js';
 import { type GrowingOutcome, runGrowing } from './growing/growing.js';
@@ -38,7 +40,10 @@ export interface RunOptions {
   readonly keep: boolean;
 }
 
-export type Outcome = CyclesOutcome | ({ readonly name: string } & (OverloadOutcome | GrowingOutcome));
+export type Outcome = CyclesOutcome | ({ readonly name: string } & OwnOutcome);
+
+/** Of a scenario with its own load. */
+type OwnOutcome = OverloadOutcome | GrowingOutcome | BucketOutcome;
 
 interface CyclesOutcome {
   readonly name: string;
@@ -85,13 +90,14 @@ export async function runScenario(scenario: AnyScenario, options: RunOptions): P
   });
   let recorder: TraceRecorder | undefined;
   try {
-    const { cluster, disks, network } = await createCluster(scenario, dir);
+    const { cluster, disks, network, bucket } = await createCluster(scenario, dir);
     recorder = new TraceRecorder(cluster.nodes);
     await cluster.startAll();
     if (!('cycle' in scenario)) {
-      const outcome = await ('isOverload' in scenario
-        ? runOverload(cluster, options.overloadMs, cleanups)
-        : runGrowing(cluster, cleanups));
+      let outcome: OwnOutcome;
+      if ('isOverload' in scenario) outcome = await runOverload(cluster, options.overloadMs, cleanups);
+      else if ('isBucket' in scenario) outcome = await runBucket(cluster, bucket!, cleanups);
+      else outcome = await runGrowing(cluster, cleanups);
       isKept ||= !outcome.passed;
       if (isKept) console.log(`${name}: its files are in ${dir}`);
       return { name, ...outcome };
@@ -213,6 +219,7 @@ async function createCluster(scenario: AnyScenario, dir: string) {
   if (disks !== undefined) cleanups.push(() => disks.remove());
   const network = isIsolated ? await Network.create(join(dir, 'network')) : undefined;
   if (network !== undefined) cleanups.push(() => network.close());
+  const bucket = 'isBucket' in scenario ? await createBucket(diskMebibytes) : undefined;
   const cluster = await ProcessCluster.create({
     dir,
     nodes: nodeNames.length,
@@ -220,12 +227,20 @@ async function createCluster(scenario: AnyScenario, dir: string) {
     program,
     ...('isOverload' in scenario ? { hasDefaultTiming: true, flags } : { flags: [...agentFlags, ...flags] }),
     ...(disks && { dataDir: (name: string) => join(disks.of({ name }).path, 'data') }),
-    ...(network && { placeOf: (name: string) => network.placeOf(name) }),
+    ...(bucket && { hasKafka: true, flags: ['--archive-url', bucket.url], environment: bucket.server.environment }),
+    // The bucket is on loopback, which nodes in namespaces of their own cannot reach.
+    ...(network && !bucket && { placeOf: (name: string) => network.placeOf(name) }),
   });
   cleanups.push(() => cluster.stop());
   // A process that waits for a frozen disk cannot be killed.
   if (disks !== undefined) cleanups.push(() => disks.thaw());
-  return { cluster, disks, network };
+  return { cluster, disks, network, bucket };
+}
+
+async function createBucket(diskMebibytes: number): Promise<BucketSetup> {
+  const server = await createS3Server();
+  cleanups.push(() => server.close());
+  return { server, url: server.newUrl(), diskBytes: diskMebibytes * 2 ** 20 };
 }
 
 function quantilesOf(values: readonly number[]): CyclesOutcome['recoveryMs'] {

@@ -34,7 +34,7 @@ export interface Stage {
   readonly network?: Network;
 }
 
-type Need = 'disks' | 'network';
+type Need = 'disks' | 'network' | 'bucket';
 
 export interface Scenario {
   readonly name: string;
@@ -43,8 +43,8 @@ export interface Scenario {
   /** Additional flags for all nodes. */
   readonly flags?: readonly string[];
   /**
-   * `disks`: a file system for each node. `network`: a network namespace for each node. Without
-   * them the scenario is skipped.
+   * `disks`: a file system for each node. `network`: a network namespace for each node. `bucket`:
+   * an S3 server. Without them the scenario is skipped.
    */
   readonly needs?: Need | readonly Need[];
   /** Number of logs besides `default`. With them the cluster has five nodes instead of three. */
@@ -80,7 +80,12 @@ export interface GrowingScenario extends Setup {
   readonly isGrowing: true;
 }
 
-export type AnyScenario = Scenario | OverloadScenario | GrowingScenario;
+/** It also runs once, on nodes with default segments. */
+export interface BucketScenario extends Setup {
+  readonly isBucket: true;
+}
+
+export type AnyScenario = Scenario | OverloadScenario | GrowingScenario | BucketScenario;
 
 export function needsOf({ needs = [] }: Setup): readonly Need[] {
   return [needs].flat();

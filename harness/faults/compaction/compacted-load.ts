@@ -1,8 +1,9 @@
 import { randomBytes, randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { logsV1, logV1 } from '@commitlog/api';
+import { logsV1 } from '@commitlog/api';
 import type { Commitlog, NewRecord, Tombstone } from '@commitlog/client';
 import { batchBytesMaxLargest, batches, isTombstone, records } from '@commitlog/record';
+import { leaderOf } from '../../cluster/log-leader.js';
 import type { NodeProcess, ProcessCluster } from '../../cluster/process-cluster.js';
 import { connectSdk, sdkSettingsOf } from '../../cluster/sdk.js';
 import { until } from '../../cluster/waiting.js';
@@ -80,16 +81,8 @@ export class CompactedLoad {
     this.#startWriter();
   }
 
-  async leader(): Promise<NodeProcess> {
-    let leader: NodeProcess | undefined;
-    await until('the compacted log has a leader', async () => {
-      const { running } = this.#cluster;
-      const client = this.#cluster.client(running[randomInt(running.length)]!, logV1.LogDefinition);
-      const { servers } = await client.getServers({ log }, { timeoutMs: 2000 });
-      leader = running.find(({ name }) => servers.some(({ id, isLeader }) => isLeader && id === name));
-      return leader !== undefined;
-    });
-    return leader!;
+  leader(): Promise<NodeProcess> {
+    return leaderOf(this.#cluster, log);
   }
 
   /**

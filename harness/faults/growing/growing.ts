@@ -1,10 +1,10 @@
-import { rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Commitlog } from '@commitlog/client';
 import { showProgress } from '../../../scripts/kit/output.js';
 import { sum } from '../../../scripts/kit/statistics.js';
 import { runCommand } from '../../cluster/command-line.js';
-import { clusterName, type NodeProcess, type ProcessCluster } from '../../cluster/process-cluster.js';
+import type { NodeProcess, ProcessCluster } from '../../cluster/process-cluster.js';
+import { restoreCluster } from '../../cluster/restore.js';
 import { connectSdk } from '../../cluster/sdk.js';
 import { eventually, until } from '../../cluster/waiting.js';
 import type { Counts } from '../overload/tally.js';
@@ -59,7 +59,7 @@ export async function runGrowing(cluster: ProcessCluster, cleanups: (() => Promi
 
   showProgress('growing: backup and restore');
   await backUp();
-  await restore(cluster);
+  await restoreCluster(cluster, 'backup');
   const restored = await startLoad();
   late.start(restored);
   const after = await finish(restored, load, late);
@@ -135,20 +135,4 @@ async function crash(cluster: ProcessCluster, node: NodeProcess, load: KeyedLoad
   await cluster.signal(node, 'SIGKILL');
   await load.progress();
   await cluster.start(node);
-}
-
-/** Replaces the data of all nodes with the backup. */
-async function restore(cluster: ProcessCluster): Promise<void> {
-  await Promise.all(cluster.nodes.map((node) => cluster.signal(node, 'SIGKILL')));
-  for (const node of cluster.nodes) await rm(cluster.dataDir(node.name), { recursive: true });
-  await runCommand(cluster, [
-    'restore',
-    'backup',
-    cluster.dataDir('n1'),
-    '--node-id',
-    'n1',
-    '--cluster-name',
-    clusterName,
-  ]);
-  await cluster.startAll();
 }

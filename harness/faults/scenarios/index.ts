@@ -1,5 +1,6 @@
 import type { AnyScenario } from '../stage.js';
 import { addAndRemove } from './add-and-remove.js';
+import { bucket } from './bucket.js';
 import { compaction } from './compaction.js';
 import { cutOffLeader } from './cut-off-leader.js';
 import { drainUnderLoad } from './drain-under-load.js';
@@ -54,6 +55,7 @@ export const scenarios: readonly AnyScenario[] = [
   overload,
   compaction,
   growing,
+  bucket,
   manyLogsKill,
   drainUnderLoad,
   rollingUpgrade,
