@@ -34,8 +34,12 @@ const print = stepPrinter(flags);
 const bucket = canStartS3Server() ? await createSoakBucket() : undefined;
 if (bucket === undefined) print('skipped the archived log: its S3 server needs micromamba');
 exitOnInterrupt(bucket?.close);
-const hasPassed = await soak().finally(bucket?.close);
-process.exit(hasPassed ? 0 : 1);
+try {
+  process.exitCode = (await soak()) ? 0 : 1;
+} finally {
+  await bucket?.close();
+}
+process.exit();
 
 async function soak(): Promise<boolean> {
   const settings = {

@@ -68,15 +68,17 @@ export class Workload {
   /** Creates the logs, and starts a consumer group that runs until the client is closed. */
   async start(): Promise<void> {
     const { client, accounts } = this.#with;
+    const retention = { maxAgeMs: this.#longAgeMs };
     // Records are old enough for the archive after one step.
     const archive = { afterMs: Math.round(this.#settings.stepMs / 4) };
+    // Before the others, because each node must load the S3 library within this call's deadline.
+    if (this.#archived !== undefined) await client.logs.create(this.#archived.log, { retention, archive });
     await forEach([...this.#ledgers.values()], 64, async (ledger) => {
       const { maxAgeMs, keys } = ledger.keeping;
       const settings = maxAgeMs === undefined ? { compact: keys !== undefined } : { retention: { maxAgeMs } };
-      await client.logs.create(ledger.log, ledger === this.#archived ? { ...settings, archive } : settings);
+      if (ledger !== this.#archived) await client.logs.create(ledger.log, settings);
       await accounts.append(ledger, keys ?? 1);
     });
-    const retention = { maxAgeMs: this.#longAgeMs };
     this.#orders = await client.partitioned('orders', partitions, { retention });
     this.#add('orders/', partitions, retention);
     const consumer = client.consumer({ group: 'lasting', logs: ['orders', 'chats/*'], from: 'start' });
