@@ -69,7 +69,7 @@ export class Table {
   async run(): Promise<void> {
     const { world, plan } = this.#with;
     while (!world.isHealed) {
-      await world.pause(world.random.chance(0.25) ? 2 * plan.policy.tombstoneMs + 2000 : 150);
+      await world.pause(world.random.chance(0.25) ? 2 * plan.policy.tombstoneMs + 4000 : 150);
       const slicesMax = world.random.pick([1, 3, Number.POSITIVE_INFINITY]);
       await this.follow(world.random.pick(this.#members), slicesMax);
     }
