@@ -16,7 +16,7 @@ import { reportedResults } from '../restore/restored-cursors.js';
 import type { FindGroup, Rounds } from '../rounds/rounds.js';
 import { emptyRoster } from '../state/classic-members.js';
 import { reportedDeaths } from '../state/crashes.js';
-import type { Group } from '../state/group.js';
+import type { From, Group } from '../state/group.js';
 import {
   decodeGroup,
   decodeRoster,
@@ -71,6 +71,8 @@ export class GroupAdministration {
   readonly #asking: TaskLimit = new TaskLimit(askingMax);
   /** The age of a lag needs a record, which may be in a bucket that hangs. */
   readonly #reading: TaskLimit = new TaskLimit(askingMax);
+  /** So does a reset to a time. It must not wait behind the ages, which monitors request often. */
+  readonly #searching: TaskLimit = new TaskLimit(askingMax);
 
   constructor(components: GroupAdministrationComponents) {
     this.#with = components;
@@ -183,7 +185,7 @@ export class GroupAdministration {
     principal: Principal,
     signal?: AbortSignal,
   ): Promise<groupsV1.ResetGroupResponse> {
-    const { access, index, rounds, positions, store } = this.#with;
+    const { access, index, rounds, store } = this.#with;
     const name = requireAnyGroupName(request.group);
     const wish = requireWish(request.logs, false);
     if (request.to === undefined) {
@@ -215,12 +217,7 @@ export class GroupAdministration {
     const added = named.filter(({ id }) => !isKnown.has(id)).map((log) => ({ log, stored: undefined }));
     const cursors = sorted(within(request.only, [...chosen, ...added]));
     this.#requireCursors(principal, name, cursors, 'the reset includes this one: name the other logs');
-    const moves = await Promise.all(
-      cursors.map(async ({ log, stored }) => {
-        const { offset } = await this.#asking.run(() => positions.find(log.name, to, log.id));
-        return { log, stored, offset };
-      }),
-    );
+    const moves = await this.#movesOf(cursors, to);
     if (!request.isDryRun && moves.length > 0) {
       // The revision of the write is not known yet. This is the lowest that it can be.
       const nextRevision = (await revisionOf(store)) + 1;
@@ -276,6 +273,17 @@ export class GroupAdministration {
         return () => ({});
       },
     });
+  }
+
+  /** Finds the new offsets. Once a log has failed, the logs that still wait are not asked. */
+  #movesOf(cursors: readonly CursorOf[], to: From): Promise<(CursorOf & { readonly offset: number })[]> {
+    const turns = typeof to === 'object' && 'time' in to ? this.#searching : this.#asking;
+    const ended = new AbortController();
+    const moves = cursors.map(async ({ log, stored }) => {
+      const { offset } = await inTurn(turns, ended.signal, () => this.#with.positions.find(log.name, to, log.id));
+      return { log, stored, offset };
+    });
+    return Promise.all(moves).finally(() => ended.abort());
   }
 
   /** When `billing.replay` goes back, the superseded letters of `billing` are pending again. */
@@ -419,19 +427,14 @@ export class GroupAdministration {
   /** Yields the lag, and then the same with its age, as far as the log answers. */
   async *#lagOf({ log, stored }: CursorOf, nowMs: number, late: AbortSignal): AsyncGenerator<Lag, void> {
     const { positions } = this.#with;
-    const inTurn = <T>(turns: TaskLimit, ask: () => Promise<T>): Promise<T> =>
-      turns.run(async () => {
-        late.throwIfAborted();
-        return await ask();
-      });
     try {
       const from = { offset: stored!.cursor };
-      const { offset, endOffset } = await inTurn(this.#asking, () => positions.find(log.name, from, log.id));
+      const { offset, endOffset } = await inTurn(this.#asking, late, () => positions.find(log.name, from, log.id));
       const lag = Math.max(endOffset - offset, 0);
       const counted = { endOffset: BigInt(endOffset), lag: BigInt(lag) };
       yield counted;
       const readTime = (): Promise<number> => positions.appendTimeAt(log.name, offset, log.id);
-      const lagMs = lag === 0 ? 0 : Math.max(nowMs - (await inTurn(this.#reading, readTime)), 0);
+      const lagMs = lag === 0 ? 0 : Math.max(nowMs - (await inTurn(this.#reading, late, readTime)), 0);
       yield { ...counted, lagMs: BigInt(lagMs) };
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
@@ -468,6 +471,13 @@ function describedMember(member: ReturnType<Group['members']>[number], nowMs: nu
   const { subject = '', patterns = [] } = report?.subscription ?? {};
   const silentMs = isLapsed ? Math.round(nowMs - contact.heardMs) : undefined;
   return { memberId: id, host: report?.host ?? '', subject, logs: [...patterns], assigned: logs.size, silentMs };
+}
+
+function inTurn<T>(turns: TaskLimit, signal: AbortSignal, ask: () => Promise<T>): Promise<T> {
+  return turns.run(async () => {
+    signal.throwIfAborted();
+    return await ask();
+  });
 }
 
 function withinBytes(cursors: readonly CursorOf[]): readonly CursorOf[] {

@@ -45,6 +45,28 @@ it('describes all lags while the reads for their ages hang', async () => {
   expect(logs.map(({ lag }) => lag)).toEqual(names.map(() => 7n));
 });
 
+it('describes lags while a reset to a time waits, and stops that reset after a failure', async () => {
+  const names = Array.from({ length: 140 }, (_, at) => `orders/${at}`);
+  const groups = await TestGroups.open(names);
+  const { clock } = groups.system;
+  await groups.member().sync();
+  let searches = 0;
+  vi.spyOn(groups.positions, 'find').mockImplementation(async (_log, from) => {
+    if (typeof from !== 'object' || !('time' in from)) return { offset: 0, endOffset: 0 };
+    searches += 1;
+    await sleep(5000, clock);
+    throw new ApiError('NO_LEADER', 'the bucket is down');
+  });
+  const [, { logs }] = await groups.result((of, who) => {
+    const reset = of.reset({ group: 'billing', logs: [], to: { $case: 'timeMs', value: 1n }, isDryRun: false }, who);
+    const describe = () => of.describe({ group: 'billing', after: '', limit: 1000 }, who, clock.wallMs() + 2000);
+    return Promise.all([expect(reset).rejects.toThrow('the bucket is down'), sleep(1000, clock).then(describe)]);
+  });
+  expect(logs.map(({ lag }) => lag)).toEqual(names.map(() => 0n));
+  await groups.system.pass(10_000);
+  expect(searches).toBeLessThan(names.length);
+});
+
 it('cuts error texts, and shows them only to callers that may consume the log', async () => {
   const isAllowed = ({ subject }: Principal & { subject?: string }, action: string) =>
     subject === 'worker' || action === (subject === 'monitor' ? 'describe' : 'admin');
