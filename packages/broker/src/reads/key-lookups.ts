@@ -10,6 +10,7 @@ import type { FoundKey, KeyLookup, ReadOptions } from '../calls/read-types.js';
 import type { LogRouter } from '../routing/log-router.js';
 import type { NamedLogs } from '../routing/name-resolver.js';
 import { type RepeatComponents, repeatUntilDeadline } from '../routing/repeat.js';
+import { scanWhileLocal } from './local-scan.js';
 import type { LogReader } from './log-reader.js';
 import { ScanTurns } from './scan-turns.js';
 
@@ -118,11 +119,7 @@ export class KeyLookups {
   async #backwards(search: Search, start: number, end: number): Promise<Buffer | undefined> {
     for (let [next, offsets] = [end, firstRangeOffsets]; next > start; ) {
       const bytesBefore = search.readBytes;
-      const localStart = search.localStart();
-      const [turns, lowest] = next > localStart ? [this.#scans, localStart] : [this.#remoteScans, 0];
-      const { batch, firstOffset } = await turns.run(search.call.log, () =>
-        this.#scan(search, Math.max(start, lowest, next - offsets), next),
-      );
+      const { batch, firstOffset } = await this.#scanInTurn(search, Math.max(start, next - offsets), next);
       if (batch !== undefined) return batch;
       const wantedBytes = Math.min(rangeBytes, search.bytesMax / 8);
       offsets = Math.ceil((next - firstOffset) * Math.min(4, wantedBytes / (search.readBytes - bytesBefore)));
@@ -131,15 +128,31 @@ export class KeyLookups {
     return undefined;
   }
 
+  /** Of a range with both archived and local records, it scans only the local ones. */
+  async #scanInTurn(search: Search, offset: number, nextOffset: number): Promise<Scanned> {
+    const { call, caller, localStart, readBytes } = search;
+    while (nextOffset > localStart()) {
+      const first = Math.max(offset, localStart());
+      const components = { isLocal: () => first >= localStart(), clock: this.#with.clock, signal: caller.signal };
+      const scanned = await this.#scans.run(call.log, () =>
+        scanWhileLocal((signal) => this.#scan(search, first, nextOffset, signal), components),
+      );
+      if (scanned !== undefined) return scanned;
+      // The budget counts each record once.
+      search.readBytes = readBytes;
+    }
+    return await this.#remoteScans.run(call.log, () => this.#scan(search, offset, nextOffset, caller.signal));
+  }
+
   /** @param offset 0 for the first record that the log still has */
-  async #scan(search: Search, offset: number, nextOffset: number): Promise<Scanned> {
+  async #scan(search: Search, offset: number, nextOffset: number, signal: AbortSignal): Promise<Scanned> {
     const { reader, clock } = this.#with;
     const options: ReadOptions = { ...readOptions, from: offset === 0 ? 'start' : { offset } };
     let found: Buffer | undefined;
     let firstOffset = offset;
     let restedMs = clock.monotonicMs();
     try {
-      for await (const slice of reader.read(search.call, options, search.caller)) {
+      for await (const slice of reader.read(search.call, options, { ...search.caller, signal })) {
         search.historyEnd = Math.max(search.historyEnd, slice.compaction?.historyEnd ?? 0);
         for (const batch of batches(slice.bytes, { isChecked: true, batchBytesMax: batchBytesMaxLargest })) {
           if (baseOffsetOf(batch) >= nextOffset) break;
@@ -155,7 +168,7 @@ export class KeyLookups {
       }
     } catch (error) {
       if (!hasErrorCode(error, 'OFFSET_OUT_OF_RANGE')) throw error;
-      if (offset > 0) return await this.#scan(search, 0, nextOffset);
+      if (offset > 0) return await this.#scan(search, 0, nextOffset, signal);
     }
     // A trim has overtaken the scan, or a replica that is behind has answered.
     throw new ApiError('UNAVAILABLE', `the read of log "${search.call.log}" has ended early: try again`);

@@ -7,6 +7,7 @@ import type { Call, Caller } from '../calls/call.js';
 import type { Slice, TimedOffset, WantedTime } from '../calls/read-types.js';
 import { withApiErrors } from '../routing/errors.js';
 import type { LogRouter } from '../routing/log-router.js';
+import { scanWhileLocal } from './local-scan.js';
 import type { LogReader } from './log-reader.js';
 import { ScanTurns } from './scan-turns.js';
 
@@ -175,9 +176,14 @@ export class TimeSearches {
     const scan: Scan = range
       ? { firstOffset: Math.max(range.firstOffset, start), nextOffset: range.nextOffset, time }
       : { firstOffset: ranges.nextOffset, nextOffset: endOffset, bytesMax: rangeLimits.rangeBytesMin };
+    const from = { offset: scan.firstOffset };
     try {
-      const slices = replica.read({ from: { offset: scan.firstOffset }, maxBytes: sliceBytes });
-      const { highest, ...scanned } = await this.#scan(slices, scan);
+      const result = await scanWhileLocal(
+        (signal) => this.#scan(replica.read({ from, maxBytes: sliceBytes, signal }), scan),
+        { isLocal: () => from.offset >= replica.firstLocalOffset, clock: this.#with.clock },
+      );
+      if (result === undefined) return 'again';
+      const { highest, ...scanned } = result;
       if (range === undefined) ranges.add(scanned);
       else if (scanned.highestTime >= time) return highest;
       else range.highestTime = scanned.highestTime;

@@ -1,5 +1,6 @@
 import { offsetOutOfRange } from '@commitlog/api';
 import { encodeBatch, records, stampBatch } from '@commitlog/record';
+import { untilAborted } from '@commitlog/runtime';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
 import type { ReadOptions } from '../../src/index.js';
@@ -8,8 +9,8 @@ import { caller } from '../test-broker.js';
 
 /** A log with a record for each key. Compaction has removed those that are `undefined`. */
 function logOf(keys: (string | undefined)[], { archivedEnd = 0, bucket = Promise.resolve() } = {}) {
-  const log = { start: 0, historyEnd: 0, readRecords: 0, beforeScan() {} };
-  async function* read(_: unknown, { from }: ReadOptions) {
+  const log = { start: 0, archivedEnd, historyEnd: 0, readRecords: 0, beforeScan() {} };
+  async function* read(_: unknown, { from }: ReadOptions, { signal }: { signal: AbortSignal }) {
     if (from !== 'end') log.beforeScan();
     const first = from === 'end' ? keys.length : from === 'start' ? log.start : (from as { offset: number }).offset;
     if (first < log.start) throw offsetOutOfRange(first, { start: log.start, end: keys.length });
@@ -17,16 +18,21 @@ function logOf(keys: (string | undefined)[], { archivedEnd = 0, bucket = Promise
     yield { bytes: Buffer.alloc(0), nextOffset: first, ...state };
     for (const [offset, key] of keys.entries()) {
       if (offset < first || key === undefined) continue;
-      if (offset < archivedEnd) await bucket;
+      if (offset < log.archivedEnd) await untilAborted(bucket, signal);
       const bytes = encodeBatch([{ key: Buffer.from(key), value: Buffer.alloc(100) }]);
       stampBatch(bytes, { index: offset + 1, term: 1, baseOffset: offset, appendTime: 0 });
       log.readRecords += 1;
       yield { bytes, nextOffset: offset + 1, ...state };
     }
   }
+  const replica = {
+    get lastArchived() {
+      return { nextOffset: log.archivedEnd };
+    },
+  };
   const router = {
     read: (_log: string, _caller: unknown, { here }: { here: (replica: object, found: object) => unknown }) =>
-      here({ lastArchived: { nextOffset: archivedEnd } }, {}),
+      here(replica, {}),
   };
   const components = {
     reader: { read },
@@ -43,7 +49,7 @@ function logOf(keys: (string | undefined)[], { archivedEnd = 0, bucket = Promise
     );
     return found && [...records(found.batch)][0]!.offset;
   };
-  return { log, offsetOf };
+  return { log, offsetOf, clock: components.clock };
 }
 
 const numbered = (length: number): (string | undefined)[] => Array.from({ length }, (_, at) => `k${at}`);
@@ -94,4 +100,15 @@ it('finds a local key while other lookups wait for the bucket', async () => {
   const { offsetOf } = logOf(numbered(40), { archivedEnd: 35, bucket: new Promise(() => {}) });
   for (const key of numbered(8)) void offsetOf(key!);
   expect([await offsetOf('k39'), await offsetOf('k35')]).toEqual([39, 35]);
+});
+
+it('does not wait for the bucket after an upload has overtaken its scan', async () => {
+  const { offsetOf, log, clock } = logOf(numbered(40), { archivedEnd: 5, bucket: new Promise(() => {}) });
+  log.beforeScan = () => {
+    log.archivedEnd = 35;
+    log.beforeScan = () => {};
+    // Time passes only once the scan waits for the bucket.
+    setImmediate(() => clock.advance(1000));
+  };
+  expect(await offsetOf('k35')).toBe(35);
 });

@@ -1,6 +1,7 @@
 import { featuresOf, protocolNumbers } from '@commitlog/api/peer';
 import { compressBatch, encodeBatch, stampBatch } from '@commitlog/record';
 import { ReplicatedLogError } from '@commitlog/replicated-log';
+import { untilAborted } from '@commitlog/runtime';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
 import type { WantedTime } from '../../src/index.js';
@@ -48,10 +49,10 @@ function logOf(
         ? undefined
         : { firstOffset, nextOffset: firstOffset + 4, bytes: 2 ** 22, highestTime };
     },
-    async *read({ from: { offset } }: { from: { offset: number } }) {
+    async *read({ from: { offset }, signal }: { from: { offset: number }; signal?: AbortSignal }) {
       for (let baseOffset = offset - (offset % 2); baseOffset < times.length; baseOffset += 2) {
         replica.onBatch();
-        if (baseOffset < replica.firstLocalOffset) await replica.bucket;
+        if (baseOffset < replica.firstLocalOffset) await untilAborted(replica.bucket, signal);
         if (Math.max(offset, baseOffset) < replica.firstOffset) throw new ReplicatedLogError('out-of-range', 'trimmed');
         if (replica.removed.has(baseOffset)) continue;
         const bytes = compressBatch(
@@ -67,8 +68,9 @@ function logOf(
     },
   };
   const peer = { read: () => replica.read({ from: { offset: 0 } }) };
+  const clock = new SimulatedClock();
   const searches = new TimeSearches({
-    clock: new SimulatedClock(),
+    clock,
     features: featuresOf(() => protocolNumbers.timeSearches - Number(isOnOlderNode)),
     reader: { async *read() {} },
     router: {
@@ -76,8 +78,9 @@ function logOf(
         isOnOlderNode ? there!(peer) : here!(replica),
     },
   } as unknown as TimeSearchesComponents);
-  const find = (time: WantedTime, signal = caller.signal) => searches.find({ log: 'tea' }, time, { ...caller, signal });
-  return { replica, find };
+  const find = (time: WantedTime, signal = new AbortController().signal) =>
+    searches.find({ log: 'tea' }, time, { ...caller, signal });
+  return { replica, find, clock };
 }
 
 const ascending = (length: number): number[] => Array.from({ length }, (_, at) => at);
@@ -177,4 +180,15 @@ it('finds local records while other searches wait for the bucket', async () => {
   [replica.lastArchived, replica.bucket] = [{ nextOffset: 6 }, new Promise(() => {})];
   for (const time of ascending(6)) void find(time);
   expect([(await find(6))?.offset, (await find('highest'))?.offset]).toEqual([6, 7]);
+});
+
+it('does not wait for the bucket after an upload has overtaken its scan', async () => {
+  const { find, replica, clock } = logOf(ascending(8));
+  replica.bucket = new Promise(() => {});
+  replica.onBatch = () => {
+    replica.lastArchived = { nextOffset: 6 };
+    replica.onBatch = () => {};
+    clock.advance(1000);
+  };
+  expect(await find(7)).toEqual({ offset: 7, time: 7 });
 });
