@@ -58,8 +58,7 @@ export class Rounds {
       await sleep(this.#roundMs / checksPerRound, clock, signal);
       if (signal.aborted) return;
       try {
-        await this.#check();
-        this.#problem = undefined;
+        if ((await this.#check()) === 'fine') this.#problem = undefined;
       } catch (error) {
         // The status reports a system group without a leader by itself.
         const isOfBucket = error instanceof BucketError;
@@ -69,19 +68,22 @@ export class Rounds {
     }
   }
 
-  async #check(): Promise<void> {
+  /** Between its rounds, the leader learns nothing new about a problem of the last one. */
+  async #check(): Promise<'fine' | 'unknown'> {
     const { claims, bucket, isLeader, clock } = this.#with;
     const record = await this.#refresh();
-    if (record === undefined) return;
+    if (record === undefined) return 'fine';
     const isDue = isLeader() && clock.monotonicMs() - this.#seenMs >= this.#roundMs;
-    if ((bucket.isOpen && !isDue) || !(await this.#isInUse())) return;
+    if (bucket.isOpen && !isDue) return isLeader() ? 'unknown' : 'fine';
+    if (!(await this.#isInUse())) return 'fine';
     // Also on followers, so that a wrong setting shows before a reader needs the bucket.
     const opened = await bucket.open();
-    if (!isDue) return;
+    if (!isDue) return 'fine';
     await claims.renew(record.round, opened);
     await this.#refresh();
     // A large log takes longer than a round, and the claims must go on.
     this.#sweeping ??= this.#sweep();
+    return 'fine';
   }
 
   async #refresh(): Promise<ClaimsRecord | undefined> {
