@@ -61,7 +61,7 @@ it('compares the compacted records and the later ones, and counts no removed rec
   expect(await verified()).toMatchObject({ records: 5n, differences: [], omissions: [] });
 
   const inspectorOf: VerifyLogsComponents['inspectorOf'] = (node) => ({
-    checkArchive: (request) => inspecting(nodes).inspectorOf(node).checkArchive(request),
+    checkArchive: (request, call) => inspecting(nodes).inspectorOf(node).checkArchive(request, call),
     getChecksums: async (request) => {
       const answer = await inspecting(nodes).inspectorOf(node).getChecksums(request);
       return { ...answer, batches: answer.batches.filter(({ nextOffset }) => node !== 'c' || nextOffset !== 4) };
