@@ -48,7 +48,7 @@ export class ClusterArchive {
   readonly #transfers: NodeArchive;
   readonly #objectsOf: (logId: string) => ArchiveObjects;
   readonly #stopped: AbortController = new AbortController();
-  #running: Promise<void> | undefined;
+  #isStarted = false;
 
   constructor(init: ClusterArchiveInit, components: ClusterArchiveComponents) {
     const { clusterId, readBytesMax, roundMs = 300_000 } = init;
@@ -77,7 +77,8 @@ export class ClusterArchive {
   }
 
   start(): void {
-    this.#running ??= this.#rounds.run();
+    if (!this.#isStarted) void this.#rounds.run();
+    this.#isStarted = true;
   }
 
   stop(): void {

@@ -34,7 +34,7 @@ export class Rounds {
   /** When this node first saw the round of that record, on the monotonic clock. */
   #seenMs = 0;
   #problem: string | undefined;
-  #sweeping: Promise<void> | undefined;
+  #isSweeping = false;
 
   constructor(roundMs: number, components: RoundsComponents) {
     this.#roundMs = roundMs;
@@ -82,7 +82,7 @@ export class Rounds {
     await claims.renew(record.round, opened);
     await this.#refresh();
     // A large log takes longer than a round, and the claims must go on.
-    this.#sweeping ??= this.#sweep();
+    if (!this.#isSweeping) void this.#sweep();
     return 'fine';
   }
 
@@ -106,9 +106,10 @@ export class Rounds {
 
   async #sweep(): Promise<void> {
     const { sweep, logger, signal } = this.#with;
+    this.#isSweeping = true;
     await sweep().catch((error: unknown) => {
       if (!signal.aborted) logger.warn({ error }, 'could not delete the archive of a purged log: trying again');
     });
-    this.#sweeping = undefined;
+    this.#isSweeping = false;
   }
 }
