@@ -228,10 +228,19 @@ it('restores a log that has grown during its backup', async () => {
   const append = async ({ client }: typeof first, value: string) =>
     (await client.partitioned('orders', 1)).appendBatch(keys.map((key) => ({ key, value })));
   await append(first, 'before');
+  const grown = {
+    earlierPartitions: [1],
+    logs: [{ partition: { generationEnds: [8] } }, { partition: { generationEnds: [0] } }],
+  };
+  const grow = async () => {
+    await first.client.logs.change('orders', { partitions: 2 });
+    // A record that is appended before the fence still counts towards the earlier generation.
+    await expect.poll(() => first.client.logs.describe('orders'), { timeout: 60_000 }).toMatchObject(grown);
+    await append(first, 'after');
+  };
   let growth: Promise<unknown> | undefined;
   const open: typeof nodeFiles.open = async (path, ...how) => {
-    if (path.includes('MANIFEST'))
-      growth ??= first.client.logs.change('orders', { partitions: 2 }).then(() => append(first, 'after'));
+    if (path.includes('MANIFEST')) growth ??= grow();
     await growth;
     return await nodeFiles.open(path, ...how);
   };
@@ -244,10 +253,7 @@ it('restores a log that has grown during its backup', async () => {
     const path = join(dir, `from-${source}`);
     expect(await typed(['restore', join(dir, source), path, '--node-id', 'n1'])).toMatchObject({ status: 0, err: '' });
     const restored = await startedAt(path);
-    expect(await restored.client.logs.describe('orders')).toMatchObject({
-      earlierPartitions: [1],
-      logs: [{ partition: { generationEnds: [8] } }, { partition: { generationEnds: [0] } }],
-    });
+    expect(await restored.client.logs.describe('orders')).toMatchObject(grown);
     expect([...(await valuesOf(restored, 'orders/0')), ...(await valuesOf(restored, 'orders/1'))]).toHaveLength(16);
     await expect(restored.client.log('orders/0').append('late', { key: '1' })).rejects.toThrow('has grown');
   }

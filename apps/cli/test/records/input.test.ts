@@ -22,6 +22,8 @@ it('keeps no input in memory that was read', async () => {
   for await (const { length } of until(input(200), signal)) {
     read += length;
     if (read < 200 * mebibyte) continue;
+    // V8 frees buffers in the background, and completes that before its next collection.
+    collectGarbage();
     collectGarbage();
     heldBytes = process.memoryUsage().arrayBuffers - beforeBytes;
   }
