@@ -20,7 +20,7 @@ export async function checkCompose(): Promise<{ readonly services: number }> {
   await withImage(architecture, async (image) => {
     const variables = { IMAGE: JSON.stringify(image), COMMANDS: blockOf('## Docker Compose', 'sh') };
     await runIsolated('compose-run.ts', { ...variables, PROJECT: plain });
-    const commands = blockOf("## Kafka's clients", 'sh');
+    const commands = blockOf('## Kafka clients', 'sh');
     await runIsolated('compose-run.ts', { ...variables, PROJECT: withKafka, KAFKA_COMMANDS: commands });
   });
   return { services: Object.keys(JSON.parse(plain).services).length };

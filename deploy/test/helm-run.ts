@@ -65,7 +65,7 @@ const steps: Readonly<Record<string, () => Promise<void>>> = {
     await expectNodes(3);
   },
   async kafka() {
-    await follow("## Kafka's clients");
+    await follow('## Kafka clients');
     await expectNodes(3);
     await kubelet.openNodePorts();
     const inside = [0, 1, 2].map((index) => `log-commitlog-${index}.log-commitlog-nodes.default.svc:9092`);

@@ -65,7 +65,7 @@ http:
   # default, and without the Secret only tokens of an external issuer are accepted.
   tokenKeysSecret: ""
 
-# Kafka's clients: port 9092 of the service. They use the certificates of the nodes, and the keys for
+# Kafka clients: port 9092 of the service. They use the certificates of the nodes, and the keys for
 # tokens that `http` describes.
 kafka:
   enabled: false

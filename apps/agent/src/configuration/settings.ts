@@ -149,22 +149,22 @@ export const settings: Settings = {
     what: 'certificate for HTTP clients, followed by any intermediate ones, if not that of tls.cert (PEM)',
   },
   'http.tls-key': { kind: path('a PEM file'), what: 'private key of http.tls-cert (PEM)' },
-  'kafka.listen': { kind: listenAddress, what: "address for Kafka's clients; off by default" },
+  'kafka.listen': { kind: listenAddress, what: 'address for Kafka clients; off by default' },
   'kafka.advertise': {
     kind: address,
-    what: "address or name that Kafka's clients connect to; by default that of kafka.listen, or the host of advertise",
+    what: 'address or name that Kafka clients connect to; by default that of kafka.listen, or the host of advertise',
   },
   'kafka.external-listen': {
     kind: listenAddress,
-    what: "additional address for Kafka's clients outside the nodes' network",
+    what: "additional address for Kafka clients outside the nodes' network",
   },
   'kafka.external-advertise': {
     kind: address,
-    what: "address or name that Kafka's clients outside connect to; by default that of kafka.external-listen, or the host of external.advertise",
+    what: 'address or name that Kafka clients outside connect to; by default that of kafka.external-listen, or the host of external.advertise',
   },
   'kafka.auto-create': {
     kind: boolean,
-    what: "create a topic that does not exist when one of Kafka's clients first uses it; the same on all nodes",
+    what: 'create a topic that does not exist when a Kafka client first uses it; the same on all nodes',
     default: 'false',
   },
   'kafka.partitions': {
@@ -174,12 +174,12 @@ export const settings: Settings = {
   },
   'kafka.allow-missing-eku': {
     kind: boolean,
-    what: "accept client certificates without extended key usage, only from Kafka's clients; the same on all nodes",
+    what: 'accept client certificates without extended key usage, only from Kafka clients; the same on all nodes',
     default: 'false',
   },
   'kafka.allow-tls12': {
     kind: boolean,
-    what: "accept TLS 1.2 besides 1.3, from Kafka's clients; the same on all nodes",
+    what: 'accept TLS 1.2 besides 1.3, from Kafka clients; the same on all nodes',
     default: 'false',
   },
   bootstrap: {
@@ -334,7 +334,7 @@ export const settings: Settings = {
   },
   'http.token-keys': {
     kind: path('a keyring'),
-    what: "keys that sign tokens for HTTP and Kafka's clients, one per line; the same on all nodes",
+    what: 'keys that sign tokens for HTTP and Kafka clients, one per line; the same on all nodes',
   },
   'http.token-jwks': {
     kind: secureUrlOrPath,

@@ -27,7 +27,7 @@ export function devCommand(parent: Command, invocation: Invocation): void {
     .description('run one server without certificates, for development on this machine')
     .option('--data-dir <dir>', 'directory for the data, which is kept', nonEmpty, 'commitlog-dev')
     .option('--port <number>', 'port of the server', portNumber, portDefault)
-    .option('--no-kafka-auto-create', "do not create a topic when one of Kafka's clients first uses it")
+    .option('--no-kafka-auto-create', 'do not create a topic when a Kafka client first uses it')
     .option('--kafka-partitions <number>', 'number of partitions of a new topic', partitionCount, 1)
     .addHelpText(
       'after',
@@ -36,7 +36,7 @@ The server listens on 127.0.0.1 and runs until Ctrl-C. The next start continues 
 control: every program on this machine can read and change its data. Records are on one disk only. To run a real cluster, see
 docs/start.md, in a clone or in node_modules/commitlog.
 
-It also serves HTTP on port ${httpPortDefault}, and Kafka's clients on port ${kafkaPortDefault}. If one of these is in use, it takes another.
+It also serves HTTP on port ${httpPortDefault}, and Kafka clients on port ${kafkaPortDefault}. If one of these is in use, it takes another.
 
 Examples:
   commitlog dev
@@ -114,7 +114,7 @@ interface Served {
   readonly timeline: string;
   /** Address of the console. */
   readonly page: string;
-  /** Address for Kafka's clients. */
+  /** Address for Kafka clients. */
   readonly kafka: string;
   /** The flags with which commands connect to the server. */
   readonly flags: string;

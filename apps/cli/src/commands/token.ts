@@ -16,12 +16,12 @@ interface CreateOptions extends ConnectionOptions {
 
 const actions: readonly TokenAction[] = ['consume', 'produce', 'admin', 'describe'];
 
-/** Commands for the tokens of HTTP requests and Kafka's clients. */
+/** Commands for the tokens of HTTP requests and Kafka clients. */
 export function tokenCommands(parent: Command, invocation: Invocation): void {
   const token = parent
     .command('token')
     .helpCommand(false)
-    .description("create tokens for HTTP requests and Kafka's clients");
+    .description('create tokens for HTTP requests and Kafka clients');
   warnOfMissingUnit(withConnection(token.command('create')), 'ttl', invocation)
     .description('create a token with some of your own permissions, and print it')
     .requiredOption('--log <name>', 'name of a log, or a prefix followed by *; can be repeated', listOf(nonEmpty))
