@@ -96,7 +96,7 @@ export class ReplicatedLog extends ServedLog {
     const own: AppendedLog = {
       state,
       bytesMax: () => (isCompacted() ? wrappedBytesMax() : appendBytesMax(state.metadata)),
-      pendingBytesMax: () => compactor()?.pendingBytesMax ?? Number.POSITIVE_INFINITY,
+      pendingBytesMax: () => (compactor() ?? this.#archiver)?.pendingBytesMax ?? Number.POSITIVE_INFINITY,
     };
     const newProducerId = (): number => (settings.producerIds === 'random' ? randomOpenedId(random) : 0);
     const carriedProducers = new CarriedProducers(carried);
@@ -144,12 +144,12 @@ export class ReplicatedLog extends ServedLog {
       archiveStatus: () => archiver()?.status,
     });
     this.#newArchiver = () => {
-      const { archive: node } = components;
+      const { archive: node, freeBytesOn } = components;
       if (node === undefined || (node.policy() ?? state.archive) === undefined) return undefined;
       const canArchive = (): boolean => !isCompacted() && !Number.isFinite(carried.firstNeeded);
       const [confirm, commit] = [administration.confirm.bind(administration), appender.archive.bind(appender)];
       const parts = { log, state, group, node, clock, nowMs, canArchive, confirm, commit, reportDamage };
-      return new Archiver({ ...settings.archive, batchBytesMax }, parts);
+      return new Archiver({ ...settings.archive, batchBytesMax }, { ...parts, measure, freeBytesOn, onRoom });
     };
     this.#newCompactor = () =>
       new Compactor(settings, {
@@ -458,7 +458,7 @@ export class ReplicatedLog extends ServedLog {
     this.#isEnded = true;
     this.#retention.stop();
     this.#compactor?.stop();
-    this.#archiver?.stop();
+    this.#archiver?.abort();
     this.#cleaner.stop();
     this.#space.stop();
     void this.#scrub.stop();

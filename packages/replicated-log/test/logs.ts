@@ -41,6 +41,8 @@ export class Logs {
   compaction: CompactionComponents | undefined;
   /** Called for each member that starts. */
   newArchive: (() => ArchiveComponents) | undefined;
+  /** Set this before the members start. */
+  freeBytesOn: ((node: string) => Promise<number | undefined>) | undefined;
   /** For the member that starts next. */
   reserve: Reserve | undefined;
   canExpireProducers = false;
@@ -76,6 +78,7 @@ export class Logs {
       random: this.random.fork(`start ${this.#starts}`),
       reserve: this.reserve,
       archive: this.newArchive?.(),
+      ...(this.freeBytesOn && { freeBytesOn: this.freeBytesOn }),
       canExpireProducers: () => this.canExpireProducers,
       ...(this.moves && { moves: this.moves }),
       ...(this.compaction && { compaction: this.compaction }),

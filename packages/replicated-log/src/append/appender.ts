@@ -201,7 +201,7 @@ export class Appender {
   /** Why there is no room for an entry, if there is none. */
   #shortageOf(log: AppendedLog, isData: boolean, bytes: number): string | undefined {
     const ofLog = isData ? log.pendingBytesMax?.() : undefined;
-    if (ofLog === 0) return 'a compaction must free disk space first';
+    if (ofLog === 0) return 'an upload or a compaction must free disk space first';
     if (isData && this.#with.isHeld?.() === true) return 'cleaning must free disk space or memory first';
     const pendingBytesMax = Math.min(this.#with.pendingBytesMax, ofLog ?? Number.POSITIVE_INFINITY);
     // If nothing is waiting, accept a batch of any size. Otherwise the limit could refuse a batch

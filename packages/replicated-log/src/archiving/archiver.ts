@@ -1,11 +1,12 @@
 import type { Entry } from '@commitlog/raft';
-import type { Clock } from '@commitlog/runtime';
+import { batchTypes, typeOf } from '@commitlog/record';
+import { bufferOf } from '@commitlog/runtime';
 import { referenceBytesMax } from '../archive/archive-changes.js';
 import type { ArchivedObject, ArchiveLimits, ArchiveStatus } from '../archive/archive-types.js';
-import { EarlyChecks } from './early-checks.js';
 import { withDefaults } from './object-limits.js';
 import { ServedObjects } from './served-objects.js';
 import { Sweeper } from './sweeper.js';
+import { Throttle, type ThrottleComponents } from './throttle.js';
 import { Uploader, type UploaderComponents } from './uploader.js';
 
 export interface ArchiverSettings extends ArchiveLimits {
@@ -13,7 +14,7 @@ export interface ArchiverSettings extends ArchiveLimits {
   readonly batchBytesMax: number;
 }
 
-type Task = 'load' | 'measure' | 'upload' | 'sweep';
+type Task = 'load' | 'measure' | 'upload' | 'throttle' | 'sweep';
 
 /** Runs the background tasks of an archived log. Each may hang without delaying the others. */
 export class Archiver {
@@ -21,19 +22,21 @@ export class Archiver {
   readonly #served: ServedObjects;
   readonly #uploader: Uploader;
   readonly #sweeper: Sweeper;
-  readonly #earlyChecks: EarlyChecks;
+  readonly #throttle: Throttle;
   readonly #running: Map<Task, AbortController> = new Map();
   /** Why the last run of a task has failed. */
   readonly #problems: Map<Task, string> = new Map();
 
-  constructor(settings: ArchiverSettings, components: UploaderComponents & { readonly clock: Clock }) {
+  constructor(settings: ArchiverSettings, components: UploaderComponents & ThrottleComponents) {
     const limits = withDefaults(settings);
     const entryObjects = Math.min(limits.entryObjects, Math.floor(settings.batchBytesMax / referenceBytesMax) - 1);
     this.#with = components;
     this.#served = new ServedObjects(components.state, components.node.objects);
-    this.#uploader = new Uploader({ ...limits, entryObjects }, components);
+    // After an outage, one run may take hours.
+    const onStored = (): void => void this.#problems.delete('upload');
+    this.#uploader = new Uploader({ ...limits, entryObjects }, components, onStored);
     this.#sweeper = new Sweeper(components);
-    this.#earlyChecks = new EarlyChecks(limits.objectBytes, components.clock, () => this.#uploadEarly());
+    this.#throttle = new Throttle(limits.objectBytes, components);
   }
 
   /** See {@link ServedObjects}. */
@@ -52,6 +55,14 @@ export class Archiver {
     };
   }
 
+  /** The limit for the appends in flight. 0 while they must wait for the uploads. */
+  get pendingBytesMax(): number {
+    const unlimited = Number.POSITIVE_INFINITY;
+    if (this.#problems.has('upload')) return unlimited;
+    if (this.#with.group.status.isRefusingData) return this.#uploader.isFreeingSpace ? 0 : unlimited;
+    return this.#uploader.horizonMs > 0 ? this.#throttle.pendingBytesMax : unlimited;
+  }
+
   /** Starts the tasks that are not running. Call this regularly. */
   check(): void {
     this.#with.node.objects.forgetDamageBefore(this.#with.state.firstOffset);
@@ -63,26 +74,22 @@ export class Archiver {
     this.#start('sweep', (signal) => this.#sweeper.run(signal));
   }
 
-  /** Followers count too, so that a new leader continues at the same pace. */
+  /** A growing log cannot wait for the next check: it could fill a disk with records that are due. */
   onApplied(entries: readonly Entry[]): void {
-    for (const { data } of entries) this.#earlyChecks.onGrown(data.length);
+    // Only regular checks retry, because each failed upload may leave an object behind.
+    if (!this.#with.group.isLeader || this.#problems.has('upload')) return;
+    for (const { data } of entries) if (typeOf(bufferOf(data)) === batchTypes.data) this.#throttle.onGrown(data.length);
+    if (!this.#throttle.needsAdjusting) return;
+    this.#start('upload', (signal) => this.#uploader.run(signal));
+    // The next write reports a failed disk.
+    this.#start('throttle', (signal) => this.#throttle.adjust(this.#uploader.horizonMs, signal).catch(() => {}));
   }
 
-  /** Call this when the member loses its leadership. */
+  /** Call this when the member loses its leadership, or ends. */
   abort(): void {
     for (const running of this.#running.values()) running.abort();
     this.#problems.clear();
-  }
-
-  stop(): void {
-    this.#earlyChecks.stop();
-    this.abort();
-  }
-
-  #uploadEarly(): void {
-    // Only regular checks retry, because each failed upload may leave an object behind.
-    if (!this.#with.group.isLeader || this.#problems.has('upload')) return;
-    this.#start('upload', (signal) => this.#uploader.run(signal));
+    this.#throttle.resume();
   }
 
   #start(task: Task, run: (signal: AbortSignal) => Promise<void>): void {

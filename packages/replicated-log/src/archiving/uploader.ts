@@ -1,6 +1,7 @@
 import { LogError, type LogPosition } from '@commitlog/log';
 import type { RaftGroup } from '@commitlog/raft';
 import { batchBytesMaxLargest, batches, batchTypes, typeOf } from '@commitlog/record';
+import type { Clock } from '@commitlog/runtime';
 import { withObjects } from '../archive/archive-changes.js';
 import type { ArchiveComponents, ArchivedObject, ArchiveLimits, Archiving } from '../archive/archive-types.js';
 import { positionAfter } from '../entries/entries.js';
@@ -10,6 +11,7 @@ import { dueForIndex, limited, objectSpanMsMax } from './object-limits.js';
 export interface UploaderComponents extends BacklogComponents {
   readonly node: ArchiveComponents;
   readonly group: Pick<RaftGroup, 'isLeader' | 'status'>;
+  readonly clock: Clock;
   /** The time from which ages are counted. */
   readonly nowMs: () => number;
   /** False for a compacted log, and for one whose group other logs share. */
@@ -30,27 +32,55 @@ interface Upload extends Archiving {
 
 /** Small, so that other work of the node runs between two reads. */
 const readBytes = 256 * 1024;
+/** The time that uploads get to free a segment. */
+const horizonMsMax = 30_000;
+/** If an object takes longer, the bucket counts as down. Its requests fail only minutes later. */
+const stalledMs = 60_000;
+/** An append that waits this long for a full disk still gets the refusal before its timeout. */
+const recentMs = 10_000;
 
 /** Copies old batches to the bucket, and then commits the trim that removes them from the disks. */
 export class Uploader {
   readonly #limits: Required<ArchiveLimits>;
   readonly #with: UploaderComponents;
   readonly #backlog: Backlog;
+  readonly #onStored: () => void;
   /** It outlives a failed attempt, so that each retry does not leave another copy in the bucket. */
   #upload: Upload | undefined;
   #backlogBytes = 0;
   /** When `run` was last called. */
   #beganMs = 0;
+  /** While batches are due: when the work on the present object began, by the monotonic clock. */
+  #objectBeganMs: number | undefined;
+  #fullObjectStoredMs = Number.NEGATIVE_INFINITY;
 
-  constructor(limits: Required<ArchiveLimits>, components: UploaderComponents) {
+  /** @param onStored called for each object with batches that was read back */
+  constructor(limits: Required<ArchiveLimits>, components: UploaderComponents, onStored: () => void) {
     this.#limits = limits;
     this.#with = components;
     this.#backlog = new Backlog(components);
+    this.#onStored = onStored;
   }
 
   /** As of the last call of `measure`. */
   get backlogBytes(): number {
     return this.#backlogBytes;
+  }
+
+  /** How long the free disk space must last until uploads free more. 0 if they will not do so soon. */
+  get horizonMs(): number {
+    const afterMs = this.#afterMs;
+    if (afterMs === undefined) return 0;
+    if (this.#objectBeganMs !== undefined) {
+      return this.#with.clock.monotonicMs() - this.#objectBeganMs < stalledMs ? horizonMsMax : 0;
+    }
+    // Nothing is due. New records are overdue at twice the configured age.
+    return afterMs <= horizonMsMax ? Math.min(2 * afterMs, horizonMsMax) : 0;
+  }
+
+  /** Whether it has just stored a full object. Smaller ones may not free a segment for hours. */
+  get isFreeingSpace(): boolean {
+    return this.#with.clock.monotonicMs() - this.#fullObjectStoredMs < recentMs;
   }
 
   /** Makes no request, so it also works while an upload hangs. */
@@ -71,6 +101,8 @@ export class Uploader {
       if (error instanceof LogError && error.damage !== undefined) this.#with.reportDamage();
       // Otherwise a trim has removed the batches meanwhile.
       if (!(error instanceof LogError && error.code === 'out-of-range')) throw error;
+    } finally {
+      this.#objectBeganMs = undefined;
     }
   }
 
@@ -81,9 +113,10 @@ export class Uploader {
 
   /** @returns whether more may be due */
   async #archiveSome(signal: AbortSignal): Promise<boolean> {
-    const { node, state, confirm, commit } = this.#with;
+    const { node, state, clock, confirm, commit } = this.#with;
     const afterMs = this.#afterMs;
     if (afterMs === undefined || (await this.#dueAfter(state.start, afterMs)) === undefined) return false;
+    this.#objectBeganMs = clock.monotonicMs();
     // A new leader may not have applied the last entry of its predecessor.
     await confirm();
     if (!(await node.isCurrent(afterMs))) return false;
@@ -136,7 +169,7 @@ export class Uploader {
 
   /** Stores as many of the batches as fit into one object. Control batches are left out. */
   async #store(due: DueBatches, signal: AbortSignal): Promise<{ object: ArchivedObject; end: LogPosition }> {
-    const { log, node } = this.#with;
+    const { log, node, clock } = this.#with;
     const request = { from: { index: due.start.index + 1 }, throughIndex: due.end.index, maxBytes: readBytes, signal };
     let end = due.start;
     const object = await node.objects.store(async (addAny) => {
@@ -148,6 +181,9 @@ export class Uploader {
         }
       }
     }, signal);
+    this.#objectBeganMs = clock.monotonicMs();
+    if (due.bytes >= this.#limits.objectBytes) this.#fullObjectStoredMs = this.#objectBeganMs;
+    this.#onStored();
     return { object, end };
   }
 }

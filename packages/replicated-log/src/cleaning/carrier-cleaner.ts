@@ -3,12 +3,12 @@ import { type Index, RaftError, type RaftGroup } from '@commitlog/raft';
 import type { Timer } from '@commitlog/runtime';
 import type { BackgroundBudget } from '../background-budget.js';
 import { ReplicatedLogError } from '../errors.js';
+import { VoterDisks, type VoterDisksComponents } from '../storage/voter-disks.js';
 import { cleanShortDisk, isTight, nextTask, type Situation, type Task } from './cleaning-rules.js';
 import { Erasure } from './erasure.js';
 import { selectGathering } from './gathering.js';
 import { OldestSegment, type OldestSegmentComponents, sizeOf } from './oldest-segment.js';
 import { copyParts } from './part-copier.js';
-import { VoterDisks, type VoterDisksComponents } from './voter-disks.js';
 
 /** When the leader of a group copies the batches of the logs that share it. */
 export interface CleaningSettings {

@@ -1,4 +1,4 @@
-import type { FreeSpace } from './voter-disks.js';
+import type { FreeSpace } from '../storage/voter-disks.js';
 
 /** What the leader of a carrier knows when it chooses its next step. */
 export interface Situation {

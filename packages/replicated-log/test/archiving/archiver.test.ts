@@ -38,18 +38,23 @@ test('uploads a full object when it is due, and the rest when that is overdue', 
   ]);
 });
 
-test('a busy log does not wait for the regular check, except after a failure', async () => {
+test('a growing log does not wait for the regular check, except after a failure', async () => {
   const logs = new ArchivedLogs('busy', { retention: { checkMs: 30_000 } });
   logs.policy = { afterMs: 1500 };
   const leader = await logs.write(4);
-  await logs.pass(3000);
+  const growLater = async (): Promise<void> => {
+    await logs.pass(2000);
+    await logs.write(2);
+    await logs.pass(200);
+  };
+  await growLater();
   expect(leader.firstLocalOffset).toBe(8);
 
   logs.bucket.faultOf = () => 'deny';
-  await logs.write(4);
-  await logs.until('a failure', () => leader.archiveStatus!.problem !== undefined);
+  await growLater();
+  expect(leader.archiveStatus!.problem).toContain('deny');
   const { put } = logs.bucket.requests;
-  await logs.pass(3000);
+  await growLater();
   expect(logs.bucket.requests.put).toBe(put);
 });
 

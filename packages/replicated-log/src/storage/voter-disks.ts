@@ -20,8 +20,8 @@ export interface FreeSpace {
   readonly forCopiesBytes: number;
 }
 
-/** How often a leader asks the other nodes, while its log grows and while it does not. */
-const askEveryMs = { growing: 10_000, idle: 600_000 } as const;
+/** How often a leader asks the other nodes. `idle` is for a log that does not grow. */
+const askEveryMs = { urgent: 1000, growing: 10_000, idle: 600_000 } as const;
 
 /**
  * Estimates the free space of all voters. They write the same entries, so between two questions
@@ -37,13 +37,21 @@ export class VoterDisks {
     this.#with = components;
   }
 
-  /** Does not wait for other nodes. */
-  async measure(): Promise<FreeSpace> {
+  /**
+   * Does not wait for other nodes. `ownBytes` is the free space of this member's disk.
+   *
+   * @param options.isUrgent whether a disk may be full within seconds
+   */
+  async measure({
+    isUrgent = false,
+  }: {
+    readonly isUrgent?: boolean;
+  } = {}): Promise<FreeSpace & { readonly ownBytes: number }> {
     const { group, measure } = this.#with;
     const { freeBytes, reserveBytes } = await measure();
     const { self, role, configuration, members, isStorageRefusing } = group.status;
     const others = configuration.configuration.voters.filter((voter) => voter !== self);
-    if (role === 'leader' && Number.isFinite(freeBytes)) void this.#ask(others.map(nodeOf), freeBytes);
+    if (role === 'leader' && Number.isFinite(freeBytes)) void this.#ask(others.map(nodeOf), freeBytes, isUrgent);
     const estimateOf = (voter: MemberId): number =>
       members.some(({ member, isFull }) => member === voter && isFull)
         ? 0
@@ -54,13 +62,15 @@ export class VoterDisks {
       quorumBytes: Math.min(own, descending[Math.floor(descending.length / 2)]!),
       leastBytes: descending.at(-1)!,
       forCopiesBytes: freeBytes + reserveBytes,
+      ownBytes: freeBytes,
     };
   }
 
-  async #ask(nodes: readonly string[], ownBytes: number): Promise<void> {
+  async #ask(nodes: readonly string[], ownBytes: number, isUrgent: boolean): Promise<void> {
     const { group, clock, freeBytesOn } = this.#with;
     const [atMs, { lastIndex }] = [clock.monotonicMs(), group.status];
-    if (atMs - this.#asked.atMs < askEveryMs[lastIndex === this.#asked.lastIndex ? 'idle' : 'growing']) return;
+    const activity = lastIndex === this.#asked.lastIndex ? 'idle' : 'growing';
+    if (atMs - this.#asked.atMs < askEveryMs[isUrgent ? 'urgent' : activity]) return;
     this.#asked = { atMs, lastIndex };
     const answers = nodes.map(async (node) => [node, ((await freeBytesOn?.(node)) ?? ownBytes) - ownBytes] as const);
     this.#differences = new Map(await Promise.all(answers));
