@@ -38,6 +38,7 @@ interface Search {
   readonly bytesMax: number;
   /** The records before this offset may be in a bucket. */
   readonly localStart: () => number;
+  readonly replica: ServedLog | undefined;
   readBytes: number;
   /** The highest that a slice has had. */
   historyEnd: number;
@@ -88,12 +89,12 @@ export class KeyLookups {
 
   #onReplica(log: string, key: Uint8Array, bytesMax: number, caller: Caller): Promise<Buffer | undefined> {
     const { router, features } = this.#with;
-    const search = (localStart: () => number): Promise<Buffer | undefined> =>
-      this.#search({ call: { log }, caller, key, bytesMax, localStart, readBytes: 0, historyEnd: 0 });
+    const search = (localStart: () => number, replica?: ServedLog): Promise<Buffer | undefined> =>
+      this.#search({ call: { log }, caller, key, bytesMax, localStart, replica, readBytes: 0, historyEnd: 0 });
     // During an upgrade, another node can only send its records.
     if (!features.has('keyLookups')) return search(() => 0);
     return router.read(log, caller, {
-      here: (replica, found) => search(() => localStartOf(found, replica)),
+      here: (replica, found) => search(() => localStartOf(found, replica), replica),
       // A fork has the records of its source while it is empty.
       empty: (found) => search(() => localStartOf(found)),
       there: (peer) => peer.findKey(log, { key, bytesMax }),
@@ -130,10 +131,10 @@ export class KeyLookups {
 
   /** Of a range with both archived and local records, it scans only the local ones. */
   async #scanInTurn(search: Search, offset: number, nextOffset: number): Promise<Scanned> {
-    const { call, caller, localStart, readBytes } = search;
+    const { call, caller, localStart, replica, readBytes } = search;
     while (nextOffset > localStart()) {
       const first = Math.max(offset, localStart());
-      const components = { isLocal: () => first >= localStart(), clock: this.#with.clock, signal: caller.signal };
+      const components = { isLocal: () => first >= localStart(), replica, signal: caller.signal };
       const scanned = await this.#scans.run(call.log, () =>
         scanWhileLocal((signal) => this.#scan(search, first, nextOffset, signal), components),
       );

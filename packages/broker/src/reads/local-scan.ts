@@ -1,14 +1,13 @@
-import type { Clock } from '@commitlog/runtime';
-import { ReadScope, type ReadWatch } from '../calls/read-scope.js';
+import type { ServedLog } from '@commitlog/replicated-log';
+import { ReadScope } from '../calls/read-scope.js';
 
 export interface LocalScanComponents {
   /** Whether the first record of the scan is still on a disk. */
   readonly isLocal: () => boolean;
-  readonly clock: Clock;
+  /** Reports each applied entry, including those of uploads. Without it, `isLocal` is constant. */
+  readonly replica: Pick<ServedLog, 'watchAppends'> | undefined;
   readonly signal?: AbortSignal;
 }
-
-const checkEveryMs = 250;
 
 /**
  * Runs a scan of local records, and ends it if they move to the archive. Its read would follow them
@@ -18,18 +17,15 @@ const checkEveryMs = 250;
  */
 export async function scanWhileLocal<Result>(
   scan: (signal: AbortSignal) => Promise<Result>,
-  { isLocal, clock, signal = new AbortController().signal }: LocalScanComponents,
+  { isLocal, replica, signal = new AbortController().signal }: LocalScanComponents,
 ): Promise<Result | undefined> {
   if (!isLocal()) return undefined;
-  const watch: ReadWatch = (abort) => {
-    const check = (): void => {
-      if (isLocal()) timer = clock.after(checkEveryMs, check);
-      else abort(new Error('the records have left the disk'));
-    };
-    let timer = clock.after(checkEveryMs, check);
-    return () => timer.cancel();
-  };
-  const scope = new ReadScope(signal, watch);
+  if (replica === undefined) return await scan(signal);
+  const scope = new ReadScope(signal, (abort) =>
+    replica.watchAppends(() => {
+      if (!isLocal()) abort(new Error('the records have left the disk'));
+    }),
+  );
   try {
     return await scan(scope.signal);
   } catch (error) {

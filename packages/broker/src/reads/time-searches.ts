@@ -180,7 +180,7 @@ export class TimeSearches {
     try {
       const result = await scanWhileLocal(
         (signal) => this.#scan(replica.read({ from, maxBytes: sliceBytes, signal }), scan),
-        { isLocal: () => from.offset >= replica.firstLocalOffset, clock: this.#with.clock },
+        { isLocal: () => from.offset >= replica.firstLocalOffset, replica },
       );
       if (result === undefined) return 'again';
       const { highest, ...scanned } = result;

@@ -9,7 +9,7 @@ import { caller } from '../test-broker.js';
 
 /** A log with a record for each key. Compaction has removed those that are `undefined`. */
 function logOf(keys: (string | undefined)[], { archivedEnd = 0, bucket = Promise.resolve() } = {}) {
-  const log = { start: 0, archivedEnd, historyEnd: 0, readRecords: 0, beforeScan() {} };
+  const log = { start: 0, archivedEnd, historyEnd: 0, readRecords: 0, beforeScan() {}, onApplied() {} };
   async function* read(_: unknown, { from }: ReadOptions, { signal }: { signal: AbortSignal }) {
     if (from !== 'end') log.beforeScan();
     const first = from === 'end' ? keys.length : from === 'start' ? log.start : (from as { offset: number }).offset;
@@ -26,6 +26,10 @@ function logOf(keys: (string | undefined)[], { archivedEnd = 0, bucket = Promise
     }
   }
   const replica = {
+    watchAppends(listener: () => void) {
+      log.onApplied = listener;
+      return () => {};
+    },
     get lastArchived() {
       return { nextOffset: log.archivedEnd };
     },
@@ -49,7 +53,7 @@ function logOf(keys: (string | undefined)[], { archivedEnd = 0, bucket = Promise
     );
     return found && [...records(found.batch)][0]!.offset;
   };
-  return { log, offsetOf, clock: components.clock };
+  return { log, offsetOf };
 }
 
 const numbered = (length: number): (string | undefined)[] => Array.from({ length }, (_, at) => `k${at}`);
@@ -103,12 +107,11 @@ it('finds a local key while other lookups wait for the bucket', async () => {
 });
 
 it('does not wait for the bucket after an upload has overtaken its scan', async () => {
-  const { offsetOf, log, clock } = logOf(numbered(40), { archivedEnd: 5, bucket: new Promise(() => {}) });
+  const { offsetOf, log } = logOf(numbered(40), { archivedEnd: 5, bucket: new Promise(() => {}) });
   log.beforeScan = () => {
     log.archivedEnd = 35;
     log.beforeScan = () => {};
-    // Time passes only once the scan waits for the bucket.
-    setImmediate(() => clock.advance(1000));
+    log.onApplied();
   };
   expect(await offsetOf('k35')).toBe(35);
 });

@@ -38,6 +38,11 @@ function logOf(
     /** The base offsets of batches that compaction has removed. */
     removed: new Set<number>(),
     onBatch: (): void => {},
+    onApplied: (): void => {},
+    watchAppends(listener: () => void) {
+      replica.onApplied = listener;
+      return () => {};
+    },
     get endOffset() {
       return times.length;
     },
@@ -68,9 +73,8 @@ function logOf(
     },
   };
   const peer = { read: () => replica.read({ from: { offset: 0 } }) };
-  const clock = new SimulatedClock();
   const searches = new TimeSearches({
-    clock,
+    clock: new SimulatedClock(),
     features: featuresOf(() => protocolNumbers.timeSearches - Number(isOnOlderNode)),
     reader: { async *read() {} },
     router: {
@@ -80,7 +84,7 @@ function logOf(
   } as unknown as TimeSearchesComponents);
   const find = (time: WantedTime, signal = new AbortController().signal) =>
     searches.find({ log: 'tea' }, time, { ...caller, signal });
-  return { replica, find, clock };
+  return { replica, find };
 }
 
 const ascending = (length: number): number[] => Array.from({ length }, (_, at) => at);
@@ -183,12 +187,12 @@ it('finds local records while other searches wait for the bucket', async () => {
 });
 
 it('does not wait for the bucket after an upload has overtaken its scan', async () => {
-  const { find, replica, clock } = logOf(ascending(8));
+  const { find, replica } = logOf(ascending(8));
   replica.bucket = new Promise(() => {});
   replica.onBatch = () => {
     replica.lastArchived = { nextOffset: 6 };
     replica.onBatch = () => {};
-    clock.advance(1000);
+    replica.onApplied();
   };
   expect(await find(7)).toEqual({ offset: 7, time: 7 });
 });
