@@ -14,7 +14,13 @@ export {
   readQuarantine,
 } from '@commitlog/cluster/internal';
 export type { GroupToRestore } from '@commitlog/groups/internal';
-export { archivedBatches, type StoredHistory, savedArchive, savedHistory } from '@commitlog/replicated-log';
+export {
+  archivedBatches,
+  type SavedRanges,
+  type StoredHistory,
+  savedHistory,
+  savedRanges,
+} from '@commitlog/replicated-log';
 export type { Logger } from '@commitlog/runtime';
 export { Agent } from './agent.js';
 export {

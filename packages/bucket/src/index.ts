@@ -17,7 +17,6 @@ export {
   type RequestOptions,
   urlOf,
 } from './bucket.js';
-export { childController } from './child-controller.js';
 export { BucketError, type BucketErrorCode, damagedError, isBucketError } from './errors.js';
 export { contentBytesMax, objectBytesMax } from './limits.js';
 export { type Block, checksumOf, type StoredObject } from './objects/object-index.js';

@@ -1,5 +1,13 @@
 import type { Buffer } from 'node:buffer';
-import { type Clock, type Random, randomBelow, sleep, type Timer, untilAborted } from '@commitlog/runtime';
+import {
+  type Clock,
+  childController,
+  type Random,
+  randomBelow,
+  sleep,
+  type Timer,
+  untilAborted,
+} from '@commitlog/runtime';
 import {
   type Bucket,
   type ByteRange,
@@ -9,7 +17,6 @@ import {
   type RequestOptions,
   urlOf,
 } from './bucket.js';
-import { childController } from './child-controller.js';
 import { BucketError, isBucketError } from './errors.js';
 import { objectBytesMax } from './limits.js';
 import { StallWatch } from './stall-watch.js';

@@ -55,12 +55,13 @@ export {
 } from './copies/stored-carrier.js';
 export {
   isStoredClosed,
+  type SavedRanges,
   type StoredCopy,
   type StoredEnd,
   type StoredExtent,
   type StoredHistory,
-  savedArchive,
   savedHistory,
+  savedRanges,
   storedCopy,
   storedExtent,
 } from './copies/stored-log.js';

@@ -7,6 +7,7 @@
  */
 export { bufferOf } from './buffer-of.js';
 export { BufferPool } from './buffer-pool.js';
+export { childController } from './child-controller.js';
 export { type Clock, sleep, type Timer } from './clock.js';
 export { createFile, type FileReplacement, replaceFile, type StagedFile, stageFile } from './file-replacement.js';
 export {

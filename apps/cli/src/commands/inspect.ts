@@ -1,4 +1,5 @@
 import { basename, dirname, join } from 'node:path';
+import type { SavedRanges } from '@commitlog/agent';
 import { inspectLog, type LogDescription, LogError } from '@commitlog/log';
 import type { Command } from 'commander';
 import { isCompactedBackup } from '../backup/compacted-copy.js';
@@ -24,32 +25,22 @@ export function inspectCommand(parent: Command, { world, pathOf, print }: Invoca
         const message = `${dir} is the backup of a cluster: name the directory of one log in ${join(dir, 'logs')}. BACKUP.json lists the directory of each log`;
         throw new LogError('wrong-directory', message, { path: dir, cause });
       });
-      const compacted = await compactedRange(description, world);
-      const archived = await archivedRange(description, world);
+      const { compacted, archived } = await earlierRanges(description, world);
       print({ json: { ...description, compacted, archived }, text: inWords(description, compacted, archived) });
     });
 }
 
-/** Compacted records are in entries that use no offset, so the start and end do not show them. */
-async function compactedRange(
-  { dir, start, segments }: LogDescription,
-  world: World,
-): Promise<OffsetRange | undefined> {
+/** The start and end of the files show neither compacted nor archived records. */
+async function earlierRanges({ dir, start, segments }: LogDescription, world: World): Promise<SavedRanges> {
   if (basename(dir) === 'log') {
-    if (start.index === 0) return undefined;
+    if (start.index === 0) return {};
     // Loaded on demand, because it contains a whole server.
-    const { savedHistory } = await import('@commitlog/agent');
-    return await savedHistory(dirname(dir), world);
+    const { savedRanges } = await import('@commitlog/agent');
+    return await savedRanges(dirname(dir), world);
   }
-  if (!isCompactedBackup({ start, end: segments.at(-1)!.end })) return undefined;
+  if (!isCompactedBackup({ start, end: segments.at(-1)!.end })) return {};
   const { firstOffset, nextOffset, summary } = await copyInBackup(await storedIn(dir, world), dir);
-  return summary?.last && { firstOffset, nextOffset };
-}
-
-async function archivedRange({ dir, start }: LogDescription, world: World): Promise<OffsetRange | undefined> {
-  if (basename(dir) !== 'log' || start.index === 0) return undefined;
-  const { savedArchive } = await import('@commitlog/agent');
-  return await savedArchive(dirname(dir), world);
+  return { compacted: summary?.last && { firstOffset, nextOffset } };
 }
 
 function inWords(

@@ -1,10 +1,12 @@
+import { childController } from '@commitlog/runtime';
+
 /** Starts to watch a read, which it may end. Returns a function that stops watching. */
 export type ReadWatch = (abort: (reason: unknown) => void) => () => void;
 
-/**
- * The signal of a read that its caller or a watch can end. It does not use `AbortSignal.any`,
- * because Node.js 20 would remember all reads for as long as the caller's signal lives.
- */
+/** Shared, because a new error for each read would capture a stack. */
+const closed = new Error('the read has ended');
+
+/** The signal of a read that its caller or a watch can end. Do not use it after `close`. */
 export class ReadScope {
   readonly signal: AbortSignal;
   readonly #stops: (() => void)[] = [];
@@ -15,11 +17,9 @@ export class ReadScope {
     ofCaller.throwIfAborted();
     this.signal = ofCaller;
     if (watches.every((watch) => watch === undefined)) return;
-    const ended = new AbortController();
+    const ended = childController(ofCaller);
     this.signal = ended.signal;
-    const cancel = (): void => ended.abort(ofCaller.reason);
-    ofCaller.addEventListener('abort', cancel, { once: true });
-    this.#stops.push(() => ofCaller.removeEventListener('abort', cancel));
+    this.#stops.push(() => ended.abort(closed));
     const interrupt = (reason: unknown): void => {
       if (!ended.signal.aborted) this.#interruption = reason;
       ended.abort(reason);

@@ -1,7 +1,7 @@
 import type { Buffer } from 'node:buffer';
 import { setMaxListeners } from 'node:events';
+import { childController } from '@commitlog/runtime';
 import type { Bucket, RequestOptions } from '../bucket.js';
-import { childController } from '../child-controller.js';
 import { type BucketError, isBucketError } from '../errors.js';
 import { objectBytesMax } from '../limits.js';
 import { checkBlock, type Download, downloadObject } from './download.js';

@@ -1,4 +1,4 @@
-import type { LogPosition } from '@commitlog/log';
+import { type LogPosition, positionAfter } from '@commitlog/log';
 import type { Term } from '@commitlog/raft';
 import {
   appendTimeOf,
@@ -10,7 +10,6 @@ import {
   stampBatch,
   termOf,
 } from '@commitlog/record';
-import { positionAfter } from '../entries/entries.js';
 import { ReplicatedLogError } from '../errors.js';
 import { changeOf } from '../producers/log-request.js';
 import {

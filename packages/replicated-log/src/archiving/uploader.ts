@@ -1,10 +1,9 @@
-import { LogError, type LogPosition } from '@commitlog/log';
+import { LogError, type LogPosition, positionAfter } from '@commitlog/log';
 import type { RaftGroup } from '@commitlog/raft';
 import { batchBytesMaxLargest, batches, batchTypes, typeOf } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
 import { withObjects } from '../archive/archive-changes.js';
 import type { ArchiveComponents, ArchivedObject, ArchiveLimits, Archiving } from '../archive/archive-types.js';
-import { positionAfter } from '../entries/entries.js';
 import { Backlog, type BacklogComponents, type DueBatches } from './backlog.js';
 import { dueForIndex, limited, objectSpanMsMax } from './object-limits.js';
 

@@ -5,13 +5,13 @@ import {
   LogError,
   type LogPart,
   type LogPosition,
+  positionAfter,
   type ReadRequest,
   type Slice,
   type Watermark,
 } from '@commitlog/log';
 import type { Index } from '@commitlog/raft';
 import { indexOf } from '@commitlog/record';
-import { positionAfter } from '../entries/entries.js';
 import type { CarriedLogState } from './carried-logs.js';
 import type { CarriedBatch, CarriedPart } from './carried-part.js';
 import { PartSearch, placedBatch, rangeOf, visitEntries } from './part-search.js';

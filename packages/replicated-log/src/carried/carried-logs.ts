@@ -1,9 +1,8 @@
 import { Buffer } from 'node:buffer';
-import type { LogPosition } from '@commitlog/log';
+import { type LogPosition, positionAfter } from '@commitlog/log';
 import type { Index } from '@commitlog/raft';
 import { baseOffsetOf, countOf, indexOf } from '@commitlog/record';
 import { type CarriedRecord, overheadBytesOf } from '../entries/carried-batch.js';
-import { positionAfter } from '../entries/entries.js';
 import { jsonBytesOf } from '../json-bytes.js';
 import type { Expiry } from '../producers/expiry.js';
 import { decodeState, stateFrom } from '../state/derived-state.js';

@@ -1,9 +1,8 @@
 import type { Buffer } from 'node:buffer';
-import type { Log, LogPosition } from '@commitlog/log';
+import { type Log, type LogPosition, positionAfter } from '@commitlog/log';
 import type { Index } from '@commitlog/raft';
 import { batches, batchTypes, countOf, headerBytes, indexOf, stampBatch, typeOf } from '@commitlog/record';
 import { type CarriedRecord, decodeCarried } from '../entries/carried-batch.js';
-import { positionAfter } from '../entries/entries.js';
 import { type CarriedBatch, type CarriedPart, carriedBatch } from './carried-part.js';
 
 /** An entry of the group's log, and what it contains. */

@@ -1,9 +1,9 @@
 import type { Buffer } from 'node:buffer';
-import type { LogPosition } from '@commitlog/log';
+import { type LogPosition, positionAfter } from '@commitlog/log';
 import type { Configuration, MemberId } from '@commitlog/raft';
 import { stampBatch } from '@commitlog/record';
 import type { FrozenLog } from '../carried/move-source.js';
-import { entryOf, positionAfter } from '../entries/entries.js';
+import { entryOf } from '../entries/entries.js';
 import { encodeState, stateFrom, unfinishedIndex } from '../state/derived-state.js';
 import { installBeginning, laterTerms } from '../storage/beginning.js';
 import { LogStorage, type LogStorageComponents, type LogStorageSettings } from '../storage/log-storage.js';

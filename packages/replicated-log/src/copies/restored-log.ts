@@ -1,5 +1,5 @@
 import type { Buffer } from 'node:buffer';
-import { LogError, type LogPosition } from '@commitlog/log';
+import { LogError, type LogPosition, positionAfter } from '@commitlog/log';
 import { memberId } from '@commitlog/raft';
 import {
   appendTimeOf,
@@ -21,7 +21,7 @@ import type { ArchivedObject, ArchiveLimits, ArchiveObjects } from '../archive/a
 import { dueForIndex, limited, withDefaults } from '../archiving/object-limits.js';
 import { encodeCarried } from '../entries/carried-batch.js';
 import { encodeTrim } from '../entries/control-batches.js';
-import { entryOf, positionAfter } from '../entries/entries.js';
+import { entryOf } from '../entries/entries.js';
 import { encodeSwitch } from '../entries/switch-batch.js';
 import { encodeRequest } from '../producers/log-request.js';
 import { stateFrom } from '../state/derived-state.js';

@@ -128,30 +128,28 @@ export async function storedExtent(member: StoredMember, components: LogStorageC
   };
 }
 
-/**
- * The history of a compacted log as of its last snapshot. Changes no file.
- *
- * @returns `undefined` without one
- */
-export async function savedHistory(
-  dir: string,
-  { files }: Pick<LogStorageComponents, 'files'>,
-): Promise<{ readonly firstOffset: number; readonly nextOffset: number } | undefined> {
-  const { newest } = await SnapshotFile.open(dir, files);
-  if (newest === null) return undefined;
-  const { history, start } = decodeState(newest.data);
-  return history && { firstOffset: history.firstOffset, nextOffset: start.nextOffset };
+/** The offsets of the records before Raft's start. A log has at most one of the two kinds. */
+export interface SavedRanges {
+  readonly compacted?: { readonly firstOffset: number; readonly nextOffset: number } | undefined;
+  readonly archived?: SavedRanges['compacted'];
 }
 
-/** The offsets of the archived records of a log, like {@link savedHistory}. */
-export async function savedArchive(
-  dir: string,
-  { files }: Pick<LogStorageComponents, 'files'>,
-): Promise<{ readonly firstOffset: number; readonly nextOffset: number } | undefined> {
+/** The compacted or archived records of a log, as of its last snapshot. Changes no file. */
+export async function savedRanges(dir: string, { files }: Pick<LogStorageComponents, 'files'>): Promise<SavedRanges> {
   const { newest } = await SnapshotFile.open(dir, files);
-  if (newest === null) return undefined;
-  const { archive, start } = decodeState(newest.data);
-  return archive?.objects.length ? { firstOffset: archive.firstOffset, nextOffset: start.nextOffset } : undefined;
+  if (newest === null) return {};
+  const { history, archive, start } = decodeState(newest.data);
+  const { nextOffset } = start;
+  if (history !== undefined) return { compacted: { firstOffset: history.firstOffset, nextOffset } };
+  return archive?.objects.length ? { archived: { firstOffset: archive.firstOffset, nextOffset } } : {};
+}
+
+/** The compacted range of {@link savedRanges}; `undefined` without one. */
+export async function savedHistory(
+  dir: string,
+  components: Pick<LogStorageComponents, 'files'>,
+): Promise<SavedRanges['compacted']> {
+  return (await savedRanges(dir, components)).compacted;
 }
 
 /** Without its history, a copy would pass for a trimmed log. */

@@ -1,5 +1,5 @@
 import type { Buffer } from 'node:buffer';
-import type { LogPosition } from '@commitlog/log';
+import { type LogPosition, positionAfter } from '@commitlog/log';
 import type { Entry, EntryFormat, EntryType, Index, Term } from '@commitlog/raft';
 import {
   type AdmitOptions,
@@ -18,7 +18,7 @@ import {
 } from '@commitlog/record';
 import { bufferOf, type Clock } from '@commitlog/runtime';
 import { type CarriedRecord, encodeCarried } from './carried-batch.js';
-import { entryTypeOf, isEssential, positionAfter } from './entries.js';
+import { entryTypeOf, isEssential } from './entries.js';
 
 export interface BatchFormatComponents {
   /** Provides append times. */

@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import { type Damage, type Log, type LogPosition, slicesAndDamage } from '@commitlog/log';
+import { type Damage, type Log, type LogPosition, positionAfter, slicesAndDamage } from '@commitlog/log';
 import type { Index } from '@commitlog/raft';
 import {
   BatchError,
@@ -19,7 +19,6 @@ import {
 import { type Files, hasErrorCode, readIfThere } from '@commitlog/runtime';
 import { carriedOverheadBytes, decodeCarried, encodeCarried } from './carried-batch.js';
 import { encodeMetadata } from './control-batches.js';
-import { positionAfter } from './entries.js';
 
 /*
  * The offsets of a carried log follow from the order of the group's log. So one unreadable entry

@@ -1,16 +1,6 @@
 import type { Buffer } from 'node:buffer';
-import type { LogPosition } from '@commitlog/log';
 import type { Entry, EntryType } from '@commitlog/raft';
-import {
-  appendTimeOf,
-  batches,
-  batchTypes,
-  indexOf,
-  keptHeaderOf,
-  nextOffsetOf,
-  termOf,
-  typeOf,
-} from '@commitlog/record';
+import { batches, batchTypes, indexOf, keptHeaderOf, termOf, typeOf } from '@commitlog/record';
 import { bufferOf } from '@commitlog/runtime';
 import { decodeCarried } from './carried-batch.js';
 import { controlRecordOf } from './control-batches.js';
@@ -80,16 +70,6 @@ export function trimmedThrough({ data }: Entry): number | undefined {
 /** Converts a stamped batch to an entry of Raft with the same bytes. */
 export function entryOf(batch: Buffer): Entry {
   return { index: indexOf(batch), term: termOf(batch), type: entryTypeOf(batch), data: batch };
-}
-
-/** The position after a stamped batch. */
-export function positionAfter(batch: Buffer): LogPosition {
-  return {
-    index: indexOf(batch),
-    term: termOf(batch),
-    nextOffset: nextOffsetOf(batch),
-    appendTime: appendTimeOf(batch),
-  };
 }
 
 /**

@@ -1,5 +1,5 @@
-import { childController } from '@commitlog/bucket';
 import { baseOffsetOf } from '@commitlog/record';
+import { childController } from '@commitlog/runtime';
 import type { ArchiveReads, SliceOptions } from '../archive/archive-types.js';
 import { noBucket, type ReplicatedLogError } from '../errors.js';
 import type { LogState } from '../state/log-state.js';

@@ -1,12 +1,11 @@
 import type { Buffer } from 'node:buffer';
-import { type LogPosition, origin } from '@commitlog/log';
+import { type LogPosition, origin, positionAfter } from '@commitlog/log';
 import { baseSequenceOf, countOf, hasRequest, producerEpochOf, producerIdOf } from '@commitlog/record';
 import { bufferOf } from '@commitlog/runtime';
 import { archiveBytesMax, archiveFrom } from '../archive/archive-changes.js';
 import type { Archive } from '../archive/archive-types.js';
 import type { CarriedRecord } from '../entries/carried-batch.js';
 import { controlRecordOf, type Trim } from '../entries/control-batches.js';
-import { positionAfter } from '../entries/entries.js';
 import type { SwitchFields } from '../entries/switch-batch.js';
 import { jsonBytesOf } from '../json-bytes.js';
 import type { Expiry, ProducerSummary } from '../producers/expiry.js';

@@ -1,4 +1,4 @@
-import { type FollowRequest, type ReadRequest, type Slice, Watermark } from '@commitlog/log';
+import { type FollowRequest, positionAfter, type ReadRequest, type Slice, Watermark } from '@commitlog/log';
 import { baseOffsetOf, batches as batchesIn, encodeBatch, headerBytes, indexOf, stampBatch } from '@commitlog/record';
 import { randomBelow } from '@commitlog/runtime';
 import { SeededRandom } from '@commitlog/simulation';
@@ -9,7 +9,6 @@ import { CarriedLogs } from '../../src/carried/carried-logs.js';
 import { PartSearch, placedBatch } from '../../src/carried/part-search.js';
 import { type CarriedRecord, decodeCarried, encodeCarried } from '../../src/entries/carried-batch.js';
 import { encodeRegistration, encodeTrim } from '../../src/entries/control-batches.js';
-import { positionAfter } from '../../src/entries/entries.js';
 import { closed } from '../../src/errors.js';
 import { encodeRequest } from '../../src/producers/log-request.js';
 import { Administration } from '../../src/serving/administration.js';

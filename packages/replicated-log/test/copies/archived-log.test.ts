@@ -1,6 +1,6 @@
 import { stampBatch } from '@commitlog/record';
 import { expect, test } from 'vitest';
-import { type RestoreSettings, restoreLog, savedArchive, storedExtent } from '../../src/index.js';
+import { type RestoreSettings, restoreLog, savedRanges, storedExtent } from '../../src/index.js';
 import { ArchivedLogs, batchBytes, valueAt } from '../archiving/archived-logs.js';
 import { batchOf, valuesIn } from '../logs.js';
 
@@ -20,7 +20,7 @@ test('a stopped member names its archive, and is refused once it has lost that s
     nextOffset: 10,
     archive: { firstOffset: 3, endOffset: 8, objects: [{ firstOffset: 0 }, { firstOffset: 4 }] },
   });
-  expect(await savedArchive(dir, components)).toEqual({ firstOffset: 0, nextOffset: 8 });
+  expect(await savedRanges(dir, components)).toEqual({ archived: { firstOffset: 0, nextOffset: 8 } });
 
   await components.files.remove(`${dir}/SNAPSHOT`);
   await expect(storedExtent({ dir }, components)).rejects.toMatchObject({ code: 'damaged' });

@@ -1,8 +1,8 @@
+import { positionAfter } from '@commitlog/log';
 import { encodeBatch, stampBatch } from '@commitlog/record';
 import { describe, expect, test } from 'vitest';
 import { CarriedLogs } from '../../src/carried/carried-logs.js';
 import { encodeRegistration, encodeTrim } from '../../src/entries/control-batches.js';
-import { positionAfter } from '../../src/entries/entries.js';
 import { decodeState } from '../../src/state/derived-state.js';
 import { LogState } from '../../src/state/log-state.js';
 

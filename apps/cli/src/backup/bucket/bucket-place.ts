@@ -5,7 +5,6 @@ import {
   type BucketComponents,
   BucketError,
   checkAccess,
-  childController,
   hasConditionalPut,
   isBucketError,
   probePrefix,
@@ -13,6 +12,7 @@ import {
 } from '@commitlog/bucket';
 import type { Finding, Verification } from '@commitlog/log';
 import { batchTypes, countOf, typeOf } from '@commitlog/record';
+import { childController } from '@commitlog/runtime';
 import { CommandError } from '../../errors.js';
 import { type BackupContents, parseContents } from '../backup-contents.js';
 import {
