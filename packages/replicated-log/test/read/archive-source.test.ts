@@ -1,4 +1,6 @@
+import type { RaftGroup } from '@commitlog/raft';
 import { baseOffsetOf } from '@commitlog/record';
+import { sleep } from '@commitlog/runtime';
 import { expect, it, onTestFinished } from 'vitest';
 import { type DataSlice, encodeRequest, type ReadFrom, type ServedLog } from '../../src/index.js';
 import { ArchivedLogs, valueAt } from '../archiving/archived-logs.js';
@@ -88,6 +90,18 @@ it('hides trimmed local records that a paused read has in memory', async () => {
   expect(await logs.settled(slices.next())).toMatchObject({ value: { nextOffset: 20 } });
   await logs.settled(leader.trim(22));
   await expect(logs.settled(slices.next())).rejects.toMatchObject({ code: 'out-of-range', requested: 20, first: 22 });
+});
+
+it('hides local records that were trimmed while a read by time waited for the bucket', async () => {
+  const { logs, leader } = await archived();
+  const getRange = logs.bucket.getRange.bind(logs.bucket);
+  logs.bucket.getRange = (...request) => sleep(500, logs.clock).then(() => getRange(...request));
+  // Until the next snapshot, the trimmed batches stay on the disk.
+  (leader.member as RaftGroup).snapshot = () => new Promise(() => {});
+  const reading = valuesIn(leader, { time: 0 });
+  await logs.pass(10);
+  await logs.settled(leader.trim(18));
+  expect(await logs.settled(reading)).toEqual(valuesFrom(18));
 });
 
 it('never reports an outage or a missing object as a trim', async () => {

@@ -1,7 +1,12 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { Sometimes } from '@commitlog/simulation';
+import { Cluster, World } from '@commitlog/simulation/cluster';
 import { expect, test } from 'vitest';
-import { drawPlan } from '../../sim/plan.js';
+import { fillTogether } from '../../sim/full-disks.js';
+import { Member } from '../../sim/member.js';
+import { drawPlan, randomOf } from '../../sim/plan.js';
 import { runSeed } from '../../sim/run.js';
+import { states } from '../../sim/states.js';
 
 const drain = (): Promise<void> => nextTurn();
 
@@ -19,6 +24,18 @@ test('two runs with the same seed produce identical traces, with compaction or a
 });
 
 test('restarts a member whose failed sync shows only when all disks are filled', async () => {
-  const { violation } = await runSeed('0xde65ff42', { drain });
-  expect(violation).toBeNull();
+  const plan = { ...drawPlan('sync'), members: 1, isCarried: false };
+  const world = new World(plan, { random: randomOf('sync'), drain, trace: () => {} });
+  const components = { world, sometimes: new Sometimes(states) };
+  const member = new Member('a', components);
+  // Otherwise the cluster allows only the failures that it has caused itself.
+  const init = { members: [member], isWiping: false, isDecaying: () => true, isDamage: () => true };
+  const cluster = new Cluster(init, components);
+  await member.start();
+  await cluster.converge();
+  const before = member.log!;
+  member.disk.inject({ method: 'sync', code: 'EIO' });
+  await fillTogether(cluster, components);
+  expect(member.isLeader).toBe(true);
+  expect(member.log === before).toBe(false);
 });
