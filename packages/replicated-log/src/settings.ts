@@ -72,7 +72,7 @@ export interface ReplicatedLogComponents extends LogStorageComponents {
   readonly budget?: BackgroundBudget;
   /**
    * The free disk space of another node in bytes, or `undefined`. It must not reject. Without it,
-   * the leader of a shared group assumes that other disks are like its own, until they are full.
+   * a leader assumes that other disks are like its own, until they are full.
    */
   readonly freeBytesOn?: (node: string) => Promise<number | undefined>;
   /** Needed if logs that share this log's Raft group move to groups of their own. */

@@ -32,9 +32,11 @@ export class Archiver {
     const entryObjects = Math.min(limits.entryObjects, Math.floor(settings.batchBytesMax / referenceBytesMax) - 1);
     this.#with = components;
     this.#served = new ServedObjects(components.state, components.node.objects);
-    // After an outage, one run may take hours.
-    const onStored = (): void => void this.#problems.delete('upload');
-    this.#uploader = new Uploader({ ...limits, entryObjects }, components, onStored);
+    this.#uploader = new Uploader({ ...limits, entryObjects }, components, {
+      needsSpace: () => this.#throttle.isSlowing || components.group.status.isRefusingData,
+      // After an outage, one run may take hours.
+      onStored: () => void this.#problems.delete('upload'),
+    });
     this.#sweeper = new Sweeper(components);
     this.#throttle = new Throttle(limits.objectBytes, components);
   }
@@ -58,9 +60,10 @@ export class Archiver {
   /** The limit for the appends in flight. 0 while they must wait for the uploads. */
   get pendingBytesMax(): number {
     const unlimited = Number.POSITIVE_INFINITY;
-    if (this.#problems.has('upload')) return unlimited;
-    if (this.#with.group.status.isRefusingData) return this.#uploader.isFreeingSpace ? 0 : unlimited;
-    return this.#uploader.horizonMs > 0 ? this.#throttle.pendingBytesMax : unlimited;
+    const { horizonMs, isFreeingSpace } = this.#uploader;
+    if (this.#problems.has('upload') || (horizonMs === 0 && !isFreeingSpace)) return unlimited;
+    if (this.#with.group.status.isRefusingData) return isFreeingSpace ? 0 : unlimited;
+    return horizonMs > 0 ? this.#throttle.pendingBytesMax : unlimited;
   }
 
   /** Starts the tasks that are not running. Call this regularly. */
@@ -74,7 +77,7 @@ export class Archiver {
     this.#start('sweep', (signal) => this.#sweeper.run(signal));
   }
 
-  /** A growing log cannot wait for the next check: it could fill a disk with records that are due. */
+  /** A growing log does not wait for the next check, because it could fill a disk before. */
   onApplied(entries: readonly Entry[]): void {
     // Only regular checks retry, because each failed upload may leave an object behind.
     if (!this.#with.group.isLeader || this.#problems.has('upload')) return;

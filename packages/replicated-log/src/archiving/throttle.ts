@@ -8,7 +8,7 @@ export interface ThrottleComponents extends VoterDisksComponents {
 
 /** The share of the free space that a log takes between two measurements. Logs share a disk. */
 const stepShare = 1 / 256;
-/** Well below the time for which an append waits in the broker. */
+/** Half of the SDK's default timeout. */
 const pauseMsMax = 5000;
 
 /**
@@ -41,6 +41,11 @@ export class Throttle {
     return this.#measured === undefined ? Number.POSITIVE_INFINITY : this.#stepBytes;
   }
 
+  /** Whether the last measurement has caused a pause. */
+  get isSlowing(): boolean {
+    return this.#measured !== undefined && this.#resumesMs > this.#measured.atMs;
+  }
+
   /** Whether the log has grown enough since the last call of `adjust`. */
   get needsAdjusting(): boolean {
     return this.#grownBytes >= Math.min(this.#stepBytes, this.#objectBytes);
@@ -59,14 +64,13 @@ export class Throttle {
     const before = this.#measured;
     const grownBytes = this.#grownBytes;
     this.#grownBytes = 0;
-    const wasPaused = before !== undefined && this.#resumesMs > before.atMs;
-    const { leastBytes, quorumBytes, ownBytes } = await this.#disks.measure({ isUrgent: wasPaused });
+    const { leastBytes, quorumBytes, ownBytes } = await this.#disks.measure({ isUrgent: this.isSlowing });
     signal.throwIfAborted();
     // A minority that other data keeps full must not stop the log.
     const freeBytes = leastBytes >= this.#objectBytes ? leastBytes : quorumBytes;
     const atMs = this.#with.clock.monotonicMs();
     this.#measured = { freeBytes, ownBytes, atMs };
-    if (before === undefined || freeBytes === 0 || !Number.isFinite(ownBytes)) return;
+    if (before === undefined || !Number.isFinite(ownBytes)) return;
     // What other logs have written counts too, so that all of them together keep the rate.
     const takenBytes = Math.max(grownBytes, before.ownBytes - ownBytes);
     const costMs = horizonMs * Math.min(1, takenBytes / freeBytes);

@@ -22,6 +22,13 @@ export interface UploaderComponents extends BacklogComponents {
   readonly reportDamage: () => void;
 }
 
+export interface UploaderOwner {
+  /** Whether appends wait for disk space. */
+  readonly needsSpace: () => boolean;
+  /** Called for each object with batches that was read back. */
+  readonly onStored: () => void;
+}
+
 /** Objects that were read back, and wait for their entry. */
 interface Upload extends Archiving {
   readonly objects: ArchivedObject[];
@@ -36,14 +43,14 @@ const horizonMsMax = 30_000;
 /** If an object takes longer, the bucket counts as down. Its requests fail only minutes later. */
 const stalledMs = 60_000;
 /** An append that waits this long for a full disk still gets the refusal before its timeout. */
-const recentMs = 10_000;
+const recentMs = 5000;
 
 /** Copies old batches to the bucket, and then commits the trim that removes them from the disks. */
 export class Uploader {
   readonly #limits: Required<ArchiveLimits>;
   readonly #with: UploaderComponents;
   readonly #backlog: Backlog;
-  readonly #onStored: () => void;
+  readonly #owner: UploaderOwner;
   /** It outlives a failed attempt, so that each retry does not leave another copy in the bucket. */
   #upload: Upload | undefined;
   #backlogBytes = 0;
@@ -53,12 +60,11 @@ export class Uploader {
   #objectBeganMs: number | undefined;
   #fullObjectStoredMs = Number.NEGATIVE_INFINITY;
 
-  /** @param onStored called for each object with batches that was read back */
-  constructor(limits: Required<ArchiveLimits>, components: UploaderComponents, onStored: () => void) {
+  constructor(limits: Required<ArchiveLimits>, components: UploaderComponents, owner: UploaderOwner) {
     this.#limits = limits;
     this.#with = components;
     this.#backlog = new Backlog(components);
-    this.#onStored = onStored;
+    this.#owner = owner;
   }
 
   /** As of the last call of `measure`. */
@@ -66,7 +72,7 @@ export class Uploader {
     return this.#backlogBytes;
   }
 
-  /** How long the free disk space must last until uploads free more. 0 if they will not do so soon. */
+  /** How long the free disk space must last until uploads free more. 0 if that is not soon. */
   get horizonMs(): number {
     const afterMs = this.#afterMs;
     if (afterMs === undefined) return 0;
@@ -151,6 +157,8 @@ export class Uploader {
       const { object, end } = await this.#store(due, signal);
       upload.objects.push(object);
       upload.end = end;
+      // This object may complete a segment, which only the entry frees.
+      if (this.#owner.needsSpace()) return;
     }
   }
 
@@ -182,7 +190,7 @@ export class Uploader {
     }, signal);
     this.#objectBeganMs = clock.monotonicMs();
     if (due.bytes >= this.#limits.objectBytes) this.#fullObjectStoredMs = this.#objectBeganMs;
-    this.#onStored();
+    this.#owner.onStored();
     return { object, end };
   }
 }

@@ -15,6 +15,8 @@ export class ArchivedLogs extends Logs {
   policy: { readonly afterMs?: number } | undefined = {};
   isCurrent = true;
   mayDelete = false;
+  /** Each request waits for this, without a timeout. */
+  opening: Promise<SimulatedBucket> = Promise.resolve(this.bucket);
 
   constructor(seed: string, settings: Partial<ReplicatedLogSettings> = {}) {
     super(seed, {
@@ -34,8 +36,8 @@ export class ArchivedLogs extends Logs {
 
   /** The log's objects on a node with an empty cache. */
   newObjects(): ArchiveObjects {
-    const { clock, random, bucket } = this;
-    return new NodeArchive({}, { clock, random, bucket: async () => bucket }).objectsOf('cluster', 'log');
+    const { clock, random } = this;
+    return new NodeArchive({}, { clock, random, bucket: () => this.opening }).objectsOf('cluster', 'log');
   }
 
   /** Appends batches of two records. @returns the leader */

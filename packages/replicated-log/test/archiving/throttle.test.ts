@@ -5,8 +5,8 @@ import { batchOf } from '../logs.js';
 import { ArchivedLogs } from './archived-logs.js';
 
 const value = '.'.repeat(2000);
-/** Space for about 100 batches. */
-const small = 220_000;
+/** Space for about 50 batches. */
+const small = 120_000;
 const large = 2 ** 30;
 
 /**
@@ -15,7 +15,7 @@ const large = 2 ** 30;
  * @param freeBytes of the leader, and then of the followers
  */
 async function withSlowBucket(freeBytes: readonly number[], { afterMs = 100, checkMs = 600_000 } = {}) {
-  const logs = new ArchivedLogs('slow', { archive: { objectBytes: 11_000, entryObjects: 2 }, retention: { checkMs } });
+  const logs = new ArchivedLogs('slow', { archive: { objectBytes: 11_000 }, retention: { checkMs } });
   onTestFinished(() => logs.stop());
   const put = logs.bucket.put.bind(logs.bucket);
   logs.bucket.put = (...request) => sleep(500, logs.clock).then(() => put(...request));
@@ -53,12 +53,22 @@ test.each([
   { which: 'both followers', freeBytes: [large, small, small] },
   { which: 'one follower', freeBytes: [large, large, small] },
 ])('slows a producer down before it fills the disk of $which', async ({ freeBytes }) => {
-  expect(await produce(await withSlowBucket(freeBytes), 150)).toMatchObject({ appended: 150, wasAnyDiskFull: false });
+  expect(await produce(await withSlowBucket(freeBytes), 70)).toMatchObject({ appended: 70, wasAnyDiskFull: false });
 });
 
 test('slows a producer down if its records will be due in seconds', async () => {
   const logs = await withSlowBucket([small, small, small], { afterMs: 2000 });
-  expect(await produce(logs, 130)).toMatchObject({ appended: 130, wasAnyDiskFull: false });
+  expect(await produce(logs, 70)).toMatchObject({ appended: 70, wasAnyDiskFull: false });
+});
+
+test('commits each object at once while appends wait', async () => {
+  const logs = await withSlowBucket([small, small, small], { afterMs: 3_600_000 });
+  await produce(logs, 30);
+  logs.policy = { afterMs: 100 };
+  await produce(logs, 2);
+  const leader = await logs.leading();
+  await logs.until('an entry', () => leader.firstLocalOffset > 0);
+  expect(logs.bucket.objects.size).toBe(1);
 });
 
 test('counts what other logs write to the disk, and reports the end of a pause', async () => {
@@ -85,7 +95,7 @@ test('lets the disks fill if nothing is due', async () => {
 
 test('lets the disks fill once an upload has hung for a minute', async () => {
   const logs = await withSlowBucket([small, small, small]);
-  logs.bucket.faultOf = () => 'hang';
+  logs.opening = new Promise(() => {});
   await produce(logs, 20);
   await logs.pass(60_000);
   expect((await logs.leading()).archiveStatus!.problem).toBeUndefined();
