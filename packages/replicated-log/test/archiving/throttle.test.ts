@@ -53,7 +53,12 @@ test.each([
   { which: 'both followers', freeBytes: [large, small, small] },
   { which: 'one follower', freeBytes: [large, large, small] },
 ])('slows a producer down before it fills the disk of $which', async ({ freeBytes }) => {
-  expect(await produce(await withSlowBucket(freeBytes), 70)).toMatchObject({ appended: 70, wasAnyDiskFull: false });
+  const logs = await withSlowBucket(freeBytes);
+  const { member } = await logs.leading();
+  const { term } = member.status;
+  expect(await produce(logs, 70)).toMatchObject({ appended: 70, wasAnyDiskFull: false });
+  // A leader steps down when a write finds no space.
+  expect(member.status.term).toBe(term);
 });
 
 test('slows a producer down if its records will be due in seconds', async () => {
