@@ -10,6 +10,8 @@ const roundMs = 10_000;
 const afterMs = 1000;
 /** Enough for the 12 rounds that a deletion waits for. */
 const waitRounds = 25;
+/** More than the tokens that a cluster remembers. */
+const deniedRounds = 110;
 const faults: readonly BucketFault[] = [
   'hang',
   'hang-after',
@@ -46,6 +48,7 @@ export class CopiesRun {
     this.#store.put(firstClaims());
     this.#putLog(log);
     await this.#failAlone();
+    await this.#denyDeletions();
     for (const event of ['none', 'outage', 'late original'] as const) await this.#copy(event);
     await this.#recover();
     this.#original.stop();
@@ -63,6 +66,23 @@ export class CopiesRun {
     this.#store.isFailing = () => false;
     await this.#world.pass(waitRounds * roundMs);
     check('old claims are deleted', this.#claims.length <= 3);
+  }
+
+  /** The cluster loses the right to delete. Later, a copy has that right. */
+  async #denyDeletions(): Promise<void> {
+    const denying = new SimulatedBucket({ objects: this.#bucket.objects }, this.#world);
+    denying.faultOf = ({ method }) => (method === 'delete' ? 'deny' : undefined);
+    this.#restart(denying);
+    await this.#during(deniedRounds, 'its own claims raise no alarm', async () => !isShared(this.#original));
+    check('a denied deletion is reported', this.#original.problems.unreachable !== undefined);
+    const copy = this.#start(this.#store.copy());
+    await this.#world.pass(waitRounds * roundMs);
+    check('a copy sees a cluster that cannot delete', isShared(copy));
+    copy.stop();
+    this.#restart();
+    await this.#world.pass(roundMs);
+    this.#deleteClaims();
+    await this.#world.pass(waitRounds * roundMs);
   }
 
   async #copy(event: 'none' | 'outage' | 'late original'): Promise<void> {
@@ -117,12 +137,17 @@ export class CopiesRun {
     this.#store.put({ key: keys.log(record.id), value: Buffer.from(JSON.stringify(record)) });
   }
 
-  #start({ store }: CopyableStore): ClusterArchive {
+  #restart(bucket?: SimulatedBucket): void {
+    this.#original.stop();
+    this.#original = this.#start(this.#store, bucket);
+  }
+
+  #start({ store }: CopyableStore, bucket: SimulatedBucket = this.#bucket): ClusterArchive {
     const { clock, random } = this.#world;
     const logger = { debug() {}, info() {}, warn() {}, error() {} };
     const archive = new ClusterArchive(
       { clusterId, node: 'a', readBytesMax: 2 ** 24, roundMs },
-      { bucket: this.#bucket, store, isLeader: () => true, sendProbe: async () => '', clock, random, logger },
+      { bucket, store, isLeader: () => true, sendProbe: async () => '', clock, random, logger },
     );
     archive.start();
     return archive;

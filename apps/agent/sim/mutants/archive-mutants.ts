@@ -116,4 +116,14 @@ export const archiveMutants: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: 'archive-forgets-a-stored-claim',
+    trap: 'a cluster that cannot delete its old claims takes them for foreign ones',
+    patches: [{ file: claims, find: 'stored.record.tokens.length === tokensMax', replace: 'false' }],
+  },
+  {
+    name: 'archive-waits-for-a-deleted-claim',
+    trap: 'a cluster that cannot delete never shows itself to a copy that can',
+    patches: [{ file: claims, find: 'await hasObject(bucket, claim, signal)', replace: 'true' }],
+  },
 ];

@@ -59,7 +59,7 @@ export function registerArchiveMetrics(registry: Registry, archives: () => Archi
 export function* archiveAlarms(archives: Archives): Generator<Alarm, void, undefined> {
   const { unreachable, damaged = [], foreignClaim } = archives.archive?.problems ?? {};
   if (unreachable !== undefined) {
-    const message = `It cannot use the bucket of the archive: ${unreachable}. Records stay on the disks, and it cannot read archived ones.`;
+    const message = `A request to the bucket of the archive has failed: ${unreachable}. If uploads fail too, records stay on the disks, so watch the free space.`;
     yield { kind: 'archive-unreachable', message, isWarning: true };
   }
   const behind = ledBy(archives).filter(isBehind);
@@ -76,7 +76,7 @@ export function* archiveAlarms(archives: Archives): Generator<Alarm, void, undef
   }
   if (foreignClaim !== undefined) {
     const folder = foreignClaim.slice(0, foreignClaim.lastIndexOf('/') + 1);
-    const message = `A cluster on copies of the same disks has used the archive, and has stored ${foreignClaim}. No archived records are deleted meanwhile. Once that cluster is gone for good, delete the objects in ${folder}.`;
+    const message = `The archive has the unknown claim ${foreignClaim}, so this cluster's disks were copied, or restored from snapshots. No archived records are deleted meanwhile. Once only one cluster remains, delete the objects in ${folder}.`;
     yield { kind: 'archive-shared', message };
   }
 }

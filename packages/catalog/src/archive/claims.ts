@@ -9,6 +9,7 @@ import { newId } from '@commitlog/cluster/internal';
 import type { Clock, Random } from '@commitlog/runtime';
 import * as z from 'zod';
 import { ownCopy, textOf } from '../records/catalog-records.js';
+import { hasObject } from './marked-bucket.js';
 
 export interface ClaimsRecord {
   /** The names of this cluster's last claims, the newest last. */
@@ -105,11 +106,11 @@ export class Claims {
   /** Completes the round after `lastRound`, unless another node does. @throws BucketError */
   async renew(lastRound: number, bucket: Bucket): Promise<void> {
     const { clock, signal } = this.#with;
-    const stored = await this.#withOpenToken(lastRound);
+    const stored = await this.#withOpenToken(lastRound, bucket);
     if (stored === undefined) return;
     const { record, revision } = stored;
-    const prefix = `${this.#init.clusterId}/claims/`;
-    const own = record.tokens.map((token) => `${prefix}${token}`);
+    const prefix = this.#keyOf('');
+    const own = record.tokens.map((token) => this.#keyOf(token));
     const newest = own.at(-1)!;
     const about = { node: this.#init.node, time: new Date(clock.wallMs()).toISOString() };
     await bucket.put(newest, encode(about), { signal });
@@ -130,12 +131,27 @@ export class Claims {
   }
 
   /** A token is committed before its claim is stored, which would look foreign after a crash. */
-  async #withOpenToken(lastRound: number): Promise<StoredClaims | undefined> {
+  async #withOpenToken(lastRound: number, bucket: Bucket): Promise<StoredClaims | undefined> {
     const stored = await this.read({ isCurrent: true });
     if (stored?.record.round !== lastRound) return undefined;
     if (!stored.record.isStored) return stored;
+    if (stored.record.tokens.length === tokensMax) await this.#requireDeleted(stored.record.tokens[0]!, bucket);
     const tokens = [...stored.record.tokens, newId(this.#with.random)].slice(-tokensMax);
     return await this.#write({ ...stored.record, tokens, isStored: false }, stored.revision);
+  }
+
+  /**
+   * A claim whose token is forgotten would look foreign, so the rounds stop until it is gone. A
+   * copy with more rights cannot go on unnoticed: it deletes this claim, which resumes them.
+   */
+  async #requireDeleted(token: string, bucket: Bucket): Promise<void> {
+    const { signal } = this.#with;
+    const claim = this.#keyOf(token);
+    if (await hasObject(bucket, claim, signal)) await bucket.delete(claim, { signal });
+  }
+
+  #keyOf(token: string): string {
+    return `${this.#init.clusterId}/claims/${token}`;
   }
 
   /** @returns `undefined` if another node has written first */
