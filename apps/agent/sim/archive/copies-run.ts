@@ -149,6 +149,7 @@ export class CopiesRun {
       { clusterId, node: 'a', readBytesMax: 2 ** 24, roundMs },
       { bucket, store, isLeader: () => true, sendProbe: async () => '', clock, random, logger },
     );
+    archive.use.note(log);
     archive.start();
     return archive;
   }

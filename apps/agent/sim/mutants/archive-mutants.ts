@@ -126,4 +126,9 @@ export const archiveMutants: readonly Mutant[] = [
     trap: 'a cluster that cannot delete never shows itself to a copy that can',
     patches: [{ file: claims, find: 'await hasObject(bucket, claim, signal)', replace: 'true' }],
   },
+  {
+    name: 'archive-claims-without-logs',
+    trap: 'a cluster needs its bucket after the last archived log is gone',
+    patches: [{ file: 'packages/catalog/src/archive/archive-use.ts', find: 'this.#logId === known', replace: 'false' }],
+  },
 ];

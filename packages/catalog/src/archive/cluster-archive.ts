@@ -6,6 +6,7 @@ import type { Clock, Logger, Random } from '@commitlog/runtime';
 import { readEntry } from '../records/catalog-records.js';
 import type { CatalogLog, LogArchive } from '../records/catalog-types.js';
 import { AccessCheck, type SendProbe } from './access-check.js';
+import { ArchiveUse } from './archive-use.js';
 import { Claims, type ClaimsInit } from './claims.js';
 import { MarkedBucket } from './marked-bucket.js';
 import { sweepPurged } from './purged-archives.js';
@@ -42,6 +43,7 @@ export interface ArchiveProblems {
 /** Connects the archives of this node's replicas to the bucket and to the catalog. */
 export class ClusterArchive {
   readonly access: AccessCheck;
+  readonly use: ArchiveUse;
   readonly #store: SystemStore;
   readonly #claims: Claims;
   readonly #rounds: Rounds;
@@ -63,8 +65,9 @@ export class ClusterArchive {
     this.#transfers = new NodeArchive({ readBytesMax }, { ...components, bucket: () => bucket.open() });
     this.#objectsOf = (logId) => this.#transfers.objectsOf(clusterId, logId);
     this.access = new AccessCheck(init, shared);
+    this.use = new ArchiveUse(components);
     const sweep = (): Promise<void> => sweepPurged({ ...shared, objectsOf: this.#objectsOf });
-    this.#rounds = new Rounds(roundMs, { ...shared, sweep });
+    this.#rounds = new Rounds(roundMs, { ...shared, use: this.use, sweep });
   }
 
   get counts(): NodeArchive['counts'] {

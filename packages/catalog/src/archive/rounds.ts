@@ -1,13 +1,11 @@
 import { BucketError } from '@commitlog/bucket';
-import type { SystemStore } from '@commitlog/cluster';
-import { pagesOf } from '@commitlog/cluster/internal';
-import { bufferOf, type Clock, type Logger, sleep } from '@commitlog/runtime';
-import { ownCopy, prefixes } from '../records/catalog-records.js';
+import { type Clock, type Logger, sleep } from '@commitlog/runtime';
+import type { ArchiveUse } from './archive-use.js';
 import type { Claims, ClaimsRecord } from './claims.js';
 import type { MarkedBucket } from './marked-bucket.js';
 
 export interface RoundsComponents {
-  readonly store: SystemStore;
+  readonly use: ArchiveUse;
   readonly claims: Claims;
   readonly bucket: MarkedBucket;
   /** Whether this node leads the system group. */
@@ -70,12 +68,12 @@ export class Rounds {
 
   /** Between its rounds, the leader learns nothing new about a problem of the last one. */
   async #check(): Promise<'fine' | 'unknown'> {
-    const { claims, bucket, isLeader, clock } = this.#with;
+    const { use, claims, bucket, isLeader, clock } = this.#with;
     const record = await this.#refresh();
     if (record === undefined) return 'fine';
     const isDue = isLeader() && clock.monotonicMs() - this.#seenMs >= this.#roundMs;
     if (bucket.isOpen && !isDue) return isLeader() ? 'unknown' : 'fine';
-    if (!(await this.#isInUse())) return 'fine';
+    if (!(await use.isInUse())) return 'fine';
     // Also on followers, so that a wrong setting shows before a reader needs the bucket.
     const opened = await bucket.open();
     if (!isDue) return 'fine';
@@ -91,17 +89,6 @@ export class Rounds {
     if (record?.round !== this.#record?.round) this.#seenMs = this.#with.clock.monotonicMs();
     this.#record = record;
     return record;
-  }
-
-  /** After the last archived log is gone, an operator may remove the bucket. */
-  async #isInUse(): Promise<boolean> {
-    const purged = await this.#with.store.range({ prefix: prefixes.purgedArchives, limit: 1, ...ownCopy });
-    if (purged.entries.length > 0) return true;
-    for await (const { entries } of pagesOf({ prefix: prefixes.logs, ...ownCopy }, this.#with)) {
-      // Parsing all records would cost much more. A quotation mark inside a string is escaped.
-      if (entries.some(({ value }) => bufferOf(value).includes('"archive":{'))) return true;
-    }
-    return false;
   }
 
   async #sweep(): Promise<void> {

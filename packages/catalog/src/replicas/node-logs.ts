@@ -205,7 +205,10 @@ export class NodeLogs {
       defaultLog: { id: defaultId, log },
       canExpireProducers: () => features.has('producerExpiry'),
       beforeLoss: () => mark.clear(),
-      onLog: (changed) => this.#generationEnds.note(changed),
+      onLog: (changed) => {
+        this.#generationEnds.note(changed);
+        this.archive?.use.note(changed);
+      },
     });
     this.catchUp = new CatchUp({
       ...{ log, mark, clock, logger },

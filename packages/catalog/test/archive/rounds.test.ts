@@ -17,7 +17,7 @@ it('reports a denied deletion of old claims until a later round succeeds', async
   const rounds = new Rounds(5000, {
     claims,
     clock,
-    store: { range: async () => ({ entries: ['a purged log'] }) },
+    use: { isInUse: async () => true },
     bucket: { isOpen: true, async open() {} },
     isLeader: () => true,
     async sweep() {},
