@@ -26,6 +26,7 @@ export type {
   ArchivedObject,
   ArchiveObjects,
   ArchiveStatus,
+  GarbageNote,
 } from './archive/archive-types.js';
 export {
   BackgroundBudget,

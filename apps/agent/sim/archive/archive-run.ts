@@ -137,6 +137,8 @@ export class ArchiveRun extends HealthyRun {
       await world.pass(4 * world.plan.archiveRoundMs!);
       return fleet.bucket.requests.list === before;
     });
+    const { entries } = await this.#result(fleet.nodes[0]!.service!.system.store.range({ prefix: 'archive/' }));
+    this.#require('a purge leaves no key', entries.map(({ key }) => key).join() === 'archive/claims');
   }
 
   /** The keys of the log's objects, by their offsets. */

@@ -91,7 +91,7 @@ export class CopiesRun {
     const copy = this.#start(this.#store.copy());
     const replicas = [replicaOn(this.#original), replicaOn(copy)];
     // Both trim at once.
-    const noted = await replicas[0]!.round();
+    const { round: noted } = await replicas[0]!.writeNote(1);
     const keepObjects = (rounds: number): Promise<void> =>
       this.#during(rounds, 'no deletion while there is a copy', async () => {
         const answers = await Promise.all(replicas.map((replica) => replica.mayDelete(noted)));
@@ -119,10 +119,19 @@ export class CopiesRun {
   }
 
   async #recover(): Promise<void> {
+    await replicaOn(this.#original).writeNote(2);
+    this.#restart();
     const replica = replicaOn(this.#original);
+    check('a note outlasts its process', (await replica.readNote())?.offset === 2);
     check('a current replica uploads', await replica.isCurrent(afterMs));
-    this.#putLog({ ...log, group: 'second' });
+    const recovered = { ...log, group: 'second' };
+    this.#putLog(recovered);
     check('a fenced replica changes nothing', !(await replica.mayDelete(0)) && !(await replica.isCurrent(afterMs)));
+    const successor = replicaOn(this.#original, recovered);
+    check('a new group waits again', (await successor.readNote()) === undefined);
+    await successor.writeNote(3);
+    await replica.writeNote(4);
+    check('a fenced replica stores no note', (await successor.readNote())?.offset === 3);
   }
 
   get #claims(): readonly string[] {
@@ -162,8 +171,8 @@ export class CopiesRun {
   }
 }
 
-function replicaOn(archive: ClusterArchive): ArchiveComponents {
-  return archive.componentsOf(log, () => log);
+function replicaOn(archive: ClusterArchive, described: CatalogLog = log): ArchiveComponents {
+  return archive.componentsOf(described, () => described);
 }
 
 function isShared({ problems }: ClusterArchive): boolean {

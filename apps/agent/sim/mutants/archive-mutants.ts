@@ -1,6 +1,7 @@
 import type { Mutant } from '@commitlog/simulation/mutants';
 
 const claims = 'packages/catalog/src/archive/claims.ts';
+const notes = 'packages/catalog/src/archive/garbage-notes.ts';
 
 /** Each breaks one of the cluster's rules in docs/internals/archive.md. */
 export const archiveMutants: readonly Mutant[] = [
@@ -130,5 +131,25 @@ export const archiveMutants: readonly Mutant[] = [
     name: 'archive-claims-without-logs',
     trap: 'a cluster needs its bucket after the last archived log is gone',
     patches: [{ file: 'packages/catalog/src/archive/archive-use.ts', find: 'this.#logId === known', replace: 'false' }],
+  },
+  {
+    name: 'archive-note-is-not-stored',
+    trap: 'each new leader begins the wait again',
+    patches: [{ file: notes, find: 'stored?.log.group !== group', replace: 'true' }],
+  },
+  {
+    name: 'archive-note-of-a-fenced-group',
+    trap: 'a fenced leader replaces the note of the new group',
+    patches: [{ file: notes, find: 'stored?.log.group !== group', replace: 'false' }],
+  },
+  {
+    name: 'archive-note-outlasts-a-recovery',
+    trap: 'the new group deletes its objects without a wait',
+    patches: [{ file: notes, find: 'note?.group === group', replace: 'true' }],
+  },
+  {
+    name: 'archive-note-outlasts-a-purge',
+    trap: 'each purged log leaves a key in the system store',
+    patches: [{ file: 'packages/catalog/src/archive/purged-archives.ts', find: '[key, keys.garbageNote(id)]', replace: '[key]' }],
   },
 ];

@@ -8,6 +8,7 @@ import type { CatalogLog, LogArchive } from '../records/catalog-types.js';
 import { AccessCheck, type SendProbe } from './access-check.js';
 import { ArchiveUse } from './archive-use.js';
 import { Claims, type ClaimsInit } from './claims.js';
+import { readNote, writeNote } from './garbage-notes.js';
 import { MarkedBucket } from './marked-bucket.js';
 import { sweepPurged } from './purged-archives.js';
 import { Rounds } from './rounds.js';
@@ -104,7 +105,8 @@ export class ClusterArchive {
       objects: this.#objectsOf(id),
       policy: () => policyOf(described()),
       isCurrent: async (afterMs) => (await current())?.afterMs === afterMs,
-      round: () => this.#claims.round(),
+      readNote: () => readNote(this.#store, { id, group }),
+      writeNote: async (offset) => writeNote(this.#store, { id, group }, { offset, round: await this.#claims.round() }),
       mayDelete: async (notedRound) => (await this.#claims.mayDelete(notedRound)) && (await current()) !== undefined,
     };
   }

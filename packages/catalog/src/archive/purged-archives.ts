@@ -3,7 +3,7 @@ import { pagesOf } from '@commitlog/cluster/internal';
 import type { KeyValue, Operation } from '@commitlog/kv';
 import type { ArchiveObjects } from '@commitlog/replicated-log';
 import type { Clock } from '@commitlog/runtime';
-import { logsPerTurn, prefixes, textOf } from '../records/catalog-records.js';
+import { keys, logsPerTurn, prefixes, textOf } from '../records/catalog-records.js';
 import type { Claims } from './claims.js';
 
 export interface PurgedArchivesComponents {
@@ -16,7 +16,7 @@ export interface PurgedArchivesComponents {
 
 /**
  * Deletes the objects of purged logs. A purge leaves a key with an empty value. The next sweep
- * writes the round into it, and a later one deletes the objects and then the key.
+ * writes the round into it, and a later one deletes the objects and then the log's keys.
  *
  * @throws the first error, after it has tried the other logs
  */
@@ -30,7 +30,7 @@ export async function sweepPurged(components: PurgedArchivesComponents): Promise
       const step = await nextStep(entry, components).catch((error: Error) => {
         failure ??= error;
       });
-      if (step !== undefined) await store.transact({ if: [{ key, modRevision }], do: [step] }, { signal });
+      if (step !== undefined) await store.transact({ if: [{ key, modRevision }], do: step }, { signal });
     }
   }
   if (failure !== undefined) throw failure;
@@ -39,11 +39,11 @@ export async function sweepPurged(components: PurgedArchivesComponents): Promise
 async function nextStep(
   { key, value }: KeyValue,
   { claims, objectsOf, signal }: PurgedArchivesComponents,
-): Promise<Operation | undefined> {
-  if (value.length === 0) return { kind: 'put', key, value: Buffer.from(String(await claims.round())) };
+): Promise<readonly Operation[] | undefined> {
+  if (value.length === 0) return [{ kind: 'put', key, value: Buffer.from(String(await claims.round())) }];
   const mayDelete = (): Promise<boolean> => claims.mayDelete(Number(textOf(value)));
   if (!(await mayDelete())) return undefined;
-  const objects = objectsOf(key.slice(prefixes.purgedArchives.length));
-  const isEmpty = await objects.deleteThrough(Number.MAX_SAFE_INTEGER, mayDelete, signal);
-  return isEmpty ? { kind: 'delete', key } : undefined;
+  const id = key.slice(prefixes.purgedArchives.length);
+  const isEmpty = await objectsOf(id).deleteThrough(Number.MAX_SAFE_INTEGER, mayDelete, signal);
+  return isEmpty ? [key, keys.garbageNote(id)].map((each) => ({ kind: 'delete', key: each })) : undefined;
 }

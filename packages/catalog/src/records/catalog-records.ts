@@ -16,6 +16,8 @@ export const keys = {
   replica: ({ log, id }: Pick<CatalogReplica, 'log' | 'id'>): string => `replicas/${log}/${id}`,
   /** A log that reads the first records of another one. The value is empty. */
   fork: (source: string, id: string): string => `forks/${source}/${id}`,
+  /** Since when the trimmed objects of an archived log wait for their deletion. */
+  garbageNote: (id: string): string => `archive/trimmed/${id}`,
 } as const;
 
 /** Begins the keys of all records of one kind. */

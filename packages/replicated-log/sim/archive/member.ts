@@ -69,8 +69,13 @@ export class ArchivedMember extends Member {
         return afterMs === undefined ? {} : { afterMs };
       },
       isCurrent: () => this.#fromCatalog(clock, () => true),
-      round: () => this.#fromCatalog(clock, () => clock.monotonicMs()),
-      mayDelete: (noted) => this.#fromCatalog(clock, () => clock.monotonicMs() - noted >= deletionWaitMs),
+      readNote: () => this.#fromCatalog(clock, () => store.note),
+      writeNote: (offset) =>
+        this.#fromCatalog(clock, () => {
+          store.note = { offset, round: this.world.nowMs };
+          return store.note;
+        }),
+      mayDelete: (noted) => this.#fromCatalog(clock, () => this.world.nowMs - noted >= deletionWaitMs),
     };
   }
 

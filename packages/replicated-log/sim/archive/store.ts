@@ -1,6 +1,7 @@
 import { type BucketFault, type BucketRequest, SimulatedBucket } from '@commitlog/bucket/simulated';
 import type { Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
+import type { GarbageNote } from '../../src/index.js';
 import type { Plan } from '../plan.js';
 import { Model } from './model.js';
 import type { ArchivePlan } from './plan.js';
@@ -17,6 +18,8 @@ export class Store {
   readonly sometimes: Sometimes;
   readonly model: Model;
   readonly bucket: SimulatedBucket;
+  /** A real cluster has it in the catalog. */
+  note: GarbageNote | undefined;
   /** The fault of every request. */
   outage: BucketFault | undefined;
   /** Returns `undefined` while archiving is off. */

@@ -102,6 +102,11 @@ const ofRemoval: readonly Mutant[] = [
     'deleteThrough(offset,',
     'deleteThrough(state.firstOffset,',
   ]),
+  planted('keeps-a-swept-note', 'a leader never notes later garbage', [
+    sweeper,
+    'stored.offset > this.#sweptOffset && ',
+    '',
+  ]),
   planted('sweeps-once', 'later garbage stays', [sweeper, '#sweptOffset = offset;', '#sweptOffset = Infinity;']),
   planted('sweeps-while-idle', 'an idle log lists its objects', [sweeper, 'this.#sweptOffset = offset;', '']),
 ];

@@ -89,6 +89,14 @@ export interface ArchiveObjects extends ArchiveReads {
   forgetDamageBefore(offset: number): void;
 }
 
+/** Says since when the objects before an offset are garbage. */
+export interface GarbageNote {
+  /** A first offset of the log. */
+  readonly offset: number;
+  /** The cluster's round of claims on the bucket, read after that offset. */
+  readonly round: number;
+}
+
 /** What a member needs to archive. A node without a bucket has them too, and their calls fail. */
 export interface ArchiveComponents {
   readonly objects: ArchiveObjects;
@@ -96,8 +104,10 @@ export interface ArchiveComponents {
   readonly policy: () => { readonly afterMs?: number } | undefined;
   /** Whether the log still has this policy, and the Raft group of this member. */
   readonly isCurrent: (afterMs: number) => Promise<boolean>;
-  /** The number of the cluster's claims on the bucket, by a linearizable read. */
-  readonly round: () => Promise<number>;
+  /** The last note that any leader of this member's Raft group has written. */
+  readonly readNote: () => Promise<GarbageNote | undefined>;
+  /** Replaces it by one with this offset and the current round. */
+  readonly writeNote: (offset: number) => Promise<GarbageNote>;
   /** Whether the log still has this group, and no other cluster can need that round's garbage. */
   readonly mayDelete: (notedRound: number) => Promise<boolean>;
 }

@@ -1,4 +1,4 @@
-import type { ArchiveComponents } from '../archive/archive-types.js';
+import type { ArchiveComponents, GarbageNote } from '../archive/archive-types.js';
 import type { LogState } from '../state/log-state.js';
 
 export interface SweeperComponents {
@@ -14,8 +14,7 @@ export class Sweeper {
   readonly #with: SweeperComponents;
   /** No object ends at or before this offset. */
   #sweptOffset = 0;
-  /** The first offset, and the round of claims after it was read. */
-  #note: { readonly offset: number; readonly round: number } | undefined;
+  #note: GarbageNote | undefined;
 
   constructor(components: SweeperComponents) {
     this.#with = components;
@@ -24,15 +23,22 @@ export class Sweeper {
   /** Call this regularly on the leader, one call at a time. */
   async run(signal: AbortSignal): Promise<void> {
     const { state, node } = this.#with;
-    if (this.#note === undefined) {
-      const offset = state.firstOffset;
-      if (offset > this.#sweptOffset) this.#note = { offset, round: await node.round() };
-      return;
-    }
+    if (state.firstOffset <= this.#sweptOffset) return;
+    this.#note ??= await this.#nextNote();
     const { offset, round } = this.#note;
     const mayDelete = (): Promise<boolean> => node.mayDelete(round);
     if (!(await mayDelete()) || !(await node.objects.deleteThrough(offset, mayDelete, signal))) return;
     this.#sweptOffset = offset;
     this.#note = undefined;
+  }
+
+  /** Continues the wait of an earlier leader, so that elections and restarts do not extend it. */
+  async #nextNote(): Promise<GarbageNote> {
+    const { state, node } = this.#with;
+    const stored = await node.readNote();
+    const offset = state.firstOffset;
+    // Replicas that were restored from snapshots may have forgotten the trim of that note.
+    const isPending = stored !== undefined && stored.offset > this.#sweptOffset && stored.offset <= offset;
+    return isPending ? stored : await node.writeNote(offset);
   }
 }

@@ -29,7 +29,8 @@ export class ArchivedLogs extends Logs {
       objects: this.newObjects(),
       policy: () => this.policy,
       isCurrent: async () => this.isCurrent,
-      round: async () => 0,
+      readNote: async () => undefined,
+      writeNote: async (offset) => ({ offset, round: 0 }),
       mayDelete: async () => this.mayDelete,
     });
   }
