@@ -10,6 +10,7 @@ import { type Plan, randomOf } from '../plan.js';
 const log = 'orders';
 const settings = { timeoutMs: 20_000 };
 const withinMs = 90_000;
+const setAside = '/data/set-aside';
 const on: logsV1.Archive = { afterMs: 1000n };
 
 /** Three nodes. The log may begin in a carrier. */
@@ -31,7 +32,7 @@ export class ArchiveRun extends HealthyRun {
     await this.#bearOutage();
     await this.#reportWrongBucket();
     await this.#verify();
-    await this.#trim();
+    await this.#trimDuringRescue();
     await this.#purge();
   }
 
@@ -110,14 +111,34 @@ export class ArchiveRun extends HealthyRun {
     objects.set(key, content);
   }
 
-  async #trim(): Promise<void> {
+  /** The node of a discarded replica is stopped for its rescue, while the log is trimmed. */
+  async #trimDuringRescue(): Promise<void> {
+    const { world, fleet } = this;
+    const node = world.random.pick(fleet.nodes);
+    const replica = `${setAside}/replica-1-of-2`;
+    await this.#result(node.disk.files.makeDirectory(setAside));
+    node.disk.place(replica, Buffer.alloc(0));
+    await this.#restart(node, fleet.bucket);
+    await this.#until('a hold is reported', () => fleet.nodes.some((each) => hasAlarm(each, 'archive-held')));
+    const before = this.#keys.length;
+    const firstOffset = await this.#trim();
+    await node.stop();
+    await world.pass(30 * world.plan.archiveRoundMs!);
+    this.#require('a hold keeps all objects', this.#keys.length >= before);
+    await this.#restart(node, fleet.bucket);
+    await this.#result(node.disk.files.remove(replica));
+    const endOf = (key: string): number => Number.parseInt(key.split('/').at(-1)!, 10);
+    await this.#until('trimmed objects are deleted', () => this.#keys.every((key) => endOf(key) > firstOffset));
+  }
+
+  /** Keeps only the last record. @returns its offset */
+  async #trim(): Promise<number> {
     const { acknowledged } = this.#writer;
     const last = Math.max(...acknowledged.keys());
     const request = logsV1.TrimLogRequest.fromPartial({ log, beforeOffset: BigInt(last) });
     await this.#onAnyNode((channel) => channel.client(logsV1.LogsDefinition).trimLog(request, settings));
     for (const offset of acknowledged.keys()) if (offset < last) acknowledged.delete(offset);
-    const endOf = (key: string): number => Number.parseInt(key.split('/').at(-1)!, 10);
-    await this.#until('trimmed objects are deleted', () => this.#keys.every((key) => endOf(key) > last));
+    return last;
   }
 
   async #purge(): Promise<void> {

@@ -156,7 +156,17 @@ export class CopiesRun {
     const logger = { debug() {}, info() {}, warn() {}, error() {} };
     const archive = new ClusterArchive(
       { clusterId, node: 'a', readBytesMax: 2 ** 24, roundMs },
-      { bucket, store, isLeader: () => true, sendProbe: async () => '', clock, random, logger },
+      {
+        bucket,
+        store,
+        isLeader: () => true,
+        nodesToRescue: () => [],
+        isRemoved: () => false,
+        sendProbe: async () => '',
+        clock,
+        random,
+        logger,
+      },
     );
     archive.use.note(log);
     archive.start();

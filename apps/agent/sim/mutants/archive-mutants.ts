@@ -1,6 +1,7 @@
 import type { Mutant } from '@commitlog/simulation/mutants';
 
 const claims = 'packages/catalog/src/archive/claims.ts';
+const holds = 'packages/catalog/src/archive/holds.ts';
 const notes = 'packages/catalog/src/archive/garbage-notes.ts';
 
 /** Each breaks one of the cluster's rules in docs/internals/archive.md. */
@@ -150,6 +151,27 @@ export const archiveMutants: readonly Mutant[] = [
   {
     name: 'archive-note-outlasts-a-purge',
     trap: 'each purged log leaves a key in the system store',
-    patches: [{ file: 'packages/catalog/src/archive/purged-archives.ts', find: '[key, keys.garbageNote(id)]', replace: '[key]' }],
+    patches: [
+      {
+        file: 'packages/catalog/src/archive/purged-archives.ts',
+        find: '[key, keys.garbageNote(id)]',
+        replace: '[key]',
+      },
+    ],
+  },
+  {
+    name: 'archive-ignores-holds',
+    trap: 'a trim deletes the objects of a replica that is set aside',
+    patches: [{ file: claims, find: 'await this.#with.holds.areReleased()', replace: 'true' }],
+  },
+  {
+    name: 'archive-hold-ended-by-others',
+    trap: 'objects are deleted while a node is stopped for a rescue',
+    patches: [{ file: holds, find: ': isRemoved(node)', replace: ': isOwnOver' }],
+  },
+  {
+    name: 'archive-hold-never-ends',
+    trap: 'deletions do not resume after a rescue',
+    patches: [{ file: holds, find: '? isOwnOver', replace: '? false' }],
   },
 ];

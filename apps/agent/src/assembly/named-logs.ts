@@ -37,7 +37,7 @@ export function namedLogsOf(configuration: Configuration, parts: NodeParts, comp
   const { clock, metrics, directory, retention = {} } = components;
   const { nodeId: node, storageId: disk } = identity;
   const founding = foundingState(configuration, identity);
-  return new NodeLogs(
+  const logs: NodeLogs = new NodeLogs(
     {
       ...{ node, disk, dir: directory.logsPath },
       settings: {
@@ -64,7 +64,7 @@ export function namedLogsOf(configuration: Configuration, parts: NodeParts, comp
         onRun: metrics.observeCompaction,
         space,
       },
-      archive: archiveOf(configuration, parts, components),
+      archive: archiveOf(configuration, parts, components, (other) => logs.isRemoved(other)),
       rewindCursors: (ends) => rewindCursors(ends, { store: system.store, clock }),
       catalogClock: clocks.corrected,
       latestMs: () => clocks.latestMs,
@@ -73,16 +73,21 @@ export function namedLogsOf(configuration: Configuration, parts: NodeParts, comp
       announceDisk: (isFull) => gossip.announceDisk(isFull),
     },
   );
+  return logs;
 }
 
 function archiveOf(
   { 'archive.read-memory': readBytesMax }: Configuration,
-  { identity, system, forwarding }: NodeParts,
-  { bucket, archiveRoundMs: roundMs, clock, random, logger }: NamedLogsComponents,
+  { identity, system, forwarding, check }: NodeParts,
+  { bucket, archiveRoundMs: roundMs, quarantine, clock, random, logger }: NamedLogsComponents,
+  isRemoved: (node: string) => boolean,
 ): ClusterArchive {
   const sendProbe = probeSender(forwarding);
+  const isLeader = (): boolean => system.isLeader;
+  const nodesToRescue = (): readonly string[] =>
+    quarantine.hasReplicas ? [identity.nodeId, ...check.quarantinedNodes] : check.quarantinedNodes;
   return new ClusterArchive(
     { clusterId: identity.clusterId, node: identity.nodeId, readBytesMax, roundMs },
-    { bucket, store: system.store, isLeader: () => system.isLeader, sendProbe, clock, random, logger },
+    { bucket, store: system.store, isLeader, nodesToRescue, isRemoved, sendProbe, clock, random, logger },
   );
 }

@@ -57,7 +57,7 @@ export function registerArchiveMetrics(registry: Registry, archives: () => Archi
 
 /** Makes no request, so the status works while the bucket hangs. */
 export function* archiveAlarms(archives: Archives): Generator<Alarm, void, undefined> {
-  const { unreachable, damaged = [], foreignClaim } = archives.archive?.problems ?? {};
+  const { unreachable, damaged = [], foreignClaim, heldFor = [] } = archives.archive?.problems ?? {};
   if (unreachable !== undefined) {
     const message = `A request to the bucket of the archive has failed: ${unreachable}. If uploads fail too, records stay on the disks, so watch the free space.`;
     yield { kind: 'archive-unreachable', message, isWarning: true };
@@ -78,6 +78,10 @@ export function* archiveAlarms(archives: Archives): Generator<Alarm, void, undef
     const folder = foreignClaim.slice(0, foreignClaim.lastIndexOf('/') + 1);
     const message = `The archive has the unknown claim ${foreignClaim}, so this cluster's disks were copied, or restored from snapshots. No archived records are deleted meanwhile. Once only one cluster remains, delete the objects in ${folder}.`;
     yield { kind: 'archive-shared', message };
+  }
+  if (heldFor.length > 0) {
+    const message = `No archived records are deleted, because replicas on ${heldFor.join(', ')} were put in quarantine or set aside, and may need them. Rescue their records and delete set-aside/ there. Deletions resume when each of these nodes runs without such data, or is removed.`;
+    yield { kind: 'archive-held', message, isWarning: true };
   }
 }
 

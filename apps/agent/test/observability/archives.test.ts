@@ -9,7 +9,7 @@ function archivesOf(status: Partial<ArchiveStatus>, problems: object = {}): Arch
   return {
     archive: {
       counts: { uploadedBytes: 1, readBytes: 2, deletedObjects: 3, failures: 4 },
-      problems: { unreachable: undefined, damaged: [], foreignClaim: undefined, ...problems },
+      problems: { unreachable: undefined, damaged: [], foreignClaim: undefined, heldFor: [], ...problems },
     },
     replicas: {
       groups: () => [true, false].map((isLeader) => [{ name: 'orders' }, { member: { isLeader }, archiveStatus }]),
@@ -35,6 +35,7 @@ it.each([
   ['archive-backlog', true, '1 MB of "orders"', archivesOf({ problem: 'denied' })],
   ['archive-backlog', true, '5000 MB', archivesOf({ backlogBytes: 5e9 })],
   ['archive-unreachable', true, 'denied', archivesOf({}, { unreachable: 'denied' })],
+  ['archive-held', true, 'on a, b', archivesOf({}, { heldFor: ['a', 'b'] })],
   ['archive-damaged', false, 's3://a/1', archivesOf({}, { damaged: ['s3://a/1'] })],
   ['archive-shared', false, 'objects in s3://a/claims/.', archivesOf({}, { foreignClaim: 's3://a/claims/1' })],
 ])('raises only %s (%#)', (kind, isWarning, text, archives) => {

@@ -9,6 +9,7 @@ import { newId } from '@commitlog/cluster/internal';
 import type { Clock, Random } from '@commitlog/runtime';
 import * as z from 'zod';
 import { ownCopy, textOf } from '../records/catalog-records.js';
+import type { Holds } from './holds.js';
 import { hasObject } from './marked-bucket.js';
 
 export interface ClaimsRecord {
@@ -37,6 +38,7 @@ export interface ClaimsInit {
 
 export interface ClaimsComponents {
   readonly store: SystemStore;
+  readonly holds: Pick<Holds, 'areReleased'>;
   readonly clock: Clock;
   readonly random: Random;
   /** Aborted when the node stops. */
@@ -93,14 +95,14 @@ export class Claims {
     return (await this.read({ isCurrent: true }))?.record.round ?? 0;
   }
 
-  /** Whether another cluster that needs the garbage of that round would have shown itself. */
+  /** Whether neither another cluster nor a node with a hold can need the garbage of that round. */
   async mayDelete(notedRound: number): Promise<boolean> {
     // Each log with garbage asks often, and this node's copy is enough to refuse.
     for (const isCurrent of [false, true]) {
       const { round, cleanSince } = (await this.read({ isCurrent }))?.record ?? firstRecord;
       if (round - Math.max(notedRound, cleanSince) < cleanRounds) return false;
     }
-    return true;
+    return await this.#with.holds.areReleased();
   }
 
   /** Completes the round after `lastRound`, unless another node does. @throws BucketError */

@@ -9,6 +9,7 @@ import { AccessCheck, type SendProbe } from './access-check.js';
 import { ArchiveUse } from './archive-use.js';
 import { Claims, type ClaimsInit } from './claims.js';
 import { readNote, writeNote } from './garbage-notes.js';
+import { Holds, type HoldsComponents } from './holds.js';
 import { MarkedBucket } from './marked-bucket.js';
 import { sweepPurged } from './purged-archives.js';
 import { Rounds } from './rounds.js';
@@ -20,7 +21,7 @@ export interface ClusterArchiveInit extends ClaimsInit {
   readonly roundMs?: number | undefined;
 }
 
-export interface ClusterArchiveComponents {
+export interface ClusterArchiveComponents extends Pick<HoldsComponents, 'nodesToRescue' | 'isRemoved'> {
   /** `undefined` if the node's settings name no bucket. */
   readonly bucket: Bucket | undefined;
   readonly store: SystemStore;
@@ -39,6 +40,8 @@ export interface ArchiveProblems {
   readonly damaged: readonly string[];
   /** The address of an object by which another cluster has shown itself. */
   readonly foreignClaim: string | undefined;
+  /** The nodes for whose replicas all objects are kept. */
+  readonly heldFor: readonly string[];
 }
 
 /** Connects the archives of this node's replicas to the bucket and to the catalog. */
@@ -59,8 +62,9 @@ export class ClusterArchive {
     // Each log that reads the claims listens.
     setMaxListeners(0, signal);
     const bucket = new MarkedBucket(clusterId, { ...components, signal });
-    const claims = new Claims(init, { ...components, signal });
-    const shared = { ...components, bucket, claims, signal };
+    const holds = new Holds(init.node, { ...components, signal });
+    const claims = new Claims(init, { ...components, holds, signal });
+    const shared = { ...components, bucket, claims, holds, signal };
     this.#store = components.store;
     this.#claims = claims;
     this.#transfers = new NodeArchive({ readBytesMax }, { ...components, bucket: () => bucket.open() });
@@ -77,7 +81,8 @@ export class ClusterArchive {
 
   get problems(): ArchiveProblems {
     const { unreachable = this.#rounds.problem, damaged } = this.#transfers.problems;
-    return { unreachable, damaged, foreignClaim: this.#rounds.foreignClaim };
+    const { foreignClaim, heldFor } = this.#rounds;
+    return { unreachable, damaged, foreignClaim, heldFor };
   }
 
   start(): void {

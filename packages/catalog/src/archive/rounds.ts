@@ -2,11 +2,13 @@ import { BucketError } from '@commitlog/bucket';
 import { type Clock, type Logger, sleep } from '@commitlog/runtime';
 import type { ArchiveUse } from './archive-use.js';
 import type { Claims, ClaimsRecord } from './claims.js';
+import type { Holds } from './holds.js';
 import type { MarkedBucket } from './marked-bucket.js';
 
 export interface RoundsComponents {
   readonly use: ArchiveUse;
   readonly claims: Claims;
+  readonly holds: Holds;
   readonly bucket: MarkedBucket;
   /** Whether this node leads the system group. */
   readonly isLeader: () => boolean;
@@ -49,6 +51,11 @@ export class Rounds {
     return this.#with.isLeader() ? this.#record?.foreign : undefined;
   }
 
+  /** The nodes whose holds stop all deletions. Only the leader reports them. */
+  get heldFor(): readonly string[] {
+    return this.#with.isLeader() ? this.#with.holds.nodes : [];
+  }
+
   /** Resolves when the node stops. */
   async run(): Promise<void> {
     const { clock, logger, signal } = this.#with;
@@ -68,9 +75,10 @@ export class Rounds {
 
   /** Between its rounds, the leader learns nothing new about a problem of the last one. */
   async #check(): Promise<'fine' | 'unknown'> {
-    const { use, claims, bucket, isLeader, clock } = this.#with;
+    const { use, claims, holds, bucket, isLeader, clock } = this.#with;
     const record = await this.#refresh();
     if (record === undefined) return 'fine';
+    await holds.update();
     const isDue = isLeader() && clock.monotonicMs() - this.#seenMs >= this.#roundMs;
     if (bucket.isOpen && !isDue) return isLeader() ? 'unknown' : 'fine';
     if (!(await use.isInUse())) return 'fine';

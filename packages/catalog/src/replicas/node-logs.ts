@@ -300,6 +300,11 @@ export class NodeLogs {
     return this.#placer.zoneAlarms;
   }
 
+  /** Whether a node was removed from the cluster. @internal */
+  isRemoved(node: string): boolean {
+    return this.#nodes().get(node) === 'removed';
+  }
+
   /** The risk of one log, as this node sees it. */
   riskOf(entry: CatalogEntry, sync?: SyncReport): LogRisk | undefined {
     const { log, replicas } = entry;

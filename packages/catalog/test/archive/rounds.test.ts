@@ -18,6 +18,7 @@ it('reports a denied deletion of old claims until a later round succeeds', async
     claims,
     clock,
     use: { isInUse: async () => true },
+    holds: { async update() {} },
     bucket: { isOpen: true, async open() {} },
     isLeader: () => true,
     async sweep() {},

@@ -16,6 +16,19 @@ export function setAsidePath({ path }: Pick<DataDirectory, 'path'>): string {
   return `${path}/set-aside`;
 }
 
+/** The names in `set-aside/`. */
+export function listSetAside(directory: DataDirectory, { files }: SetAsideComponents): Promise<readonly string[]> {
+  return files.list(setAsidePath(directory)).catch((error: unknown) => {
+    if (hasErrorCode(error, 'ENOENT')) return [];
+    throw error;
+  });
+}
+
+/** Whether the data with this name in `set-aside/` has replicas besides `default` and `system`. */
+export function hasNamedLogs(name: string): boolean {
+  return name.startsWith('replica-') || name.startsWith('data-');
+}
+
 /** The replica is missing afterwards, so the cluster replaces it. */
 export async function setReplicaAside(
   directory: DataDirectory,

@@ -5,7 +5,14 @@ import type { Alarm } from '../alarms.js';
 import { type DataDirectory, newId, storageIdIn } from '../identity/data-directory.js';
 import { Generations, type GenerationsComponents } from '../identity/generations.js';
 import { canReplaceMembers } from '../identity/member-repair.js';
-import { setAsidePath, setDirectoryAside, setMemberAside, setReplicaAside } from '../identity/set-aside.js';
+import {
+  hasNamedLogs,
+  listSetAside,
+  setAsidePath,
+  setDirectoryAside,
+  setMemberAside,
+  setReplicaAside,
+} from '../identity/set-aside.js';
 import { CommitFile } from './commit-file.js';
 import { type QuarantineFinding, readDecision, readQuarantine, type Suspect, saveFindings } from './findings.js';
 
@@ -36,7 +43,8 @@ export class Quarantine {
   /** Whether one of the findings has put all replicas in doubt, in this process. */
   #hasDoubted = false;
   #isSaved = true;
-  #hasSetAside = false;
+  /** The names in `set-aside/`. */
+  #setAside: readonly string[] = [];
   #lastProblem = '';
   #work: Promise<void> = Promise.resolve();
   #timer: Timer | undefined;
@@ -69,13 +77,19 @@ export class Quarantine {
     return finding && `this node is in quarantine: ${finding.message}. ${this.#advice}`;
   }
 
+  /** Whether replicas of named logs are in quarantine or set aside. @internal */
+  get hasReplicas(): boolean {
+    // `set-aside/` is listed only after the end of a finding is saved.
+    return this.#findings.length > 0 || !this.#isSaved || this.#setAside.some(hasNamedLogs);
+  }
+
   *alarms(): Generator<Alarm, void, undefined> {
     const [first] = this.#findings;
     if (first !== undefined) {
       const more = this.#findings.length > 1 ? `, and ${this.#findings.length - 1} more` : '';
       yield { kind: 'quarantine', message: `Data is in quarantine: ${first.message}${more}. ${this.#advice}.` };
     }
-    if (this.#hasSetAside) {
+    if (this.#setAside.length > 0) {
       const message = `${setAsidePath(this.#directory)} has data that the node no longer uses. Delete it when the cluster is healthy and no records are missing.`;
       yield { kind: 'set-aside', message, isWarning: true };
     }
@@ -140,7 +154,7 @@ export class Quarantine {
     if (this.#isClosed) return;
     void this.#settle(({ scope }) => scope === 'log').then(() => {
       this.#timer?.cancel();
-      const isNeeded = this.#findings.length > 0 || this.#hasSetAside || !this.#isSaved;
+      const isNeeded = this.#findings.length > 0 || this.#setAside.length > 0 || !this.#isSaved;
       if (isNeeded && !this.#isClosed) this.#timer = this.#with.clock.after(decisionEveryMs, () => this.watch());
     });
   }
@@ -172,7 +186,7 @@ export class Quarantine {
 
   /** Stores new findings, and carries out the decisions about those that are selected. */
   #settle(isSelected: (finding: QuarantineFinding) => boolean): Promise<void> {
-    const { files, logger } = this.#with;
+    const { logger } = this.#with;
     const settle = async (): Promise<void> => {
       await this.#save();
       const actions = await readDecision(this.#directory.path, this.#with);
@@ -186,7 +200,7 @@ export class Quarantine {
         this.#isSaved = false;
       }
       await this.#save();
-      this.#hasSetAside = (await files.list(setAsidePath(this.#directory)).catch(() => [])).length > 0;
+      this.#setAside = await listSetAside(this.#directory, this.#with);
     };
     this.#work = this.#work.then(settle).catch((error: unknown) => {
       if (`${error}` !== this.#lastProblem) logger.error({ error }, 'quarantine: cannot change the disk: trying again');

@@ -78,12 +78,14 @@ it.each<[Suspect, string[], string[]]>([
   const disk = await diskWith(suspect);
   await decideQuarantine('/data', 'discard', disk);
   const first = await open(disk);
+  expect(first.quarantine.hasReplicas).toBe(true);
   for (const crashed of await crashesDuring(disk, () => first.quarantine.untilReleased(signal))) {
     const { quarantine, directory } = await open(crashed);
     await quarantine.untilReleased(signal);
     const paths = crashed.paths().filter((path) => path.endsWith('/data'));
     expect(paths.map((path) => `${Buffer.from(crashed.bytesOf(path))}`).sort()).toEqual(stored);
     expect(stored.filter((path) => paths.includes(`/data/${path}`))).toEqual(staying);
+    expect(quarantine.hasReplicas).toBe(!staying.includes('logs/r1/data'));
     const groups = ['default', 'system'] as const;
     expect(groups.filter((group) => storageIdIn(group, directory.identity!) === storageId)).toEqual(sameMembers);
     // The replica of a log clears the mark when it is found missing.
