@@ -15,6 +15,8 @@
 // Exported because grpc-js must be the same copy: it does not recognise credentials and resolvers
 // of another one.
 export { ChannelCredentials, connectivityState, experimental, Metadata, ServerCredentials } from '@grpc/grpc-js';
+/** @internal */
+export { archiveAfterMsMin, archiveAgeSyntax, parseArchiveAge, sumArchives } from './archives.js';
 export { Bundler, bundledMax } from './bundler.js';
 export { fileDescriptors } from './descriptors.js';
 export { type ApiErrorCode, type ErrorKind, errorTable, isApiErrorCode } from './error-table.js';

@@ -1,4 +1,4 @@
-import { requireLogName } from '@commitlog/api';
+import { archiveAgeSyntax, parseArchiveAge, requireLogName } from '@commitlog/api';
 import type { LogSettings } from '@commitlog/broker';
 import type { ActionResults } from '@commitlog/console';
 import { byteUnits, parseQuantity, timeUnits, type Units } from '@commitlog/runtime';
@@ -89,10 +89,9 @@ function settingsOf(parameters: Parameters, before?: LogSettings): Partial<LogSe
 }
 
 function archiveOf(age: string): NonNullable<LogSettings['archive']> {
-  if (age === 'off') return {};
-  const afterMs = parseQuantity(age, timeUnits);
-  if (afterMs !== undefined && Number.isSafeInteger(afterMs) && afterMs >= 1000) return { afterMs };
-  throw invalid('archive-after', `expected an age of at least 1s, such as 2d, or off, got "${age.slice(0, 100)}"`);
+  const afterMs = parseArchiveAge(age);
+  if (afterMs !== undefined) return afterMs === 'off' ? {} : { afterMs };
+  throw invalid('archive-after', `expected ${archiveAgeSyntax}, got "${age.slice(0, 100)}"`);
 }
 
 /** @returns `undefined` if there is no limit */

@@ -1,3 +1,4 @@
+import { sumArchives } from '@commitlog/api';
 import type { CatalogEntry, CatalogLog, PartitionedLog } from '@commitlog/broker';
 import type { LogAnswer, ShownLog } from '@commitlog/console';
 import type { GroupCursor } from '@commitlog/groups/internal';
@@ -81,9 +82,8 @@ function summed(name: string, parts: readonly Figures[]): Figures {
 function summedArchives(partitions: readonly ShownLog[]): Pick<ShownLog, 'archive'> {
   const archives = partitions.flatMap(({ archive }) => archive ?? []);
   if (archives.length === 0) return {};
-  const sum = (field: 'bytes' | 'backlogBytes'): number => archives.reduce((total, each) => total + each[field], 0);
   const problem = archives.find((each) => each.problem !== undefined)?.problem;
-  return { archive: { bytes: sum('bytes'), backlogBytes: sum('backlogBytes'), problem } };
+  return { archive: { ...sumArchives(archives), problem } };
 }
 
 function highestLag(groups: Figures['groups']): Pick<ShownLog, 'lag'> {

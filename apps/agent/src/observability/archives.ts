@@ -1,7 +1,9 @@
+import { sumArchives } from '@commitlog/api';
 import type { ClusterArchive } from '@commitlog/catalog/internal';
 import type { Alarm } from '@commitlog/cluster/internal';
 import type { ArchiveStatus } from '@commitlog/replicated-log';
-import { Counter, Gauge, type Registry } from 'prom-client';
+import type { Registry } from 'prom-client';
+import { ScrapedMetrics } from './scraped-metrics.js';
 
 interface Group {
   readonly member: { readonly isLeader: boolean };
@@ -21,32 +23,14 @@ const backlogBytesMax = 4 * 2 ** 30;
 
 /** @param archives `undefined` while the node starts */
 export function registerArchiveMetrics(registry: Registry, archives: () => Archives | undefined): void {
-  const registers = [registry];
-  const gauge = (name: string, help: string, field: 'bytes' | 'backlogBytes'): void => {
-    new Gauge({
-      name,
-      help,
-      registers,
-      collect() {
-        const known = archives();
-        if (known === undefined) this.remove();
-        else this.set(sumOf(ledBy(known), field));
-      },
+  const scraped = new ScrapedMetrics(registry);
+  const gauge = (name: string, help: string, field: 'bytes' | 'backlogBytes'): void =>
+    scraped.gauge(name, help, () => {
+      const known = archives();
+      return known && sumArchives(ledBy(known))[field];
     });
-  };
-  const counter = (name: string, help: string, field: keyof ClusterArchive['counts']): void => {
-    new Counter({
-      name,
-      help,
-      registers,
-      collect() {
-        const count = archives()?.archive?.counts[field];
-        this.reset();
-        if (count === undefined) this.remove();
-        else this.inc(count);
-      },
-    });
-  };
+  const counter = (name: string, help: string, field: keyof ClusterArchive['counts']): void =>
+    scraped.counter(name, help, () => archives()?.archive?.counts[field]);
   gauge('commitlog_archive_bytes', 'Size of the archives of the logs that this node leads.', 'bytes');
   gauge('commitlog_archive_backlog_bytes', 'Bytes of these logs that are due for the archive.', 'backlogBytes');
   counter('commitlog_archive_uploaded_bytes_total', 'Bytes that this node has stored in the bucket.', 'uploadedBytes');
@@ -67,7 +51,7 @@ export function* archiveAlarms(archives: Archives): Generator<Alarm, void, undef
     const { log, problem } = behind.find((each) => each.problem !== undefined) ?? behind[0]!;
     const logs = behind.length === 1 ? `"${log}"` : `${behind.length} logs, such as "${log}",`;
     const cause = problem === undefined ? '' : ` The last attempt has failed: ${problem}.`;
-    const message = `${Math.ceil(sumOf(behind, 'backlogBytes') / 1e6)} MB of ${logs} wait for the archive.${cause} Watch the free disk space.`;
+    const message = `${Math.ceil(sumArchives(behind).backlogBytes / 1e6)} MB of ${logs} wait for the archive.${cause} Watch the free disk space.`;
     yield { kind: 'archive-backlog', message, isWarning: true };
   }
   if (damaged.length > 0) {
@@ -95,8 +79,4 @@ function ledBy({ replicas }: Archives): LedArchive[] {
     if (archiveStatus !== undefined && member.isLeader) led.push({ ...archiveStatus, log: name });
   }
   return led;
-}
-
-function sumOf(archives: readonly ArchiveStatus[], field: 'bytes' | 'backlogBytes'): number {
-  return archives.reduce((sum, archive) => sum + archive[field], 0);
 }

@@ -1,6 +1,7 @@
 import type { Alarm } from '@commitlog/cluster/internal';
 import type { BackgroundBudget, BackgroundCost, CarrierUsage, ReplicatedLog } from '@commitlog/replicated-log';
-import { Counter, Gauge, type Registry } from 'prom-client';
+import type { Registry } from 'prom-client';
+import { ScrapedMetrics } from './scraped-metrics.js';
 
 type Group = Pick<ReplicatedLog, 'carrierUsage' | 'hasShedProducers'>;
 
@@ -12,31 +13,16 @@ export interface BackgroundWork {
 
 /** @param work `undefined` while the node starts */
 export function registerBackgroundMetrics(registry: Registry, work: () => BackgroundWork | undefined): void {
-  const registers = [registry];
-  const counter = (name: string, help: string, read: (cost: BackgroundCost) => number): void => {
-    new Counter({
-      name,
-      help,
-      labelNames: ['kind'],
-      registers,
-      collect() {
-        this.reset();
-        for (const [kind, cost] of Object.entries(work()?.budget.costs ?? {})) this.inc({ kind }, read(cost));
-      },
+  const scraped = new ScrapedMetrics(registry);
+  const counter = (name: string, help: string, read: (cost: BackgroundCost) => number): void =>
+    scraped.counters(name, help, ['kind'], () =>
+      Object.entries(work()?.budget.costs ?? {}).map(([kind, cost]) => ({ labels: { kind }, value: read(cost) })),
+    );
+  const gauge = (name: string, help: string, field: 'parts' | 'unusedBytes'): void =>
+    scraped.gauge(name, help, () => {
+      const known = work();
+      return known && sumOf(usagesOf(known), field);
     });
-  };
-  const gauge = (name: string, help: string, field: 'parts' | 'unusedBytes'): void => {
-    new Gauge({
-      name,
-      help,
-      registers,
-      collect() {
-        const known = work();
-        if (known === undefined) this.remove();
-        else this.set(sumOf(usagesOf(known), field));
-      },
-    });
-  };
   counter(
     'commitlog_background_seconds_total',
     'Duration of the background work that this node has led, by kind.',

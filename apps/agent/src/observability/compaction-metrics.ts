@@ -1,5 +1,6 @@
 import type { CompactionRun } from '@commitlog/replicated-log';
-import { Counter, Gauge, type Registry } from 'prom-client';
+import { Counter, type Registry } from 'prom-client';
+import { ScrapedMetrics } from './scraped-metrics.js';
 
 /** The last run of compaction on a log. */
 export interface LogRun extends Pick<CompactionRun, 'timeMs' | 'bytesBefore' | 'bytesAfter'> {
@@ -17,23 +18,18 @@ const logsMax = 100;
  * @param lastRuns of the logs that this node leads; called at each scrape
  */
 export function registerCompactionMetrics(registry: Registry, lastRuns: () => Iterable<LogRun>): CompactionObserver {
-  const registers = [registry];
+  const scraped = new ScrapedMetrics(registry);
   const runs = new Counter({
     name: 'commitlog_compaction_runs_total',
     help: 'Runs of compaction that this node has ended, by outcome.',
     labelNames: ['outcome'],
-    registers,
+    registers: [registry],
   });
-  const gauge = (name: string, help: string, read: (run: LogRun) => number): void => {
-    new Gauge({
-      ...{ name, help, labelNames: ['log'], registers },
-      collect() {
-        this.reset();
-        const largest = [...lastRuns()].sort((one, other) => other.bytesAfter - one.bytesAfter).slice(0, logsMax);
-        for (const run of largest) this.set({ log: run.log }, read(run));
-      },
+  const gauge = (name: string, help: string, read: (run: LogRun) => number): void =>
+    scraped.gauges(name, help, ['log'], () => {
+      const largest = [...lastRuns()].sort((one, other) => other.bytesAfter - one.bytesAfter).slice(0, logsMax);
+      return largest.map((run) => ({ labels: { log: run.log }, value: read(run) }));
     });
-  };
   gauge(
     'commitlog_compaction_last_run_timestamp_seconds',
     'When the last run of compaction on a log ended, in seconds since 1970.',

@@ -23,6 +23,7 @@ import {
   registerHttpMetrics,
   registerWaitMetrics,
 } from './request-metrics.js';
+import { type Samples, ScrapedMetrics } from './scraped-metrics.js';
 
 /**
  * Sources of the metrics, read on each scrape. Log and gossip do not exist yet while the node
@@ -64,9 +65,6 @@ export interface MetricsComponents {
   readonly pendingLetters: () => Promise<readonly PendingLetters[]>;
 }
 
-/** The values of a metric with labels, at one scrape. */
-type Samples = readonly { readonly labels: Record<string, string>; readonly value: number }[];
-
 const secondsPerDay = 86_400;
 
 const gossipStatuses = ['alive', 'suspect', 'failed', 'left'] as const satisfies readonly GossipMember['status'][];
@@ -83,6 +81,7 @@ export class Metrics {
   readonly observeWait: WaitObserver;
   readonly observeCompaction: CompactionObserver;
   readonly observeHttp: (request: EndedRequest) => void;
+  readonly #scraped: ScrapedMetrics = new ScrapedMetrics(this.registry);
   readonly #problems: Counter<'kind'>;
 
   constructor({ node, version }: { readonly node: string; readonly version: string }, components: MetricsComponents) {
@@ -110,44 +109,44 @@ export class Metrics {
       labelNames: ['kind'],
       registers,
     });
-    this.#gauge('commitlog_ready', '1 while this node serves requests and has caught up since its start.', () =>
+    this.#scraped.gauge('commitlog_ready', '1 while this node serves requests and has caught up since its start.', () =>
       Number(components.isReady()),
     );
-    this.#gauge(
+    this.#scraped.gauge(
       'commitlog_alarms',
       'Number of alarms of this node that make `commitlog cluster status` fail, except for followers that are not in sync.',
       // A follower that catches up after a restart needs no operator.
       () =>
         components.alarms()?.filter(({ kind, isWarning }) => !isWarning && kind !== replicationAlarms.outOfSync).length,
     );
-    this.#gauges(
+    this.#scraped.gauges(
       'commitlog_out_of_sync_replicas',
       'Number of Raft groups that this node leads, and in which the voter of a running node is not in sync.',
       ['follower'],
       () => Array.from(components.outOfSync?.() ?? [], ([follower, value]) => ({ labels: { follower }, value })),
     );
-    this.#gauge(
+    this.#scraped.gauge(
       'commitlog_warnings',
       'Number of warnings of this node in `commitlog cluster status`.',
       () => components.alarms()?.filter(({ isWarning }) => isWarning).length,
     );
-    this.#gauge(
+    this.#scraped.gauge(
       'commitlog_zone_warnings',
       'Number of warnings of this node about a zone that has the majority of a Raft group.',
       () => components.alarms()?.filter(({ kind }) => kind === 'zone-majority').length,
     );
-    this.#gauge(
+    this.#scraped.gauge(
       'commitlog_under_replicated_logs',
       'Number of logs with fewer voters than their settings and the members of the cluster allow.',
       components.underReplicatedLogs,
     );
-    this.#gauge('commitlog_trace_viewers', 'Number of open trace streams.', components.traceViewers);
-    this.#gauge(
+    this.#scraped.gauge('commitlog_trace_viewers', 'Number of open trace streams.', components.traceViewers);
+    this.#scraped.gauge(
       'commitlog_raft_sleeping_groups',
       'Number of Raft groups on this node that have no work, and exchange no messages.',
       components.sleepingGroups,
     );
-    this.#gauge(
+    this.#scraped.gauge(
       'commitlog_processor_shortage_ratio',
       'Share of about the last 10 s in which work that was due has waited for the processor.',
       components.processorShortage,
@@ -169,7 +168,7 @@ export class Metrics {
 
   #ofLog(log: MetricsComponents['log']): void {
     const of = (name: string, help: string, read: (log: ReplicatedLog) => number | undefined) =>
-      this.#gauge(name, help, () => {
+      this.#scraped.gauge(name, help, () => {
         const open = log();
         return open && read(open);
       });
@@ -218,20 +217,23 @@ export class Metrics {
 
   #ofLogs(read: MetricsComponents['logs']): void {
     const logs = sharedInScrape(async () => await read());
-    this.#counters(
+    this.#scraped.counters(
       'commitlog_log_appended_records_total',
       'Records that this node has appended since its start, as the leader of their logs.',
       ['log'],
       async () => (await logs()).map(({ log, appended }) => ({ labels: { log }, value: appended })),
     );
-    this.#gauges('commitlog_log_stored_bytes', 'Size of a log on the disk of this node in bytes.', ['log'], async () =>
-      (await logs()).map(({ log, bytes }) => ({ labels: { log }, value: bytes })),
+    this.#scraped.gauges(
+      'commitlog_log_stored_bytes',
+      'Size of a log on the disk of this node in bytes.',
+      ['log'],
+      async () => (await logs()).map(({ log, bytes }) => ({ labels: { log }, value: bytes })),
     );
   }
 
   #ofStore(store: MetricsComponents['store']): void {
     const of = (name: string, help: string, read: (member: KvStore['member']) => number) =>
-      this.#gauge(name, help, () => {
+      this.#scraped.gauge(name, help, () => {
         const open = store();
         return open && read(open.member);
       });
@@ -251,7 +253,7 @@ export class Metrics {
   /** Sums over all Raft groups on this node. */
   #ofReplicas({ replicas, store }: MetricsComponents): void {
     const sum = (name: string, help: string, read: (member: KvStore['member']) => number) =>
-      this.#gauge(name, help, () => {
+      this.#scraped.gauge(name, help, () => {
         const groups = [...replicas(), store()].filter((group) => group !== undefined);
         return groups.length === 0 ? undefined : groups.reduce((total, { member }) => total + read(member), 0);
       });
@@ -263,7 +265,7 @@ export class Metrics {
       'Damaged batches on this disk that other nodes are asked for.',
       ({ status }) => status.unreadable,
     );
-    this.#gauge('commitlog_producers', 'Number of producers that the logs on this node remember.', () => {
+    this.#scraped.gauge('commitlog_producers', 'Number of producers that the logs on this node remember.', () => {
       const groups = replicas();
       return groups.length === 0 ? undefined : groups.reduce((total, { producerCount }) => total + producerCount, 0);
     });
@@ -277,7 +279,7 @@ export class Metrics {
       const groups = [...replicas(), store()].flatMap((group) => group?.member ?? []);
       return groups.length === 0 ? undefined : delays.observe(groups, isUp);
     };
-    this.#gauge(
+    this.#scraped.gauge(
       'commitlog_raft_commit_delay_seconds',
       'Longest wait of an uncommitted batch in the Raft groups that this node leads.',
       () => {
@@ -285,7 +287,7 @@ export class Metrics {
         return commitMs && commitMs / 1000;
       },
     );
-    this.#gauges(
+    this.#scraped.gauges(
       'commitlog_raft_follower_delay_seconds',
       'Longest wait of a batch for a running node, in the Raft groups that this node leads.',
       ['follower'],
@@ -298,21 +300,13 @@ export class Metrics {
       // The counter grows by differences, so that it does not fall when a replica leaves this node.
       const counted = new WeakMap<object, number>();
       let total: number | undefined;
-      new Counter({
-        name,
-        help,
-        registers: [this.registry],
-        collect() {
-          for (const replica of replicas()) {
-            const value = read(replica.scrubbed);
-            total = (total ?? 0) + value - (counted.get(replica) ?? 0);
-            counted.set(replica, value);
-          }
-          // Without labels, a counter that is reset has the value 0.
-          this.reset();
-          if (total === undefined) this.remove();
-          else this.inc(total);
-        },
+      this.#scraped.counter(name, help, () => {
+        for (const replica of replicas()) {
+          const value = read(replica.scrubbed);
+          total = (total ?? 0) + value - (counted.get(replica) ?? 0);
+          counted.set(replica, value);
+        }
+        return total;
       });
     };
     counter('commitlog_scrub_bytes_total', 'Undamaged bytes read by the background check.', ({ bytes }) => bytes);
@@ -327,13 +321,13 @@ export class Metrics {
   #ofGroups({ groupLags, pendingLetters }: MetricsComponents): void {
     const lags = sharedInScrape(groupLags);
     const skipping = async () => (await lags()).filter(({ skipped }) => skipped > 0);
-    this.#gauges(
+    this.#scraped.gauges(
       'commitlog_group_lag_records',
       'Records that a consumer group has not processed, in the logs that this node leads.',
       ['group', 'log'],
       async () => (await lags()).map(({ group, log, lag }) => ({ labels: { group, log }, value: lag })),
     );
-    this.#counters(
+    this.#scraped.counters(
       'commitlog_group_skipped_records_total',
       'Records that retention removed before a consumer group has processed them.',
       ['group', 'log'],
@@ -343,19 +337,19 @@ export class Metrics {
       (await lags()).flatMap(({ group, log, [field]: value }) =>
         value === undefined ? [] : { labels: { group, log }, value },
       );
-    this.#gauges(
+    this.#scraped.gauges(
       'commitlog_group_front_offset',
       'Offset up to which a consumer group has taken records, while earlier ones are unfinished.',
       ['group', 'log'],
       ofProgress('front'),
     );
-    this.#gauges(
+    this.#scraped.gauges(
       'commitlog_group_waiting_lanes',
       'Keys or records of a consumer group that wait for another attempt.',
       ['group', 'log'],
       ofProgress('waitingLanes'),
     );
-    this.#gauges(
+    this.#scraped.gauges(
       'commitlog_group_pending_dead_letters',
       'Dead letters of a consumer group that no replay has finished, from the logs that this node leads.',
       ['group', 'log'],
@@ -364,7 +358,7 @@ export class Metrics {
   }
 
   #ofGossip({ gossip, isRemoved }: MetricsComponents): void {
-    this.#gauges('commitlog_gossip_members', 'Nodes known to gossip, by status.', ['status'], () => {
+    this.#scraped.gauges('commitlog_gossip_members', 'Nodes known to gossip, by status.', ['status'], () => {
       const members = gossip()?.members();
       if (members === undefined) return [];
       // Gossip remembers a removed node that was stopped, but the cluster does not miss it.
@@ -372,7 +366,7 @@ export class Metrics {
       const countOf = (status: string): number => statuses.filter((each) => each === status).length;
       return gossipStatuses.map((status) => ({ labels: { status }, value: countOf(status) }));
     });
-    this.#gauge(
+    this.#scraped.gauge(
       'commitlog_gossip_health_score',
       'Lifeguard health score of this node: 0 is healthy, higher is slower.',
       () => gossip()?.healthScore,
@@ -386,11 +380,11 @@ export class Metrics {
       what: string,
       read: () => number | undefined,
     ): void => {
-      this.#gauge(`commitlog_tls_${of}_remaining_seconds`, `Seconds until ${what}.`, () => {
+      this.#scraped.gauge(`commitlog_tls_${of}_remaining_seconds`, `Seconds until ${what}.`, () => {
         const days = read();
         return days && days * secondsPerDay;
       });
-      this.#gauge(`commitlog_tls_${of}_days_left`, `Deprecated. Days until ${what}.`, read);
+      this.#scraped.gauge(`commitlog_tls_${of}_days_left`, `Deprecated. Days until ${what}.`, read);
     };
     remaining('certificate', 'the certificate of this node expires', () => tls.status.certificateDaysLeft);
     remaining('authority', 'the first CA certificate expires', () => tls.status.authorityDaysLeft);
@@ -399,52 +393,24 @@ export class Metrics {
       'the first revocation list is out of date, absent without a list',
       () => tls.status.revocationsDaysLeft,
     );
-    this.#gauge(
+    this.#scraped.gauge(
       'commitlog_tls_connections',
       'Open connections with a client certificate.',
       () => tls.status.connections,
     );
     const events = (): Samples => Object.entries(audit.counts).map(([kind, value]) => ({ labels: { kind }, value }));
-    this.#counters('commitlog_audit_events_total', 'Security events since the start, by kind.', ['kind'], events);
-    this.#gauges('commitlog_audit_events', 'Deprecated. Security events since the start, by kind.', ['kind'], events);
-  }
-
-  /** A gauge with labels. Each scrape replaces all its values. */
-  #gauges(name: string, help: string, labelNames: string[], read: () => Samples | Promise<Samples>): void {
-    new Gauge<string>({
-      ...{ name, help, labelNames, registers: [this.registry] },
-      async collect() {
-        const samples = await read();
-        this.reset();
-        for (const { labels, value } of samples) this.set(labels, value);
-      },
-    });
-  }
-
-  /** The same for totals that are counted elsewhere. */
-  #counters(name: string, help: string, labelNames: string[], read: () => Samples | Promise<Samples>): void {
-    new Counter<string>({
-      ...{ name, help, labelNames, registers: [this.registry] },
-      async collect() {
-        const samples = await read();
-        this.reset();
-        for (const { labels, value } of samples) this.inc(labels, value);
-      },
-    });
-  }
-
-  /** A gauge that is absent while `read` returns `undefined`. */
-  #gauge(name: string, help: string, read: () => number | undefined): void {
-    new Gauge({
-      name,
-      help,
-      registers: [this.registry],
-      collect() {
-        const value = read();
-        if (value === undefined) this.remove();
-        else this.set(value);
-      },
-    });
+    this.#scraped.counters(
+      'commitlog_audit_events_total',
+      'Security events since the start, by kind.',
+      ['kind'],
+      events,
+    );
+    this.#scraped.gauges(
+      'commitlog_audit_events',
+      'Deprecated. Security events since the start, by kind.',
+      ['kind'],
+      events,
+    );
   }
 }
 

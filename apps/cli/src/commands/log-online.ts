@@ -1,4 +1,4 @@
-import { type adminV1, offsetOutOfRange } from '@commitlog/api';
+import { type adminV1, offsetOutOfRange, sumArchives } from '@commitlog/api';
 import type { Command } from 'commander';
 import { mapAtOnce } from '../backup/at-once.js';
 import type { Admin } from '../cluster/admin.js';
@@ -89,13 +89,6 @@ function archiveFacts({ start, archive }: Info): readonly (readonly [string, str
   ];
 }
 
-/** The sums over the partitions, if any of them has an archive. */
-function archiveOf(partitions: readonly Info[]): { readonly bytes: number; readonly backlogBytes: number } | undefined {
-  const archives = partitions.flatMap(({ archive }) => archive ?? []);
-  const sum = (field: 'bytes' | 'backlogBytes'): number => archives.reduce((total, each) => total + each[field], 0);
-  return archives.length === 0 ? undefined : { bytes: sum('bytes'), backlogBytes: sum('backlogBytes') };
-}
-
 /** Of a compacted log, only the number of offsets is known. */
 function atMost({ isCompacted }: { readonly isCompacted?: boolean | undefined }): string {
   return isCompacted ? 'at most ' : '';
@@ -104,7 +97,8 @@ function atMost({ isCompacted }: { readonly isCompacted?: boolean | undefined })
 function printPartitions(log: string, partitions: readonly Info[], { print }: Invocation): void {
   const records = partitions.reduce((sum, each) => sum + each.records, 0);
   const bytes = partitions.reduce((sum, each) => sum + each.bytes, 0);
-  const archive = archiveOf(partitions);
+  const archives = partitions.flatMap((each) => each.archive ?? []);
+  const archive = archives.length === 0 ? undefined : sumArchives(archives);
   const numbers = ['records', 'start', 'end', 'on disk', ...(archive ? ['archived', 'backlog'] : [])].map(numeric);
   const rows = partitions.map((each) => [
     each.log,

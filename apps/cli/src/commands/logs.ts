@@ -1,4 +1,4 @@
-import { partitionHashes } from '@commitlog/api';
+import { archiveAgeSyntax, parseArchiveAge, partitionHashes } from '@commitlog/api';
 import type {
   AdoptOptions,
   Commitlog,
@@ -11,7 +11,7 @@ import type {
   PartitionHash,
 } from '@commitlog/client';
 import { tombstoneMsDefault } from '@commitlog/record';
-import { exactText, parseQuantity, timeUnits } from '@commitlog/runtime';
+import { exactText, timeUnits } from '@commitlog/runtime';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { mapAtOnce } from '../backup/at-once.js';
 import { placementsOf } from '../cluster/placements.js';
@@ -376,10 +376,9 @@ function replicas(text: string): 1 | 3 | 5 {
 }
 
 function archiveAge(text: string): number | 'off' {
-  if (text === 'off') return text;
-  const ms = parseQuantity(text, timeUnits);
-  if (ms !== undefined && Number.isSafeInteger(ms) && ms >= 1000) return ms;
-  throw new InvalidArgumentError('Expected an age of at least 1s, such as 2d, or off.');
+  const age = parseArchiveAge(text);
+  if (age !== undefined) return age;
+  throw new InvalidArgumentError(`Expected ${archiveAgeSyntax}.`);
 }
 
 /** A quantity, or `unlimited`. */

@@ -1,4 +1,4 @@
-import { hasHyphenPart, isClassicLogName, isLogName, logNameProblem } from '@commitlog/api';
+import { archiveAfterMsMin, hasHyphenPart, isClassicLogName, isLogName, logNameProblem } from '@commitlog/api';
 import type { SystemStore } from '@commitlog/cluster';
 import { byteUnits, mediaTypeOf, quantityText, timeUnits } from '@commitlog/runtime';
 import { CatalogError, needsUpgrade } from '../records/catalog-error.js';
@@ -18,7 +18,6 @@ export const defaultSettings: LogSettings = { replicas: 3, retention: {} };
 
 /** Maximum length of `kafka` as JSON. Each partition has a copy. */
 const kafkaCharactersMax = 2048;
-const archiveAfterMsMin = 1000;
 /** The Durable Streams protocol has its subscriptions at these paths. */
 const reservedPrefix = '__ds/';
 
