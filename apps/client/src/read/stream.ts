@@ -326,7 +326,9 @@ export class BatchStream {
     const trouble = this.#trouble ?? failure;
     const leftMs = this.#leftMs();
     if (leftMs <= 0) {
-      const isConfirming = this.#init.confirmsEnd && this.#asksLeader;
+      // Records before a known end may be unreadable for another reason, such as their bucket.
+      const isBehind = nextOffset !== undefined && nextOffset < (this.endOffset ?? 0);
+      const isConfirming = this.#init.confirmsEnd && this.#asksLeader && !isBehind;
       if (isConfirming && nextOffset !== undefined) throw endUnconfirmed(nextOffset, trouble);
       if (isConfirming && trouble.code !== 'UNAVAILABLE') {
         // A server responded, but no record was read yet. Read what it has, and report at the end
