@@ -127,6 +127,7 @@ Examples:
         if (settings.compact && !options.compact) {
           throw new CommandError('usage', '--min-age and --tombstone-age need --compact');
         }
+        warnOfShortRetention(settings, invocation);
         if (partitions !== undefined)
           return await createPartitions(client, name, { ...settings, partitions }, invocation);
         if (hash !== undefined) throw new CommandError('usage', '--hash needs --partitions');
@@ -235,6 +236,7 @@ Examples:
           return print({ json: shown(await logs.describe(name)), text });
         }
         const log = await logs.change(name, (before) => ({ ...settingsOf(options, before), partitions, unordered }));
+        warnOfShortRetention(log, invocation);
         const unconfirmed = partitions && (await awaitGrowth(log, logs, invocation));
         const count = partitions ? `${some(partitions, 'partition')}, ` : '';
         print({
@@ -373,6 +375,18 @@ function replicas(text: string): 1 | 3 | 5 {
   const value = Number(text);
   if (value === 1 || value === 3 || value === 5) return value;
   throw new InvalidArgumentError('Allowed choices are 1, 3, 5.');
+}
+
+/** Users may expect that retention limits only the disks, and that the archive keeps the rest. */
+function warnOfShortRetention(
+  { retention, archive }: Pick<LogSettings, 'retention' | 'archive'>,
+  { world }: Invocation,
+): void {
+  if (!archive || archive.afterMs === undefined || retention?.maxAgeMs === undefined) return;
+  if (retention.maxAgeMs > archive.afterMs) return;
+  world.err.write(
+    'commitlog: warning: retention deletes the records before they are archived. To keep them, make --retention longer than --archive-after\n',
+  );
 }
 
 function archiveAge(text: string): number | 'off' {

@@ -19,6 +19,9 @@ export interface MemberOptions extends PrintingOptions, ConnectionOptions {
   readonly limit: number;
 }
 
+/** Minimum time between two warnings of unreadable records. */
+const warnEveryMs = 60_000;
+
 /** Prints records as a member of a group. A record is processed when it has left this process. */
 export async function consumeGroup(
   client: Commitlog,
@@ -43,6 +46,7 @@ export async function consumeGroup(
   const reason = `other members have all logs of the group, or none matches ${logs.join(', ')}`;
   let hasHadLogs = false;
   let failedSave: Error | undefined;
+  let warnedMs = Number.NEGATIVE_INFINITY;
   const consumer = client.consumer({
     ...{ group, logs, from },
     // The command prints each record, or ends.
@@ -65,6 +69,13 @@ export async function consumeGroup(
         if (error.code === 'DEADLINE_EXCEEDED' && error.offset !== undefined && printing.size > 0) return;
         // This is how `consumer.close()` reports unsaved cursors.
         if (error.code === 'UNAVAILABLE' && !error.retryable) failedSave = error;
+        // A read has failed for a whole deadline, for example at a missing object of an archive.
+        const isUnreadable = error.code === 'UNAVAILABLE' && error.retryable && error.offset !== undefined;
+        if (follow && isUnreadable && clock.monotonicMs() - warnedMs >= warnEveryMs) {
+          warnedMs = clock.monotonicMs();
+          waiting.end();
+          world.err.write(`commitlog: warning: ${error.message}\n`);
+        }
         confirmed.lastError = error;
         waiting.show(() => `waiting for the cluster: ${error.message}`);
       },
