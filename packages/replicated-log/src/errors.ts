@@ -66,7 +66,8 @@ export type ReplicatedLogErrorCode =
   | 'out-of-range'
   /**
    * No leader confirmed in time a linearizable read, or a read past the end that this member knows.
-   * Or the bucket with archived records is unavailable. Try again, or read from another member.
+   * Or the bucket with archived records is unavailable: see `isOfBucket`. Try again, or read from
+   * another member.
    */
   | 'unconfirmed'
   /**
@@ -94,6 +95,8 @@ export interface ReplicatedLogErrorFields {
   readonly first?: number;
   /** The offset that the next record will have. */
   readonly end?: number;
+  /** The bucket has failed, and not the Raft group. */
+  readonly isOfBucket?: boolean;
 }
 
 /**
@@ -109,6 +112,7 @@ export class ReplicatedLogError extends Error implements ReplicatedLogErrorField
   declare readonly field?: string;
   declare readonly first?: number;
   declare readonly end?: number;
+  declare readonly isOfBucket?: boolean;
 
   constructor(
     code: ReplicatedLogErrorCode,
@@ -150,7 +154,7 @@ export function moved(): ReplicatedLogError {
 
 export function noBucket(): ReplicatedLogError {
   const message = 'these records are archived, and this member was opened without a bucket: read from another member';
-  return new ReplicatedLogError('unconfirmed', message);
+  return new ReplicatedLogError('unconfirmed', message, { isOfBucket: true });
 }
 
 export function closed(): ReplicatedLogError {

@@ -148,7 +148,9 @@ export class KeyLookups {
   /** @param offset 0 for the first record that the log still has */
   async #scan(search: Search, offset: number, nextOffset: number, signal: AbortSignal): Promise<Scanned> {
     const { reader, clock } = this.#with;
-    const options: ReadOptions = { ...readOptions, from: offset === 0 ? 'start' : { offset } };
+    const from = offset === 0 ? 'start' : { offset };
+    // Another replica may still reach the bucket.
+    const options: ReadOptions = { ...readOptions, from, ...(offset < search.localStart() && { failover: 'node' }) };
     let found: Buffer | undefined;
     let firstOffset = offset;
     let restedMs = clock.monotonicMs();

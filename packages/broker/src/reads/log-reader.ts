@@ -143,8 +143,7 @@ export class LogReader {
         return;
       } catch (error) {
         const mayContinue = resumes || (!hasBegun && node !== self);
-        if (!mayContinue || !(isNoAnswer(error) || mayLackBucket(error, from, replica)) || caller.signal.aborted)
-          throw error;
+        if (!mayContinue || !isNoAnswer(error) || caller.signal.aborted) throw error;
         failure = error;
         failed.push(node);
       }
@@ -229,14 +228,6 @@ export class LogReader {
 /** Where a read continues after a slice. One from a time has no offset until it finds a record. */
 function continuation(from: ReadFrom, { bytes, nextOffset, lineage }: Slice): ReadOptions['from'] {
   return bytes.length === 0 && typeof from === 'object' && 'time' in from ? from : { offset: nextOffset, lineage };
-}
-
-/** A node that cannot use the bucket answers a read of archived records with `NO_LEADER`. */
-function mayLackBucket(error: unknown, from: ReadFrom, replica: ServedLog | undefined): error is ApiError {
-  if (!(error instanceof ApiError) || error.code !== 'NO_LEADER' || replica === undefined) return false;
-  const { firstOffset, firstLocalOffset } = replica;
-  if (firstOffset === firstLocalOffset) return false;
-  return from === 'start' || (typeof from === 'object' && 'offset' in from && from.offset < firstLocalOffset);
 }
 
 function othersThan(tried: readonly string[], { nodes }: LocatedLog): readonly string[] {

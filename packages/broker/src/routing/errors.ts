@@ -31,7 +31,8 @@ export function toApiError(error: unknown): unknown {
     case 'not-applied':
     case 'metadata-mismatch':
     case 'unconfirmed':
-      return new ApiError('NO_LEADER', message, { ...values, retryAfterMs });
+      // After `UNAVAILABLE`, a read goes to another replica, which may still reach the bucket.
+      return new ApiError(error.isOfBucket ? 'UNAVAILABLE' : 'NO_LEADER', message, { ...values, retryAfterMs });
     case 'no-space':
       return new ApiError('NO_SPACE', message, values);
     case 'overloaded':

@@ -4,13 +4,11 @@ import type { ReadOptions } from '../../src/index.js';
 import { LogReader, type LogReaderComponents } from '../../src/reads/log-reader.js';
 import { caller, readAll } from '../test-broker.js';
 
-/** Reads a log with five archived records on n1, whose replica fails. That of n2 answers. */
-async function read(options: ReadOptions): Promise<string[]> {
+/** Reads a log on n1, whose replica fails. That of n2 answers. */
+async function read(options: ReadOptions, isOfBucket = true): Promise<string[]> {
   const replica = {
-    firstOffset: 0,
-    firstLocalOffset: 5,
     read() {
-      throw new ReplicatedLogError('unconfirmed', 'no answer');
+      throw new ReplicatedLogError('unconfirmed', 'no answer', { isOfBucket });
     },
   };
   const log = { id: 'id', name: 'orders', state: 'active', settings: {} };
@@ -27,13 +25,14 @@ async function read(options: ReadOptions): Promise<string[]> {
   return answers;
 }
 
-it.each(['start', { offset: 4 }] as const)('asks another replica for archived records from %o', async (from) => {
-  expect(await read({ from, failover: 'node' })).toEqual(['n2']);
-});
+it.each(['start', { offset: 4 }, { time: 1 }] as const)(
+  'asks another replica for the archive from %o',
+  async (from) => {
+    expect(await read({ from, failover: 'node' })).toEqual(['n2']);
+  },
+);
 
-it.each([
-  { from: { offset: 5 }, failover: 'node' },
-  { from: { offset: 4 }, failover: 'client' },
-] as const)('asks no other replica in the read %o', async (options) => {
-  await expect(read(options)).rejects.toMatchObject({ code: 'NO_LEADER' });
+it('asks no other replica without a leader, or if the client does that itself', async () => {
+  await expect(read({ from: 'start', failover: 'node' }, false)).rejects.toMatchObject({ code: 'NO_LEADER' });
+  await expect(read({ from: 'start', failover: 'client' })).rejects.toMatchObject({ code: 'UNAVAILABLE' });
 });

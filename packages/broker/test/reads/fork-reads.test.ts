@@ -62,7 +62,7 @@ it('finds the start of an archived source without reading its first batch', asyn
         const bytes = Buffer.alloc(0);
         if (call.log === 'fork') yield { bytes, nextOffset: 1000, endOffset: 2000 };
         else if (from === 'end') yield { bytes, nextOffset: 3000, endOffset: 3000, trimmedOffset: 400 };
-        else throw new ApiError('NO_LEADER', 'the archive is unavailable');
+        else throw new ApiError('UNAVAILABLE', 'the archive is unavailable');
       },
     },
   );

@@ -9,8 +9,16 @@ import { caller } from '../test-broker.js';
 
 /** A log with a record for each key. Compaction has removed those that are `undefined`. */
 function logOf(keys: (string | undefined)[], { archivedEnd = 0, bucket = Promise.resolve() } = {}) {
-  const log = { start: 0, archivedEnd, historyEnd: 0, readRecords: 0, beforeScan() {}, onApplied() {} };
-  async function* read(_: unknown, { from }: ReadOptions, { signal }: { signal: AbortSignal }) {
+  const log = {
+    start: 0,
+    archivedEnd,
+    historyEnd: 0,
+    readRecords: 0,
+    lacksBucket: false,
+    beforeScan() {},
+    onApplied() {},
+  };
+  async function* read(_: unknown, { from, failover }: ReadOptions, { signal }: { signal: AbortSignal }) {
     if (from !== 'end') log.beforeScan();
     const first = from === 'end' ? keys.length : from === 'start' ? log.start : (from as { offset: number }).offset;
     if (first < log.start) throw offsetOutOfRange(first, { start: log.start, end: keys.length });
@@ -18,6 +26,7 @@ function logOf(keys: (string | undefined)[], { archivedEnd = 0, bucket = Promise
     yield { bytes: Buffer.alloc(0), nextOffset: first, ...state };
     for (const [offset, key] of keys.entries()) {
       if (offset < first || key === undefined) continue;
+      if (offset < log.archivedEnd && log.lacksBucket && failover !== 'node') throw new Error('no bucket');
       if (offset < log.archivedEnd) await untilAborted(bucket, signal);
       const bytes = encodeBatch([{ key: Buffer.from(key), value: Buffer.alloc(100) }]);
       stampBatch(bytes, { index: offset + 1, term: 1, baseOffset: offset, appendTime: 0 });
@@ -98,6 +107,12 @@ it('answers in another log before the queued lookups of a partitioned log', asyn
 it('finds the keys on both sides of the end of an archive', async () => {
   const { offsetOf } = logOf(numbered(40), { archivedEnd: 35 });
   expect(await Promise.all(['k0', 'k34', 'k35', 'k'].map((key) => offsetOf(key)))).toEqual([0, 34, 35, undefined]);
+});
+
+it('finds an archived key through other replicas if this node cannot use the bucket', async () => {
+  const { offsetOf, log } = logOf(numbered(40), { archivedEnd: 35 });
+  log.lacksBucket = true;
+  expect(await offsetOf('k3')).toBe(3);
 });
 
 it('finds a local key while other lookups wait for the bucket', async () => {

@@ -29,7 +29,7 @@ it('describes a lag without its age if the oldest record cannot be read', async 
   const groups = await TestGroups.open(['orders/0']);
   await groups.member().sync();
   groups.logs.set('orders/0', { start: 0, end: 7 });
-  vi.spyOn(groups.positions, 'appendTimeAt').mockRejectedValue(new ApiError('NO_LEADER', 'the bucket is down'));
+  vi.spyOn(groups.positions, 'appendTimeAt').mockRejectedValue(new ApiError('UNAVAILABLE', 'the bucket is down'));
   const { logs } = await groups.result((of, who) => of.describe({ group: 'billing', after: '', limit: 0 }, who));
   expect(logs.map(({ lag, lagMs }) => [lag, lagMs])).toEqual([[7n, undefined]]);
 });
@@ -55,7 +55,7 @@ it('describes lags while a reset to a time waits, and stops that reset after a f
     if (typeof from !== 'object' || !('time' in from)) return { offset: 0, endOffset: 0 };
     searches += 1;
     await sleep(5000, clock);
-    throw new ApiError('NO_LEADER', 'the bucket is down');
+    throw new ApiError('UNAVAILABLE', 'the bucket is down');
   });
   const [, { logs }] = await groups.result((of, who) => {
     const reset = of.reset({ group: 'billing', logs: [], to: { $case: 'timeMs', value: 1n }, isDryRun: false }, who);

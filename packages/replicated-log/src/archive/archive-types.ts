@@ -85,8 +85,8 @@ export interface ArchiveObjects extends ArchiveReads {
   deleteThrough(offset: number, mayDelete: () => Promise<boolean>, signal: AbortSignal): Promise<boolean>;
   /** The addresses of objects that are missing or have a wrong size, and of damaged indexes. */
   missing(archive: Archive, signal: AbortSignal): AsyncIterable<string>;
-  /** The log begins at this offset, so the node no longer reports damage of earlier objects. */
-  forgetDamageBefore(offset: number): void;
+  /** Forgets damage before the log's first offset, and checks whether later damage is repaired. */
+  reviewDamageFrom(offset: number): void;
 }
 
 /** Says since when the objects before an offset are garbage. */

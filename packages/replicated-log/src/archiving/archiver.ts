@@ -68,7 +68,7 @@ export class Archiver {
 
   /** Starts the tasks that are not running. Call this regularly. */
   check(): void {
-    this.#with.node.objects.forgetDamageBefore(this.#with.state.firstOffset);
+    this.#with.node.objects.reviewDamageFrom(this.#with.state.firstOffset);
     this.#start('load', (signal) => this.#served.load(signal));
     if (!this.#with.group.isLeader) return;
     // The upload meets the same errors, and reports them.

@@ -33,6 +33,11 @@ interface Finding {
   readonly atMs: number;
 }
 
+interface Damage extends Finding {
+  /** Reads the part again, and notes the result. */
+  readonly retry: () => Promise<unknown>;
+}
+
 /** Reads and writes fail separately: for example, credentials may allow only reads. */
 interface Lane {
   readonly retries: RetrySettings;
@@ -46,6 +51,8 @@ const slowFailureMs = 5000;
 /** An idle node does not notice a repair, so it forgets a finding that no request repeats. */
 const findingMs = { failure: 2 * 60_000, damage: 60 * 60_000 } as const;
 const damagedMax = 8;
+/** Damage that no reader has met for this time is checked again. */
+const recheckMs = 60_000;
 
 /** Makes a node's requests to the bucket, converts their errors, and notes them for the status. */
 export class ArchiveBucket {
@@ -55,7 +62,7 @@ export class ArchiveBucket {
   readonly #reads: Lane;
   readonly #writes: Lane;
   /** The addresses of objects, by their damaged parts. */
-  readonly #damaged: Map<string, Finding> = new Map();
+  readonly #damaged: Map<string, Damage> = new Map();
   /** With a key, it concerns only that object. */
   #outage: (Finding & { readonly key: string | undefined }) | undefined;
 
@@ -113,7 +120,7 @@ export class ArchiveBucket {
   }
 
   /** Notes a part of an object that a reader needs, if `read` has found it missing or damaged. */
-  noteDamage(part: string, error: unknown): void {
+  noteDamage(part: string, error: unknown, retry: Damage['retry']): void {
     const cause = isDamage(error) ? error.cause : undefined;
     if (cause === undefined) return;
     // Stuck readers retry many times a second, so a full list must not turn over.
@@ -122,7 +129,7 @@ export class ArchiveBucket {
       if (this.#damaged.size === damagedMax) return;
       this.#with.logger?.error({ error: cause, object: cause.url }, 'an archived object is missing or damaged');
     }
-    this.#damaged.set(part, this.#finding(cause.url));
+    this.#damaged.set(part, { ...this.#finding(cause.url), retry });
   }
 
   noteIntact(part: string): void {
@@ -132,6 +139,14 @@ export class ArchiveBucket {
   /** For the objects between two keys. The name of a part begins with its key. */
   forgetDamage(after: string, before: string): void {
     for (const part of this.#damaged.keys()) if (part > after && part < before) this.#damaged.delete(part);
+  }
+
+  /** An operator may have put an object back, and its readers may have moved to other nodes. */
+  recheckDamage(prefix: string): void {
+    for (const [part, damage] of this.#damaged) {
+      // The status has the error.
+      if (part.startsWith(prefix) && !this.#isRecent(damage, recheckMs)) damage.retry().catch(() => {});
+    }
   }
 
   stop(): void {
@@ -189,5 +204,5 @@ export function isDamage(error: unknown): error is ReplicatedLogError & { readon
 
 /** Never `out-of-range`, after which consumers would skip the records. */
 function unavailable(problem: string): ReplicatedLogError {
-  return new ReplicatedLogError('unconfirmed', `the archive is unavailable: ${problem}`);
+  return new ReplicatedLogError('unconfirmed', `the archive is unavailable: ${problem}`, { isOfBucket: true });
 }

@@ -95,7 +95,7 @@ export class Downloads {
       this.#bucket.noteIntact(part);
       return value;
     } catch (error) {
-      this.#bucket.noteDamage(part, error);
+      this.#bucket.noteDamage(part, error, () => this.#get(part, load, undefined));
       throw error;
     }
   }

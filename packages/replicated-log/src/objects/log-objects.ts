@@ -73,8 +73,9 @@ export class LogObjects extends ObjectReads implements ArchiveObjects {
     return new MissingObjects({ keys: this.#keys, archive, signal }, this.#with).among(archive.objects);
   }
 
-  forgetDamageBefore(offset: number): void {
+  reviewDamageFrom(offset: number): void {
     this.#with.bucket.forgetDamage(this.#keys.prefix, this.#keys.keyOf({ nextOffset: offset + 1, id: '' }));
+    this.#with.bucket.recheckDamage(this.#keys.prefix);
   }
 
   async #store(fill: Fill, signal: AbortSignal): Promise<ArchivedObject> {

@@ -68,11 +68,15 @@ export class Reader {
     const { state, newest, committed } = this.#with;
     const beginning = await this.#begin(from, follow, signal);
     const read = new Read(options, beginning, state.firstOffset);
+    const endOffset = state.applied.nextOffset;
     if (read.owesOffset && beginning.beforeOffset > 0) yield read.tell(this.#local.emptyAt(beginning.beforeOffset));
     const unfollow = follow ? newest.follow() : undefined;
     try {
       for (;;) {
         const awaited = yield* this.#sourceOf(read).slices(read);
+        // A reader that is slower than the producers would never leave the archive.
+        const isDone = !follow && read.wanted >= endOffset && !read.owesOffset;
+        if (isDone && placeOf(read.wanted, state) === 'archive') return;
         if (awaited === undefined) continue;
         if (!follow) return;
         signal?.throwIfAborted();

@@ -68,11 +68,27 @@ describe('reads', () => {
     const { archive, bucket, keys } = await tree();
     bucket.objects.delete(keys[1]!);
     await expect(archive.all(archive.slices())).rejects.toThrow('does not exist');
-    archive.objects.forgetDamageBefore(3);
-    archive.node.objectsOf('cluster', 'other').forgetDamageBefore(4);
+    archive.objects.reviewDamageFrom(3);
+    archive.node.objectsOf('cluster', 'other').reviewDamageFrom(4);
     expect(archive.node.problems.damaged).toHaveLength(1);
-    archive.objects.forgetDamageBefore(4);
+    archive.objects.reviewDamageFrom(4);
     expect(archive.node.problems.damaged).toEqual([]);
+  });
+
+  it('are not needed to notice that an object is back', async () => {
+    const { archive, bucket, keys } = await tree();
+    const original = bucket.objects.get(keys[1]!)!;
+    bucket.objects.delete(keys[1]!);
+    await expect(archive.all(archive.slices())).rejects.toThrow('does not exist');
+    const damagedAfter = async (ms: number): Promise<number> => {
+      archive.clock.advance(ms);
+      archive.objects.reviewDamageFrom(0);
+      await archive.settled(sleep(100, archive.clock));
+      return archive.node.problems.damaged.length;
+    };
+    expect(await damagedAfter(60_000)).toBe(1);
+    bucket.objects.set(keys[1]!, original);
+    expect([await damagedAfter(30_000), await damagedAfter(30_000)]).toEqual([1, 0]);
   });
 
   it('return the intact blocks that were requested together with a damaged one', async () => {

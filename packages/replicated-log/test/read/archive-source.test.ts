@@ -56,6 +56,18 @@ it.each([0, 16])('continues a read from %i that archiving has overtaken', async 
   expect(rest.filter(({ compaction }) => compaction !== undefined)).toEqual([]);
 });
 
+it('ends a read that is slower than the producer, although it never leaves the archive', async () => {
+  const { logs, leader } = await archived();
+  const slices = leader.read({ from: { offset: 14 } });
+  const ends: (number | undefined)[] = [];
+  for (let step = 0; step < 5; step += 1) {
+    ends.push((await logs.settled(slices.next())).value?.nextOffset);
+    await logs.write(2);
+    await logs.archiveAll();
+  }
+  expect(ends).toEqual([16, 20, 24, undefined, undefined]);
+});
+
 it('follows the log after the archive, and tells its closing with the last record', async () => {
   const { logs, leader } = await archived();
   await logs.archiveAll();
@@ -107,7 +119,7 @@ it('hides local records that were trimmed while a read by time waited for the bu
 it('never reports an outage or a missing object as a trim', async () => {
   const { logs, read } = await archived();
   logs.bucket.faultOf = () => 'deny';
-  await expect(read({ offset: 3 })).rejects.toMatchObject({ code: 'unconfirmed' });
+  await expect(read({ offset: 3 })).rejects.toMatchObject({ code: 'unconfirmed', isOfBucket: true });
   await expect(read({ time: 0 })).rejects.toMatchObject({ code: 'unconfirmed' });
   logs.bucket.faultOf = () => undefined;
   const key = [...logs.bucket.objects.keys()][1]!;
