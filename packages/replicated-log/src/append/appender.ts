@@ -200,13 +200,15 @@ export class Appender {
 
   /** Why there is no room for an entry, if there is none. */
   #shortageOf(log: AppendedLog, isData: boolean, bytes: number): string | undefined {
-    const ofLog = isData ? log.pendingBytesMax?.() : undefined;
+    const ofLog = (isData ? log.pendingBytesMax?.() : undefined) ?? Number.POSITIVE_INFINITY;
     if (ofLog === 0) return 'an upload or a compaction must free disk space first';
     if (isData && this.#with.isHeld?.() === true) return 'cleaning must free disk space or memory first';
-    const pendingBytesMax = Math.min(this.#with.pendingBytesMax, ofLog ?? Number.POSITIVE_INFINITY);
+    const pendingBytesMax = Math.min(this.#with.pendingBytesMax, ofLog);
+    // A log's own limit can be below one batch, which must fit into the quarter that others leave.
+    const countedBytes = ofLog < this.#with.pendingBytesMax ? Math.min(bytes, ofLog / 4) : bytes;
+    const neededBytes = isData ? Math.max(countedBytes, this.#refusedBytes) : bytes;
     // If nothing is waiting, accept a batch of any size. Otherwise the limit could refuse a batch
     // in every attempt.
-    const neededBytes = isData ? Math.max(bytes, this.#refusedBytes) : bytes;
     if (this.#pendingBytes === 0 || this.#pendingBytes + neededBytes <= pendingBytesMax) return undefined;
     this.#refusedBytes = Math.min(Math.max(bytes, this.#refusedBytes), pendingBytesMax / 4);
     return `${pendingBytesMax} bytes of appends are waiting`;

@@ -93,6 +93,19 @@ test.each([large, 5000])('delays nothing while a quorum has room, and a follower
   expect(await produce(await withSlowBucket([large, large, bytes]), 60)).toMatchObject({ appended: 60, waits: 0 });
 });
 
+test('small appends in flight do not starve a batch that is larger than a step', async () => {
+  const logs = await withSlowBucket([small, small, small]);
+  await produce(logs, 1);
+  await logs.pass(1000);
+  const leader = await logs.leading();
+  const appends = ['small', value, 'beyond the step'].map((each) => leader.append(batchOf([each])));
+  expect(await logs.settled(Promise.allSettled(appends))).toMatchObject([
+    { status: 'fulfilled' },
+    { status: 'fulfilled' },
+    { reason: { code: 'overloaded' } },
+  ]);
+});
+
 test('lets the disks fill if nothing is due', async () => {
   const logs = await withSlowBucket([small, small, small], { afterMs: 3_600_000 });
   expect(await produce(logs, 150)).toMatchObject({ waits: 0, error: 'no-space' });
