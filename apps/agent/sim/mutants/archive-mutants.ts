@@ -162,7 +162,7 @@ export const archiveMutants: readonly Mutant[] = [
   {
     name: 'archive-ignores-holds',
     trap: 'a trim deletes the objects of a replica that is set aside',
-    patches: [{ file: claims, find: 'await this.#with.holds.areReleased()', replace: 'true' }],
+    patches: [{ file: claims, find: 'await this.#with.holds.areReleased({ isCurrent })', replace: 'true' }],
   },
   {
     name: 'archive-hold-ended-by-others',

@@ -101,8 +101,9 @@ export class Claims {
     for (const isCurrent of [false, true]) {
       const { round, cleanSince } = (await this.read({ isCurrent }))?.record ?? firstRecord;
       if (round - Math.max(notedRound, cleanSince) < cleanRounds) return false;
+      if (!(await this.#with.holds.areReleased({ isCurrent }))) return false;
     }
-    return await this.#with.holds.areReleased();
+    return true;
   }
 
   /** Completes the round after `lastRound`, unless another node does. @throws BucketError */

@@ -36,9 +36,9 @@ export class Holds {
     return this.#nodes;
   }
 
-  /** Whether no node has a hold now. */
-  async areReleased(): Promise<boolean> {
-    return (await this.#read({})).length === 0;
+  /** Whether no node has a hold. */
+  async areReleased({ isCurrent }: { readonly isCurrent: boolean }): Promise<boolean> {
+    return (await this.#read(isCurrent ? {} : ownCopy)).length === 0;
   }
 
   /** Call this regularly on each node. */
@@ -50,7 +50,7 @@ export class Holds {
     // It takes two updates, because a replica leaves the quarantine shortly before it is set aside.
     const isOwnOver = !isNeeded && !this.#wasNeeded;
     this.#wasNeeded = isNeeded;
-    const added = needed.filter((node) => !this.#nodes.includes(node));
+    const added = needed.filter((node) => !this.#nodes.includes(node) && !isRemoved(node));
     const ended = this.#nodes.filter((node) => (node === this.#node ? isOwnOver : isRemoved(node)));
     const operations = [
       ...added.map((node): Operation => ({ kind: 'put', key: `${prefix}${node}`, value: Buffer.alloc(0) })),
