@@ -160,6 +160,7 @@ export class LogAdministration {
         ...(settings.archive && { archive: await this.#archiveOf(name, replica) }),
         logId: traitsOf(name).fixed ? undefined : id,
         firstAppendTimeMs: await withApiErrors(replica.firstAppendTimeMs()),
+        lastAppendTimeMs: (await withApiErrors(replica.lastAppendTimeMs())) ?? replica.describe().lastAppendTimeMs,
         startOffset: replica.firstOffset,
         endOffset: replica.endOffset,
       }),

@@ -215,8 +215,8 @@ describe('three agents in one process', () => {
     const [info] = await there();
     expect(info).toMatchObject({ log: 'default', endOffset: offset + 1n });
     expect(info!.firstAppendTimeMs).toBeGreaterThan(1_600_000_000_000n);
-    // The trim itself is a batch after it.
-    expect(info!.firstAppendTimeMs).toBeLessThanOrEqual(info!.lastAppendTimeMs!);
+    // The trim's own entry is no append.
+    expect(info!.lastAppendTimeMs).toBe(info!.firstAppendTimeMs);
   });
 
   it('a fourth node learns, and replaces a removed voter, which stays out until it is added', async () => {

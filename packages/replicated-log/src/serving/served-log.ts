@@ -288,10 +288,24 @@ export class ServedLog {
     if (this.firstOffset === this.endOffset) return undefined;
     const { state, objects } = this.#with;
     if (state.archive?.objects.length) return await objects?.firstAppendTimeMs(state.archive);
+    return await this.#appendTimeAt('start');
+  }
+
+  /**
+   * The same for the last record. The time in {@link describe} also counts entries without records,
+   * such as those of trims and uploads.
+   */
+  async lastAppendTimeMs(): Promise<number | undefined> {
+    if (this.firstLocalOffset < this.endOffset) return await this.#appendTimeAt({ offset: this.endOffset - 1 });
+    return this.lastArchived?.appendTime;
+  }
+
+  async #appendTimeAt(from: ReadOptions['from']): Promise<number | undefined> {
+    const { state } = this.#with;
     try {
-      for await (const { bytes } of this.read({ from: 'start', maxBytes: 1 })) return appendTimeOf(bytes);
+      for await (const { bytes } of this.read({ from, maxBytes: 1 })) if (bytes.length > 0) return appendTimeOf(bytes);
     } catch (error) {
-      // The batch is being fetched, or it was trimmed and another one is the first now.
+      // The batch is being fetched, or it has just been trimmed.
       const passing = ['damaged', 'out-of-range', ...(state.history || state.archive ? ['unconfirmed'] : [])];
       if (!(error instanceof ReplicatedLogError && passing.includes(error.code))) throw error;
     }

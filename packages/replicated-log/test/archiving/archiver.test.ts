@@ -38,6 +38,18 @@ test('uploads a full object when it is due, and the rest when that is overdue', 
   ]);
 });
 
+test('neither a trim nor an upload moves the time of the last append', async () => {
+  const logs = new ArchivedLogs('last append');
+  const leader = await logs.write(3);
+  const appendedMs = leader.describe().lastAppendTimeMs!;
+  await logs.pass(1000);
+  await logs.settled(leader.trim(2));
+  expect(leader.describe().lastAppendTimeMs).toBeGreaterThan(appendedMs);
+  expect(await logs.settled(leader.lastAppendTimeMs())).toBe(appendedMs);
+  await logs.archiveAll();
+  expect(await logs.settled(leader.lastAppendTimeMs())).toBe(appendedMs);
+});
+
 test('a growing log does not wait for the regular check, except after a failure', async () => {
   const logs = new ArchivedLogs('busy', { retention: { checkMs: 30_000 } });
   logs.policy = { afterMs: 1500 };

@@ -371,9 +371,9 @@ export interface GetLogInfoResponse {
   /** Number of producers that the log remembers. */
   producers: number;
   /**
-   * Append times of the oldest stored batch of records and of the newest committed batch, in
-   * milliseconds since 1970-01-01T00:00:00Z. Absent if there is none. The first is also absent
-   * while that batch is damaged on this server and being repaired.
+   * Append times of the oldest and the newest record, in milliseconds since 1970-01-01T00:00:00Z.
+   * Absent if the log never had one. If the record is trimmed or being repaired, the first is
+   * absent too, and the last is the time of the log's newest entry of any kind.
    */
   firstAppendTimeMs?: bigint | undefined;
   lastAppendTimeMs?:
