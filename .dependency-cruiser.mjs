@@ -198,6 +198,7 @@ export default {
   options: {
     // Types are dependencies too: a layer that knows another's types knows that layer.
     tsPreCompilationDeps: true,
+    skipAnalysisNotInRules: true,
     doNotFollow: { path: '(^|/)node_modules/' },
     exclude: { path: '^(packages|apps)/[^/]+/(dist|coverage)/' },
     enhancedResolveOptions: {

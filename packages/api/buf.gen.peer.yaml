@@ -14,6 +14,8 @@ inputs:
       ]
 plugins:
   - local: [node, node_modules/ts-proto/protoc-gen-ts_proto]
+    # By default, buf starts the generator again for each directory.
+    strategy: all
     out: src/generated
     include_imports: true
     opt:

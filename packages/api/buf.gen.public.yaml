@@ -5,6 +5,8 @@ inputs:
     paths: [proto/log, proto/commitlog/admin, proto/google, proto/grpc/health, proto/grpc/reflection/v1]
 plugins:
   - local: [node, node_modules/ts-proto/protoc-gen-ts_proto]
+    # By default, buf starts the generator again for each directory.
+    strategy: all
     out: src/generated
     include_imports: true
     opt:
