@@ -4,6 +4,7 @@
  */
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
+import { lateOptimization } from '../kit/late-optimization.mjs';
 
 const [name = '', ...args] = process.argv.slice(2);
 /** @type {Record<string, string>} each simulation's folder */
@@ -24,6 +25,6 @@ if (!Object.hasOwn(folders, name)) {
   console.error(`usage: pnpm sim ${Object.keys(folders).join('|')} …   (there is no simulation of "${name}")`);
   process.exit(2);
 }
-const flags = ['--conditions=@commitlog/source', '--import', 'tsx'];
+const flags = [lateOptimization, '--conditions=@commitlog/source', '--import', 'tsx'];
 const { status } = spawnSync(process.execPath, [...flags, main, ...args], { stdio: 'inherit' });
 process.exit(status ?? 1);

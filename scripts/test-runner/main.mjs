@@ -16,6 +16,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, normalize } from 'node:path';
 import { parseArgs } from 'node:util';
 import { integerFlag } from '../kit/integer-flag.mjs';
+import { lateOptimization } from '../kit/late-optimization.mjs';
 import { testSeed } from '../kit/seed.mjs';
 import { temporaryDirectory } from '../kit/temporary.mjs';
 import { root, testedFolders } from '../workspace.mjs';
@@ -53,7 +54,7 @@ async function run(...projects) {
     ...projects.map((name) => `--project=${name}`),
   ];
   // With a terminal as their output, both runs would redraw it.
-  const child = spawn(process.execPath, [join(root, 'node_modules/vitest/vitest.mjs'), ...args], {
+  const child = spawn(process.execPath, [lateOptimization, join(root, 'node_modules/vitest/vitest.mjs'), ...args], {
     cwd: root,
     env,
     stdio: ['ignore', 'pipe', 'inherit'],

@@ -23,7 +23,9 @@ export class SeededRandom implements Random {
   }
 
   bytes(count: number): Uint8Array {
-    return Uint8Array.from({ length: count }, () => this.uint32() >>> 24);
+    const bytes = new Uint8Array(count);
+    for (let at = 0; at < bytes.length; at += 1) bytes[at] = this.uint32() >>> 24;
+    return bytes;
   }
 
   /** Returns an integer from 0 to `bound` − 1: see {@link randomBelow}. */

@@ -1,0 +1,11 @@
+/**
+ * An option of `node` that raises V8's threshold for optimization eightfold. Tests and simulations
+ * run many functions briefly, so the compiler otherwise takes up to a third of their CPU time.
+ * Benchmarks must not use it.
+ *
+ * @type {string}
+ */
+export const lateOptimization =
+  Number.parseInt(process.versions.node, 10) < 22
+    ? '--interrupt-budget=540000'
+    : '--invocation-count-for-turbofan=24000';
