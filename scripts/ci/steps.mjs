@@ -116,7 +116,7 @@ const noReleaseBreaks = ({ releases }) =>
   releases.length === released.length &&
   releases.every((/** @type {{ breaks: string[] }} */ each) => each.breaks.length === 0);
 
-/** Without the slow ones: `gitNpm`, `npxGit`, `jest`, `packages`, `commands` and `testRunners`. */
+/** Without the slow ones: `gitNpm`, `npxGit`, `packages`, `commands` and `testRunners`. */
 const installChecks = [
   'tarballNpm',
   'tarballPnpm',
@@ -124,6 +124,7 @@ const installChecks = [
   'vite',
   'typesStrict',
   'commonjs',
+  'jest',
   'sdkWithoutS3',
   'links',
   'examples',
@@ -367,6 +368,13 @@ const unstaged = [
   },
   {
     name: 'mutants',
+    what: 'the simulations of membership and backups catch the planted bugs that take few seeds',
+    command: `${pnpm} sim:mutants membership backup --quick --cores 1 --json`,
+    judged: everyMutantWasCaught,
+    isBackground: true,
+  },
+  {
+    name: 'log-mutants',
     what: 'the log simulation catches the planted bugs that concern fsync',
     command: `${pnpm} sim:mutants log --only sync --quick --cores 1 --json`,
     judged: everyMutantWasCaught,
