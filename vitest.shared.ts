@@ -1,12 +1,10 @@
 import { fileURLToPath } from 'node:url';
 import { defineConfig, type ViteUserConfig } from 'vitest/config';
 import { lateOptimization } from './scripts/kit/late-optimization.mjs';
-import { plainExports } from './scripts/test-runner/plain-exports.js';
 import { TestResults } from './scripts/test-runner/results.js';
 
 /** Shared test settings: tests run from source, and each suite writes its results as JSON. */
 const shared: ViteUserConfig = defineConfig({
-  plugins: [plainExports],
   ssr: { resolve: { conditions: ['@commitlog/source'] } },
   test: {
     // Both tiers: see scripts/test-runner/tiers.mjs.
