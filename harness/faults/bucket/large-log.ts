@@ -64,7 +64,7 @@ export class LargeLog {
         await client.log(this.name).appendBatch(records);
         break;
       } catch (error) {
-        // On a busy machine, uploads can be slower than appends.
+        // On a busy machine, the outage may begin with a backlog that nearly fills the disks.
         if ((error as CommitlogError).code !== 'NO_SPACE') throw error;
         this.refused += 1;
         await sleep(1000);

@@ -48,7 +48,7 @@ interface Lane {
 /** After an outage has shown, reads fail for this time without a request. */
 const pauseMs = 1000;
 const slowFailureMs = 5000;
-/** An idle node does not notice a repair, so it forgets a finding that no request repeats. */
+/** A finding that no request repeats is forgotten, because its cause may be gone. */
 const findingMs = { failure: 2 * 60_000, damage: 60 * 60_000 } as const;
 const damagedMax = 8;
 /** Damage that no reader has met for this time is checked again. */
