@@ -90,7 +90,7 @@ const groupSeeds = 100;
 const kafkaGroupSeeds = 30;
 
 /** Each takes up to a minute. So few do not reach every rare state. */
-const clusterSeeds = 1;
+const clusterSeeds = 2;
 const appendSeeds = 2;
 
 const gossipSeeds = 15;
@@ -368,15 +368,8 @@ const unstaged = [
   },
   {
     name: 'mutants',
-    what: 'the simulations of membership and backups catch the planted bugs that take few seeds',
-    command: `${pnpm} sim:mutants membership backup --quick --cores 1 --json`,
-    judged: everyMutantWasCaught,
-    isBackground: true,
-  },
-  {
-    name: 'log-mutants',
-    what: 'the log simulation catches the planted bugs that concern fsync',
-    command: `${pnpm} sim:mutants log --only sync --quick --cores 1 --json`,
+    what: 'the simulations catch the planted bugs that take few seeds',
+    command: `${pnpm} sim:mutants membership log backup --quick --cores 1 --json`,
     judged: everyMutantWasCaught,
     isBackground: true,
   },
