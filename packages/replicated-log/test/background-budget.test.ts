@@ -1,17 +1,13 @@
-import { type Clock, sleep } from '@commitlog/runtime';
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { setImmediate } from 'node:timers/promises';
+import { sleep } from '@commitlog/runtime';
+import { SimulatedClock } from '@commitlog/simulation';
+import { beforeEach, expect, test } from 'vitest';
 import { BackgroundBudget, type BackgroundRequest } from '../src/index.js';
 
-beforeEach(() => void vi.useFakeTimers({ now: 0 }));
-afterEach(() => void vi.useRealTimers());
-
-const clock = {
-  monotonicMs: () => Date.now(),
-  after(ms: number, call: () => void) {
-    const timer = setTimeout(call, ms);
-    return { cancel: () => clearTimeout(timer) };
-  },
-} as Clock;
+let clock: SimulatedClock;
+beforeEach(() => {
+  clock = new SimulatedClock();
+});
 
 /** Runs a step, and returns when it began. */
 async function beginningOf(budget: BackgroundBudget, request: BackgroundRequest, ms = 100) {
@@ -25,8 +21,9 @@ async function beginningOf(budget: BackgroundBudget, request: BackgroundRequest,
 }
 
 async function all<T>(steps: Promise<T>[]) {
-  const [results] = await Promise.all([Promise.all(steps), vi.runAllTimersAsync()]);
-  return results;
+  do await setImmediate();
+  while (clock.runNext());
+  return await Promise.all(steps);
 }
 
 test('gives all kinds of work a tenth of the time together, and counts their costs', async () => {
