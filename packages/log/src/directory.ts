@@ -34,6 +34,17 @@ export class LogDirectory {
     });
   }
 
+  /** Creates an empty file, in place of one that an unfinished attempt has left. */
+  async create(name: string): Promise<OpenFile> {
+    try {
+      return await this.open(name, 'create');
+    } catch (error) {
+      if (!hasErrorCode((error as LogError).cause, 'EEXIST')) throw error;
+      await this.removeIfThere(name);
+      return await this.open(name, 'create');
+    }
+  }
+
   async sizeOf(name: string): Promise<number> {
     const file = await this.open(name, 'read');
     try {
@@ -76,9 +87,7 @@ export class LogDirectory {
    * closes the file.
    */
   async createWith(name: string, bytes: Buffer): Promise<OpenFile> {
-    // An unfinished attempt may have left a file.
-    await this.removeIfThere(name);
-    const file = await this.open(name, 'create');
+    const file = await this.create(name);
     try {
       this.write(file, name, [bytes], 0);
       await this.sync(file, name);
@@ -96,9 +105,18 @@ export class LogDirectory {
    * old or the new file exists.
    */
   async replaceWith(name: string, bytes: Buffer): Promise<void> {
+    await this.writeDraft(name, bytes);
+    await this.publishDraft(name);
+  }
+
+  /** The first half of `replaceWith`, which changes nothing yet. */
+  async writeDraft(name: string, bytes: Buffer): Promise<void> {
+    await letGo(await this.createWith(draftOf(name), bytes));
+  }
+
+  /** The second half of `replaceWith`. */
+  async publishDraft(name: string): Promise<void> {
     const draft = draftOf(name);
-    const file = await this.createWith(draft, bytes);
-    await letGo(file);
     this.fence.check();
     await this.files.rename(this.pathOf(draft), this.pathOf(name)).catch((error: unknown) => {
       throw fileError(error, `rename ${draft} to ${name}`, this.pathOf(name));

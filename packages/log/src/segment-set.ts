@@ -10,7 +10,7 @@ import { encodeSegmentHeader, segmentHeaderBytes } from './format/segment-header
 import type { SyncedMark } from './format/synced.js';
 import { Generation } from './generation.js';
 import { IndexCache } from './index-cache.js';
-import { names } from './layout.js';
+import { draftOf, names } from './layout.js';
 import type { LogPosition } from './position.js';
 import { letGo, reclaim } from './reclaim.js';
 import type { ScanPoint } from './scan.js';
@@ -49,14 +49,15 @@ interface Beginning extends Omit<Committed, 'segments'> {
   readonly before: readonly Segment[];
   /** The state derived from the log up to the new segment. */
   readonly state?: Uint8Array | undefined;
-  /** Whether to continue without saving the state if the disk has no space for it. */
-  readonly isStateOptional?: boolean;
 }
 
 /**
  * The segments of the log, and the manifest that lists them. Every change is prepared in files that
  * have no meaning yet, takes effect when the new manifest is durable, and only then touches files
  * that are no longer part of the log. Changes run one at a time, while nothing is appended.
+ *
+ * Appends wait for each change, and an fsync can take 50 ms. So a change prepares its files at the
+ * same time, and a roll cleans up in the background.
  */
 export class SegmentSet {
   readonly #home: SegmentHome;
@@ -70,6 +71,8 @@ export class SegmentSet {
   #generation = new Generation();
   /** The removal of trimmed segments, which no write waits for. */
   #removal: Promise<void> = Promise.resolve();
+  /** What the rolls have left to do, which no write waits for. */
+  #cleanUp: Promise<void> = Promise.resolve();
   /** Called after every truncation and reset. Reads that start afterwards find the new end. */
   onCut: () => void = () => {};
 
@@ -119,6 +122,7 @@ export class SegmentSet {
     for (const segment of this.#segments) if (segment !== this.active) segment.forgetIndex();
     const file = this.#activeFile;
     this.#activeFile = undefined;
+    await this.#cleanUp;
     await reclaim(async () => await file?.close());
   }
 
@@ -174,13 +178,23 @@ export class SegmentSet {
    */
   async roll(state: Uint8Array | undefined): Promise<void> {
     const sealed = this.active;
-    await sealed.saveIndex();
-    const before = sealed.isEmpty ? this.#segments.slice(0, -1) : this.#segments;
-    await this.#begin(sealed.end, { start: this.#start, before, state, isStateOptional: true });
-    this.searched(sealed);
+    const sealedFile = this.#activeFile;
+    const beginning = { start: this.#start, before: sealed.isEmpty ? this.#segments.slice(0, -1) : this.#segments };
+    await this.#begin(sealed.end, { ...beginning, state }).catch(async (error: unknown) => {
+      if (state === undefined || !isNoSpace(error)) throw error;
+      await this.#begin(sealed.end, beginning);
+    });
     const committed = this.#home.settings?.committedIndex?.() ?? 0;
     const oldestKept = this.#checkpoints.filter(({ index }) => index <= committed).at(-checkpointsKept)?.index ?? 0;
-    await this.#discardCheckpoints(({ index }) => index < oldestKept);
+    // A failed sync has closed the fence, so the next append reports it.
+    const steps = [
+      this.#cleanUp,
+      this.#saveMark(),
+      sealed.isEmpty || sealed.saveIndex().then(() => this.searched(sealed)),
+      sealedFile?.close(),
+      this.#discardCheckpoints(({ index }) => index < oldestKept),
+    ];
+    this.#cleanUp = Promise.allSettled(steps).then(() => {});
   }
 
   /** Removes everything after a batch boundary of a segment. */
@@ -190,7 +204,7 @@ export class SegmentSet {
     // Before the segments: a checkpoint must not outlive the batches from which it was derived.
     await this.#removeCheckpoints(({ index }) => index > point.previous.index);
     const before = [...kept, ...cut];
-    await this.#begin(point.previous, { start: this.#start, before, cutAfter: point.previous.index });
+    await this.#beginAfterCut(point.previous, { start: this.#start, before, cutAfter: point.previous.index });
     for (const shortened of cut) await shortened.shorten();
   }
 
@@ -198,7 +212,7 @@ export class SegmentSet {
   async truncateToStart(): Promise<void> {
     const start = this.#start;
     await this.#removeCheckpoints(({ index }) => index > start.index);
-    await this.#begin(start, { start, before: [], cutAfter: start.index });
+    await this.#beginAfterCut(start, { start, before: [], cutAfter: start.index });
     await this.#discardCheckpoints(({ index }) => index < start.index);
   }
 
@@ -221,7 +235,7 @@ export class SegmentSet {
    * from the log up to there.
    */
   async reset(position: LogPosition, state: Uint8Array | undefined): Promise<void> {
-    await this.#begin(position, { start: position, before: [], state, cutAfter: -1 });
+    await this.#beginAfterCut(position, { start: position, before: [], state, cutAfter: -1 });
     await this.#discardCheckpoints((key) => state === undefined || !isOf(position)(key));
   }
 
@@ -246,30 +260,45 @@ export class SegmentSet {
 
   /** Completes the removal of files, and closes the active segment's file. */
   async close(): Promise<void> {
+    await this.#cleanUp;
     await this.#removal;
     await this.#activeFile?.close();
   }
 
-  /** Commits a log of these segments and a new, empty active one. */
-  async #begin(base: LogPosition, { start, before, state, isStateOptional, cutAfter }: Beginning): Promise<void> {
-    const isSaved = await this.#prepareCheckpoint(base, state).catch((error: unknown) => {
-      if (isStateOptional !== true || !isNoSpace(error)) throw error;
-      return false;
-    });
-    const { segment, file } = await createSegment(this.#home, this.takeId(), base);
+  async #beginAfterCut(base: LogPosition, beginning: Beginning): Promise<void> {
     const formerFile = this.#activeFile;
+    // A cut may reach the files of that roll.
+    await this.#cleanUp;
+    await this.#begin(base, beginning);
+    await reclaim(async () => await formerFile?.close());
+    await this.#saveMark();
+  }
+
+  /**
+   * Commits a log of these segments and a new, empty active one. The caller closes the file of the
+   * former one.
+   */
+  async #begin(base: LogPosition, { start, before, state, cutAfter }: Beginning): Promise<void> {
+    const { directory } = this.#home;
+    const segment = emptySegment(this.#home, this.takeId(), base);
+    const creating = createFileOf(segment, directory);
+    const prepared = allEnded([creating, this.#prepareCheckpoint(base, state)]);
     try {
-      await this.#discard(await this.#commit({ start, segments: [...before, segment], cutAfter }));
+      await this.#discard(await this.#commit({ start, segments: [...before, segment], cutAfter }, prepared));
     } catch (error) {
-      await letGo(file);
-      if (!mayBeNamed(error)) await reclaim(() => this.#home.directory.removeIfThere(segment.file));
+      // If the creation has failed, `error` says so.
+      await letGo(await creating.catch(() => undefined));
+      if (mayBeNamed(error)) throw error;
+      await reclaim(() => directory.removeIfThere(segment.file));
+      await reclaim(() => this.#prepareCheckpoint(base, undefined));
       throw error;
     }
-    if (isSaved) this.#addCheckpoint(base);
-    this.#activeFile = this.#writable(file);
-    await reclaim(async () => await formerFile?.close());
-    // The change has taken effect. The next write group writes its mark first, and is refused if
-    // that fails again.
+    if (state !== undefined) this.#addCheckpoint(base);
+    this.#activeFile = this.#writable(await creating);
+  }
+
+  /** If the mark cannot be written, the next group writes it first, or is refused. */
+  async #saveMark(): Promise<void> {
     await unlessFenced(async () => {
       this.#synced.write(this.#mark);
       await this.#synced.sync();
@@ -286,10 +315,14 @@ export class SegmentSet {
     return { segmentId, position, end };
   }
 
-  /** @returns the segments that are no longer part of the log */
-  async #commit({ start, segments, cutAfter }: Committed): Promise<readonly Segment[]> {
+  /**
+   * @param prepared as for {@link writeManifest}
+   * @returns the segments that are no longer part of the log
+   */
+  async #commit({ start, segments, cutAfter }: Committed, prepared?: Promise<void>): Promise<readonly Segment[]> {
     const { directory, identity } = this.#home;
-    await writeManifest(directory, { ...identity, start, nextSegmentId: this.#nextSegmentId, ...described(segments) });
+    const manifest = { ...identity, start, nextSegmentId: this.#nextSegmentId, ...described(segments) };
+    await writeManifest(directory, manifest, prepared);
     const kept = new Set(segments.map(({ id }) => id));
     const dropped = this.#segments.filter(({ id }) => !kept.has(id));
     this.#start = start;
@@ -309,6 +342,8 @@ export class SegmentSet {
   /** Removes the files of segments that are no longer part of the log. */
   async #discard(segments: readonly Segment[]): Promise<void> {
     const { directory, pool } = this.#home;
+    // A roll may still be writing the index of one of them.
+    if (segments.length > 0) await this.#cleanUp;
     for (const segment of segments) {
       this.#indexes.remove(segment);
       await reclaim(() => pool.forget(segment.file));
@@ -316,20 +351,13 @@ export class SegmentSet {
     }
   }
 
-  /**
-   * Saves the state derived up to a boundary. First removes an old file that could be mistaken for
-   * it.
-   *
-   * @returns whether there is a state
-   */
-  async #prepareCheckpoint({ index, term }: CheckpointKey, state: Uint8Array | undefined): Promise<boolean> {
+  /** Saves the state derived up to a boundary, or removes a file that could be mistaken for it. */
+  async #prepareCheckpoint({ index, term }: CheckpointKey, state: Uint8Array | undefined): Promise<void> {
     const { directory } = this.#home;
     const name = names.checkpoint(index, term);
+    if (state !== undefined) await directory.replaceWith(name, encodeCheckpoint({ index, term }, state));
     // A failed change may have left a file for this boundary, whose batches have changed since.
-    if (!this.#checkpoints.some(isOf({ index, term }))) await directory.removeIfThere(name);
-    if (state === undefined) return false;
-    await directory.replaceWith(name, encodeCheckpoint({ index, term }, state));
-    return true;
+    else if (!this.#checkpoints.some(isOf({ index, term }))) await directory.removeIfThere(name);
   }
 
   #addCheckpoint({ index, term }: CheckpointKey): void {
@@ -366,22 +394,45 @@ export async function createSegment(
   id: number,
   base: LogPosition,
 ): Promise<{ segment: Segment; file: OpenFile }> {
+  const segment = emptySegment(home, id, base);
+  return { segment, file: await createFileOf(segment, home.directory) };
+}
+
+function emptySegment(home: SegmentHome, id: number, base: LogPosition): Segment {
   const extent = { id, base, end: base, bytes: segmentHeaderBytes };
-  const segment = new Segment(extent, home, { index: new SparseIndex(base, home.settings?.indexSpacingBytes) });
-  const file = await home.directory.createWith(segment.file, encodeSegmentHeader(segment.header));
-  return { segment, file };
+  return new Segment(extent, home, { index: new SparseIndex(base, home.settings?.indexSpacingBytes) });
+}
+
+function createFileOf({ file, header }: Segment, directory: LogDirectory): Promise<OpenFile> {
+  return directory.createWith(file, encodeSegmentHeader(header));
 }
 
 /**
  * Puts a manifest in place. The names of its segments are synced first: names reach the disk in any
  * order, and a manifest must not exist before its segments.
+ *
+ * @param prepared resolves when the files that it needs are written. Default: they are
  */
-export async function writeManifest(directory: LogDirectory, manifest: Manifest): Promise<void> {
-  await directory.syncNames();
-  await directory.replaceWith(names.manifest, encodeManifest(manifest));
+export async function writeManifest(
+  directory: LogDirectory,
+  manifest: Manifest,
+  prepared: Promise<void> = Promise.resolve(),
+): Promise<void> {
+  const drafted = directory.writeDraft(names.manifest, encodeManifest(manifest));
+  await allEnded([prepared.then(() => directory.syncNames()), drafted]).catch(async (error: unknown) => {
+    directory.fence.check();
+    await reclaim(() => directory.removeIfThere(draftOf(names.manifest)));
+    throw error;
+  });
+  await directory.publishDraft(names.manifest);
   await directory.syncNames().catch((error: unknown) => {
     throw error instanceof LogError && error.code !== 'fenced' ? directory.fail(error, names.manifest) : error;
   });
+}
+
+/** Like `Promise.all`, but after an error it waits for the others, which still change files. */
+async function allEnded(steps: readonly Promise<unknown>[]): Promise<void> {
+  for (const step of await Promise.allSettled(steps)) if (step.status === 'rejected') throw step.reason;
 }
 
 function described(segments: readonly Segment[]): Pick<Manifest, 'sealed' | 'active'> {

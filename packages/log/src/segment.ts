@@ -197,8 +197,7 @@ export class Segment {
     const bytes = this.#index.encode(this.id);
     // An incomplete cache file fails its checksum and is not used.
     await reclaim(async () => {
-      await directory.removeIfThere(this.indexFile);
-      const file = await directory.open(this.indexFile, 'create');
+      const file = await directory.create(this.indexFile);
       try {
         directory.write(file, this.indexFile, [bytes], 0);
       } finally {

@@ -21,6 +21,7 @@ export class SyncedFile {
   readonly #directory: LogDirectory;
   /** `undefined` while the log rests. */
   #file: OpenFile | undefined;
+  #opening: Promise<OpenFile> | undefined;
   #sequence: number;
   /** The slot that is not known to be durable, 0 or 1. */
   #scratchSlot = 1;
@@ -84,8 +85,15 @@ export class SyncedFile {
 
   /** Opens the file again after {@link rest}. */
   async wake(): Promise<OpenFile> {
-    this.#file ??= await this.#directory.open(names.synced, 'write');
-    return this.#file;
+    if (this.#file !== undefined) return this.#file;
+    // A group and a sync in the background may both need it.
+    this.#opening ??= this.#directory.open(names.synced, 'write');
+    try {
+      this.#file = await this.#opening;
+      return this.#file;
+    } finally {
+      this.#opening = undefined;
+    }
   }
 
   /** Makes the latest mark durable, and closes the file. The next sync of another mark opens it. */

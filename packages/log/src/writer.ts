@@ -214,8 +214,8 @@ export class Writer {
   /** Closes the files after all earlier calls. The next group opens them again. */
   rest(): Promise<void> {
     return this.change(async () => {
-      await this.#mark.rest();
       await this.#segments.rest();
+      await this.#mark.rest();
     });
   }
 

@@ -25,20 +25,22 @@ describe('a full disk', () => {
     expect(await valuesOf(await new World(world.disk.clone()).open())).toEqual(words(1, 6));
   });
 
-  it.each([/-[23]\.log$/, /MANIFEST\.new$/])(
+  it.each([/-[2-5]\.log$/, /MANIFEST\.new$/])(
     'refuses an append while there is no space for %s of a new segment',
     async (path) => {
       const world = new World();
       const log = await world.open({ checkpoint: ({ index }) => Buffer.from(`${index}`) });
       await appendBig(log, 1, 3);
-      const failing = world.disk.inject({ method: 'write', path, code: 'ENOSPC', times: 2, writtenBytes: 3 });
+      // Each roll tries with its checkpoint, and then without.
+      const failing = world.disk.inject({ method: 'write', path, code: 'ENOSPC', times: 4, writtenBytes: 3 });
       const appends = await Promise.allSettled([log.append(big('x')), log.append(big('y'))]);
       expect(appends.map((settled) => settled.status === 'rejected' && settled.reason.code)).toEqual([
         'no-space',
         'no-space',
       ]);
       await refused(log.append(big('z')), 'no-space');
-      expect(failing.failedCount).toBe(2);
+      expect(failing.failedCount).toBe(4);
+      expect(world.names.filter((name) => /CHECKPOINT|\.new$/.test(name))).toEqual([]);
       expect(log.segments).toHaveLength(1);
       expect(await valuesOf(log)).toEqual(words(1, 3));
       await appendBig(log, 4, 5);

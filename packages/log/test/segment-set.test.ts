@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { LogDirectory } from '../src/directory.js';
 import { FilePool } from '../src/file-pool.js';
 import { readManifest, recover } from '../src/recovery.js';
-import { appendBig, batchOf, behind, big, refused, valuesOf, World, words } from './world.js';
+import { appendBig, batchOf, behind, big, quiet, refused, valuesOf, World, words } from './world.js';
 
 describe('a completed change', () => {
   // If it were rejected, the caller would wrongly assume that it was not made.
@@ -138,4 +138,27 @@ it('visits each segment only a few times per roll, truncation or trim', async ()
     expect(looks).toBeLessThan(10 * 200);
   }
   expect(segments.all).toHaveLength(141);
+});
+
+it('lets an append wait for only three fsyncs in a row when it begins a segment', async () => {
+  const world = new World();
+  const log = await world.open({ checkpoint: () => Buffer.from('s'), committedIndex: () => 1000 });
+  await appendBig(log, 1, 12);
+  await quiet();
+  let stall = world.disk.stallSyncs();
+  let isStored = false;
+  const stored = log.append(big('x')).then(() => (isStored = true));
+  let syncsInARow = 0;
+  for (await quiet(); !isStored; await quiet()) {
+    stall.end();
+    stall = world.disk.stallSyncs();
+    syncsInARow += 1;
+  }
+  stall.end();
+  await stored;
+  expect(log.segments).toHaveLength(5);
+  // The last one is that of the append itself.
+  expect(syncsInARow).toBe(4);
+  await log.close();
+  expect(world.names.filter((name) => name.startsWith('CHECKPOINT'))).toHaveLength(2);
 });

@@ -228,7 +228,6 @@ describe('a sync that fails once and would then succeed', () => {
     ['sync', /-2\.log$/],
     ['sync', /MANIFEST\.new$/],
     ['sync', /CHECKPOINT-.*\.new$/],
-    ['sync', /SYNCED$/],
     ['syncDirectory', /log$/],
   ] as const)('fences the log after a failed %s of %s in a roll', async (method, path) => {
     const world = new World();
@@ -244,6 +243,19 @@ describe('a sync that fails once and would then succeed', () => {
       const again = await new World(disk).open();
       expect(await valuesOf(again)).toEqual(words(1, 3));
     }
+  });
+
+  it('fences the log after a failed sync of SYNCED behind a roll', async () => {
+    const world = new World();
+    const log = await world.open();
+    await appendBig(log, 1, 3);
+    const failing = world.disk.inject({ method: 'sync', path: /SYNCED$/, code: 'EIO' });
+    await log.seal();
+    await quiet();
+    expect(failing.failedCount).toBe(1);
+    await refused(log.append(big('y')), 'fenced');
+    await log.close();
+    expect(await valuesOf(await world.open())).toEqual(words(1, 3));
   });
 
   it('fences the log after a failed sync of SYNCED a second later', async () => {

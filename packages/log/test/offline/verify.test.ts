@@ -27,14 +27,13 @@ it('reports a log whose last good batch lies below its start as damaged', async 
 });
 
 // Otherwise every start would report the file as one that the next start removes, and keep it.
-it('removes the index of the active segment that a failed roll left behind', async () => {
+it('removes an index of the active segment, as a failed roll of release 0.3 leaves it', async () => {
   const world = new World();
   const log = await world.open();
   await appendBig(log, 1, 3);
-  world.disk.inject({ method: 'open', path: /-2\.log$/, code: 'EMFILE' });
-  await refused(log.append(big('x')), 'too-many-files');
   await log.close();
   const index = '00000000000000000001-1.index';
+  world.place(index, Buffer.from('an index'));
   expect((await verified(world)).findings).toMatchObject([{ severity: 'note', file: index }]);
   const again = await world.open();
   expect(world.names).not.toContain(index);
