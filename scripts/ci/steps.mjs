@@ -83,6 +83,7 @@ const everyMutantWasCaught = ({ mutants }) =>
 
 /** Enough seeds to reach every rare state. */
 const swarmSeeds = 150;
+const journalSeeds = 40;
 const logSeeds = 100;
 const kvSeeds = 50;
 const driverSeeds = 300;
@@ -295,6 +296,14 @@ const unstaged = [
     isBackground: true,
   },
   {
+    name: 'journal',
+    of: 'log',
+    what: 'simulated logs that share a journal, through power cuts and disk faults',
+    command: `${pnpm} sim journal --seeds ${journalSeeds} --cores 1 --json`,
+    judged: everySeedHeld(journalSeeds),
+    isBackground: true,
+  },
+  {
     name: 'scenarios',
     of: 'raft',
     what: "named scenarios from Raft's paper and from other implementations",
@@ -369,7 +378,7 @@ const unstaged = [
   {
     name: 'mutants',
     what: 'the simulations catch the planted bugs that take few seeds',
-    command: `${pnpm} sim:mutants membership log backup --quick --cores 1 --json`,
+    command: `${pnpm} sim:mutants membership journal log backup --quick --cores 1 --json`,
     judged: everyMutantWasCaught,
     isBackground: true,
   },

@@ -1,6 +1,5 @@
 /**
- * `pnpm sim raft|raft-driver|membership|log|kv|groups|kafka-groups|cluster|appends|backup …` runs a
- * simulation with the arguments.
+ * `pnpm sim NAME …` runs one of the simulations in `folders` with the arguments.
  */
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -12,6 +11,7 @@ const folders = {
   raft: 'packages/raft/sim',
   'raft-driver': 'packages/raft/sim/driver',
   membership: 'packages/membership/sim',
+  journal: 'packages/log/sim/journal',
   log: 'packages/replicated-log/sim',
   kv: 'packages/kv/sim',
   groups: 'apps/client/sim',

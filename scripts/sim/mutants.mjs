@@ -7,7 +7,18 @@
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
-const simulations = ['raft', 'membership', 'log', 'kv', 'groups', 'kafka-groups', 'cluster', 'appends', 'backup'];
+const simulations = [
+  'raft',
+  'membership',
+  'journal',
+  'log',
+  'kv',
+  'groups',
+  'kafka-groups',
+  'cluster',
+  'appends',
+  'backup',
+];
 const named = simulations.filter((name) => process.argv.includes(name));
 const args = process.argv.slice(2).filter((arg) => !named.includes(arg));
 const isJson = args.includes('--json');

@@ -7,6 +7,7 @@ import { mutants as appends } from '../../apps/client/sim/appends/mutants.js';
 import { mutants as kafkaGroups } from '../../apps/client/sim/kafka/mutants.js';
 import { mutants as groups } from '../../apps/client/sim/mutants/mutants.js';
 import { mutants as kv } from '../../packages/kv/sim/mutants/mutants.js';
+import { mutants as journal } from '../../packages/log/sim/journal/mutants.js';
 import { mutants as membership } from '../../packages/membership/sim/mutants/mutants.js';
 import { mutants as raft } from '../../packages/raft/sim/mutants/mutants.js';
 import { mutants as log } from '../../packages/replicated-log/sim/mutants/mutants.js';
@@ -16,6 +17,7 @@ import { root } from '../workspace.mjs';
 const simulations = [
   { simulation: 'raft', mutants: raft, minimum: 25, sources: 'packages/raft/src' },
   { simulation: 'membership', mutants: membership, minimum: 19, sources: 'packages/membership/src' },
+  { simulation: 'journal', mutants: journal, minimum: 20, sources: 'packages/log/src' },
   { simulation: 'log', mutants: log, minimum: 15, sources: 'packages' },
   { simulation: 'kv', mutants: kv, minimum: 15, sources: 'packages' },
   { simulation: 'groups', mutants: groups, minimum: 8, sources: '.' },

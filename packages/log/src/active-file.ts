@@ -4,8 +4,9 @@ import type { OpenFile } from '@commitlog/runtime';
 import type { WriteWay } from './cache-policy.js';
 import { blockEnd, DirectWriter } from './direct-writer.js';
 import type { LogDirectory } from './directory.js';
+import { JournaledSegment } from './journal/journaled-log.js';
 import { reclaim } from './reclaim.js';
-import type { Segment } from './segment.js';
+import type { Segment, SegmentHome } from './segment.js';
 
 /** The padding is at most this long, and a quarter of the file. */
 const paddingBytesMax = 64 * 1024;
@@ -28,17 +29,26 @@ export class ActiveFile {
   readonly #segment: Segment;
   readonly #file: OpenFile;
   readonly #direct: DirectWriter;
+  readonly #journaled: JournaledSegment | undefined;
   #paddingEnd = 0;
   /** Set once the disk had no space for the padding. */
   #isPaddingRefused = false;
   /** Where to cut off the part of the refused padding that was written. */
   #cutAt: number | undefined;
 
-  constructor(directory: LogDirectory, segment: Segment, file: OpenFile) {
+  /** @param onFlushed called when the journal has had the file synced */
+  constructor({ directory, journal: log }: SegmentHome, segment: Segment, file: OpenFile, onFlushed: () => void) {
+    const sync = (): Promise<void> => directory.sync(file, segment.file);
+    this.#journaled = log && new JournaledSegment(segment.file, { log, sync, onFlushed });
     this.#directory = directory;
     this.#segment = segment;
     this.#file = file;
     this.#direct = new DirectWriter(directory, segment.file, file);
+  }
+
+  /** Whether some batches are durable only in the journal. */
+  get isBehindJournal(): boolean {
+    return this.#journaled?.isBehind === true;
   }
 
   /**
@@ -87,12 +97,18 @@ export class ActiveFile {
     this.#directory.write(this.#file, name, batches, position);
   }
 
+  /** Makes the group durable that was just written. The journal gets no padding. */
+  commit(batches: readonly Buffer[], bytes: number): Promise<void> {
+    if (this.#journaled === undefined || this.#cutAt !== undefined) return this.sync();
+    return this.#journaled.commit(batches, bytes, this.#segment.bytes);
+  }
+
   async sync(): Promise<void> {
     const end = this.#cutAt;
     this.#cutAt = undefined;
     // Others may need the space more urgently.
     if (end !== undefined) await reclaim(() => this.#file.resize(end));
-    await this.#directory.sync(this.#file, this.#segment.file);
+    await (this.#journaled?.sync() ?? this.#directory.sync(this.#file, this.#segment.file));
   }
 
   /** Whether nothing of a refused group was stored. */
@@ -113,6 +129,10 @@ export class ActiveFile {
     // After a failed sync nothing may change any more.
     const isCut = this.#paddingEnd > this.#segment.bytes && this.#directory.fence.error === undefined;
     if (isCut) await reclaim(() => this.cut());
-    await this.#file.close();
+    try {
+      await this.#journaled?.close();
+    } finally {
+      await this.#file.close();
+    }
   }
 }

@@ -21,8 +21,11 @@ export { isNoSpace, LogError, type LogErrorCode, type LogErrorFields } from './e
 export type { CheckpointKey } from './format/checkpoint.js';
 export { type HardState, initialHardState } from './format/hard-state.js';
 export type { SealedSegment } from './format/manifest.js';
+export { Journal, type JournalComponents, type JournalSettings, openJournal } from './journal/journal.js';
+export { type JournalPlace, readJournal, StoredJournal } from './journal/stored-journal.js';
 export type { Appended, AppendOptions, CompleteLog, FollowRequest, Log, TrimOptions } from './log.js';
 export type { FetchBatches } from './mending.js';
+export type { OfflineComponents } from './offline/files-of-log.js';
 export { inspectLog, type LogDescription, type SegmentDescription } from './offline/inspect.js';
 export { type FoundLog, type ReadOnlyLog, readLog } from './offline/read.js';
 export { type Finding, type Verification, type VerifySettings, verifyLog } from './offline/verify.js';

@@ -8,6 +8,7 @@ import { fileError, LogError } from './errors.js';
 import { Fence } from './fence.js';
 import { FilePool } from './file-pool.js';
 import { HardStateFile } from './hard-state-file.js';
+import type { Journal } from './journal/journal.js';
 import { names } from './layout.js';
 import type { CompleteLog } from './log.js';
 import { readManifest, recover } from './recovery.js';
@@ -21,6 +22,8 @@ import { Writer } from './writer.js';
 export interface LogComponents {
   readonly files: Files;
   readonly clock: Clock;
+  /** With it, small appends share their fsync with other logs. Default: each log syncs alone. */
+  readonly journal?: Journal | undefined;
 }
 
 /**
@@ -44,7 +47,7 @@ export async function openLog(settings: LogSettings, components: LogComponents):
     throw fileError(error, 'lock the directory', directory.path);
   });
   try {
-    return await openLocked(directory, lock, durable, resolved, clock);
+    return await openLocked(directory, lock, durable, resolved, { clock, journal: components.journal });
   } catch (error) {
     // The caller must see the first error.
     await lock.release().catch(() => {});
@@ -57,20 +60,23 @@ async function openLocked(
   lock: Lock,
   durable: Watermark,
   settings: ResolvedSettings,
-  clock: Clock,
+  { clock, journal: shared }: Omit<LogComponents, 'files'>,
 ): Promise<CompleteLog> {
   const { cluster, log, batchBytesMax, checkpoint } = settings;
   const pool = new FilePool(directory, settings.openFilesMax);
-  const home: SegmentHome = { directory, pool, identity: { cluster, log }, settings };
+  const bare: SegmentHome = { directory, pool, identity: { cluster, log }, settings };
+  shared?.requireUsableFor(directory.path);
   const found = await directory.files.list(directory.path);
   if (!found.includes(names.manifest)) {
     await requireFreshDirectory(directory, found);
-    await createLog(home, settings);
+    await createLog(bare, settings);
   }
   // Check the identity first: files of another log must not be touched.
-  const manifest = await readManifest(home);
+  const manifest = await readManifest(bare);
   const { fence } = directory;
   const hardState = await HardStateFile.open(directory, fence);
+  const journal = shared?.attach(directory.path, hardState.state.storageId);
+  const home = { ...bare, journal };
   const { segments, synced } = await recover(home, manifest, found, () => hardState.repair()).catch(
     async (error: unknown) => {
       await closeAll([() => pool.close(), () => hardState.close()]).catch(() => {});
@@ -85,6 +91,7 @@ async function openLocked(
     closeAll([
       () => pool.close(),
       () => segments.close(),
+      async () => await journal?.release(),
       () => synced.close(),
       () => hardState.close(),
       () => lock.release(),

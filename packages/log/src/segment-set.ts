@@ -73,6 +73,8 @@ export class SegmentSet {
   #removal: Promise<void> = Promise.resolve();
   /** What the rolls have left to do, which no write waits for. */
   #cleanUp: Promise<void> = Promise.resolve();
+  /** Called when the journal has had the active segment synced. */
+  onFlushed: () => void = () => {};
   /** Called after every truncation and reset. Reads that start afterwards find the new end. */
   onCut: () => void = () => {};
 
@@ -306,7 +308,7 @@ export class SegmentSet {
   }
 
   #writable(file: OpenFile): ActiveFile {
-    return new ActiveFile(this.#home.directory, this.active, file);
+    return new ActiveFile(this.#home, this.active, file, () => this.onFlushed());
   }
 
   /** Everything up to the end of the active segment is durable. */

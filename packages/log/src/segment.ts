@@ -6,6 +6,7 @@ import { fileError, isMissing, LogError } from './errors.js';
 import type { FilePool } from './file-pool.js';
 import type { SealedSegment } from './format/manifest.js';
 import { type LogIdentity, type SegmentHeader, segmentHeaderBytes } from './format/segment-header.js';
+import type { JournaledLog } from './journal/journaled-log.js';
 import { names } from './layout.js';
 import { type LogPosition, positionOf } from './position.js';
 import { letGo, reclaim } from './reclaim.js';
@@ -42,6 +43,7 @@ export interface SegmentHome {
   /** The files open for reading. */
   readonly pool: FilePool;
   readonly identity: LogIdentity;
+  readonly journal?: JournaledLog | undefined;
   readonly settings?: Pick<LogSettings, 'indexSpacingBytes' | 'indexBytesMax' | 'committedIndex'>;
 }
 

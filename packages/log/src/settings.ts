@@ -172,7 +172,8 @@ export function requireClock({ clock }: { readonly clock: Clock }): Clock {
 const zeroId = '0'.repeat(32);
 const mebibyte = 2 ** 20;
 
-function integer(name: string, value: number, min: number, max: number): number {
+/** @throws LogError `settings` for a value out of range */
+export function integer(name: string, value: number, min: number, max: number): number {
   if (!Number.isSafeInteger(value) || value < min || value > max)
     throw invalid(name, `an integer from ${min} to ${max}`, value);
   return value;

@@ -90,6 +90,7 @@ export class Writer {
     this.#saveState = saveState;
     this.#tail = parts.segments.end;
     this.#plan = new SegmentPlan(parts.segments.active);
+    parts.segments.onFlushed = () => this.#mark.saveSoon();
     parts.segments.onCut = () => this.#planFromDisk();
   }
 
@@ -363,7 +364,7 @@ export class Writer {
     for (const { bytes } of group) this.#pendingBytes -= bytes;
     this.#durableGroup = group;
     this.#durable.set(active.end.index);
-    this.#mark.saveSoon();
+    if (!this.#segments.activeFile.isBehindJournal) this.#mark.saveSoon();
   }
 
   /** @returns the error; `undefined` if the group is durable */
@@ -378,11 +379,14 @@ export class Writer {
       const bytes = group.reduce((sum, batch) => sum + batch.bytes, 0);
       const writing = activeFile.write(batches, bytes, this.#cachePolicy.choose(bytes));
       if (writing !== undefined) await writing;
-      const synced = activeFile.sync();
-      this.#mark.writeMeanwhile();
-      await synced;
+      const durable = activeFile.commit(batches, bytes);
+      // A replay writes journaled batches again, so they need no mark to tell damage from a tear.
+      if (!activeFile.isBehindJournal) this.#mark.writeMeanwhile();
+      await durable;
       return undefined;
     } catch (error) {
+      // A journal that has failed may still replay the group, so nothing else may take its place.
+      if (error instanceof LogError && error.code === 'fenced') this.#fence.close(error);
       return { error };
     }
   }

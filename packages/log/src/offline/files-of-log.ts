@@ -3,8 +3,16 @@ import { type Files, hasErrorCode } from '@commitlog/runtime';
 import { LogDirectory } from '../directory.js';
 import { fileError, LogError } from '../errors.js';
 import { decodeManifest, type Manifest } from '../format/manifest.js';
+import type { StoredJournal } from '../journal/stored-journal.js';
 import { names } from '../layout.js';
 import { requireDir, requireFiles } from '../settings.js';
+
+/** What the functions need that read a log without opening it. */
+export interface OfflineComponents {
+  readonly files: Files;
+  /** From `readJournal`. Without it, a log that used a journal may lack its last batches. */
+  readonly journal?: StoredJournal | undefined;
+}
 
 /** A log's directory for reading: nothing is locked, created or changed. */
 export interface OfflineLog {
@@ -18,8 +26,8 @@ export interface OfflineLog {
  * @throws LogError `wrong-directory` if there is no log, `corrupt` or `newer-format` if the
  * manifest cannot be read
  */
-async function openOffline(dir: string, files: Files): Promise<OfflineLog> {
-  const directory = new LogDirectory(dir, files);
+async function openOffline(directory: LogDirectory): Promise<OfflineLog> {
+  const { path: dir, files } = directory;
   const found = await files.list(dir).catch((error: unknown) => {
     if (!hasErrorCode(error, 'ENOENT')) throw fileError(error, 'list the directory', dir);
     throw new LogError('wrong-directory', `there is no directory ${dir}: name the directory of a log`, { path: dir });
@@ -46,16 +54,17 @@ const attemptsMax = 5;
  */
 export async function whileUnchanged<T>(
   dir: string,
-  components: { readonly files: Files },
+  components: OfflineComponents,
   look: (log: OfflineLog) => Promise<T>,
 ): Promise<T> {
   requireDir(dir);
   const files = requireFiles(components);
   const path = files.absolute(dir);
+  const directory = (await components.journal?.directoryAt(path)) ?? new LogDirectory(path, files);
   for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
-    const before = await openOffline(path, files);
+    const before = await openOffline(directory);
     const [seen] = await Promise.allSettled([look(before)]);
-    const after = await openOffline(path, files);
+    const after = await openOffline(directory);
     if (!isDeepStrictEqual(before.manifest, after.manifest)) continue;
     if (seen.status === 'rejected') throw seen.reason;
     return seen.value;

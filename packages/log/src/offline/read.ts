@@ -1,5 +1,4 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Files } from '@commitlog/runtime';
 import { fileError, LogError } from '../errors.js';
 import { FilePool } from '../file-pool.js';
 import { HardStateFile } from '../hard-state-file.js';
@@ -10,7 +9,7 @@ import type { ScanPoint } from '../scan.js';
 import type { Segment } from '../segment.js';
 import { type LogSettings, resolveSettings } from '../settings.js';
 import { wholeSegment } from '../survey.js';
-import { whileUnchanged } from './files-of-log.js';
+import { type OfflineComponents, whileUnchanged } from './files-of-log.js';
 
 /** A log as {@link readLog} found it. It keeps no files open. */
 export interface ReadOnlyLog {
@@ -47,7 +46,7 @@ const sliceBytes = 1 << 20;
  */
 export async function readLog(
   settings: Pick<LogSettings, 'dir' | 'cluster' | 'log'>,
-  components: { readonly files: Files },
+  components: OfflineComponents,
 ): Promise<FoundLog> {
   const { dir, cluster, log } = resolveSettings(settings);
   return await whileUnchanged(dir, components, async ({ directory }) => {

@@ -1,5 +1,4 @@
 import { addedCountOf } from '@commitlog/record';
-import type { Files } from '@commitlog/runtime';
 import { undefinedIfMissing } from '../errors.js';
 import { decodeCheckpoint } from '../format/checkpoint.js';
 import type { SealedSegment } from '../format/manifest.js';
@@ -11,7 +10,7 @@ import { invalid } from '../settings.js';
 import { SparseIndex } from '../sparse-index.js';
 import { type SurveyedSegment, survey, wholeSegment } from '../survey.js';
 import { SyncedFile } from '../synced-file.js';
-import { type OfflineLog, whileUnchanged } from './files-of-log.js';
+import { type OfflineComponents, type OfflineLog, whileUnchanged } from './files-of-log.js';
 
 /** A problem in a log. */
 export interface Finding {
@@ -50,10 +49,7 @@ export interface VerifySettings {
  * @throws LogError `settings`, `wrong-directory`, `newer-format`, `locked`, `permission`, `io`;
  * `corrupt` if the manifest is damaged, so that nothing else can be checked
  */
-export async function verifyLog(
-  settings: VerifySettings,
-  components: { readonly files: Files },
-): Promise<Verification> {
+export async function verifyLog(settings: VerifySettings, components: OfflineComponents): Promise<Verification> {
   const { dir, progress = () => {} } = settings ?? {};
   if (typeof progress !== 'function') throw invalid('progress', 'a function', progress);
   return await whileUnchanged(dir, components, async (log) => {

@@ -1,6 +1,6 @@
 import { type Verification, verifyLog } from '@commitlog/log';
 import { expect, it } from 'vitest';
-import { appendBig, big, refused, valuesOf, World, words } from '../world.js';
+import { appendBig, refused, valuesOf, World, words } from '../world.js';
 
 async function verified(world: World): Promise<Verification> {
   return await verifyLog({ dir: '/log' }, { files: world.disk.files });

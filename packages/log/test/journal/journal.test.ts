@@ -1,0 +1,125 @@
+import { type JournalComponents, type JournalSettings, openJournal, openLog } from '@commitlog/log';
+import { SeededRandom } from '@commitlog/simulation';
+import { expect, it } from 'vitest';
+import { runSeed } from '../../sim/journal/run.js';
+import { nextTurn } from '../slow-files.js';
+import { batchOf, refused, valuesOf, World } from '../world.js';
+
+const journalPath = '/node/JOURNAL';
+
+async function node(
+  settings: Partial<JournalSettings> = {},
+  more: Partial<JournalComponents> = {},
+  world = new World(),
+) {
+  const { disk, clock } = world;
+  const components = { files: disk.files, clock };
+  await disk.files.makeDirectory('/node');
+  const journal = await openJournal({ dir: '/node', bytes: 1 << 20, ...settings }, { ...components, ...more });
+  const open = (name: string) => openLog({ dir: `/node/${name}` }, { ...components, journal });
+  const logs = await Promise.all(['a', 'b', 'c'].map(open));
+  /** Runs the timers of this moment, and those that they set. */
+  const settle = async (): Promise<void> => {
+    for (await nextTurn(); clock.nextTimerMs() === clock.monotonicMs(); await nextTurn()) clock.advance(0);
+  };
+  const append = async (value: string, to = logs) => {
+    const appends = Promise.allSettled(to.map((log) => log.append(batchOf(value))));
+    await settle();
+    return (await appends).map((each) => (each.status === 'fulfilled' ? 'stored' : each.reason.code));
+  };
+  const syncsOf = async (run: () => Promise<unknown>): Promise<string[]> => {
+    const paths: string[] = [];
+    disk.onOperation = ({ method, path }) => void (method === 'sync' && paths.push(path));
+    await run();
+    return paths;
+  };
+  return { world, disk, clock, journal, logs, open, append, settle, syncsOf };
+}
+
+async function busyNode(more: Partial<JournalComponents> = {}) {
+  const started = await node({ overlapsMin: 0 }, more);
+  await started.append('first');
+  expect(started.journal.isInUse).toBe(true);
+  return started;
+}
+
+it('makes the appends of all logs durable with one fsync', async () => {
+  const { disk, append, syncsOf } = await busyNode();
+  expect(await syncsOf(() => append('second'))).toEqual([journalPath]);
+  const after = await node({}, {}, new World(disk.crash('lost', new SeededRandom(1))));
+  for (const log of after.logs) expect(await valuesOf(log)).toEqual(['first', 'second']);
+});
+
+it('begins only when logs wait for their fsyncs at the same time', async () => {
+  const { disk, journal, logs, append } = await node();
+  for (let count = 0; count < 50; count += 1) await append('alone', [logs[count % 3]!]);
+  expect(disk.paths()).not.toContain(journalPath);
+  for (let count = 0; count < 8; count += 1) await append('together');
+  expect(journal.isInUse).toBe(true);
+});
+
+it('syncs the segment for a large group', async () => {
+  const { logs, append, syncsOf } = await busyNode();
+  const syncs = await syncsOf(() => append('x'.repeat(70_000), [logs[0]!]));
+  expect(syncs).toEqual([expect.stringMatching(/^\/node\/a\/.*\.log$/)]);
+});
+
+it('has no timer left once its records are erased', async () => {
+  const { disk, clock, append, settle } = await busyNode();
+  await append('secret');
+  const hasSecret = () => Buffer.from(disk.bytesOf(journalPath)).includes('secret');
+  expect(hasSecret()).toBe(true);
+  for (let seconds = 0; seconds < 60; seconds += 1) {
+    clock.advance(1000);
+    await settle();
+  }
+  expect([hasSecret(), clock.nextTimerMs()]).toEqual([false, undefined]);
+});
+
+it('goes on without the journal after a failed write, and begins again later', async () => {
+  const problems: string[] = [];
+  const { disk, clock, journal, append } = await busyNode({ onProblem: ({ code }) => void problems.push(code) });
+  disk.inject({ method: 'write', path: journalPath, code: 'ENOSPC' });
+  expect(await append('second')).toEqual(['stored', 'stored', 'stored']);
+  await append('third');
+  expect([problems, journal.isInUse, disk.paths().includes(journalPath)]).toEqual([['no-space'], false, false]);
+  clock.advance(30_000);
+  await append('fourth');
+  expect(journal.isInUse).toBe(true);
+});
+
+it('opens no log after a failed fsync, and keeps its file for the next start', async () => {
+  const failures: string[] = [];
+  const { disk, journal, logs, open, append } = await busyNode({ onFailed: ({ code }) => void failures.push(code) });
+  await append('second');
+  disk.inject({ method: 'sync', path: journalPath, code: 'EIO' });
+  expect(await append('third')).toEqual(['fenced', 'fenced', 'fenced']);
+  expect(failures).toEqual(['fenced']);
+  await refused(logs[0]!.close(), 'fenced');
+  await refused(open('a'), 'fenced');
+  await journal.close();
+  const after = await node({}, {}, new World(disk.crash('lost', new SeededRandom(1))));
+  for (const log of after.logs) expect(await valuesOf(log)).toEqual(['first', 'second']);
+});
+
+it('refuses to start without an expected journal, or with an unreadable one', async () => {
+  expect((await refused(node({ isExpected: true }), 'corrupt')).message).toContain('JOURNAL is missing');
+  const { disk, append } = await busyNode();
+  await append('second');
+  const killed = disk.clone();
+  killed.inject({ method: 'read', path: journalPath, code: 'EIO' });
+  expect((await refused(node({}, {}, new World(killed)), 'corrupt')).message).toContain('EIO');
+  expect(killed.paths()).toContain(journalPath);
+});
+
+it('refuses a log outside its directory, and settings out of range', async () => {
+  const { open } = await node();
+  expect((await refused(open('../other'), 'settings')).message).toContain('below that of the journal');
+  await refused(node({ bytes: 4096 }), 'settings');
+});
+
+it('loses nothing in a short simulation', async () => {
+  const { violation, acknowledged, crashStates } = await runSeed('quick', { drain: nextTurn });
+  expect(violation).toBeNull();
+  expect(Math.min(acknowledged, crashStates)).toBeGreaterThan(20);
+});
