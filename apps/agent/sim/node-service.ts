@@ -2,7 +2,8 @@ import { adminV1, type CallContext, logsV1, logV1, manyLogsV1, replicasV1 } from
 import { inspectionV1, membershipV1, peerProtocol, requestsV1, systemV1 } from '@commitlog/api/peer';
 import { Tokens } from '@commitlog/auth/server';
 import { DataDirectory, type Identity, type NodeGroup } from '@commitlog/cluster';
-import { newId, Quarantine } from '@commitlog/cluster/internal';
+import { newId, openNodeJournal, Quarantine } from '@commitlog/cluster/internal';
+import type { Journal } from '@commitlog/log';
 import type { Service } from '@commitlog/simulation/cluster';
 import { ClusterNode, type ClusterNodeComponents } from '../src/assembly/cluster-node.js';
 import { resolveConfiguration } from '../src/configuration/configuration.js';
@@ -30,7 +31,8 @@ export interface NodeServiceComponents
   readonly host: () => ObservedHost;
 }
 
-type Opened = NodeServiceComponents & Pick<ClusterNodeComponents, 'directory' | 'quarantine'>;
+type Opened = NodeServiceComponents &
+  Pick<ClusterNodeComponents, 'directory' | 'quarantine'> & { readonly journal: Journal };
 
 const dataPath = '/data';
 /** The directory that contains the replicas of logs. */
@@ -61,18 +63,21 @@ export class NodeService implements Service {
 
   static async open(init: NodeServiceInit, components: NodeServiceComponents): Promise<NodeService> {
     const directory = await DataDirectory.open(dataPath, components);
+    const metrics = { problem: () => {}, observeAppend: () => () => {}, observeCompaction: () => {} };
     let quarantine: Quarantine | undefined;
+    let journal: Journal | undefined;
     try {
       if (directory.identity === undefined) await directory.save(newIdentity(init, components));
       quarantine = await Quarantine.open(directory, components);
+      journal = await openNodeJournal(init.plan.journal, { ...components, directory, quarantine, metrics });
       await quarantine.untilReleased(new AbortController().signal);
-      const opened = { ...components, directory, quarantine };
+      const opened = { ...components, directory, quarantine, journal };
       const node = await ClusterNode.open(configurationOf(init), {
         ...opened,
         ...{ version: 'simulated', security: 'insecure', peers: insecurePeers(), keyring: undefined },
         datagrams: { bind: () => Promise.reject(new Error('simulated nodes have no sockets')) },
         tokens: new Tokens({ cluster: clusterName }, components),
-        metrics: { problem: () => {}, observeAppend: () => () => {}, observeCompaction: () => {} },
+        metrics,
         retention: { checkMs: init.plan.retentionCheckMs },
         pendingBytesMax: init.plan.pendingBytesMax,
         archiveRoundMs: init.plan.archiveRoundMs,
@@ -82,6 +87,7 @@ export class NodeService implements Service {
       return new NodeService(node, opened);
     } catch (error) {
       // A start on a full disk is repeated on the same disk.
+      await journal?.close();
       await quarantine?.close();
       await directory.close();
       throw error;
@@ -114,11 +120,11 @@ export class NodeService implements Service {
   }
 
   async close(): Promise<void> {
-    const { server, quarantine, directory } = this.#with;
+    const { server, journal, quarantine, directory } = this.#with;
     await this.node.handOver();
     server.stop();
     try {
-      await this.node.close();
+      await this.node.close().finally(() => journal.close());
     } finally {
       await quarantine.close();
       await directory.close();

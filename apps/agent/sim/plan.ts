@@ -1,4 +1,5 @@
 import type { SharedLogSettings, SmallLogLimits } from '@commitlog/catalog/internal';
+import type { JournalSettings } from '@commitlog/log';
 import type { CallerPlan } from '@commitlog/replicated-log/conformance';
 import { SeededRandom } from '@commitlog/simulation';
 import type { ChannelsPlan } from './network/channels.js';
@@ -17,6 +18,8 @@ export interface Plan extends ChannelsPlan {
   /** How long a node must have been down before it is replaced, in ms. */
   readonly graceMs: number;
   readonly segmentBytes: number;
+  /** Small, so that its halves change often. */
+  readonly journal: Pick<JournalSettings, 'bytes' | 'overlapsMin'>;
   readonly rounds: number;
   /** Factor for the frequency of faults; 1 is the usual frequency. */
   readonly faultRate: number;
@@ -60,6 +63,10 @@ export function drawPlan(seed: string): Plan {
     zones: random.pick([0, 0, 2, 3]),
     graceMs: random.pick([4000, 12_000]),
     segmentBytes: random.pick([4096, 16_384]),
+    journal: {
+      bytes: random.fork('journal').pick([48, 256]) * 1024,
+      overlapsMin: random.fork('overlaps').pick([0, 16]),
+    },
     networkMsMax: random.pick([1, 5, 30]),
     lossRate: random.pick([0, 0, 0.02]),
     answerMsMax: random.pick([0, 10, 100]),

@@ -1,7 +1,7 @@
 import type { Bucket } from '@commitlog/bucket';
 import { searchNames } from '@commitlog/catalog/internal';
 import { AgentError, DataDirectory, type HostNames } from '@commitlog/cluster';
-import { addressText, joinIfNew, KeyringFile, Quarantine } from '@commitlog/cluster/internal';
+import { addressText, joinIfNew, KeyringFile, openNodeJournal, Quarantine } from '@commitlog/cluster/internal';
 import { cursorsIn } from '@commitlog/groups/internal';
 import {
   type Address,
@@ -232,15 +232,18 @@ export class Agent {
     const quarantine = await Quarantine.open(directory, this.#with);
     this.#quarantine = quarantine;
     this.#closing.add('the quarantine', () => quarantine.close());
+    const onFailed = (error: unknown): void => this.#failed(error);
+    const journal = await openNodeJournal({}, { ...this.#with, directory, quarantine, metrics, onFailed });
+    this.#closing.add('the journal', () => journal.close());
     await quarantine.untilReleased(this.#abort.signal);
     const bucket = this.#with.openBucket?.();
     this.#closing.add('the bucket', () => bucket?.close?.());
     this.#node = await ClusterNode.open(configuration, {
       ...this.#with,
-      ...{ directory, quarantine, peers, tokens, security, metrics },
+      ...{ directory, quarantine, journal, peers, tokens, security, metrics },
       keyring: this.#keyring,
       bucket,
-      onFailed: (error) => this.#failed(error),
+      onFailed,
     });
     this.#closing.add('the node', () => this.#node!.close());
     // Also if it started before the node: it must stop first.

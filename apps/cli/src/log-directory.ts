@@ -1,4 +1,5 @@
-import { join } from 'node:path';
+import { join, relative, sep } from 'node:path';
+import { type OfflineComponents, readJournal } from '@commitlog/log';
 import { type Files, hasErrorCode } from '@commitlog/runtime';
 
 /**
@@ -27,6 +28,13 @@ export async function logDirectoryIn(dir: string, { files }: { readonly files: F
 /** Whether `dir` is the data directory of an agent whose log is at `logDirectory`. */
 export function isDataDirectory(dir: string, logDirectory: string): boolean {
   return logDirectory === join(dir, inDataDirectory);
+}
+
+/** Adds the journal of its agent, if the log is in a data directory. It has the last batches. */
+export async function withJournalOf(logDirectory: string, { files }: OfflineComponents): Promise<OfflineComponents> {
+  const dir = join(logDirectory, '../../..');
+  const isOfAgent = /^(logs\/[^/]+|system\/raft)\/log$/.test(relative(dir, logDirectory).replaceAll(sep, '/'));
+  return { files, journal: isOfAgent ? await readJournal({ dir }, { files }) : undefined };
 }
 
 /** One of several logs in a directory. */

@@ -18,7 +18,7 @@ import { manyLogsKill } from './many-logs-kill.js';
 import { oneWayPartition } from './one-way-partition.js';
 import { overload } from './overload.js';
 import { pauseLeader } from './pause-leader.js';
-import { directPowerCut, powerCut } from './power-cut.js';
+import { directPowerCut, journalPowerCut, powerCut } from './power-cut.js';
 import { leaderPowerLoss, totalPowerLoss } from './power-loss.js';
 import { restartLeader } from './restart-leader.js';
 import { rollingRestart } from './rolling-restart.js';
@@ -48,6 +48,7 @@ export const scenarios: readonly AnyScenario[] = [
   fullDisks,
   powerCut,
   directPowerCut,
+  journalPowerCut,
   freezeDisk,
   rotateCertificates,
   addAndRemove,

@@ -1,6 +1,8 @@
-import { readdir, stat } from 'node:fs/promises';
+import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { inspectLog, readJournal, readLog } from '@commitlog/log';
 import { directBlockBytes } from '@commitlog/runtime';
+import { nodeFiles as files } from '@commitlog/runtime/node';
 import type { NodeProcess } from '../../cluster/process-cluster.js';
 import { until } from '../../cluster/waiting.js';
 import { logOf } from '../damage.js';
@@ -34,6 +36,50 @@ export const directPowerCut: Scenario = {
   },
 };
 
+/** The same for many Raft groups, whose last appends are durable only in the nodes' journals. */
+export const journalPowerCut: Scenario = {
+  name: 'journal-power-cut',
+  cycles: 5,
+  needs: 'disks',
+  // The journal needs 256 MiB of free space.
+  diskMebibytes: 400,
+  logs: 30,
+  isSdk: true,
+  flags: ['--small-log.max-bytes', '0'],
+  cycle: async (stage) => {
+    const { cluster, manyLogs } = stage;
+    const dataDirs = cluster.nodes.map(({ name }) => cluster.dataDir(name));
+    let isNeeded = false;
+    // A cut just after the segments were synced proves nothing, so it is repeated.
+    for (let cuts = 0; !isNeeded; cuts += 1) {
+      if (cuts === 3) throw new Error('three power cuts have taken no batch from a segment');
+      await until('all nodes use their journals', async () =>
+        (await Promise.all(dataDirs.map(hasJournal))).every(Boolean),
+      );
+      await manyLogs!.acknowledgeAll();
+      await cutPowerOf(stage, cluster.nodes, async () => {
+        isNeeded = (await Promise.all(dataDirs.map(needsJournal))).some(Boolean);
+      });
+    }
+    await manyLogs!.acknowledgeAll();
+  },
+};
+
+async function hasJournal(dataDir: string): Promise<boolean> {
+  return (await readFile(join(dataDir, 'IDENTITY'), 'utf8')).includes('"hasJournal":true');
+}
+
+/** Whether the segments of `default` lack batches that the journal of a stopped node has. */
+async function needsJournal(dataDir: string): Promise<boolean> {
+  const place = {
+    dir: logOf(dataDir),
+    cluster: (await inspectLog({ dir: logOf(dataDir) }, { files })).identity.cluster,
+  };
+  const { end } = await readLog(place, { files, journal: await readJournal({ dir: dataDir }, { files }) });
+  const alone = await readLog(place, { files });
+  return alone.end.index < end.index;
+}
+
 /** Whether a node's last segment ends with a whole block, as it does after a direct write. */
 async function writesDirectly(dataDir: string): Promise<boolean> {
   const dir = logOf(dataDir);
@@ -41,11 +87,17 @@ async function writesDirectly(dataDir: string): Promise<boolean> {
   return (await stat(join(dir, last))).size % directBlockBytes === 0;
 }
 
-async function cutPowerOf({ cluster, disturb, disks }: Stage, nodes: readonly NodeProcess[]): Promise<void> {
+/** @param inspect runs before the nodes start again */
+async function cutPowerOf(
+  { cluster, disturb, disks }: Stage,
+  nodes: readonly NodeProcess[],
+  inspect?: () => Promise<void>,
+): Promise<void> {
   await disturb(async () => {
     await Promise.all(nodes.map((node) => disks!.of(node).cutPower()));
     await Promise.all(nodes.map((node) => cluster.signal(node, 'SIGKILL')));
     for (const node of nodes) await disks!.of(node).restore();
+    await inspect?.();
     await cluster.start(...nodes);
   });
 }

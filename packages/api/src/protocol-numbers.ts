@@ -100,6 +100,8 @@ export const protocolNumbers = {
   groupProgress: 16,
   /** Logs whose older records are in a bucket. */
   archive: 16,
+  /** The file `JOURNAL`, without which the logs of a node may lack their last batches. */
+  journal: 17,
 } as const;
 
 /** The protocol numbers that this release knows, both included. */

@@ -20,6 +20,7 @@ export { ClusterView } from './node/cluster-view.js';
 export { joinIfNew } from './node/joining.js';
 export { LocalNode } from './node/local-node.js';
 export { MemberService, type MemberServiceComponents } from './node/member-service.js';
+export { openNodeJournal } from './node/node-journal.js';
 export type { NodeComponents, NodeParts, NodeSettings } from './node/node-parts.js';
 export { ofThisNode } from './peers/forwarding.js';
 export { GossipExchanges, type GossipExchangesComponents } from './peers/gossip-exchanges.js';

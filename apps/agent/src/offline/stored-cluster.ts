@@ -1,5 +1,6 @@
 import type { Identity } from '@commitlog/cluster';
 import type { GroupToRestore } from '@commitlog/groups/internal';
+import { LogError } from '@commitlog/log';
 import type { StoredExtent } from '@commitlog/replicated-log';
 import type { Clock, Files } from '@commitlog/runtime';
 import type { RecordsToRestore } from './restore-data-directory.js';
@@ -48,7 +49,8 @@ export async function readStoredCluster(
   // Only clusters with a catalog have logs that can be closed.
   if (!identity.hasSystem) return { isDefaultClosed: false, logs: [], groups: [] };
   const settings = { nodes: [{ dir, identity }], skipsDamage: false };
-  const { first, logs, groups, catalogDamage } = await readStoredNodes(settings, components);
+  const { first, logs, groups, catalogDamage, journalDamage = [] } = await readStoredNodes(settings, components);
+  if (journalDamage.length > 0) throw new LogError('corrupt', `${journalDamage[0]}: use another node`, { path: dir });
   const damage = catalogDamage ?? first.unreadable[0] ?? logs.flatMap(({ stored }) => stored.unreadable)[0];
   if (damage !== undefined) throw damage;
   const { isClosed, isStateLost } = first.copies[0]!;

@@ -2,6 +2,7 @@ import { defaultLog } from '@commitlog/api';
 import type { CatalogLog, PartitionedLog } from '@commitlog/catalog';
 import { logOfSetAside, setAsidePath } from '@commitlog/cluster/internal';
 import type { GroupToRestore } from '@commitlog/groups/internal';
+import { readJournal } from '@commitlog/log';
 import { StoredCarrier, storedExtent } from '@commitlog/replicated-log';
 import { type Clock, type Files, hasErrorCode } from '@commitlog/runtime';
 import { type CopyChoice, chooseCopies, type ReplicaCopy } from './copy-choice.js';
@@ -36,6 +37,8 @@ export interface StoredNodes {
   readonly unreadableCatalogs: readonly Error[];
   /** Damage that hides the last changes of the catalog. */
   readonly catalogDamage: Error | undefined;
+  /** Damage of journals, because of which a node may lack the last records of any log. */
+  readonly journalDamage?: readonly string[];
 }
 
 export interface StoredNodesSettings {
@@ -77,6 +80,7 @@ export async function readStoredNodes(
   { nodes, skipsDamage }: StoredNodesSettings,
   components: Components,
 ): Promise<StoredNodes> {
+  const journalDamage = await replayJournals(nodes, components);
   const { catalogs, unreadable: unreadableCatalogs, damage: catalogDamage } = await readCatalogs(nodes, components);
   const all = [...(catalogs[0]?.logs.values() ?? [])];
   const replicas = await findReplicas(nodes, catalogs, components.files);
@@ -121,7 +125,19 @@ export async function readStoredNodes(
   const first = await copiesOf({ id: defaultLog, state: 'active' });
   const used = new Set([first, ...logs.map(({ stored }) => stored)].map(({ copies }) => copies[0]?.dir));
   const unusedSetAside = setAside.map(({ dir }) => dir).filter((dir) => !used.has(`${dir}/log`));
-  return { first, logs, unusedSetAside, groups: catalogs[0]?.groups ?? [], unreadableCatalogs, catalogDamage };
+  const groups = catalogs[0]?.groups ?? [];
+  return { first, logs, unusedSetAside, groups, unreadableCatalogs, catalogDamage, journalDamage };
+}
+
+/** Each journal stays, so that its node still notices damage. @returns that damage */
+async function replayJournals(nodes: readonly StoredNode[], components: Components): Promise<readonly string[]> {
+  const damage: string[] = [];
+  for (const { dir, identity } of nodes) {
+    const journal = await readJournal({ dir, isExpected: identity.hasJournal }, components);
+    await journal.replay();
+    if (journal.damage !== undefined) damage.push(journal.damage);
+  }
+  return damage;
 }
 
 /** Searches all carriers, because the catalog may be older than the log's first append. */

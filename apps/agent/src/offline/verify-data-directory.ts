@@ -1,5 +1,5 @@
 import { readIdentity } from '@commitlog/cluster/internal';
-import { verifyLog } from '@commitlog/log';
+import { readJournal, type StoredJournal, verifyLog } from '@commitlog/log';
 import { FileStore } from '@commitlog/membership';
 import { SideFile } from '@commitlog/replicated-log';
 import { type Files, hasErrorCode } from '@commitlog/runtime';
@@ -18,8 +18,8 @@ const storeReplica = 'system/raft';
 
 /**
  * Checks the data directory of a node that is not running, without the logs of records, for which
- * there is `verifyLog` of `@commitlog/log`: the files `IDENTITY` and `MEMBERSHIP`, the state of
- * Raft for each log, and the log of the key-value store.
+ * there is `verifyLog` of `@commitlog/log`: the files `IDENTITY`, `JOURNAL` and `MEMBERSHIP`, the
+ * state of Raft for each log, and the log of the key-value store.
  */
 export async function verifyDataDirectory(dir: string, { files }: { readonly files: Files }): Promise<DamagedFile[]> {
   const damaged: DamagedFile[] = [];
@@ -31,7 +31,15 @@ export async function verifyDataDirectory(dir: string, { files }: { readonly fil
       damaged.push({ file, message: message.replace(`${dir}/${file} `, '') });
     }
   };
-  await check('IDENTITY', () => readIdentity(dir, { files }));
+  let isExpected: boolean | undefined;
+  let journal: StoredJournal | undefined;
+  await check('IDENTITY', async () => {
+    isExpected = (await readIdentity(dir, { files }))?.hasJournal;
+  });
+  await check('JOURNAL', async () => {
+    journal = await readJournal({ dir, isExpected }, { files });
+    if (journal.damage !== undefined) throw new Error(`${journal.damage}, so any log may lack its last records`);
+  });
   await check('MEMBERSHIP', () => new FileStore({ directory: dir }, { files }).load());
   const replicas = (await namesIn(`${dir}/logs`, files)).map((log) => `logs/${log}`);
   for (const replica of [...replicas, storeReplica]) {
@@ -46,7 +54,7 @@ export async function verifyDataDirectory(dir: string, { files }: { readonly fil
   const storeLog = `${storeReplica}/log`;
   if ((await namesIn(`${dir}/${storeLog}`, files)).length > 0) {
     await check(storeLog, async () => {
-      const { findings } = await verifyLog({ dir: `${dir}/${storeLog}` }, { files });
+      const { findings } = await verifyLog({ dir: `${dir}/${storeLog}` }, { files, journal });
       for (const { severity, file, message } of findings) {
         if (severity === 'damage') damaged.push({ file: `${storeLog}/${file}`, message });
       }

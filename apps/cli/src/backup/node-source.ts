@@ -48,10 +48,8 @@ export async function clusterInNodes(
   }
   const { clusterId } = nodes[0]!.identity;
   for (const { dir, identity } of nodes) requireSameCluster({ dir: dirs[0]!, clusterId }, { dir, ...identity });
-  const { first, logs, groups, unusedSetAside, unreadableCatalogs, catalogDamage } = await readStoredNodes(
-    { nodes, skipsDamage: true },
-    components,
-  );
+  const found = await readStoredNodes({ nodes, skipsDamage: true }, components);
+  const { first, logs, groups, unusedSetAside, unreadableCatalogs, catalogDamage, journalDamage = [] } = found;
   const recordsOf = ({ id: logId, name }: Pick<ListedLog, 'id' | 'name'>, stored: StoredCopies): FoundRecords => ({
     ...stored,
     copies: stored.copies.map(({ dir, firstOffset, nextOffset, known, isClosed, carried, history, archive }) => {
@@ -71,6 +69,7 @@ export async function clusterInNodes(
     first: recordsOf({ id: 'default', name: 'default' }, first),
     others: logs.map(({ log, stored }) => ({ log, found: recordsOf(log, stored) })),
     warnings: [
+      ...journalDamage.map((damage) => `${damage}. That node may lack the last records of any log`),
       ...unreadableCatalogs.map(({ message }) => `a copy of the catalog is not used: ${message}`),
       ...unusedSetAside.map((dir) =>
         paths.includes(dir)

@@ -7,7 +7,7 @@ import { unusedCopies } from '../backup/earlier-copies.js';
 import { type PlaceOptions, placeOf, requireBucketForFlags, withPlaceOptions } from '../backup/place-options.js';
 import { exitStatus } from '../errors.js';
 import type { Invocation } from '../invocation.js';
-import { isDataDirectory, logDirectoryIn, otherLogsIn } from '../log-directory.js';
+import { isDataDirectory, logDirectoryIn, otherLogsIn, withJournalOf } from '../log-directory.js';
 import { Progress } from '../presentation/progress.js';
 import { duration, range, size, some } from '../presentation/quantity.js';
 
@@ -89,8 +89,9 @@ async function verifyDirectory(
   const first = await logDirectoryIn(named, components);
   const isOfAgent = isDataDirectory(named, first);
   const logs = [{ dir: first, path: '' }, ...(isOfAgent ? await otherLogsIn(named, components) : [])];
+  const withJournal = await withJournalOf(first, components);
   const { sum } = await verifyEach(
-    logs.map(({ dir, path }) => ({ path, verify: () => verifyLog({ dir, progress }, components) })),
+    logs.map(({ dir, path }) => ({ path, verify: () => verifyLog({ dir, progress }, withJournal) })),
   );
   const damaged = isOfAgent ? await damagedFiles(named, components) : [];
   return { dir: first, ...sum, isSound: sum.isSound && damaged.length === 0, findings: [...damaged, ...sum.findings] };

@@ -36,7 +36,15 @@ export interface ReplicasComponents
     >,
     Pick<
       ReplicatedLogComponents,
-      'host' | 'files' | 'clock' | 'random' | 'scrubPace' | 'freeBytesOn' | 'isClockTrusted' | 'canExpireProducers'
+      | 'host'
+      | 'files'
+      | 'clock'
+      | 'random'
+      | 'journal'
+      | 'scrubPace'
+      | 'freeBytesOn'
+      | 'isClockTrusted'
+      | 'canExpireProducers'
     >,
     Required<Pick<ReplicatedLogComponents, 'onProblem'>> {
   readonly quarantine: ReplicaQuarantine;
@@ -102,6 +110,7 @@ export class Replicas {
       ...(isClockTrusted && { isClockTrusted }),
       // In the directory of `default`, which every node has on the disk of its replicas.
       reserve: new Reserve(`${init.dir}/${components.defaultLog.id}`, files, sharedReserve),
+      journal: components.journal,
       canExpireProducers: components.canExpireProducers,
       budget: this.budget,
       moves: {

@@ -45,6 +45,8 @@ export interface Identity {
    * The directory of the group `system` was created. If it is missing, it was lost, like the log.
    */
   readonly hasSystem?: boolean | undefined;
+  /** The file `JOURNAL` is in use. If it is missing, the last appends may be lost with it. */
+  readonly hasJournal?: boolean | undefined;
   /** Set if the member of `default` was replaced. Until then, it has the storage id of the disk. */
   readonly defaultStorageId?: string | undefined;
   /** The same for `system`. */
@@ -62,6 +64,7 @@ const identity: z.ZodType<Identity> = z.object({
   // Missing in files of the first release.
   protocol: z.number().int().min(1).default(1),
   hasSystem: z.boolean().optional(),
+  hasJournal: z.boolean().optional(),
   defaultStorageId: id.optional(),
   systemStorageId: id.optional(),
   replacing: z.enum(['default', 'system']).optional(),
@@ -69,8 +72,8 @@ const identity: z.ZodType<Identity> = z.object({
 
 /**
  * The directory for all data of a node: `IDENTITY`; `MEMBERSHIP`, the addresses of other nodes;
- * `RESERVE`, disk space that is freed for a start; `logs/`; and `system/`. One agent can use it at
- * a time.
+ * `RESERVE`, disk space that is freed for a start; `JOURNAL`; `logs/`; and `system/`. One agent can
+ * use it at a time.
  */
 export class DataDirectory {
   readonly path: string;

@@ -1,4 +1,5 @@
 import { checkHandshake, type Features, featuresOf, type peerV1 } from '@commitlog/api/peer';
+import type { Journal } from '@commitlog/log';
 import { memberId, membersOf, nodeOf, type Problem, type RaftHost } from '@commitlog/raft';
 import {
   CompactionSpace,
@@ -51,6 +52,8 @@ export interface NodeComponents {
   readonly logger: Logger;
   readonly directory: DataDirectory;
   readonly quarantine: Quarantine;
+  /** @internal */
+  readonly journal?: Journal;
   readonly peers: PeerCredentials;
   readonly keyring: KeyringFile | undefined;
   readonly metrics: { problem(kind: string): void };

@@ -8,7 +8,7 @@ export type Suspect = {
   /** Of the data directory, or of the replica. */
   readonly storageId: string;
 } & (
-  | /** The whole directory is an older copy. Another node has seen the generation `count`. */
+  | /** The whole directory is an older copy, or like one. It has reached the generation `count`. */
   { readonly scope: 'directory'; readonly count: number }
   /** A replica conflicts with its leader. */
   | { readonly scope: NodeGroup }

@@ -133,6 +133,14 @@ export class Quarantine {
     this.watch();
   }
 
+  /** Any replica may lack entries that it has acknowledged. Resolves when that is stored. */
+  async addLoss(message: string): Promise<void> {
+    const { storageId } = this.#directory.identity!;
+    this.add({ scope: 'directory', storageId, count: this.generations.current?.count ?? 0 }, message);
+    await this.#work;
+    await this.#save();
+  }
+
   /**
    * Waits until the node may run. Call this before its logs are opened.
    *

@@ -1,6 +1,14 @@
 import type { Buffer } from 'node:buffer';
 import { inspect } from 'node:util';
-import { type CompleteLog, isNoSpace, LogError, type LogPosition, type LogSettings, openLog } from '@commitlog/log';
+import {
+  type CompleteLog,
+  isNoSpace,
+  type Journal,
+  LogError,
+  type LogPosition,
+  type LogSettings,
+  openLog,
+} from '@commitlog/log';
 import {
   type Entry,
   type Index,
@@ -98,6 +106,8 @@ export interface LogStorageComponents extends Pick<BatchFormatComponents, 'isEss
    * its own, in its directory.
    */
   readonly reserve?: Reserve | undefined;
+  /** Pass the same one to all logs on a disk, so that their small writes share an fsync. */
+  readonly journal?: Journal | undefined;
 }
 
 /** What `LogStorage.open` has opened. */
@@ -199,7 +209,7 @@ export class LogStorage implements RaftStorage {
    */
   static async open(settings: LogStorageSettings, components: LogStorageComponents): Promise<LogStorage> {
     checkSettings(settings);
-    const { files, clock, newAppendClock, isEssentialData, reserve: shared } = components;
+    const { files, clock, journal, newAppendClock, isEssentialData, reserve: shared } = components;
     const { dir, founders, firstOffset = 0, producersMax, isSnapshotDerivable = true, ...others } = settings;
     const { carriesLogs = false, carriedRangeBytes, isCompacted = false, ...ofLog } = others;
     const { batchBytesMax = batchBytesMaxDefault, segmentBytes: bytesMax = segmentBytesDefault } = settings;
@@ -221,7 +231,7 @@ export class LogStorage implements RaftStorage {
       committedIndex: () => state.applied.index,
     };
     const open = (): Promise<CompleteLog> =>
-      openLog(logSettings, { files, clock }).catch(async (error: unknown) => {
+      openLog(logSettings, { files, clock, journal }).catch(async (error: unknown) => {
         // This may free space for the next attempt, which `reserve.spend` makes.
         if (isNoSpace(error)) await SnapshotFile.removeUnfinished(dir, files);
         throw error;

@@ -3,7 +3,7 @@ import { type Verification, verifyLog } from '@commitlog/log';
 import { hasErrorCode } from '@commitlog/runtime';
 import { whileLocked } from '../../directory-lock.js';
 import { CommandError } from '../../errors.js';
-import { logDirectoryIn } from '../../log-directory.js';
+import { logDirectoryIn, withJournalOf } from '../../log-directory.js';
 import { unreadable } from '../../small-file.js';
 import type { World } from '../../world.js';
 import { type BackupContents, isKeptName, listName } from '../backup-contents.js';
@@ -74,7 +74,8 @@ export class DirectoryPlace implements BackupPlace {
   async read(copy: string): Promise<StoredCopy | undefined> {
     // The directory of a replica also serves as the backup of its log.
     const dir = copy === onlyCopy ? await logDirectoryIn(this.name, this.#with) : this.pathOf(copy);
-    return (await this.#namesIn(dir)).includes('MANIFEST') ? await storedIn(dir, this.#with) : undefined;
+    if (!(await this.#namesIn(dir)).includes('MANIFEST')) return undefined;
+    return await storedIn(dir, { ...this.#with, ...(await withJournalOf(dir, this.#with)) });
   }
 
   verify(copy: string, progress: (bytes: number, allBytes: number) => void): Promise<Verification> {

@@ -1,0 +1,91 @@
+import { cpSync } from 'node:fs';
+import { readdir, readFile, rm, stat, truncate } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { readIdentity } from '@commitlog/agent';
+import { inspectLog } from '@commitlog/log';
+import { nodeFiles as files } from '@commitlog/runtime/node';
+import { expect, it } from 'vitest';
+import { lastLine, scratch, typed } from '../command-line.js';
+import { startedAt, valuesOf } from '../restored-node.js';
+
+const patiently = { timeout: 40_000, interval: 10 };
+const names = ['default', 'a', 'b', 'c'];
+const ownGroups = { 'small-log.max-bytes': '0' };
+
+/** Runs a node until it uses its journal, and leaves in `crashed` what a power cut could leave. */
+async function powerCut() {
+  const { dir: root } = await scratch();
+  const [running, crashed] = [join(root, 'running'), join(root, 'crashed')];
+  const node = await startedAt(running, { bootstrap: true, ...ownGroups });
+  for (const name of names.slice(1)) await node.client.logs.create(name);
+  const values: string[] = [];
+  const cutsBatches = async () => {
+    const value = `value ${values.length}`;
+    values.push(value);
+    await Promise.all(names.map((name) => node.client.log(name).append(value)));
+    if (!(await readIdentity(running, { files }))?.hasJournal) return false;
+    await rm(crashed, { recursive: true, force: true });
+    // Synchronous, so that the node writes nothing meanwhile.
+    cpSync(running, crashed, { recursive: true, filter: (path) => !basename(path).startsWith('LOCK') });
+    const logs = await readdir(join(crashed, 'logs'));
+    const lost = await Promise.all(logs.map((log) => dropUnsynced(join(crashed, 'logs', log, 'log'), value)));
+    return lost.every(Boolean);
+  };
+  await expect.poll(cutsBatches, patiently).toBe(true);
+  await node.stop();
+  return { root, running, crashed, values };
+}
+
+/** Cuts the last segment where SYNCED says. Returns whether that has removed the value. */
+async function dropUnsynced(dir: string, value: string): Promise<boolean> {
+  const { file, bytes } = (await inspectLog({ dir }, { files })).segments.at(-1)!;
+  await truncate(join(dir, file), bytes);
+  return !(await readFile(join(dir, file))).includes(value);
+}
+
+async function contentAt(dir: string, settings = {}): Promise<string[][]> {
+  const node = await startedAt(dir, settings);
+  const content = await Promise.all(names.map((name) => valuesOf(node, name)));
+  await node.stop();
+  return content;
+}
+
+it('finds the records that only the journal has, in a start and in each tool', async () => {
+  const { root, running, crashed, values } = await powerCut();
+  const all = names.map(() => values);
+  expect(await readdir(running)).not.toContain('JOURNAL');
+  expect((await readIdentity(running, { files }))?.hasJournal).toBeUndefined();
+
+  const ofDefault = join(crashed, 'logs/default');
+  const segment = join(ofDefault, 'log', (await readdir(join(ofDefault, 'log'))).sort()[0]!);
+  const { size } = await stat(segment);
+  const verified = async (dir: string) => lastLine((await typed(['log', 'verify', dir, '--json'])).out);
+  expect(await verified(crashed)).toMatchObject({ isSound: true, records: names.length * values.length });
+  expect(await verified(ofDefault)).toMatchObject({ isSound: true, records: values.length });
+  const one = join(root, 'one');
+  expect(await typed(['restore', ofDefault, one, '--node-id', 'n1'])).toMatchObject({ status: 0 });
+  expect(await valuesOf(await startedAt(one), 'default')).toEqual(values);
+  expect((await stat(segment)).size).toBe(size);
+
+  const [source, restored] = [join(root, 'source'), join(root, 'restored')];
+  cpSync(crashed, source, { recursive: true });
+  expect(await typed(['restore', source, restored, '--node-id', 'n1'])).toMatchObject({ status: 0 });
+  expect(await contentAt(restored)).toEqual(all);
+  expect(await contentAt(source, ownGroups)).toEqual(all);
+  expect(await contentAt(crashed, ownGroups)).toEqual(all);
+});
+
+it('keeps a node in quarantine whose journal is lost, until an operator decides', async () => {
+  const { root, crashed, values } = await powerCut();
+  await rm(join(crashed, 'JOURNAL'));
+  const missing = expect.stringMatching(/JOURNAL.*is\smissing/s);
+  expect(await typed(['log', 'verify', crashed])).toMatchObject({ status: 1, out: missing });
+  const restored = await typed(['restore', crashed, join(root, 'restored'), '--node-id', 'n1']);
+  expect(restored.out + restored.err).toEqual(missing);
+
+  const starting = contentAt(crashed, ownGroups);
+  await expect.poll(() => typed(['quarantine', 'show', crashed]), patiently).toMatchObject({ status: 1, out: missing });
+  expect(await typed(['quarantine', 'accept', crashed])).toMatchObject({ status: 0 });
+  for (const kept of await starting) expect(kept).toEqual(values.slice(0, Math.min(kept.length, values.length - 1)));
+  expect(await typed(['log', 'verify', crashed])).toMatchObject({ status: 0 });
+});
