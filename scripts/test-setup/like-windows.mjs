@@ -44,10 +44,12 @@ wrap(fs, 'close', (close, descriptor, done) => {
   opened.delete(descriptor);
   close(descriptor, done);
 });
-wrap(fs, 'fdatasync', (sync, descriptor, done) => {
-  requireWritable(descriptor);
-  sync(descriptor, done);
-});
+for (const name of ['fsync', 'fdatasync']) {
+  wrap(fs, name, (sync, descriptor, done) => {
+    requireWritable(descriptor);
+    sync(descriptor, done);
+  });
+}
 wrap(fs, 'fstat', (stat, ...args) => {
   const done = args.pop();
   stat(...args, (/** @type {unknown} */ error, /** @type {fs.Stats} */ stats) => {
@@ -57,7 +59,9 @@ wrap(fs, 'fstat', (stat, ...args) => {
 });
 wrap(fs.promises, 'open', async (open, path, flags, mode) => {
   const handle = await open(path, flags, mode);
-  if (flags === 'r') handle.sync = () => Promise.reject(refusal('EPERM', `sync ${path}`));
+  const { fd } = handle;
+  opened.set(fd, { path, isWritable: flags !== 'r' });
+  handle.once('close', () => opened.delete(fd));
   return handle;
 });
 wrap(fs.promises, 'rename', async (rename, from, to) => {

@@ -94,6 +94,22 @@ export interface Files {
    * @throws LockedError if an owner, in this process or another, has locked it
    */
   requireUnlocked?(directory: string): Promise<void>;
+
+  /**
+   * Calls `watcher` after each sync of a file or a directory, until the returned function is
+   * called. Optional, because only metrics need it.
+   */
+  watchSyncs?(watcher: (timing: SyncTiming) => void): () => void;
+}
+
+/** How long a sync took, in milliseconds. */
+export interface SyncTiming {
+  /** The wait for a thread. */
+  readonly waitMs: number;
+  /** The system call. It may include time in which the process was too busy to notice its end. */
+  readonly syncMs: number;
+  /** The part of both that is known to be caused by the disk, and not by a busy process. */
+  readonly diskMs: number;
 }
 
 /**

@@ -22,6 +22,7 @@ export {
   type OpenMode,
   readIfThere,
   removeIfThere,
+  type SyncTiming,
 } from './files.js';
 export { isError } from './is-error.js';
 export { jsonField, jsonNumberText } from './json-field.js';

@@ -1,13 +1,30 @@
 import fs from 'node:fs';
 import { lstat, mkdir, open, readdir, readlink, realpath, rename, rmdir, stat, statfs, unlink } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, resolve } from 'node:path';
+import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { type DiskSpace, type FileAccess, type Files, hasErrorCode, type OpenFile, type OpenMode } from '../files.js';
+import { nodeClock } from './clock.js';
 import { openDirect, writeDirect } from './direct-io.js';
 import { lockDirectory, requireUnlocked } from './lock.js';
+import { SyncScheduler } from './sync-scheduler.js';
+import { startSyncThread } from './sync-thread.js';
 
 const isWindows = process.platform === 'win32';
+
+/** One for the whole process, like libuv's pool. */
+const scheduler = new SyncScheduler(poolThreads(), {
+  clock: nodeClock,
+  idleMs: () => performance.nodeTiming.idleTime,
+  runInPool: ({ name, descriptor }, done) => fs[name](descriptor, done),
+  startThread: startSyncThread,
+});
+
+/** The size of libuv's pool (`init_threads` in its `threadpool.c`). */
+function poolThreads(): number {
+  return Math.min(Math.max(Number.parseInt(process.env.UV_THREADPOOL_SIZE ?? '4', 10) || 1, 1), 1024);
+}
 
 /** The file system of this machine. */
 export const nodeFiles: Files = {
@@ -26,6 +43,7 @@ export const nodeFiles: Files = {
   versionOf,
   lock: lockDirectory,
   requireUnlocked,
+  watchSyncs: (watcher) => scheduler.watch(watcher),
 };
 
 const flags: Record<OpenMode, string> = { read: 'r', write: 'r+', create: 'wx+' };
@@ -39,7 +57,6 @@ const statDescriptor = promisify(fs.fstat) as (descriptor: number) => Promise<fs
 const changeOwner = promisify(fs.fchown);
 const changePermissions = promisify(fs.fchmod);
 const resizeDescriptor = promisify(fs.ftruncate);
-const syncDescriptor = promisify(fs.fdatasync);
 const closeDescriptor = promisify(fs.close);
 
 /**
@@ -122,7 +139,7 @@ class NodeFile implements OpenFile {
   }
 
   sync(): Promise<void> {
-    return this.#call('fdatasync', syncDescriptor);
+    return this.#call('fdatasync', (descriptor) => scheduler.run({ name: 'fdatasync', descriptor }));
   }
 
   close(): Promise<void> {
@@ -320,7 +337,7 @@ async function syncDirectoryNow(directory: string): Promise<void> {
   }
   const handle = await open(directory, 'r');
   try {
-    await handle.sync();
+    await scheduler.run({ name: 'fsync', descriptor: handle.fd });
   } finally {
     await handle.close();
   }

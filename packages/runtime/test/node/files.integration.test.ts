@@ -3,7 +3,8 @@ import fs from 'node:fs';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
+import type { SyncTiming } from '../../src/index.js';
 import { nodeFiles } from '../../src/node/index.js';
 
 // Behaviour that is specific to Node.js. A shared contract tests the rest, also for the simulated
@@ -69,11 +70,9 @@ test.runIf(process.platform === 'linux')('syncs every name on the path of a dire
   // A process that created it may have been killed before the sync.
   await nodeFiles.makeDirectory(join(directory, 'x/y'));
   const synced: string[] = [];
-  const handle = await fs.promises.open(directory, 'r');
-  const prototype = Object.getPrototypeOf(handle) as fs.promises.FileHandle;
-  await handle.close();
-  vi.spyOn(prototype, 'sync').mockImplementation(async function (this: fs.promises.FileHandle) {
-    synced.push(fs.readlinkSync(`/proc/self/fd/${this.fd}`));
+  vi.spyOn(fs, 'fsync').mockImplementation((descriptor, done) => {
+    synced.push(fs.readlinkSync(`/proc/self/fd/${descriptor}`));
+    setImmediate(done, null);
   });
   await nodeFiles.makeDirectory(join(directory, 'x/y'));
   expect(synced.slice(0, 2)).toEqual([join(directory, 'x'), directory]);
@@ -83,13 +82,10 @@ test.runIf(process.platform === 'linux')('syncs every name on the path of a dire
 });
 
 test.runIf(process.platform === 'linux')('calls during the sync of a directory share a later one', async () => {
-  const handle = await fs.promises.open(directory, 'r');
-  const prototype = Object.getPrototypeOf(handle) as fs.promises.FileHandle;
-  await handle.close();
   let later: Promise<unknown> | undefined;
-  const sync = vi.spyOn(prototype, 'sync').mockImplementationOnce(() => {
+  const sync = vi.spyOn(fs, 'fsync').mockImplementationOnce((_descriptor, done) => {
     later = Promise.all(Array.from({ length: 50 }, () => nodeFiles.syncDirectory(directory)));
-    return Promise.reject(new Error('I/O error'));
+    setImmediate(done, new Error('I/O error'));
   });
   await expect(nodeFiles.syncDirectory(directory)).rejects.toThrow('I/O error');
   await later;
@@ -157,4 +153,20 @@ test.runIf(process.getuid?.() === 0)("does not follow another user's symbolic li
   expect(await nodeFiles.followLinks!(link)).toBe(link);
   fs.chownSync(file, 1234, 1234);
   expect(await nodeFiles.followLinks!(link)).toBe(link);
+});
+
+test('syncs in threads of its own while syncs in the pool hang, and reports each', async () => {
+  const file = await nodeFiles.open(join(directory, 'a'), 'create');
+  const timings: SyncTiming[] = [];
+  onTestFinished(nodeFiles.watchSyncs!((timing) => timings.push(timing)));
+  const hanging: fs.NoParamCallback[] = [];
+  vi.spyOn(fs, 'fdatasync').mockImplementation((_descriptor, done) => void hanging.push(done));
+  const syncs: Promise<void>[] = [];
+  await vi.waitUntil(() => syncs.push(file.sync()) && timings.length > 0, { timeout: 20_000, interval: 20 });
+  vi.restoreAllMocks();
+  for (const done of hanging) done(null);
+  await Promise.all(syncs);
+  expect(hanging.length).toBeLessThan(syncs.length);
+  expect(timings).toHaveLength(syncs.length);
+  await file.close();
 });
