@@ -43,7 +43,7 @@ export const benchmarks = {
   },
   pipeline: {
     measures: 'keyed records through a partitioned log to a group, compared with Kafka',
-    minutes: 45,
+    minutes: 55,
     main: 'harness/bench/pipeline/main.ts',
     builds: ['prepare'],
   },

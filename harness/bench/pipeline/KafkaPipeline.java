@@ -2,6 +2,7 @@ import com.fasterxml.jackson.databind.node.TextNode;
 import java.io.FileInputStream;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -43,7 +44,13 @@ final class KafkaPipeline {
   private record Pace(long rate, long startNs, long first) {}
 
   private final String topic;
-  private final KafkaProducer<byte[], byte[]> producer;
+  private final List<KafkaProducer<byte[], byte[]>> producers = new ArrayList<>();
+  /** Whether each producer awaits one record at a time, as in sdk-clients.ts. */
+  private final boolean hasClients;
+  /** The number of each client's next record. */
+  private final long[] nextOfClient;
+  /** One for each client that is appending. They continue from one load to the next. */
+  private final List<Thread> loops = new ArrayList<>();
   private final KafkaConsumer<byte[], byte[]> consumer;
   private final Thread reader = new Thread(this::read);
   private final long[] nextOfKey = LongStream.range(0, KEY_COUNT).toArray();
@@ -54,6 +61,7 @@ final class KafkaPipeline {
   private volatile long arrived;
   private volatile Window window = new Window(System.nanoTime(), 1, new AtomicLong(), new Histogram(3));
   private volatile Exception failure;
+  private volatile boolean isDraining;
   private volatile boolean isClosing;
   private final Callback acknowledge =
       (metadata, error) -> {
@@ -72,7 +80,7 @@ final class KafkaPipeline {
       var answer = "{}";
       try {
         switch (input.next()) {
-          case "open" -> pipeline = new KafkaPipeline(admin, input.next(), input.nextInt());
+          case "open" -> pipeline = new KafkaPipeline(admin, input.next(), input.nextInt(), input.nextInt());
           case "load" -> answer = pipeline.load(rateOf(input.next()), input.nextLong());
           case "drain" -> pipeline.drain();
           default -> pipeline.close(admin);
@@ -89,11 +97,19 @@ final class KafkaPipeline {
     return text.equals("lone") ? LONE : Long.parseLong(text);
   }
 
-  private KafkaPipeline(Admin admin, String topic, int partitions) throws Exception {
+  private KafkaPipeline(Admin admin, String topic, int partitions, int clients) throws Exception {
     this.topic = topic;
+    hasClients = clients > 0;
+    nextOfClient = LongStream.range(0, clients).toArray();
     create(admin, new NewTopic(topic, partitions, (short) 3).configs(Map.of("min.insync.replicas", "2")));
-    producer = new KafkaProducer<>(SETTINGS, new ByteArraySerializer(), new ByteArraySerializer());
-    producer.partitionsFor(topic);
+    var producerSettings = (Properties) SETTINGS.clone();
+    // A client that awaits each record would wait for the default of 5 ms in vain.
+    if (hasClients) producerSettings.put("linger.ms", "0");
+    while (producers.size() < Math.max(1, clients)) {
+      var producer = new KafkaProducer<>(producerSettings, new ByteArraySerializer(), new ByteArraySerializer());
+      producer.partitionsFor(topic);
+      producers.add(producer);
+    }
     var settings = (Properties) SETTINGS.clone();
     settings.put("group.id", topic);
     consumer = new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer());
@@ -101,6 +117,7 @@ final class KafkaPipeline {
     while (consumer.assignment().size() < partitions) consumer.poll(Duration.ofMillis(100));
     for (var partition : consumer.assignment()) consumer.position(partition);
     reader.start();
+    if (hasClients) return;
     while (sent < KEY_COUNT) appendDue();
     while (arrived < sent) pause(50);
   }
@@ -119,6 +136,7 @@ final class KafkaPipeline {
   }
 
   private String load(long rate, long measuredMs) throws Exception {
+    if (hasClients) return loadByClients(rate == LONE ? 1 : producers.size(), measuredMs);
     long startNs = System.nanoTime();
     if (rate != pace.rate) pace = new Pace(rate, startNs, sent);
     window = new Window(startNs + measuredMs * 1_000_000, rate == 0 ? 10 : 1, new AtomicLong(), new Histogram(3));
@@ -126,13 +144,51 @@ final class KafkaPipeline {
       if (rate == LONE) {
         append(System.nanoTime());
         // Sends without waiting for linger.ms, and returns after the acknowledgement.
-        producer.flush();
+        producers.get(0).flush();
       } else {
         appendDue();
         pause(1);
       }
     }
     return figures(measuredMs);
+  }
+
+  private String loadByClients(int clients, long measuredMs) throws Exception {
+    window = new Window(System.nanoTime() + measuredMs * 1_000_000, 1, new AtomicLong(), new Histogram(3));
+    while (loops.size() < clients) {
+      int client = loops.size();
+      loops.add(new Thread(() -> appendUntilDrain(client)));
+      loops.get(client).start();
+    }
+    pause(measuredMs);
+    return figures(measuredMs);
+  }
+
+  private void appendUntilDrain(int client) {
+    try {
+      while (!isDraining) {
+        long sentNs = System.nanoTime(), number = nextOfClient[client];
+        producers.get(client).send(recordFor(number, sentNs)).get();
+        measureAcknowledgement(sentNs, System.nanoTime(), window);
+        nextOfClient[client] = numberAfter(number, producers.size());
+      }
+    } catch (Exception error) {
+      failure = error;
+    }
+  }
+
+  /** As in arrivals.ts. */
+  private static long numberAfter(long number, int clients) {
+    long key = number % KEY_COUNT;
+    return key + clients < KEY_COUNT ? number + clients : number - key + KEY_COUNT + key % clients;
+  }
+
+  private synchronized void measureAcknowledgement(long sentNs, long nowNs, Window window) {
+    sent += 1;
+    acknowledged.incrementAndGet();
+    if (nowNs >= window.untilNs) return;
+    window.records.incrementAndGet();
+    window.latenciesUs.recordValue((nowNs - sentNs) / 1000);
   }
 
   private synchronized String figures(long measuredMs) {
@@ -146,6 +202,11 @@ final class KafkaPipeline {
   }
 
   private void drain() throws Exception {
+    isDraining = true;
+    for (var loop : loops) loop.join();
+    loops.clear();
+    isDraining = false;
+    if (failure != null) throw failure;
     long untilNs = System.nanoTime() + DRAIN_NS_MAX;
     pace = new Pace(0, 0, 0);
     while (Math.min(arrived, acknowledged.get()) < sent) {
@@ -161,7 +222,7 @@ final class KafkaPipeline {
     isClosing = true;
     reader.join();
     consumer.close();
-    producer.close();
+    for (var producer : producers) producer.close();
     admin.deleteTopics(List.of(topic)).all().get();
   }
 
@@ -173,10 +234,14 @@ final class KafkaPipeline {
   }
 
   private void append(long dueNs) {
-    var value = NOISE.clone();
-    ByteBuffer.wrap(value).putLong(dueNs).putLong(sent);
-    producer.send(new ProducerRecord<>(topic, ("k" + sent % KEY_COUNT).getBytes(), value), acknowledge);
+    producers.get(0).send(recordFor(sent, dueNs), acknowledge);
     sent += 1;
+  }
+
+  private ProducerRecord<byte[], byte[]> recordFor(long number, long dueNs) {
+    var value = NOISE.clone();
+    ByteBuffer.wrap(value).putLong(dueNs).putLong(number);
+    return new ProducerRecord<>(topic, ("k" + number % KEY_COUNT).getBytes(), value);
   }
 
   private void read() {
@@ -192,7 +257,7 @@ final class KafkaPipeline {
 
   private synchronized void handle(ConsumerRecords<byte[], byte[]> records, Window window) {
     long nowNs = System.nanoTime();
-    boolean isMeasured = nowNs < window.untilNs;
+    boolean isMeasured = !hasClients && nowNs < window.untilNs;
     long count = arrived;
     for (var record : records) {
       var value = ByteBuffer.wrap(record.value());

@@ -1,6 +1,15 @@
 /** Record number `n` has key number `n % keyCount`. */
 export const keyCount = 10_007;
 
+/**
+ * The number of a client's next record. Client `c` begins with record `c`, and has every
+ * `clients`-th key to itself, because records of different clients have no order.
+ */
+export function numberAfter(number: number, clients: number): number {
+  const key = number % keyCount;
+  return key + clients < keyCount ? number + clients : number - key + keyCount + (key % clients);
+}
+
 /** Checks that the records of each key arrive in order, without a gap. */
 export class Arrivals {
   /** Different records that have arrived. */

@@ -9,25 +9,40 @@ const systemNames = [
   'kafka',
   'ownGroups',
   'ownGroupsByKafka',
+  'baselineByKafka',
+  'baselineOwnGroups',
+  'baselineOwnGroupsByKafka',
 ] as const;
 export type SystemName = (typeof systemNames)[number];
 
 /** Records per second. 0 is as fast as the group follows, and `lone` is one append at a time. */
 export type Rate = number | 'lone';
 
-export interface Case {
+/** Cases with the same setup run on the same log. */
+export interface Setup {
   readonly partitions: number;
-  readonly rate: Rate;
+  /** Clients that each await one record at a time. Default: one client with many in flight. */
+  readonly clients?: number;
 }
 
-const defaultCases = '1,1@lone,12,12@1000,100,100@1000';
+export interface Case extends Setup {
+  /** With `clients`, it is 0 or `lone`. */
+  readonly rate: Rate;
+  /** The case measures the first seconds of new clients on a new cluster. */
+  readonly isCold?: boolean;
+}
+
+/** The measured time of a cold case. */
+export const coldMs = 10_000;
+
+const defaultCases = '12x64,12x64@lone,1,1@lone,12,12@1000,100,100@1000';
 
 export const flagTable = {
   /** The last one is the reference, with which each of the others is compared. */
   systems: someOf(systemNames),
-  /** The checkout whose build is the system `baseline`. */
+  /** The checkout whose build runs the systems whose names begin with `baseline`. */
   baseline: anyText('CHECKOUT'),
-  cases: parsed('PARTITIONS[@RATE],…', (list = defaultCases) => list.split(',').map(parseCase)),
+  cases: parsed('PARTITIONS[xCLIENTS][@RATE],…', (list = defaultCases) => list.split(',').map(parseCase)),
   rounds: integer({ min: 1, max: 100, default: 1 }),
   /** The longest wait for a level rate, on each new log. */
   warmUp: integer({ min: 0, max: 600, default: 120 }, 'SECONDS'),
@@ -48,8 +63,8 @@ export function chosenSystems({ systems, baseline }: Flags): readonly SystemName
   const hasBaseline = baseline !== undefined;
   if (systems === undefined)
     return hasBaseline ? ['commitlog', 'baseline'] : ['commitlog', 'commitlogByKafka', 'kafka'];
-  if (systems.includes('baseline') === hasBaseline) return systems;
-  throw new Error('the system "baseline" and --baseline CHECKOUT need each other');
+  if (systems.some((name) => name.startsWith('baseline')) === hasBaseline) return systems;
+  throw new Error('the systems "baseline…" and --baseline CHECKOUT need each other');
 }
 
 export function measuredMsOf({ seconds, fixedRateSeconds = seconds }: Flags, rate: Rate): number {
@@ -57,9 +72,14 @@ export function measuredMsOf({ seconds, fixedRateSeconds = seconds }: Flags, rat
 }
 
 function parseCase(text: string): Case {
-  const [partitions, rate] = text.split(/@(.*)/);
-  return {
-    partitions: integerFlag('the partitions in --cases', partitions, 1, 1024)!,
-    rate: rate === 'lone' ? rate : (integerFlag('a rate in --cases', rate, 0, 1_000_000) ?? 0),
-  };
+  const [setup, rate] = text.split(/@(.*)/);
+  const [partitionsText, clientsText] = setup!.split(/x(.*)/);
+  const partitions = integerFlag('the partitions in --cases', partitionsText, 1, 1024)!;
+  const clients = integerFlag('the clients in --cases', clientsText, 1, 1024);
+  if (clients === undefined) {
+    return { partitions, rate: rate === 'lone' ? rate : (integerFlag('a rate in --cases', rate, 0, 1_000_000) ?? 0) };
+  }
+  if (rate === 'cold') return { partitions, clients, rate: 0, isCold: true };
+  if (rate === undefined || rate === 'lone') return { partitions, clients, rate: rate ?? 0 };
+  throw new Error(`expected ${setup}, ${setup}@lone or ${setup}@cold in --cases, got "${text}"`);
 }

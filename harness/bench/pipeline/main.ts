@@ -5,7 +5,7 @@
  * With --json the last line of standard output is `{ "cases": [{ "partitions", "rate", "commitlog",
  * "commitlogByKafka", "kafka", "ratios" }], "reference", "failures" }`; see {@link summaryOf} and
  * {@link ratiosOf}. `commitlogByKafka` is Commitlog with Kafka's Java client. A system that was not
- * measured is `null`.
+ * measured is `null`. A case with many clients also has `clients`, and may have `isCold`.
  */
 import { readFlags } from '../../../scripts/kit/flags.js';
 import { runComparison } from '../comparison/program.js';

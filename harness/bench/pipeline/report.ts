@@ -1,9 +1,12 @@
 import { median, rounded } from '../../../scripts/kit/statistics.js';
 import type { Usage } from '../comparison/meter.js';
-import type { Case } from './flags.js';
+import { type Case, coldMs } from './flags.js';
 import type { WarmUp } from './warm-up.js';
 
-/** What a driver measures. Latency is from the time when an append was due to the handler. */
+/**
+ * What a driver measures. Latency is from the time when an append was due to the handler. In a case
+ * with `clients`, it ends with the acknowledgement.
+ */
 export interface Delivery {
   readonly recordsPerSecond: number;
   readonly p50Ms: number;
@@ -102,8 +105,10 @@ export function warmUpText({ seconds, isLevel, recordsPerSecond }: WarmUp): stri
   return `${isLevel ? 'level' : 'NOT level'} at ${recordsPerSecond}/s after a warm-up of ${seconds} s`;
 }
 
-export function caseText({ partitions, rate }: Case): string {
+export function caseText({ partitions, clients, rate, isCold }: Case): string {
   const log = `${partitions} ${partitions === 1 ? 'partition' : 'partitions'}`;
+  if (isCold) return `${log} in the first ${coldMs / 1000} s of ${clients} new clients on a new cluster`;
+  if (clients !== undefined) return `${log} with ${rate === 'lone' ? 'one of ' : ''}${clients} clients`;
   if (rate === 'lone') return `${log} with one append at a time`;
   return `${log} at ${rate === 0 ? 'full speed' : `${rate}/s`}`;
 }

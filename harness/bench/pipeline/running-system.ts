@@ -7,7 +7,7 @@ import { coreMeter } from '../../cluster/process-use.js';
 import { Driver } from '../comparison/driver.js';
 import { settle, startMeter } from '../comparison/meter.js';
 import type { Started } from '../comparison/system.js';
-import type { Flags, Rate } from './flags.js';
+import { coldMs, type Flags, type Rate, type Setup } from './flags.js';
 import type { Delivery, Slice } from './report.js';
 import type { PipelineSystem } from './systems.js';
 import { type Pass, passMs, valueBytes, type WarmUp, warmUp } from './warm-up.js';
@@ -24,7 +24,7 @@ export class RunningSystem {
   readonly #cluster: ProcessCluster;
   readonly #driver: Driver;
   #logsCreated = 0;
-  #warmUp: WarmUp | undefined;
+  #warmUp: WarmUp = { seconds: 0, isLevel: false, recordsPerSecond: 0 };
 
   constructor(flags: Flags, system: PipelineSystem, { cluster, client }: Started<Driver>) {
     this.#flags = flags;
@@ -34,10 +34,8 @@ export class RunningSystem {
   }
 
   /** Creates a log, and warms up on it at full speed. */
-  async openLog(partitions: number): Promise<WarmUp> {
-    const startMs = performance.now();
-    await this.#driver.ask(`open pipeline-${++this.#logsCreated} ${partitions}`, openMsMax);
-    console.error(`${partitions} new partitions were in use after ${Math.round(performance.now() - startMs)} ms`);
+  async openLog(setup: Setup): Promise<WarmUp> {
+    await this.#open(setup);
     const plan = {
       minMs: this.#logsCreated === 1 ? this.#system.firstWarmUpMsMin : 0,
       maxMs: 1000 * this.#flags.warmUp,
@@ -50,19 +48,14 @@ export class RunningSystem {
   /** Measures a rate on the open log, after a lead-in that fills the pipeline. */
   async measure(rate: Rate, measuredMs: number): Promise<Slice> {
     await this.#load(rate, 1000 * this.#flags.leadIn);
-    const groupsBefore = await this.#groups();
-    const idleClients = [...Driver.running].filter((driver) => driver !== this.#driver);
-    const [readMeter, readClientCores] = await Promise.all([
-      startMeter(this.#cluster, idleClients),
-      coreMeter([this.#driver]),
-    ]);
-    const delivery = await this.#load(rate, measuredMs);
-    const [usage, clientCores] = await Promise.all([readMeter(), readClientCores()]);
-    const movedPartitions = Math.max(0, (await this.#groups()) - groupsBefore);
-    if (delivery.recordsPerSecond === 0) throw new Error('no record arrived in the measured time');
-    const usPerRecord = (cores: number): number => rounded((1e6 * cores) / delivery.recordsPerSecond, 1);
-    const cpuUsPerRecord = { nodes: usPerRecord(usage.serverCores), client: usPerRecord(clientCores) };
-    return { ...delivery, ...usage, cpuUsPerRecord, movedPartitions, warmUp: this.#warmUp! };
+    return await this.#slice(rate, measuredMs);
+  }
+
+  /** Creates a log, and measures from its first append, without a warm-up or a lead-in. */
+  async measureCold(setup: Setup): Promise<Slice> {
+    await this.#open(setup);
+    // The first appends create Raft groups, which are no moves.
+    return { ...(await this.#slice(0, coldMs)), movedPartitions: 0 };
   }
 
   /** Waits until every record has arrived, and no page waits for the disk. */
@@ -80,6 +73,28 @@ export class RunningSystem {
 
   stop(): Promise<void> {
     return this.#cluster.stop();
+  }
+
+  async #open({ partitions, clients = 0 }: Setup): Promise<void> {
+    const startMs = performance.now();
+    await this.#driver.ask(`open pipeline-${++this.#logsCreated} ${partitions} ${clients}`, openMsMax);
+    console.error(`${partitions} new partitions were in use after ${Math.round(performance.now() - startMs)} ms`);
+  }
+
+  async #slice(rate: Rate, measuredMs: number): Promise<Slice> {
+    const groupsBefore = await this.#groups();
+    const idleClients = [...Driver.running].filter((driver) => driver !== this.#driver);
+    const [readMeter, readClientCores] = await Promise.all([
+      startMeter(this.#cluster, idleClients),
+      coreMeter([this.#driver]),
+    ]);
+    const delivery = await this.#load(rate, measuredMs);
+    const [usage, clientCores] = await Promise.all([readMeter(), readClientCores()]);
+    const movedPartitions = Math.max(0, (await this.#groups()) - groupsBefore);
+    if (delivery.recordsPerSecond === 0) throw new Error('no record arrived in the measured time');
+    const usPerRecord = (cores: number): number => rounded((1e6 * cores) / delivery.recordsPerSecond, 1);
+    const cpuUsPerRecord = { nodes: usPerRecord(usage.serverCores), client: usPerRecord(clientCores) };
+    return { ...delivery, ...usage, cpuUsPerRecord, movedPartitions, warmUp: this.#warmUp };
   }
 
   async #pass(): Promise<Pass> {

@@ -1,9 +1,9 @@
 import type { Turns } from '../comparison/turns.js';
-import { type Case, type Flags, measuredMsOf, type SystemName } from './flags.js';
+import { type Case, type Flags, measuredMsOf, type Setup, type SystemName } from './flags.js';
 import { caseText, type Slice, type SlicePair, sliceText, warmUpText } from './report.js';
 import type { RunningSystem } from './running-system.js';
 
-type Running = Pick<RunningSystem, 'openLog' | 'measure' | 'rest' | 'deleteLog' | 'stop'>;
+type Running = Pick<RunningSystem, 'openLog' | 'measure' | 'measureCold' | 'rest' | 'deleteLog' | 'stop'>;
 
 /**
  * The order in which systems and cases run. A machine's speed drifts, so two warm systems alternate
@@ -41,29 +41,56 @@ export class Schedule {
     }
   }
 
-  /** A failure costs the remaining cases with the same number of partitions in its round. */
+  /** A failure costs the remaining cases with the same setup in its round. */
   async #runTogether(names: readonly SystemName[]): Promise<void> {
     const { rounds, cases } = this.#flags;
+    const attempt = async (round: number, what: string, work: () => Promise<void>): Promise<void> => {
+      if (await this.#turns.attempt(`round ${round}, ${what}, ${names.join(' and ')}`, work)) return;
+      for (const name of names) await this.#turns.stop(name);
+    };
+    // Cold cases come first, because they would end the systems that other cases have warmed up.
+    for (const load of cases.filter(({ isCold }) => isCold)) {
+      for (let round = 1; round <= rounds; round += 1) {
+        await attempt(round, caseText(load), () => this.#runCold(round % 2 === 1 ? names : names.toReversed(), load));
+      }
+    }
+    const warmCases = cases.filter(({ isCold }) => !isCold);
     for (let round = 1; round <= rounds; round += 1) {
-      for (const partitions of new Set(cases.map((load) => load.partitions))) {
-        const what = `round ${round}, ${partitions} partitions, ${names.join(' and ')}`;
-        if (await this.#turns.attempt(what, () => this.#runOnNewLogs(names, partitions))) continue;
-        for (const name of names) await this.#turns.stop(name);
+      for (const setup of new Set(warmCases.map(setupText))) {
+        const loads = warmCases.filter((load) => setupText(load) === setup);
+        await attempt(round, setup, () => this.#runOnNewLogs(names, loads));
       }
     }
   }
 
-  async #runOnNewLogs(names: readonly SystemName[], partitions: number): Promise<void> {
+  /** Each system starts, is measured and stops while no other one runs. */
+  async #runCold(names: readonly SystemName[], load: Case): Promise<void> {
+    for (const name of names) if (this.#turns.running.has(name)) await this.#turns.stop(name);
+    const slices = new Map<SystemName, Slice>();
+    for (const name of names) {
+      const system = await this.#turns.warm(name, async () => undefined);
+      const slice = await system.measureCold(load);
+      await system.rest();
+      await this.#turns.stop(name);
+      slices.set(name, slice);
+      this.#turns.say(`${caseText(load)}, ${name}: ${sliceText(slice)}`);
+    }
+    this.#results.push({ load, slices });
+  }
+
+  /** @param loads cases with the same setup */
+  async #runOnNewLogs(names: readonly SystemName[], loads: readonly Case[]): Promise<void> {
+    const setup = loads[0]!;
     const systems = new Map<SystemName, Running>();
     // The reference is first: Kafka's warm-up takes minutes, and an idle Node.js process gets cold.
     for (const name of names.toReversed()) {
       const system = await this.#turns.warm(name, async () => undefined);
       systems.set(name, system);
-      const warmUp = await system.openLog(partitions);
-      this.#turns.say(`${caseText({ partitions, rate: 0 })}, ${name}: ${warmUpText(warmUp)}`);
+      const warmUp = await system.openLog(setup);
+      this.#turns.say(`${caseText({ ...setup, rate: 0 })}, ${name}: ${warmUpText(warmUp)}`);
       await system.rest();
     }
-    for (const load of this.#flags.cases) if (load.partitions === partitions) await this.#alternate(systems, load);
+    for (const load of loads) await this.#alternate(systems, load);
     for (const system of systems.values()) await system.deleteLog();
   }
 
@@ -84,4 +111,8 @@ export class Schedule {
       order.reverse();
     }
   }
+}
+
+function setupText({ partitions, clients }: Setup): string {
+  return `${partitions} partitions${clients === undefined ? '' : ` with ${clients} clients`}`;
 }

@@ -3,25 +3,24 @@
  * Its arguments are the URL of an SDK, the settings of `connect` as JSON, and `append` or `write`:
  * the method for all but lone records. Commands:
  *
- * - `open NAME PARTITIONS` creates a log, and answers when a group has read a record of each key.
+ * - `open NAME PARTITIONS CLIENTS` creates a log, and answers when a group has read a record of
+ *   each key. If CLIENTS is not 0, the load is that of {@link Clients}.
  * - `load RATE MS` appends for that time, and answers with its figures. The next `load` continues
  *   without a pause. A rate of 0 is full speed, and `lone` awaits each acknowledgement.
  * - `drain` answers when every record is acknowledged and has arrived.
  * - `close` deletes the log, and purges its replicas.
  */
 
-import { randomBytes } from 'node:crypto';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Commitlog, Consumer, PartitionedLog, PartitionedProducer } from '@commitlog/client';
+import type { Commitlog, PartitionedLog, PartitionedProducer } from '@commitlog/client';
 import { percentile, rounded } from '../../../scripts/kit/statistics.js';
 import { loadSdk } from '../../cluster/sdk.js';
-import { Arrivals, keyCount } from './arrivals.js';
+import { type Arrivals, keyCount } from './arrivals.js';
 import type { Rate } from './flags.js';
 import type { Delivery } from './report.js';
-import { valueBytes } from './warm-up.js';
-
-type Batch = { readonly records: readonly { readonly value: Uint8Array }[] };
+import { Clients } from './sdk-clients.js';
+import { ConsumedLog, doubleAt, keyFor, valueFor } from './sdk-log.js';
 
 /** Records that are appended and have not arrived. */
 const inFlightMax = 20_000;
@@ -29,21 +28,18 @@ const inFlightMax = 20_000;
 const burstMax = 2000;
 const drainMsMax = 100_000;
 const minuteMs = 60_000;
-const noise = randomBytes(valueBytes);
 
 const [sdkUrl, settings, method] = process.argv.slice(2) as [string, string, string];
 const sdk = await loadSdk(sdkUrl);
+const connect = (): Promise<Commitlog> => sdk.connect(JSON.parse(settings));
 
-/** A value starts with the time at which its record was due, and the record's number. */
+/** One client with many records in flight. */
 class Pipeline {
-  readonly #name: string;
-  readonly #partitions: number;
-  readonly #arrivals = new Arrivals();
+  readonly #consumed: ConsumedLog;
+  readonly #arrivals: Arrivals;
   #writer!: Commitlog;
-  #reader!: Commitlog;
   #log!: PartitionedLog<Uint8Array>;
   #producer: PartitionedProducer<Uint8Array> | undefined;
-  #group!: Consumer<Uint8Array>;
   #sent = 0;
   #acknowledged = 0;
   #failedAppends = 0;
@@ -55,19 +51,17 @@ class Pipeline {
   #pace = { rate: 0 as Rate, startMs: 0, first: 0 };
   #window = { untilMs: 0, sampleEvery: 1, records: 0, latenciesMs: [] as number[] };
 
-  constructor(name: string, partitions: number) {
-    this.#name = name;
-    this.#partitions = partitions;
+  constructor(consumed: ConsumedLog) {
+    this.#consumed = consumed;
+    this.#arrivals = consumed.arrivals;
   }
 
   async open(): Promise<void> {
-    this.#writer = await sdk.connect(JSON.parse(settings));
-    this.#reader = await sdk.connect(JSON.parse(settings));
-    this.#log = await this.#writer.partitioned(this.#name, this.#partitions);
+    this.#writer = await connect();
+    this.#log = await this.#writer.partitioned(this.#consumed.name, this.#consumed.partitions);
     if (method === 'write') this.#producer = this.#log.producer();
-    this.#group = this.#reader.consumer({ group: this.#name, logs: `${this.#name}/*`, from: 'start' });
-    this.#group.runBatches((batch) => this.#handle(batch)).catch(this.#fail);
-    while (this.#group.logs.length < this.#partitions) await this.#pause(50);
+    this.#consumed.consume(await connect(), { onArrival: this.#measure, onFailure: this.#fail });
+    while (!this.#consumed.isAssigned) await this.#pause(50);
     // The first append to a partition creates its replicas.
     while (this.#sent < keyCount) this.#appendDue(0);
     await this.#flush();
@@ -113,15 +107,7 @@ class Pipeline {
 
   async close(): Promise<void> {
     await this.#producer?.close();
-    await this.#group.close();
-    await this.#reader.close();
-    const { logs } = this.#writer;
-    const erase = (name: string): Promise<unknown> => logs.delete(name).then(() => logs.purge(name));
-    await erase(this.#name).catch(async (error: { readonly code?: string }) => {
-      if (!error.code?.endsWith('NOT_FOUND')) throw error;
-      // Earlier releases know only the partitions.
-      await Promise.all(Array.from({ length: this.#partitions }, (_, at) => erase(`${this.#name}/${at}`)));
-    });
+    await this.#consumed.delete();
     await this.#writer.close();
   }
 
@@ -173,18 +159,11 @@ class Pipeline {
     const count = this.#sent - sentBefore;
   }
 
-  #handle({ records }: Batch): void {
-    const [nowMs, window] = [performance.now(), this.#window];
-    const isMeasured = nowMs < window.untilMs;
-    try {
-      for (const { value } of records) {
-        if (!this.#arrivals.add(doubleAt(value, 8)) || !isMeasured) continue;
-        if (window.records++ % window.sampleEvery === 0) window.latenciesMs.push(nowMs - doubleAt(value, 0));
-      }
-    } catch (error) {
-      this.#fail(error as Error);
-    }
-  }
+  readonly #measure = (value: Uint8Array, nowMs: number): void => {
+    const window = this.#window;
+    if (nowMs >= window.untilMs) return;
+    if (window.records++ % window.sampleEvery === 0) window.latenciesMs.push(nowMs - doubleAt(value, 0));
+  };
 
   async #pause(ms: number): Promise<void> {
     await sleep(ms);
@@ -205,32 +184,17 @@ class Pipeline {
   };
 }
 
-function valueFor(number: number, dueMs: number): Buffer {
-  const value = Buffer.from(noise);
-  value.writeDoubleBE(dueMs);
-  value.writeDoubleBE(number, 8);
-  return value;
-}
-
-function keyFor(number: number): string {
-  return `k${number % keyCount}`;
-}
-
-/** Reads without allocating a view for each record. */
-function doubleAt(value: Uint8Array, offset: number): number {
-  return noise.readDoubleBE.call(value, offset);
-}
-
 function answer(fields: object): void {
   console.log(JSON.stringify(fields));
 }
 
-let pipeline: Pipeline;
+let pipeline: Pipeline | Clients;
 
 async function execute([command, ...args]: readonly string[]): Promise<object> {
   if (command === 'load') return await pipeline.load(args[0] === 'lone' ? 'lone' : Number(args[0]), Number(args[1]));
   if (command === 'open') {
-    pipeline = new Pipeline(args[0]!, Number(args[1]));
+    const [log, clients] = [new ConsumedLog(args[0]!, Number(args[1])), Number(args[2])];
+    pipeline = clients === 0 ? new Pipeline(log) : new Clients(log, clients, connect);
     await pipeline.open();
   } else if (command === 'drain') {
     await pipeline.drain();

@@ -29,9 +29,15 @@ export function systemOf(name: SystemName, baseline: string | undefined): Pipeli
     case 'baseline':
       return commitlogOf(baseline!);
     case 'ownGroups':
-      return inOwnGroups();
+      return inOwnGroups(root);
     case 'ownGroupsByKafka':
-      return byKafka(inOwnGroups());
+      return byKafka(inOwnGroups(root));
+    case 'baselineByKafka':
+      return byKafka(commitlogOf(baseline!));
+    case 'baselineOwnGroups':
+      return inOwnGroups(baseline!);
+    case 'baselineOwnGroupsByKafka':
+      return byKafka(inOwnGroups(baseline!));
     case 'kafka':
       return {
         firstWarmUpMsMin: 300_000,
@@ -65,8 +71,8 @@ function commitlogOf(checkout: string, method: 'append' | 'write' = 'append'): P
 }
 
 /** Each partition has its own Raft group from the start. */
-function inOwnGroups(): PipelineSystem {
-  const commitlog = commitlogOf(root);
+function inOwnGroups(checkout: string): PipelineSystem {
+  const commitlog = commitlogOf(checkout);
   return { ...commitlog, nodes: { ...commitlog.nodes, flags: ['--small-log-max-bytes', '0'] } };
 }
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Arrivals, keyCount } from '../../../bench/pipeline/arrivals.js';
+import { Arrivals, keyCount, numberAfter } from '../../../bench/pipeline/arrivals.js';
 
 it('accepts keys in any order, and counts a repeated record once', () => {
   const arrivals = new Arrivals();
@@ -9,4 +9,14 @@ it('accepts keys in any order, and counts a repeated record once', () => {
 
 it('rejects a record when an earlier one of its key is missing', () => {
   expect(() => new Arrivals().add(keyCount + 5)).toThrow('expected record 5 next');
+});
+
+it('accepts the records of many clients, however far one is ahead of the others', () => {
+  const [arrivals, clients, recordsOfClient] = [new Arrivals(), 64, 500];
+  for (let client = 0; client < clients; client += 1) {
+    for (let sent = 0, number = client; sent < recordsOfClient; sent += 1, number = numberAfter(number, clients)) {
+      arrivals.add(number);
+    }
+  }
+  expect(arrivals).toMatchObject({ count: clients * recordsOfClient, repeated: 0 });
 });

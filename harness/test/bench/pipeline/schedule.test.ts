@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { parseFlags } from '../../../../scripts/kit/flags.js';
 import { Turns } from '../../../bench/comparison/turns.js';
-import { flagTable, type SystemName } from '../../../bench/pipeline/flags.js';
+import { flagTable, type Setup, type SystemName } from '../../../bench/pipeline/flags.js';
 import { ratiosOf, type Slice } from '../../../bench/pipeline/report.js';
 import { Schedule } from '../../../bench/pipeline/schedule.js';
 
@@ -34,7 +34,9 @@ async function compare(args: string, fatal?: string) {
       return result;
     };
     return {
-      openLog: (count: number) => load(`${name} ${count}`, slice.warmUp),
+      openLog: ({ partitions, clients }: Setup) =>
+        load(`${name} ${partitions}${clients === undefined ? '' : `x${clients}`}`, slice.warmUp),
+      measureCold: () => load(`${name} cold`, slice),
       measure: (rate: unknown, ms: number) => load(`${name}@${rate} ${ms}`, slice),
       rest: async () => void busy.delete(name),
       deleteLog: async () => void steps.push('delete'),
@@ -65,6 +67,31 @@ it('stops a system before it compares the next one with the reference', async ()
 it('measures a single system without a pause', async () => {
   const { steps } = await compare('--systems commitlog --cases 1 --seconds 120');
   expect(steps).toBe('commitlog 1, commitlog@0 120000, delete, stop commitlog');
+});
+
+it('gives many clients a log of their own, on which one of them also runs alone', async () => {
+  const { steps } = await compare('--systems commitlog --cases 12x64,12,12x64@lone --seconds 1');
+  expect(steps).toBe(
+    'commitlog 12x64, commitlog@0 1000, commitlog@lone 1000, delete, ' +
+      'commitlog 12, commitlog@0 1000, delete, stop commitlog',
+  );
+});
+
+it('starts each system again for each round of a cold case, in alternating order', async () => {
+  const { steps, pairs } = await compare('--cases 12x64@cold --rounds 2');
+  expect(steps).toBe(
+    'commitlog cold, stop commitlog, kafka cold, stop kafka, kafka cold, stop kafka, commitlog cold, stop commitlog',
+  );
+  expect(pairs).toEqual([2]);
+});
+
+it('stops a reference that is warm from an earlier pair before a cold case', async () => {
+  const { steps } = await compare('--systems commitlog,ownGroups,kafka --cases 1,1x2@cold --seconds 4');
+  expect(steps).toContain('stop commitlog, stop kafka, ownGroups cold');
+});
+
+it('rejects a fixed rate for many clients', () => {
+  expect(() => parseFlags(flagTable, ['--cases', '12x64@1000'])).toThrow('expected 12x64, 12x64@lone or 12x64@cold');
 });
 
 it('keeps the other cases when one breaks its system', async () => {
