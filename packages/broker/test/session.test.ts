@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { ChannelCredentials } from '@commitlog/api';
 import { featuresOf } from '@commitlog/api/peer';
 import { MemoryCatalog } from '@commitlog/catalog/test/records/memory-catalog.js';
@@ -8,6 +9,8 @@ import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
 import { withAddress } from '../src/index.js';
 import { brokerWith, caller, readAll } from './test-broker.js';
+
+const leading = { member: { isLeader: true }, proposeAppends() {} };
 
 it.each([
   ['a client without the permission `join`', 4, 'PERMISSION_DENIED', '"ann" may not join the consumer group "billing"'],
@@ -26,7 +29,7 @@ it.each([
 
 it('refuses compressed batches until all nodes know them', async () => {
   const batch = compressBatch(encodeBatch([{ value: Buffer.alloc(1000) }]));
-  const main = { member: { isLeader: true }, append: async () => ({ baseOffset: 3 }) };
+  const main = { ...leading, append: async () => ({ baseOffset: 3 }) };
   const appendUnder = (protocol: number, log: string) =>
     brokerWith({ features: featuresOf(() => protocol), main })
       .session(caller)
@@ -36,7 +39,7 @@ it('refuses compressed batches until all nodes know them', async () => {
 });
 
 it("refuses Kafka's producers until all nodes know them", async () => {
-  const main = { member: { isLeader: true }, append: async (_batch: Buffer, options: object) => options };
+  const main = { ...leading, append: async (_batch: Buffer, options: object) => options };
   const appendUnder = (protocol: number) =>
     brokerWith({ features: featuresOf(() => protocol), main })
       .session(caller)
@@ -84,13 +87,13 @@ it('checks the permission before the lookup, and audits each denial', async () =
   }
 });
 
-it('hands an append to `default` to its replica at once, without a copy', async () => {
+it('hands an append to `default` to its replica in the same turn, without a copy', async () => {
   const batches: Buffer[] = [];
-  const main = { member: { isLeader: true }, append: (batch: Buffer) => batches.push(batch) };
+  const main = { ...leading, append: async (batch: Buffer) => batches.push(batch) };
   const batch = encodeBatch([{ value: Buffer.from('tea') }]);
   const broker = brokerWith({ main, logs: () => expect.unreachable() });
   void broker.session(caller).append({ log: '', elsewhere: 'redirect' }, batch);
-  await Promise.resolve();
+  await nextTurn();
   expect(batches[0]).toBe(batch);
 });
 

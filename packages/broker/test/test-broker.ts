@@ -1,5 +1,5 @@
 import { featuresOf, peerProtocol } from '@commitlog/api/peer';
-import { type Clock, Wakeup } from '@commitlog/runtime';
+import { type Clock, type Timer, Wakeup } from '@commitlog/runtime';
 import { SeededRandom, SimulatedClock } from '@commitlog/simulation';
 import { Broker, type BrokerComponents, type Caller, type Slice } from '../src/index.js';
 
@@ -12,9 +12,18 @@ export const caller: Caller = {
   deadlineMs: Number.POSITIVE_INFINITY,
 };
 
+/** A simulated clock whose turns end by themselves, before the test's next `setImmediate`. */
+export class TurningClock extends SimulatedClock {
+  override after(delayMs: number, callback: () => void): Timer {
+    const timer = super.after(delayMs, callback);
+    if (delayMs === 0) process.nextTick(() => this.advance(0));
+    return timer;
+  }
+}
+
 /** The broker of the node n1. The given parts need only the members that the test uses. */
 export function brokerWith(parts: Partial<Record<keyof BrokerComponents, unknown>>): Broker {
-  const clock = (parts.clock as Clock | undefined) ?? new SimulatedClock();
+  const clock = (parts.clock as Clock | undefined) ?? new TurningClock();
   const isSilent = parts.isSilent ?? (() => false);
   return new Broker({
     ...{ self: 'n1', clock, wakeup: new Wakeup({ clock }), random: new SeededRandom(`${parts.self}`) },

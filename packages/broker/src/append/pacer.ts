@@ -1,16 +1,8 @@
-import type { ServedLog } from '@commitlog/replicated-log';
+import type { Member, ServedLog } from '@commitlog/replicated-log';
 import type { Clock } from '@commitlog/runtime';
+import { type BatchSet, Rounds } from './rounds.js';
 import { ClientWindow, type Flow, grantedBytes, SharedWindow } from './windows.js';
 
-const kib = 1024;
-/** Number of small sets in one turn of the event loop. They share a frame to each other node. */
-const setsPerTurn = 32;
-/** A larger set counts as several, because a connection drops what exceeds its queue. */
-const setWeight = { bytesPerUnit: 32 * kib, max: setsPerTurn / 4 };
-/** With this many sets in flight, a node is busy. */
-const busySets = 4;
-/** A queue with this much does not wait for more. Java's five batches in flight are less. */
-const fullSetBytes = 128 * kib;
 /** While batches wait, this is how often the pacer looks for stalled groups and full disks. */
 const checkMs = 125;
 
@@ -21,27 +13,10 @@ export interface PacedQueue {
   drain(): void;
 }
 
-/** A Raft group that this node leads, while it has batches in flight. */
-interface Group {
-  readonly member: ServedLog['member'];
-  setsInFlight: number;
-  newest: BatchSet | undefined;
-  /** The queues that join its next set. */
-  readonly waiting: Set<PacedQueue>;
-  stopWatching: (() => void) | undefined;
-}
-
-/** The batches that a group gets in one run of the loop. They share a proposal and an fsync. */
-interface BatchSet {
-  readonly group: Group;
-  readonly run: number;
-  weight: number;
-  unanswered: number;
-}
-
 /** A batch in flight. */
 export interface PacedBatch {
   readonly set: BatchSet;
+  readonly flow: Flow;
   readonly bytes: number;
   readonly sentMs: number;
 }
@@ -51,7 +26,9 @@ export class ClientPace {
   readonly ready: Set<PacedQueue> = new Set();
   /** The queues that wait for the window, the oldest first. */
   readonly delayed: Set<PacedQueue> = new Set();
-  readonly flows: Map<Group, Flow> = new Map();
+  /** The queues that wait for a group which has stalled. */
+  readonly stalled: Set<PacedQueue> = new Set();
+  readonly flows: Map<Member, Flow> = new Map();
   readonly window: ClientWindow = new ClientWindow();
   /** Its queue in the line of the shared window. Meanwhile, its other queues wait for this one. */
   inLine: PacedQueue | undefined;
@@ -70,90 +47,79 @@ export class ClientPace {
  * later ones: on the connections between the nodes, and on the disks. So a backlog must stay in its
  * queue, where it delays no other client. A batch waits for three things:
  *
- * - `turn`: clients take turns, and a turn of the event loop begins a limited number of sets. If a
- *   thousand groups wrote at once, Raft would take their delay for a stalled disk.
+ * - `turn`: the loop runs at the end of a turn of the event loop, and forms one round of limited
+ *   size. Clients take turns in it.
  * - `window`: a client has limited bytes in flight, and the limit shrinks while answers are slow.
  *   Batches that are larger than that limit wait in line for a window that all clients share.
- * - `commit`: on a busy node, small batches wait for their group's previous set, and form the next.
+ * - `commit`: small batches wait for the round in flight (`rounds.ts`), and a client's batches for
+ *   a stalled group wait until it stores one.
  */
 export class Pacer {
   readonly #clock: Clock;
   readonly #shared: SharedWindow<PacedQueue>;
   /** The clients that may have something to send. The one that was served last is at the end. */
   readonly #clients = new Set<ClientPace>();
-  readonly #groups = new Map<Group['member'], Group>();
-  /** The queues that join a set which has just begun. */
-  readonly #joining: PacedQueue[] = [];
-  #setsInFlight = 0;
+  readonly #rounds: Rounds<PacedQueue>;
   /** Number of clients that wait for their windows. They share the minimum of one window. */
   #delayedClients = 0;
-  #weightOfTurn = 0;
-  #run = 0;
   #isRunDue = false;
-  #isWatchingDisks = false;
 
   constructor(clock: Clock) {
     this.#clock = clock;
     this.#shared = new SharedWindow(clock);
+    this.#rounds = new Rounds(clock, (queue) => this.schedule(queue));
   }
 
-  /** Drains a queue in its turn. On an idle node, that is in the next microtask. */
+  /** Drains a queue in its turn. On an idle node, that is at the end of the event loop's turn. */
   schedule(queue: PacedQueue): void {
     queue.pace.ready.add(queue);
     this.#wake(queue.pace);
   }
 
   /** @returns why a queue must keep its next batch, if it must. It is drained again after that */
-  delay(queue: PacedQueue, replica: ServedLog, bytes: number): 'window' | 'commit' | undefined {
+  delay(queue: PacedQueue, { member }: ServedLog, bytes: number): 'window' | 'commit' | undefined {
     const { pace } = queue;
-    const { member } = replica;
     // The replica refuses the batch at once.
     if (!member.isLeader) return undefined;
-    const group = this.#groups.get(member);
-    const flow = group && pace.flows.get(group);
-    // With full disks, the sets in flight may wait for hours, and Raft refuses new ones at once.
-    if (group !== undefined && (flow?.isStalled || this.#collects(group, queue)) && !member.status.isRefusingData) {
+    const flow = pace.flows.get(member);
+    // With full disks, the batches in flight may wait for hours, and Raft refuses new ones at once.
+    if (flow?.isStalled && !member.status.isRefusingData) {
       this.#leaveLine(queue);
-      group.waiting.add(queue);
-      group.stopWatching ??= replica.watchAppends(() => {
-        if (!member.isLeader) this.#scheduleWaiting(group);
-      });
-      this.#watchForFullDisks();
+      pace.stalled.add(queue);
+      this.#watch(pace);
       return 'commit';
     }
+    if (this.#rounds.holds(queue, member)) return 'commit';
     if ((flow?.bytes ?? 0) + bytes <= grantedBytes || this.#fitsWindows(queue, bytes)) return undefined;
     pace.delayed.add(queue);
-    this.#watchForStalls(pace);
+    this.#watch(pace);
     return 'window';
   }
 
-  /** Call this when the batch that was delayed for a replica no longer waits for it. */
-  cancel(queue: PacedQueue, { member }: ServedLog): void {
+  /** Call this when the batch that was delayed no longer waits for its replica. */
+  cancel(queue: PacedQueue): void {
     queue.pace.delayed.delete(queue);
+    queue.pace.stalled.delete(queue);
+    this.#rounds.forget(queue);
     this.#leaveLine(queue);
-    const group = this.#groups.get(member);
-    if (group?.waiting.delete(queue)) this.#forgetIfIdle(group);
   }
 
   /** Counts a batch until {@link answered}. */
-  sent({ pace }: PacedQueue, { member }: ServedLog, bytes: number): PacedBatch {
+  sent({ pace }: PacedQueue, replica: ServedLog, bytes: number): PacedBatch {
     const sentMs = this.#clock.monotonicMs();
-    const set = this.#currentSetOf(member);
-    set.unanswered += 1;
-    this.#addWeight(set, bytes / setWeight.bytesPerUnit);
-    const flow = pace.flows.get(set.group) ?? { batches: 0, bytes: 0, progressMs: sentMs, isStalled: false };
-    pace.flows.set(set.group, flow);
+    const flow = pace.flows.get(replica.member) ?? { batches: 0, bytes: 0, progressMs: sentMs, isStalled: false };
+    if (flow.batches === 0) pace.flows.set(replica.member, flow);
     flow.batches += 1;
     pace.window.update(flow, bytes, flow.isStalled);
-    const batch = { set, bytes, sentMs };
+    const batch = { set: this.#rounds.add(replica, bytes, sentMs), flow, bytes, sentMs };
     if (bytes > pace.window.bytes) this.#shared.add(batch, sentMs + pace.window.stallMs);
     return batch;
   }
 
   answered({ pace }: PacedQueue, batch: PacedBatch, isStored: boolean): void {
-    const { set, bytes, sentMs } = batch;
-    const flow = pace.flows.get(set.group)!;
+    const { set, flow, bytes, sentMs } = batch;
     const nowMs = this.#clock.monotonicMs();
+    if (flow.isStalled && (isStored || flow.batches === 1)) this.#scheduleStalled(pace);
     // A refusal is no progress: a group with full disks refuses new batches and keeps the old ones.
     if (isStored) {
       if (flow.isStalled) pace.window.update(flow, 0, false);
@@ -163,12 +129,11 @@ export class Pacer {
     this.#resizeWindows(pace, batch, pace.window.isSlow(nowMs - sentMs), isStored);
     flow.batches -= 1;
     pace.window.update(flow, -bytes, flow.isStalled);
-    if (flow.batches === 0) pace.flows.delete(set.group);
+    if (flow.batches === 0) pace.flows.delete(set.replica.member);
     if (pace.delayed.size > 0) this.#wake(pace);
     // The client's next logs may be on more distant nodes.
     else if (pace.flows.size === 0) pace.window.forgetFastest();
-    set.unanswered -= 1;
-    if (set.unanswered === 0) this.#endSet(set.group);
+    this.#rounds.answered(set, isStored, nowMs);
   }
 
   #fitsWindows(queue: PacedQueue, bytes: number): boolean {
@@ -211,14 +176,12 @@ export class Pacer {
     this.#clients.add(pace);
     if (this.#isRunDue) return;
     this.#isRunDue = true;
-    void Promise.resolve().then(this.#loop);
+    this.#clock.after(0, this.#loop);
   }
 
-  /** It is synchronous, so a replica proposes all that it gets here together. */
   readonly #loop = (): void => {
-    this.#run += 1;
     for (const pace of this.#clients) {
-      if (this.#weightOfTurn >= setsPerTurn) break;
+      if (this.#rounds.isFull) break;
       this.#clients.delete(pace);
       const queues = pace.hasRoom && pace.delayed.size > 0 ? pace.delayed : pace.ready;
       const queue = queues.values().next().value;
@@ -226,85 +189,30 @@ export class Pacer {
       queues.delete(queue);
       this.#clients.add(pace);
       queue.drain();
-      for (const joining of this.#joining) joining.drain();
-      this.#joining.length = 0;
     }
-    this.#isRunDue = false;
+    this.#isRunDue = this.#clients.size > 0;
+    if (this.#isRunDue) this.#clock.after(0, this.#loop);
+    this.#rounds.propose();
   };
 
-  readonly #nextTurn = (): void => {
-    this.#weightOfTurn = 0;
-    this.#loop();
-  };
-
-  #collects({ setsInFlight, newest }: Group, queue: PacedQueue): boolean {
-    // It would lose its place in line.
-    if (queue.pace.inLine === queue) return false;
-    const isBusy = setsInFlight > 0 && this.#setsInFlight >= busySets;
-    return isBusy && newest?.run !== this.#run && queue.waitingBytes < fullSetBytes;
+  #scheduleStalled({ stalled }: ClientPace): void {
+    for (const queue of stalled) this.schedule(queue);
+    stalled.clear();
   }
 
-  #currentSetOf(member: Group['member']): BatchSet {
-    let group = this.#groups.get(member);
-    if (group === undefined) {
-      group = { member, setsInFlight: 0, newest: undefined, waiting: new Set(), stopWatching: undefined };
-      this.#groups.set(member, group);
-    }
-    if (group.newest?.run === this.#run) return group.newest;
-    group.newest = { group, run: this.#run, weight: 0, unanswered: 0 };
-    group.setsInFlight += 1;
-    this.#setsInFlight += 1;
-    this.#addWeight(group.newest, 1);
-    for (const queue of group.waiting) this.#joining.push(queue);
-    return group.newest;
-  }
-
-  #addWeight(set: BatchSet, weight: number): void {
-    if (this.#weightOfTurn === 0) this.#clock.after(0, this.#nextTurn);
-    const added = Math.min(weight, setWeight.max - set.weight);
-    set.weight += added;
-    this.#weightOfTurn += added;
-  }
-
-  #endSet(group: Group): void {
-    group.setsInFlight -= 1;
-    this.#setsInFlight -= 1;
-    this.#scheduleWaiting(group);
-    this.#forgetIfIdle(group);
-  }
-
-  #scheduleWaiting({ waiting }: Group): void {
-    for (const queue of waiting) this.schedule(queue);
-  }
-
-  #forgetIfIdle({ member, setsInFlight, waiting, stopWatching }: Group): void {
-    if (setsInFlight > 0 || waiting.size > 0) return;
-    stopWatching?.();
-    this.#groups.delete(member);
-  }
-
-  /** No event reports a full disk, and the batches that wait for a commit need their refusal. */
-  #watchForFullDisks(): void {
-    if (this.#isWatchingDisks) return;
-    this.#isWatchingDisks = true;
-    this.#clock.after(checkMs, () => {
-      this.#isWatchingDisks = false;
-      for (const group of this.#groups.values()) {
-        if (group.waiting.size === 0) continue;
-        if (group.member.status.isRefusingData) this.#scheduleWaiting(group);
-        this.#watchForFullDisks();
-      }
-    });
-  }
-
-  /** A group without a quorum must not keep the window from the client's other logs. */
-  #watchForStalls(pace: ClientPace): void {
+  /**
+   * A group without a quorum must not keep the window from the client's other logs. And no event
+   * reports a full disk, after which the batches that wait for a stalled group need their refusal.
+   */
+  #watch(pace: ClientPace): void {
     if (pace.isWatched) return;
     pace.isWatched = true;
-    this.#delayedClients += 1;
+    const sharers = pace.delayed.size > 0 ? 1 : 0;
+    this.#delayedClients += sharers;
     this.#clock.after(checkMs, () => {
       pace.isWatched = false;
-      this.#delayedClients -= 1;
+      this.#delayedClients -= sharers;
+      this.#scheduleStalled(pace);
       if (pace.delayed.size === 0) return;
       for (const flow of pace.flows.values()) {
         if (flow.isStalled || this.#clock.monotonicMs() - flow.progressMs < pace.window.stallMs) continue;
@@ -312,7 +220,7 @@ export class Pacer {
       }
       this.#wake(pace);
       if (pace.inLine !== undefined) this.schedule(pace.inLine);
-      this.#watchForStalls(pace);
+      this.#watch(pace);
     });
   }
 }

@@ -15,7 +15,7 @@ export interface AppendPolicy {
   readonly waitingBytesMax?: number;
 }
 
-type AppendKind = 'sdkBatch' | 'batch' | 'value' | 'request' | 'forwardedRequest';
+type AppendKind = 'sdkBatch' | 'batch' | 'value' | 'request' | 'forwardedRequest' | 'opening';
 
 export const policies: Readonly<Record<AppendKind, AppendPolicy>> = {
   // The SDK sends refused batches again in order, and learns of a new leader from a refusal.
@@ -27,4 +27,6 @@ export const policies: Readonly<Record<AppendKind, AppendPolicy>> = {
   request: { isOrdered: false, waitsFor: 'recovery' },
   // The first node repeats it, and only that node knows whether the client still waits.
   forwardedRequest: { isOrdered: false, waitsFor: 'nothing' },
+  // The SDK repeats the opening of a producer, and learns of a new leader from a refusal.
+  opening: { isOrdered: false, waitsFor: 'nothing' },
 };

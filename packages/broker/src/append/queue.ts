@@ -225,7 +225,7 @@ export class AppendQueue implements PacedQueue {
   }
 
   #endDelay(): void {
-    if (this.#delayedAt !== undefined) this.#with.pacer.cancel(this, this.#delayedAt);
+    if (this.#delayedAt !== undefined) this.#with.pacer.cancel(this);
     this.#delayedAt = undefined;
   }
 

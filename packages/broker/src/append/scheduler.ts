@@ -1,15 +1,16 @@
 import { ApiError } from '@commitlog/api';
 import { logsMax } from '@commitlog/catalog/internal';
 import { watchAbort } from '../routing/log-events.js';
-import { AppendMemory, ClientMemory, type MemoryUse } from './memory.js';
+import { AppendMemory, ClientMemory } from './memory.js';
 import { ClientPace, Pacer } from './pacer.js';
 import { type Append, AppendQueue, type QueueComponents, type QueueOwner } from './queue.js';
 
 /**
  * The one place in a node where appends wait. Each takes its memory from one budget (`memory.ts`),
  * and enters a queue that keeps its order (`queue.ts`). One loop drains the queues of all clients
- * (`pacer.ts`). If a log cannot take an append, its queue sleeps until an event (`wait.ts`), as far
- * as the kind of client allows that (`policy.ts`).
+ * (`pacer.ts`), and the groups propose what it sends in rounds (`rounds.ts`). If a log cannot take
+ * an append, its queue sleeps until an event (`wait.ts`), as far as the kind of client allows that
+ * (`policy.ts`).
  */
 export class AppendScheduler {
   readonly #shared: QueueComponents;
@@ -59,14 +60,6 @@ export class ScheduledClient implements QueueOwner {
     if (queue === undefined) this.#rememberFailure(log);
     else queue.skip();
     return Promise.reject(error);
-  }
-
-  /** Counts the memory of a call that needs no queue. @throws ApiError `OVERLOADED` */
-  async counting<T>(use: MemoryUse, call: () => Promise<T>): Promise<T> {
-    const { memory } = this.#with;
-    const refusal = memory.take(this.memory, use);
-    if (refusal !== undefined) throw refusal;
-    return await call().finally(() => memory.free(this.memory, use));
   }
 
   /** Fails the ordered appends to a log that still wait. */

@@ -1,7 +1,8 @@
+import { subjectOf } from '@commitlog/auth/server';
 import type { AppendChain, AppendOptions as ReplicaOptions } from '@commitlog/replicated-log';
 import { type AppendPolicy, policies } from '../append/policy.js';
 import type { Obstacle } from '../append/wait.js';
-import type { AppendCall, Appended, AppendOptions } from '../calls/append-types.js';
+import type { AppendCall, Appended, AppendOptions, ProducerAnswer, ProducerRequest } from '../calls/append-types.js';
 import type { Caller } from '../calls/call.js';
 import { traitsOf } from '../calls/log-traits.js';
 import { ledBy } from '../routing/errors.js';
@@ -13,12 +14,22 @@ import type { Admission } from './admission.js';
 import type { ForwardedBatch } from './append-wires.js';
 import { EarlyBatch, type EarlyBatchComponents } from './early-batch.js';
 import type { Forwarder, ForwardingStream } from './forwarder.js';
-import { appendToReplica, batchOf, hasProducer, isUnstamped, ownerOf, unstamped } from './replica-appends.js';
+import type { OpenAttempts } from './open-attempts.js';
+import {
+  appendToReplica,
+  batchOf,
+  hasProducer,
+  isUnstamped,
+  openOnReplica,
+  ownerOf,
+  unstamped,
+} from './replica-appends.js';
 import { RoutedAppend } from './routed-append.js';
 
 export interface RecordAppendComponents extends EarlyBatchComponents {
   readonly router: LogRouter;
   readonly admission: Admission;
+  readonly attempts: OpenAttempts;
   readonly leaders: Pick<LogLeaders, 'successorOf'>;
   /** Whether this node gives up its leaderships, because it stops. */
   readonly isStopping: () => boolean;
@@ -156,8 +167,40 @@ export class ValueAppend extends RecordAppend<number> {
   }
 }
 
+/** A producer's registration is an entry, too, and shares the proposal of its round. */
+export class ProducerOpening extends RoutedAppend<ProducerAnswer> {
+  readonly policy: AppendPolicy = policies.opening;
+  readonly bytes: number = 0;
+  readonly #request: ProducerRequest;
+  readonly #session: SessionContext;
+
+  constructor(log: string, call: AppendCall, request: ProducerRequest, session: SessionContext) {
+    // The id of the producer is valid in one log only. It must not be a deleted log with this name.
+    super(log, { ...call, isCurrent: true }, session.caller, session.components.admission);
+    this.#request = request;
+    this.#session = session;
+  }
+
+  /** A fence holds back only records. */
+  override obstacleBefore(): undefined {
+    return undefined;
+  }
+
+  async send(appender: Appender): Promise<ProducerAnswer> {
+    const { log, caller } = this;
+    if (appender.replica === undefined) {
+      return await passOn(log, appender, this.#session, (peer) => peer.openProducer(log, this.#request));
+    }
+    // Without an `await` in between, the log gets the attempts in the order of their admission.
+    this.#session.components.attempts.admit(subjectOf(caller.principal), { ...this.#request, log });
+    const opened = await openOnReplica(appender.replica, this.#request, caller);
+    const { partition } = appender.log;
+    return partition === undefined ? opened : { ...opened, partitioning: partition, logId: appender.log.id };
+  }
+}
+
 /** Passes on a call that may create its log. The other node may know of a later deletion. */
-export async function passOn<T>(
+async function passOn<T>(
   log: string,
   { node }: Target,
   { caller, components: { router } }: SessionContext,

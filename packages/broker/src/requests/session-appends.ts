@@ -1,8 +1,6 @@
 import { ApiError } from '@commitlog/api';
-import { subjectOf } from '@commitlog/auth/server';
 import type { Forwarding } from '@commitlog/cluster';
 import { isCompressed } from '@commitlog/record';
-import { policies } from '../append/policy.js';
 import type { AppendScheduler, ScheduledClient } from '../append/scheduler.js';
 import type { AppendCall, Appended, AppendOptions, ProducerAnswer, ProducerRequest } from '../calls/append-types.js';
 import type { Caller } from '../calls/call.js';
@@ -10,19 +8,16 @@ import type { Permissions } from '../calls/permissions.js';
 import { needsUpgrade } from '../routing/errors.js';
 import { batchWire, orderedBatchWire } from './append-wires.js';
 import { Forwarder } from './forwarder.js';
-import type { OpenAttempts } from './open-attempts.js';
 import {
   BatchAppend,
-  passOn,
+  ProducerOpening,
   type RecordAppendComponents,
   type SessionContext,
   ValueAppend,
 } from './record-appends.js';
-import { openOnReplica } from './replica-appends.js';
 
 export interface SessionAppendsComponents extends RecordAppendComponents {
   readonly scheduler: AppendScheduler;
-  readonly attempts: OpenAttempts;
   readonly forwarding: Pick<Forwarding, 'open'>;
 }
 
@@ -65,8 +60,7 @@ export class SessionAppends {
 
   async openProducer(call: AppendCall, request: ProducerRequest): Promise<ProducerAnswer> {
     const log = this.#permitted(call, request.group);
-    const use = { log, bytes: 0, policy: policies.sdkBatch };
-    return await this.#client.counting(use, () => this.#openProducer(log, call, request));
+    return await this.#client.submit(new ProducerOpening(log, call, request, this.#context));
   }
 
   ready(): Promise<void> | undefined {
@@ -81,20 +75,6 @@ export class SessionAppends {
   close(): void {
     this.#client.close();
     this.#context.forwarder.close();
-  }
-
-  async #openProducer(log: string, call: AppendCall, request: ProducerRequest): Promise<ProducerAnswer> {
-    const { admission, attempts } = this.#with;
-    // The id of the producer is valid in one log only. It must not be a deleted log with this name.
-    const appender = await admission.appenderOf(log, this.#caller, { ...call, isCurrent: true });
-    if (appender.replica === undefined) {
-      return await passOn(log, appender, this.#context, (peer) => peer.openProducer(log, request));
-    }
-    // Without an `await` in between, the log gets the attempts in the order of their admission.
-    attempts.admit(subjectOf(this.#caller.principal), { ...request, log });
-    const opened = await openOnReplica(appender.replica, request, this.#caller);
-    const { partition } = appender.log;
-    return partition === undefined ? opened : { ...opened, partitioning: partition, logId: appender.log.id };
   }
 
   /**

@@ -1,11 +1,10 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
 import { policies } from '../../src/append/policy.js';
 import type { Append, QueueComponents } from '../../src/append/queue.js';
 import { AppendScheduler } from '../../src/append/scheduler.js';
 import type { Appender } from '../../src/routing/routes.js';
-import { caller } from '../test-broker.js';
+import { caller, TurningClock } from '../test-broker.js';
 
 /** What a client does on its connection to each node. */
 interface Load {
@@ -27,7 +26,7 @@ const seconds = 60;
 
 /** Three nodes share a machine, which stores their batches in the order of arrival. */
 async function sharesOf(loads: readonly Load[], bytesPerSecond: number): Promise<Share[]> {
-  const clock = new SimulatedClock();
+  const clock = new TurningClock();
   const sleep = (ms: number): Promise<void> => new Promise((resolve) => clock.after(ms, resolve));
   // The other components are used only after a refusal.
   const nodes = [1, 2, 3].map(() => new AppendScheduler({ clock } as unknown as QueueComponents));
@@ -64,7 +63,7 @@ async function sharesOf(loads: readonly Load[], bytesPerSecond: number): Promise
 }
 
 function appendToNewLog(bytes: number, send: () => Promise<void>): Append {
-  const replica = { member: { isLeader: true, status: {} }, watchAppends: () => () => {} };
+  const replica = { member: { isLeader: true, status: {} }, proposeAppends() {} };
   const appender = { replica } as unknown as Appender;
   return {
     log: 'log',

@@ -10,7 +10,7 @@ import type { Append } from '../../src/append/queue.js';
 import { AppendScheduler, type ScheduledClient } from '../../src/append/scheduler.js';
 import { type Obstacle, obstacleOf } from '../../src/append/wait.js';
 import type { Appender } from '../../src/routing/routes.js';
-import { caller } from '../test-broker.js';
+import { caller, TurningClock } from '../test-broker.js';
 
 const [kib, mib] = [2 ** 10, 2 ** 20];
 const overloaded = new ApiError('OVERLOADED', 'no room');
@@ -24,6 +24,8 @@ class Replica {
   refusal: ApiError | undefined;
   isMoving = false;
   attempts = 0;
+  /** The number of attempts at each proposal. */
+  readonly proposedAt: number[] = [];
 
   constructor(name: string) {
     this.name = name;
@@ -32,6 +34,10 @@ class Replica {
   append(): Promise<void> {
     this.attempts += 1;
     return this.refusal ? Promise.reject(this.refusal) : new Promise((resolve) => this.inFlight.push(resolve));
+  }
+
+  proposeAppends(): void {
+    this.proposedAt.push(this.attempts);
   }
 
   askForRoom(): boolean {
@@ -53,8 +59,7 @@ class Replica {
   }
 }
 
-function setUp(logCount = 1) {
-  const clock = new SimulatedClock();
+function setUp(logCount = 1, clock: SimulatedClock = new TurningClock()) {
   const [wakeup, changes] = [new Wakeup({ clock }), new LogChanges({ clock })];
   const waitedMs: Record<string, number> = {};
   const scheduler = new AppendScheduler({
@@ -105,14 +110,92 @@ function setUp(logCount = 1) {
   return { scheduler, client, other, log, logs, send, pass, commit, inFlight, errors, waitedMs, wakeup, changes };
 }
 
-describe('pacing', () => {
-  it('sends a lone append in the next microtask', async () => {
-    const { client, log, send } = setUp();
-    send(client, log, 100);
-    await Promise.resolve();
-    expect(log.attempts).toBe(1);
+describe('rounds', () => {
+  it('proposes the appends of a turn at its end, with one call for each group', async () => {
+    const { client, other, log, logs, send, pass } = setUp(2, new SimulatedClock());
+    for (const from of [client, other]) {
+      for (const each of logs) send(from, each, 100);
+      await nextTurn();
+    }
+    expect(log.attempts).toBe(0);
+    await pass(0);
+    expect(logs.map(({ proposedAt }) => proposedAt)).toEqual([[2], [2]]);
   });
 
+  it('keeps the small batches of all groups until the round in flight is answered', async () => {
+    const { client, other, log, logs, send, pass, commit, waitedMs } = setUp(2);
+    send(client, log, kib, 10);
+    for (const each of [...logs, ...logs]) {
+      await pass(1);
+      send(other, each, kib);
+    }
+    await commit(log, 1, 1);
+    expect(logs.map(({ proposedAt }) => proposedAt)).toEqual([[10, 12], [2]]);
+    expect(waitedMs).toEqual({ commit: 4 + 3 + 2 + 1 });
+  });
+
+  it.each([
+    [1, 3],
+    [5, 15],
+    [60, 50],
+  ])('waits for a round of %i batches for at most %i ms', async (batches, waitMs) => {
+    const { client, other, log, send, pass } = setUp();
+    send(client, log, 100, batches);
+    await pass(0);
+    send(other, log, 100);
+    await pass(waitMs - 1);
+    expect(log.attempts).toBe(batches);
+    await pass(1);
+    expect(log.attempts).toBe(batches + 1);
+  });
+
+  it('does not wait for the slowest group of a round', async () => {
+    const { client, other, log, logs, send, pass, commit } = setUp(2);
+    for (const each of logs) send(client, each, 100, 10);
+    await pass(0);
+    send(other, log, 100);
+    await commit(log);
+    expect(log.attempts).toBe(11);
+  });
+
+  it.each(['distant', 'stalled'])('does not wait for a round that has only a %s group', async (kind) => {
+    const { client, other, log, logs, send, pass, commit } = setUp(2);
+    const slow = logs[1]!;
+    for (const each of logs) send(client, each, 100);
+    await commit(log, 1, 2);
+    await (kind === 'distant' ? commit(slow, 1, 18) : pass(18));
+    send(client, slow, 100, 20);
+    await pass(0);
+    send(other, log, 100);
+    await pass(0);
+    expect([slow.attempts, log.attempts]).toEqual([21, 2]);
+  });
+
+  it.each([
+    ['a large round', 8 * kib, 100],
+    ['a large batch', 100, 64 * kib],
+  ])('lets %s overlap with another round', async (_what, firstBytes, secondBytes) => {
+    const { client, other, log, send, pass } = setUp();
+    send(client, log, firstBytes, 8);
+    await pass(0);
+    send(other, log, secondBytes);
+    await pass(0);
+    expect(log.proposedAt).toEqual([8, 9]);
+  });
+
+  it('has 32 small sets in a round, and serves the last client in the first round', async () => {
+    const clock = new SimulatedClock();
+    const { client, other, log, logs, send, inFlight } = setUp(50, clock);
+    for (const each of logs.slice(1)) send(client, each, 100);
+    send(other, log, 100);
+    clock.runNext();
+    expect([log.attempts, inFlight()]).toEqual([1, 32]);
+    clock.runNext();
+    expect([clock.monotonicMs(), inFlight()]).toEqual([0, 50]);
+  });
+});
+
+describe('pacing', () => {
   it('sends more while answers are quick, and keeps the backlog when they are slow', async () => {
     const { client, log, send, pass, commit, inFlight } = setUp();
     send(client, log, 256 * kib, 400);
@@ -164,16 +247,6 @@ describe('pacing', () => {
     expect(inFlight()).toBe(8);
   });
 
-  it('begins 32 small sets in a turn, and serves the last client in the first turn', async () => {
-    const { client, other, log, logs, send, pass, inFlight } = setUp(50);
-    for (const each of logs.slice(1)) send(client, each, 100);
-    send(other, log, 100);
-    await nextTurn();
-    expect([log.attempts, inFlight()]).toEqual([1, 32]);
-    await pass(0);
-    expect(inFlight()).toBe(50);
-  });
-
   it('takes a log without a quorum out of the window of its client', async () => {
     const { client, logs, send, pass } = setUp(3);
     for (const [at, bytes] of [mib, kib, mib].entries()) send(client, logs[at]!, bytes, 2);
@@ -195,12 +268,12 @@ describe('pacing', () => {
     expect(logs.map(({ attempts }) => attempts)).toEqual([2, 1]);
   });
 
-  it('refuses a batch that waits for a commit when the disks become full', async () => {
-    const { client, other, log, logs, send, pass, errors } = setUp(4);
-    for (const each of logs) send(client, each, kib);
-    await pass(0);
-    send(other, log, kib);
+  it('refuses a batch that waits for a stalled group when the disks become full', async () => {
+    const { client, log, send, pass, errors } = setUp();
+    send(client, log, mib);
+    send(client, log, mib, 1, { log: 'another log of the group' });
     await pass(1000);
+    expect(log.attempts).toBe(1);
     log.fillDisk();
     await pass(125);
     expect(errors).toEqual(['NO_SPACE']);
@@ -213,23 +286,6 @@ describe('pacing', () => {
     for (const each of logs) send(client, each, mib);
     await pass(1500);
     expect(inFlight()).toBe(1);
-  });
-
-  it.each(['commit', 'election'])('collects the small batches of a busy node until the next %s', async (event) => {
-    const { client, other, log, logs, send, pass, commit, waitedMs } = setUp(5);
-    for (const each of logs) send(client, each, 16 * kib);
-    for (const from of [client, other, client, other]) {
-      await pass(1);
-      send(from, log, 16 * kib);
-    }
-    await pass(1);
-    expect(log.attempts).toBe(1);
-    log.member.isLeader = event === 'commit';
-    log.notify();
-    await (event === 'commit' ? commit(log) : pass(0));
-    expect([log.attempts, waitedMs]).toEqual([5, { commit: 4 + 3 + 2 + 1 }]);
-    await commit(log);
-    expect(log.watchers.size).toBe(0);
   });
 });
 

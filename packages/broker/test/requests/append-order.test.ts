@@ -3,11 +3,10 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { ApiError, type logV1, toStatus } from '@commitlog/api';
 import { featuresOf, protocolNumbers } from '@commitlog/api/peer';
 import { encodeBatch, records } from '@commitlog/record';
-import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
 import { AppendScheduler } from '../../src/append/scheduler.js';
 import { SessionAppends } from '../../src/requests/session-appends.js';
-import { caller } from '../test-broker.js';
+import { caller, TurningClock } from '../test-broker.js';
 
 interface Numbered {
   readonly number: bigint;
@@ -30,7 +29,8 @@ class Node {
   readonly #others = new Map<string, { readonly waiting: Numbered[]; readonly responses: EventEmitter }>();
 
   constructor() {
-    const replica = { member: { isLeader: true }, append: async (batch: Buffer) => this.#store({ log: '', batch }) };
+    const append = async (batch: Buffer) => this.#store({ log: '', batch });
+    const replica = { member: { isLeader: true }, append, proposeAppends() {} };
     const appender = () => (this.leader === 'n1' ? { replica, log: {} } : { node: this.leader });
     const components = {
       isStopping: () => false,
@@ -52,7 +52,7 @@ class Node {
         translated: (error: unknown) => error,
         appendError: (error: unknown) => error,
       },
-      clock: new SimulatedClock(),
+      clock: new TurningClock(),
       forwarding: { open: (node: string) => this.#callTo(node) },
       features: featuresOf(() => protocolNumbers.manyLogs),
     };

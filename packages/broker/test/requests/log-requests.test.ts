@@ -24,7 +24,12 @@ function leading(replica: ReplicatedLog): ReplicatedLog {
     const events = setInterval(listener);
     return () => clearInterval(events);
   };
-  return Object.assign(replica, { member: { isLeader: true }, watchAppends, askForRoom: () => true });
+  return Object.assign(replica, {
+    member: { isLeader: true },
+    watchAppends,
+    askForRoom: () => true,
+    proposeAppends() {},
+  });
 }
 
 /** @param replica leads the log */

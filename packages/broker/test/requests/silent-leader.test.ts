@@ -3,9 +3,8 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { ApiError } from '@commitlog/api';
 import { MemoryCatalog } from '@commitlog/catalog/test/records/memory-catalog.js';
 import { encodeBatch } from '@commitlog/record';
-import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
-import { brokerWith, caller, readAll } from '../test-broker.js';
+import { brokerWith, caller, readAll, TurningClock } from '../test-broker.js';
 
 const appended = { $case: 'appended', value: { baseOffset: 0n, term: 1n, appendTimeMs: 0n, isDuplicate: false } };
 const record = { value: Buffer.from('v'), offset: 0n, term: 0n, type: 0 };
@@ -18,7 +17,7 @@ interface Sent {
 
 /** The node n1, in virtual time. n2 leads at first. The test decides when other nodes answer. */
 async function setUp({ isStoring = true, isStopping = false } = {}) {
-  const clock = new SimulatedClock();
+  const clock = new TurningClock();
   const catalog = new MemoryCatalog(isStoring ? ['n1', 'n2', 'n3'] : ['n2', 'n3', 'n4']);
   const { id } = await catalog.create('orders', {});
   await catalog.activate(id);

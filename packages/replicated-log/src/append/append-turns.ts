@@ -17,7 +17,7 @@ const pauseMs = 0.5;
  * @deprecated The broker paces the appends of a node. This still works for logs without a broker.
  */
 export class AppendTurns {
-  /** Number of sets that these logs have proposed, and that are not committed yet. */
+  /** Has no effect, and stays 0. */
   setsInFlight = 0;
   readonly #clock: Clock;
   readonly #waiting: { readonly weight: number; readonly resolve: () => void }[] = [];

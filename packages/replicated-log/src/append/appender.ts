@@ -67,36 +67,25 @@ export interface AppenderComponents {
   /** Whether the carried logs are at their limit of producers, which is higher for named ones. */
   readonly isCrowded: (isNamed: boolean) => boolean;
   /** Only for programs that pass the deprecated `AppendTurns`. */
-  readonly turns?: { setsInFlight: number; take(bytes: number): Promise<void> | undefined } | undefined;
+  readonly turns?: { take(bytes: number): Promise<void> | undefined } | undefined;
   /** Whether records must wait for the cleaner of the group. */
   readonly isHeld?: () => boolean;
 }
 
 /** Cost of a proposal in addition to its bytes. */
 const feeBytes = 64;
-/**
- * While this many sets of proposals are in flight, small appends wait for each other. Logs that
- * take turns count together, but each may have one set.
- */
-const setsInFlightMax = 4;
-/** A set of this size does not wait for more appends. */
-const setBytesMin = 64 * 1024;
 
 /**
  * Appends at the leader, to all logs of a Raft group. Appends wait until its term has begun, and
- * are checked in order and proposed together. The ones that arrive meanwhile form the next set. A
- * set is checked only when the positions of the previous one are known, because a proposal that
- * Raft refuses must not leave a gap.
+ * are checked in order and proposed together. A set is checked only when the positions of the
+ * previous one are known, because a proposal that Raft refuses must not leave a gap.
  *
- * Each set costs a message to every follower and a write on every disk. So a busy log collects
- * small appends until one of its sets is committed.
+ * The caller decides what a set is: all that it appends before `propose`, or before it yields.
  */
 export class Appender {
   readonly #with: AppenderComponents;
   #waiting: Waiting[] = [];
-  /** Size of the appends that wait to be proposed. */
-  #waitingBytes = 0;
-  /** Size of these and of the appends in flight. */
+  /** Size of the appends that wait or are in flight. */
   #pendingBytes = 0;
   /** The largest batch that found no room. Smaller ones leave that much, or it would starve. */
   #refusedBytes = 0;
@@ -188,6 +177,11 @@ export class Appender {
     return result;
   }
 
+  /** See `ServedLog.proposeAppends`. Some registrations divide a set, but its parts do not wait. */
+  propose(): void {
+    while (this.#leadership !== undefined && this.#waiting.length > 0) this.#proposePart(this.#leadership);
+  }
+
   #admit(log: AppendedLog, wanted: Wanted, bytes: number): void {
     const { group, format } = this.#with;
     if (this.#end !== undefined) throw this.#end;
@@ -216,47 +210,29 @@ export class Appender {
 
   #enqueue(waiting: Waiting): void {
     this.#waiting.push(waiting);
-    this.#waitingBytes += waiting.bytes;
     this.#pendingBytes += waiting.bytes;
-    this.#wake();
-  }
-
-  #wake(): void {
-    if (this.#isRunning || !this.#isSetReady) return;
-    this.#isRunning = true;
-    void this.#run();
-  }
-
-  get #isSetReady(): boolean {
-    if (this.#waiting.length === 0) return false;
-    // In a new term, appends wait until it has begun, and not for earlier sets.
-    if (this.#leadership === undefined || this.#leadership.setsInFlight === 0) return true;
-    if ((this.#with.turns ?? this.#leadership).setsInFlight < setsInFlightMax) return true;
-    // With full disks, the sets in flight may wait for hours, or for this trim. Raft refuses new
-    // records at once.
-    if (this.#waiting.at(-1)!.wanted.kind === 'trim') return true;
-    return this.#waitingBytes >= setBytesMin || this.#with.group.status.isRefusingData;
+    if (!this.#isRunning) void this.#run();
   }
 
   async #run(): Promise<void> {
-    while (this.#isSetReady) {
+    this.#isRunning = true;
+    while (this.#waiting.length > 0) {
       // Also without turns: the appends of the same turn of the event loop join this set.
-      await this.#with.turns?.take(this.#waitingBytes);
-      // The appends may have been refused meanwhile.
-      const leadership = this.#waiting.length > 0 ? await this.#begun() : undefined;
-      if (leadership !== undefined) this.#proposeSet(leadership);
+      await this.#with.turns?.take(this.#waiting.reduce((sum, { bytes }) => sum + bytes, 0));
+      // The appends may have been proposed or refused meanwhile.
+      if (this.#waiting.length > 0 && this.#leadership === undefined) await this.#begin();
+      this.propose();
     }
     this.#isRunning = false;
   }
 
   /**
-   * Returns the leadership of the current term, once everything that the leader found in its log is
-   * committed and applied; `undefined` if it has ended before. If entries are still pending, a
-   * linearizable read waits for them, because the leader's first entry follows the entries of
-   * earlier leaders (Raft §8).
+   * Begins the leadership of the current term, once everything that the leader found in its log is
+   * committed and applied, unless it has ended before. If entries are still pending, a linearizable
+   * read waits for them, because the leader's first entry follows the entries of earlier leaders
+   * (Raft §8).
    */
-  async #begun(): Promise<Leadership | undefined> {
-    if (this.#leadership !== undefined) return this.#leadership;
+  async #begin(): Promise<void> {
     const { group } = this.#with;
     const { term, lastIndex } = group.status;
     try {
@@ -267,7 +243,6 @@ export class Appender {
     } catch (error) {
       this.#refuseWaiting(error as ReplicatedLogError);
     }
-    return this.#leadership;
   }
 
   /**
@@ -286,35 +261,16 @@ export class Appender {
     return group.isLeader ? group.status.term : undefined;
   }
 
-  /** Proposes everything that waits. Some registrations divide a set, but its parts do not wait. */
-  #proposeSet(leadership: Leadership): void {
-    let outcome: Promise<unknown> | undefined;
-    while (this.#waiting.length > 0) outcome = this.#proposePart(leadership) ?? outcome;
-    if (outcome === undefined) return;
-    const { turns } = this.#with;
-    leadership.setsInFlight += 1;
-    if (turns !== undefined) turns.setsInFlight += 1;
-    const over = (): void => {
-      leadership.setsInFlight -= 1;
-      if (turns !== undefined) turns.setsInFlight -= 1;
-      this.#wake();
-    };
-    outcome.then(over, over);
-  }
-
   /**
    * Checks the waiting appends, up to the first that opens a producer whose id is its position,
    * which is not known yet. Producers with random ids share a proposal, and so its messages.
-   *
-   * @returns the outcome of the last entry, if there is one
    */
-  #proposePart(leadership: Leadership): Promise<unknown> | undefined {
+  #proposePart(leadership: Leadership): void {
     const judged: Accepted[] = [];
     let taken = 0;
     for (const each of this.#waiting) {
       if (judged.at(-1)?.item.registration?.id === 0) break;
       taken += 1;
-      this.#waitingBytes -= each.bytes;
       try {
         if (each.isOver) this.#drop(each);
         else this.#judge(each, leadership, judged);
@@ -342,7 +298,6 @@ export class Appender {
       else items.push(item);
     }
     for (const [reign, items] of itemsOf) reign.proposed(items);
-    return placed.at(-1)?.outcome;
   }
 
   /** @param judged receives the batches to propose, unless the append has its answer without one */
@@ -435,7 +390,6 @@ export class Appender {
   }
 
   #refuseWaiting(error: ReplicatedLogError): void {
-    this.#waitingBytes = 0;
     for (const waiting of this.#waiting.splice(0)) {
       this.#drop(waiting);
       if (!waiting.isOver) waiting.reject(error);

@@ -31,8 +31,6 @@ export interface AppendedLog {
  */
 export class Leadership {
   readonly term: Term;
-  /** Number of sets of proposals that are not committed yet. */
-  setsInFlight = 0;
   readonly #reigns: Map<AppendedLog, Reign> = new Map();
   /** The expiries that are proposed and not applied, with the group's own log, which has them. */
   readonly #expiries: Map<InFlight, { readonly expiry: Expiry; readonly log: AppendedLog }> = new Map();

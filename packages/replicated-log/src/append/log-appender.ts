@@ -21,6 +21,10 @@ export class LogAppender {
     return this.#appender.append(this.#log, { kind: 'data', ...data }, signal);
   }
 
+  propose(): void {
+    this.#appender.propose();
+  }
+
   watch(listener: () => void): () => void {
     return this.#appender.watch(listener);
   }

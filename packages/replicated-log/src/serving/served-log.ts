@@ -400,6 +400,16 @@ export class ServedLog {
   }
 
   /**
+   * Proposes the appends that wait, for all logs of this Raft group, as one set. Without this call,
+   * that happens in a microtask. In a new term, they wait until it has begun.
+   *
+   * @internal
+   */
+  proposeAppends(): void {
+    this.#with.appender.propose();
+  }
+
+  /**
    * Calls a listener whenever a refused append may get another answer: the member has another role,
    * has applied entries, has more room, or has ended.
    *

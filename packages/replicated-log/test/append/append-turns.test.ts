@@ -1,5 +1,6 @@
+import type { RaftGroup } from '@commitlog/raft';
 import type { Clock } from '@commitlog/runtime';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { AppendTurns } from '../../src/append/append-turns.js';
 import { batchOf, Logs, valuesIn } from '../logs.js';
 
@@ -33,29 +34,27 @@ it.each([
   expect(due).toEqual([]);
 });
 
-it.each([
-  [4, 0],
-  [2, 2],
-  [1, 100],
-])('lets a log propose %i sets while other logs have %i in flight', async (sets, ofOthers) => {
+it.each([false, true])('proposes the appends of one turn together; with turns: %s', async (hasTurns) => {
   const logs = new Logs('sets');
   // oxlint-disable-next-line typescript/no-deprecated -- released programs use it
-  logs.turns = new AppendTurns({ clock: logs.clock });
-  logs.turns.setsInFlight = ofOthers;
-  const leader = await (await logs.startAll()).leader();
-  const log = logs.logs[leader]!;
+  if (hasTurns) logs.turns = new AppendTurns({ clock: logs.clock });
+  const log = logs.logs[await (await logs.startAll()).leader()]!;
+  await logs.settled(log.append(batchOf(['first'])));
+  const proposeAll = vi.spyOn(log.member as RaftGroup, 'proposeAll');
+  await logs.settled(Promise.all(['a', 'b', 'c'].map((value) => log.append(batchOf([value])))));
+  expect(proposeAll.mock.calls.map(([entries]) => entries.length)).toEqual([3]);
+  expect(await valuesIn(log)).toEqual(['0 first', '1 a', '2 b', '3 c']);
+  await logs.stop();
+});
+
+it('proposes a set at once when its caller says that it is complete', async () => {
+  const logs = new Logs('sets');
+  const log = logs.logs[await (await logs.startAll()).leader()]!;
   await logs.settled(log.append(batchOf(['first'])));
   const { lastIndex } = log.member.status;
-  logs.cutOff(leader);
-  const appends = [];
-  for (const value of 'abcdef') {
-    appends.push(log.append(batchOf([value])));
-    await logs.pass(10);
-  }
-  expect(log.member.status.lastIndex).toBe(lastIndex + sets);
-  logs.heal();
+  const appends = ['a', 'b'].map((value) => log.append(batchOf([value])));
+  log.proposeAppends();
+  expect(log.member.status.lastIndex).toBe(lastIndex + 2);
   await logs.settled(Promise.all(appends));
-  expect(await valuesIn(log)).toEqual(['0 first', '1 a', '2 b', '3 c', '4 d', '5 e', '6 f']);
-  expect(logs.turns.setsInFlight).toBe(ofOthers);
   await logs.stop();
 });

@@ -1,0 +1,158 @@
+import type { Member, ServedLog } from '@commitlog/replicated-log';
+import type { Clock, Timer } from '@commitlog/runtime';
+
+const kib = 1024;
+/** Number of small sets in a round. They share a frame to each other node. */
+const setsMax = 32;
+/** A larger set counts as several, because a connection drops what exceeds its queue. */
+const setWeight = { bytesPerUnit: 32 * kib, max: setsMax / 4 };
+/** With this much, a round or a queue is worth its own messages and fsync. */
+const largeBytes = 64 * kib;
+/**
+ * The longest wait for a round, which is about the CPU time of its batches on a small machine. So
+ * a node at a modest rate does not wait for its network or its disk.
+ */
+const waitMs = { perBatch: 3, max: 50 };
+/** A group does not wait for groups that take this many times as long to commit. */
+const slowFactor = 3;
+
+/** What the node knows about the speed of a Raft group that it leads. */
+interface Group {
+  /** The time that its last commit took. */
+  commitMs: number;
+  unanswered: number;
+  /** When it last stored a batch, or ceased to be idle. */
+  progressMs: number;
+}
+
+/** The batches that a group gets in one round. They share a proposal. */
+export interface BatchSet {
+  readonly round: Round;
+  readonly group: Group;
+  /** Any of the group's logs. */
+  readonly replica: ServedLog;
+  weight: number;
+}
+
+interface Round {
+  readonly beganMs: number;
+  batches: number;
+  bytes: number;
+  weight: number;
+  /** The time that its fastest group is expected to take. */
+  commitMs: number;
+}
+
+/**
+ * Forms the sets of a node. Each message between nodes and each fsync costs far more than a small
+ * batch, so all groups propose together, in a round. Meanwhile, the batches for the next one wait.
+ *
+ * That wait ends with the round's first answer. Groups with the same nodes commit together, because
+ * they share their packets, and a slow or stalled group then delays no other.
+ */
+export class Rounds<Queue extends { readonly waitingBytes: number }> {
+  readonly #clock: Clock;
+  readonly #schedule: (queue: Queue) => void;
+  readonly #groups = new WeakMap<Member, Group>();
+  /** The round that is being formed, and its sets. */
+  #next: Round | undefined;
+  readonly #sets = new Map<Member, BatchSet>();
+  /** The round for which small batches wait. */
+  #awaited: Round | undefined;
+  readonly #held = new Set<Queue>();
+  #timer: Timer | undefined;
+
+  /** @param schedule called when a queue is no longer held */
+  constructor(clock: Clock, schedule: (queue: Queue) => void) {
+    this.#clock = clock;
+    this.#schedule = schedule;
+  }
+
+  /** If a thousand groups wrote at once, Raft would take their delay for a stalled disk. */
+  get isFull(): boolean {
+    return this.#next !== undefined && this.#next.weight >= setsMax;
+  }
+
+  /** Whether a queue must keep its batches for the next round. If so, it is scheduled then. */
+  holds(queue: Queue, member: Member): boolean {
+    const round = this.#awaited;
+    if (round === undefined || queue.waitingBytes >= largeBytes) return false;
+    if (slowFactor * this.#groupOf(member).commitMs < round.commitMs) return false;
+    if (this.#timer === undefined) {
+      const leftMs = round.beganMs + Math.min(round.batches * waitMs.perBatch, waitMs.max) - this.#clock.monotonicMs();
+      if (leftMs <= 0) return false;
+      this.#timer = this.#clock.after(leftMs, this.#release);
+    }
+    this.#held.add(queue);
+    return true;
+  }
+
+  forget(queue: Queue): void {
+    this.#held.delete(queue);
+  }
+
+  /** Adds a batch that a replica has got to the next round. All held queues join that round. */
+  add(replica: ServedLog, bytes: number, nowMs: number): BatchSet {
+    if (this.#next === undefined) {
+      this.#next = { beganMs: nowMs, batches: 0, bytes: 0, weight: 0, commitMs: Number.POSITIVE_INFINITY };
+      this.#release();
+    }
+    const round = this.#next;
+    const set = this.#sets.get(replica.member) ?? this.#beginSet(round, replica);
+    const weight = Math.min(bytes / setWeight.bytesPerUnit, setWeight.max - set.weight);
+    set.weight += weight;
+    set.group.unanswered += 1;
+    round.weight += weight;
+    round.batches += 1;
+    round.bytes += bytes;
+    return set;
+  }
+
+  /** Has each group propose its set. A large round is not awaited, so that large rounds overlap. */
+  propose(): void {
+    const round = this.#next;
+    if (round === undefined) return;
+    if (!this.isFull && round.bytes < largeBytes) this.#awaited = round;
+    this.#next = undefined;
+    for (const { replica } of this.#sets.values()) replica.proposeAppends();
+    this.#sets.clear();
+  }
+
+  answered({ round, group }: BatchSet, isStored: boolean, nowMs: number): void {
+    group.unanswered -= 1;
+    if (isStored) {
+      group.commitMs = nowMs - round.beganMs;
+      group.progressMs = nowMs;
+    }
+    if (round === this.#awaited) this.#release();
+  }
+
+  #beginSet(round: Round, replica: ServedLog): BatchSet {
+    const group = this.#groupOf(replica.member);
+    if (group.unanswered === 0) group.progressMs = round.beganMs;
+    // The last commit of a stalled group may have been quick.
+    round.commitMs = Math.min(round.commitMs, Math.max(group.commitMs, round.beganMs - group.progressMs));
+    round.weight += 1;
+    const set = { round, group, replica, weight: 1 };
+    this.#sets.set(replica.member, set);
+    return set;
+  }
+
+  #groupOf(member: Member): Group {
+    let group = this.#groups.get(member);
+    if (group === undefined) {
+      group = { commitMs: 0, unanswered: 0, progressMs: 0 };
+      this.#groups.set(member, group);
+    }
+    return group;
+  }
+
+  readonly #release = (): void => {
+    this.#awaited = undefined;
+    if (this.#timer === undefined) return;
+    this.#timer.cancel();
+    this.#timer = undefined;
+    for (const queue of this.#held) this.#schedule(queue);
+    this.#held.clear();
+  };
+}
