@@ -1,5 +1,4 @@
 import { types } from 'node:util';
-import type { Timer } from '@commitlog/runtime';
 import {
   type Configuration,
   ConflictError,
@@ -20,6 +19,7 @@ import {
 } from '../core/index.js';
 import { Applier } from './applier.js';
 import { Batch, type PlacedProposal } from './batch.js';
+import { CommitNotices } from './commit-notices.js';
 import type { DiskWatch } from './disk-watch.js';
 import { NoSpaceError, RaftError, UnreadableError } from './errors.js';
 import { type GroupComponents, type GroupInit, withDefaults } from './group-init.js';
@@ -34,8 +34,6 @@ import { Transfers } from './transfers.js';
 import { Watchers } from './watchers.js';
 import { Writer, type WriterEvents } from './writer.js';
 
-/** How long a leader waits for the next append before it tells its followers about a commit. */
-const tellCommitMs = 1;
 /** After a longer pause between appends, a leader does not wait for the next one. */
 const pauseMsMin = 10;
 
@@ -50,6 +48,8 @@ export interface GroupLinks {
   readonly configured: () => void;
   /** @internal Counts the writes of all groups. */
   readonly disk?: DiskWatch;
+  /** @internal The commit notices of all groups. */
+  readonly notices?: CommitNotices;
 }
 
 /**
@@ -79,7 +79,7 @@ export class RaftGroup {
   };
   #lastWrite = 0;
   #state: 'running' | 'stopped' | 'failed' = 'running';
-  #telling: Timer | undefined;
+  readonly #notices: CommitNotices;
   #proposedAtMs = Number.NEGATIVE_INFINITY;
   /** Whether appends follow each other closely. */
   #isBusy = false;
@@ -96,6 +96,7 @@ export class RaftGroup {
     this.#batch = new Batch(this.#steps, this.#placed, components.format);
     this.#reads = new Readings(withDefaults(init));
     this.#links = links;
+    this.#notices = links.notices ?? new CommitNotices(components.clock);
     this.#components = components;
     this.#report = safeSink(components.onProblem);
     this.#watchers = new Watchers(core, { group: id, report: this.#report });
@@ -468,6 +469,7 @@ export class RaftGroup {
     if (input.kind === 'propose') {
       this.#isBusy = nowMs - this.#proposedAtMs < pauseMsMin;
       this.#proposedAtMs = nowMs;
+      this.#notices.proposed(input.data.length);
     }
     try {
       effects = this.#core.step(input, nowMs);
@@ -499,17 +501,13 @@ export class RaftGroup {
     if (wasPaused && !this.#isPaused) this.#components.onResumed?.();
   }
 
-  /** In a busy log, the next append follows at once, and tells the followers too. */
+  /** A busy log or node soon sends more. The reader of a lone append must not wait for that. */
   #tellCommit(): void {
-    if (!this.#isBusy) {
-      this.#step({ kind: 'tell-commit' });
-      return;
-    }
-    this.#telling ??= this.#components.clock.after(tellCommitMs, () => {
-      this.#telling = undefined;
-      this.#step({ kind: 'tell-commit' });
-    });
+    if (this.#isBusy || this.#notices.isBusy) this.#notices.add(this.#tell);
+    else this.#tell();
   }
+
+  readonly #tell = (): void => this.#step({ kind: 'tell-commit' });
 
   #addWrite(effect: Effect): void {
     if (effect.kind !== 'persist' && effect.kind !== 'stage-chunk') return;
@@ -608,7 +606,7 @@ export class RaftGroup {
 
   #end(): void {
     const error = this.#endError();
-    this.#telling?.cancel();
+    this.#notices.delete(this.#tell);
     this.#links.wakeOthers(this.#core.trustedBy);
     this.#space.end();
     this.#batch.end();

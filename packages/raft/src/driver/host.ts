@@ -2,6 +2,7 @@ import type { Clock, Random, Timer } from '@commitlog/runtime';
 import { defaultSettings, type MemberId, type Message, type NodeView, nodeOf } from '../core/index.js';
 import { AwakeGroups } from './awake-groups.js';
 import type { CommitHints } from './commit-hints.js';
+import { CommitNotices } from './commit-notices.js';
 import { DiskWatch } from './disk-watch.js';
 import { EarlyVotes } from './early-votes.js';
 import { RaftError } from './errors.js';
@@ -115,6 +116,7 @@ export class RaftHost {
   readonly #groups: Map<string, Opened> = new Map();
   readonly #awake: AwakeGroups;
   readonly #packets: Packets;
+  readonly #notices: CommitNotices;
   readonly #early: EarlyVotes = new EarlyVotes();
   #isFlushing = false;
   #timer: Timer | null = null;
@@ -133,6 +135,7 @@ export class RaftHost {
     if (!(awakeMax >= 0)) throw new RangeError(`awakeMax must be at least 0, got ${awakeMax}`);
     this.#tickMs = tickMs;
     this.#packets = new Packets(packetBytesMax);
+    this.#notices = new CommitNotices(components.clock);
     this.#transport = components.transport;
     this.#clock = components.clock;
     this.#commits = components.commits;
@@ -239,6 +242,7 @@ export class RaftHost {
       send: (message: Message) => this.#send(id, message),
       wakeOthers: (members: readonly MemberId[]) => this.#wakeOthers(id, members),
       disk: this.#disk,
+      notices: this.#notices,
       configured: () => {
         this.#isSearchNeeded = true;
       },
@@ -455,6 +459,7 @@ export class RaftHost {
   }
 
   #flush(): void {
+    this.#notices.beforeSending();
     this.#isFlushing = false;
     this.#sendLateHeartbeats();
     this.#packets.take((node, lane, packet) => {

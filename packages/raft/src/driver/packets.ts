@@ -3,6 +3,8 @@ import type { Envelope, Lane } from './transport.js';
 
 /** Assumed size of a message without data. */
 const flatBytes = 256;
+/** A commit notice joins appends up to this size. Behind more, it would keep readers waiting. */
+const sharedBytesMax = 64 * 1024;
 
 interface Packet {
   readonly envelopes: Envelope[];
@@ -22,8 +24,8 @@ export class Packets {
   }
 
   add(group: string, message: Message): void {
-    const lane = this.#gathered[isBulk(message) ? 'bulk' : 'control'];
     const node = nodeOf(message.to);
+    const lane = this.#gathered[this.#laneOf(message, node)];
     const bytes = bytesOf(message);
     const packets = lane.get(node);
     const last = packets?.at(-1);
@@ -45,6 +47,13 @@ export class Packets {
       this.#gathered[lane] = new Map();
       for (const [node, packets] of gathered) for (const { envelopes } of packets) send(node, lane, envelopes);
     }
+  }
+
+  /** A notice may arrive in any order: it names only entries that its receiver has acknowledged. */
+  #laneOf(message: Message, node: string): Lane {
+    if (message.kind !== 'commit-notice') return isBulk(message) ? 'bulk' : 'control';
+    const packets = this.#gathered.bulk.get(node);
+    return packets?.length === 1 && packets[0]!.bytes <= sharedBytesMax ? 'bulk' : 'control';
   }
 }
 
