@@ -90,7 +90,7 @@ test('refuses appends over the limit of waiting bytes, and appends nothing of th
   await logs.stop();
 });
 
-test('proposes small appends together while several groups wait for a quorum', async () => {
+test('proposes appends while earlier ones wait for a quorum', async () => {
   const logs = await new Logs('together').startAll();
   const leader = await logs.leader();
   const log = logs.logs[leader]!;
@@ -103,14 +103,10 @@ test('proposes small appends together while several groups wait for a quorum', a
     sent.push(log.append(batchOf([`${at}`])));
     await logs.pass(10);
   }
-  expect(log.member.status.lastIndex - lastIndex).toBe(4);
-  // A large one does not wait, and the earlier ones go with it.
-  sent.push(log.append(batchOf(['x'.repeat(100_000)])));
-  await logs.pass(10);
-  expect(log.member.status.lastIndex - lastIndex).toBe(11);
+  expect(log.member.status.lastIndex - lastIndex).toBe(10);
   logs.heal();
   await logs.settled(Promise.all(sent));
-  expect(log.endOffset).toBe(12);
+  expect(log.endOffset).toBe(11);
   await logs.stop();
 });
 
