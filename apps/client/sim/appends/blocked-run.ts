@@ -13,6 +13,7 @@ export type BufferBytes = () => number;
 /** What a node keeps for one client. */
 const clientMebibytesMax = 128;
 const flood: Load = { valueBytes: [mebibyte / 2], pauseMsMax: 2 };
+const trickle: Load = { valueBytes: [100], pauseMsMax: 20, totalBytes: 4000 };
 
 /** Clients flood logs that have no quorum, and also use a healthy log with the same leader. */
 export class BlockedRun extends AppendRun {
@@ -32,6 +33,7 @@ export class BlockedRun extends AppendRun {
     const sdk = new SdkClient({ name: 'sdk' }, components);
     const unpaced = new UnpacedClient({ name: 'unpaced', node: world.random.pick(fleet.nodes).node }, components);
     const flooder = new UnpacedClient({ name: 'flooder', node: leader.node }, components);
+    const trickler = new UnpacedClient({ name: 'trickler', node: leader.node }, components);
     const healthy = [sdk, unpaced].map((client) => this.startLoad(client, 'healthy', modestLoad));
     // Producers can only be opened while their logs have a quorum.
     for (const log of blocked) await sdk.append(log, { value: Buffer.from('first'), settle: () => {} });
@@ -44,6 +46,9 @@ export class BlockedRun extends AppendRun {
       delayOf('the SDK', healthy[0]!, blocked.length === 1 ? 100 : 300),
       delayOf('an unpaced client', healthy[1]!, 100),
     ];
+    // Unlike those of a flood, the rounds of small batches are awaited.
+    this.startLoad(trickler, 'blocked-0', trickle);
+    await this.watch(600, delays);
     this.startLoad(unpaced, 'blocked-0', { ...flood, totalBytes: 8 * mebibyte });
     await this.watch(300, delays);
 
@@ -67,7 +72,7 @@ export class BlockedRun extends AppendRun {
     this.requireNoErrors(healthy);
 
     // Storing the floods would only cost time.
-    await this.close([sdk, unpaced, flooder]);
+    await this.close([sdk, unpaced, flooder, trickler]);
     await world.pass(100);
     groups.clear();
     const later = new SdkClient({ name: 'later' }, components);

@@ -23,6 +23,20 @@ export const mutants: readonly Mutant[] = [
     patches: [{ file: `${node}/memory.ts`, find: "return overloaded('stream');", replace: '{}' }],
   },
   {
+    name: 'stalled-group-holds-up-the-round',
+    trap: 'small batches wait for a round until it is answered, even if its only group has no quorum',
+    patches: [
+      { file: `${node}/rounds.ts`, find: '{ perBatch: 3, max: 50 }', replace: '{ perBatch: 60_000, max: 60_000 }' },
+    ],
+  },
+  {
+    name: 'round-forgets-held-queues',
+    trap: 'the batches that have waited for a round do not join the next one',
+    patches: [
+      { file: `${node}/rounds.ts`, find: 'for (const queue of this.#held) this.#schedule(queue);', replace: '' },
+    ],
+  },
+  {
     name: 'sdk-retries-behind-later-batches',
     trap: 'refused batches return to the end of the unsent ones',
     patches: [
