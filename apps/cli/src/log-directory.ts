@@ -34,7 +34,12 @@ export function isDataDirectory(dir: string, logDirectory: string): boolean {
 export async function withJournalOf(logDirectory: string, { files }: OfflineComponents): Promise<OfflineComponents> {
   const dir = join(logDirectory, '../../..');
   const isOfAgent = /^(logs\/[^/]+|system\/raft)\/log$/.test(relative(dir, logDirectory).replaceAll(sep, '/'));
-  return { files, journal: isOfAgent ? await readJournal({ dir }, { files }) : undefined };
+  if (!isOfAgent) return { files };
+  // Loaded late: the agent's package takes longer to load than all others together.
+  const { readIdentity } = await import('@commitlog/agent');
+  // The log may be a copy without that file, and `verify` reports a damaged one.
+  const identity = await readIdentity(dir, { files }).catch(() => undefined);
+  return { files, journal: await readJournal({ dir, isExpected: identity?.hasJournal }, { files }) };
 }
 
 /** One of several logs in a directory. */

@@ -4,7 +4,8 @@ import type { OpenFile } from '@commitlog/runtime';
 import type { WriteWay } from './cache-policy.js';
 import { blockEnd, DirectWriter } from './direct-writer.js';
 import type { LogDirectory } from './directory.js';
-import { JournaledSegment } from './journal/journaled-log.js';
+import type { SyncedMark } from './format/synced.js';
+import { JournaledSegment } from './journal/journaled-segment.js';
 import { reclaim } from './reclaim.js';
 import type { Segment, SegmentHome } from './segment.js';
 
@@ -38,17 +39,17 @@ export class ActiveFile {
 
   /** @param onFlushed called when the journal has had the file synced */
   constructor({ directory, journal: log }: SegmentHome, segment: Segment, file: OpenFile, onFlushed: () => void) {
-    const sync = (): Promise<void> => directory.sync(file, segment.file);
-    this.#journaled = log && new JournaledSegment(segment.file, { log, sync, onFlushed });
+    const durableEnd = (): SyncedMark => segment.durableEnd;
+    this.#journaled = log && new JournaledSegment(segment.file, { log, directory, file, durableEnd, onFlushed });
     this.#directory = directory;
     this.#segment = segment;
     this.#file = file;
     this.#direct = new DirectWriter(directory, segment.file, file);
   }
 
-  /** Whether some batches are durable only in the journal. */
-  get isBehindJournal(): boolean {
-    return this.#journaled?.isBehind === true;
+  /** See `JournaledSegment.syncedEnd`. */
+  get syncedEnd(): SyncedMark | undefined {
+    return this.#journaled?.syncedEnd;
   }
 
   /**
@@ -109,6 +110,11 @@ export class ActiveFile {
     // Others may need the space more urgently.
     if (end !== undefined) await reclaim(() => this.#file.resize(end));
     await (this.#journaled?.sync() ?? this.#directory.sync(this.#file, this.#segment.file));
+  }
+
+  /** Syncs the batches that are durable only in the journal. */
+  async flush(): Promise<void> {
+    await this.#journaled?.flush();
   }
 
   /** Whether nothing of a refused group was stored. */

@@ -122,15 +122,29 @@ export class SegmentSet {
   /** Closes the active segment's file, and frees the memory of the other segments' indexes. */
   async rest(): Promise<void> {
     for (const segment of this.#segments) if (segment !== this.active) segment.forgetIndex();
+    await this.#cleanUp;
+    await this.flush();
     const file = this.#activeFile;
     this.#activeFile = undefined;
-    await this.#cleanUp;
     await reclaim(async () => await file?.close());
   }
 
   /** The point after the last durable batch. */
   get end(): LogPosition {
     return this.active.end;
+  }
+
+  /**
+   * How far the active segment's own file is synced. Neither SYNCED nor the manifest counts on a
+   * journal, so that a log which has lost it merely ends earlier.
+   */
+  get mark(): SyncedMark {
+    return this.#activeFile?.syncedEnd ?? this.active.durableEnd;
+  }
+
+  /** Moves the {@link mark} to the end of the log. */
+  async flush(): Promise<void> {
+    await this.#activeFile?.flush();
   }
 
   /** Ends with every truncation and reset. */
@@ -224,7 +238,7 @@ export class SegmentSet {
    */
   async trimBefore(start: LogPosition): Promise<void> {
     // Recovery may cut back to the position in SYNCED, which must not be before the start.
-    if (start.index > this.active.base.index) await this.#synced.syncBoth(this.#mark);
+    if (start.index > this.active.base.index) await this.flush().then(() => this.#synced.syncBoth(this.mark));
     const kept = this.#segments.filter((segment) => segment === this.active || segment.end.index > start.index);
     const dropped = await this.#commit({ start, segments: kept });
     const oldest = kept[0]!.base.index;
@@ -284,7 +298,7 @@ export class SegmentSet {
     const { directory } = this.#home;
     const segment = emptySegment(this.#home, this.takeId(), base);
     const creating = createFileOf(segment, directory);
-    const prepared = allEnded([creating, this.#prepareCheckpoint(base, state)]);
+    const prepared = allEnded([creating, this.#prepareCheckpoint(base, state), this.flush()]);
     try {
       await this.#discard(await this.#commit({ start, segments: [...before, segment], cutAfter }, prepared));
     } catch (error) {
@@ -302,19 +316,13 @@ export class SegmentSet {
   /** If the mark cannot be written, the next group writes it first, or is refused. */
   async #saveMark(): Promise<void> {
     await unlessFenced(async () => {
-      this.#synced.write(this.#mark);
+      this.#synced.write(this.mark);
       await this.#synced.sync();
     });
   }
 
   #writable(file: OpenFile): ActiveFile {
     return new ActiveFile(this.#home, this.active, file, () => this.onFlushed());
-  }
-
-  /** Everything up to the end of the active segment is durable. */
-  get #mark(): SyncedMark {
-    const { id: segmentId, bytes: position, end } = this.active;
-    return { segmentId, position, end };
   }
 
   /**

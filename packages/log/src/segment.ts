@@ -6,6 +6,7 @@ import { fileError, isMissing, LogError } from './errors.js';
 import type { FilePool } from './file-pool.js';
 import type { SealedSegment } from './format/manifest.js';
 import { type LogIdentity, type SegmentHeader, segmentHeaderBytes } from './format/segment-header.js';
+import type { SyncedMark } from './format/synced.js';
 import type { JournaledLog } from './journal/journaled-log.js';
 import { names } from './layout.js';
 import { type LogPosition, positionOf } from './position.js';
@@ -129,6 +130,11 @@ export class Segment {
       indexSpacingBytes: this.#home.settings?.indexSpacingBytes,
       path: this.#home.directory.pathOf(this.file),
     };
+  }
+
+  /** The end of its durable batches, as SYNCED stores it. */
+  get durableEnd(): SyncedMark {
+    return { segmentId: this.id, position: this.bytes, end: this.end };
   }
 
   /** The manifest's description of a sealed segment. */

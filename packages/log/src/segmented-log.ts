@@ -249,7 +249,12 @@ export class SegmentedLog implements CompleteLog {
 
   async saveHardState(state: HardState): Promise<void> {
     this.#requireWritable();
-    await this.#parts.hardState.save(state);
+    const { home, hardState } = this.#parts;
+    if (home.journal !== undefined && state?.storageId !== hardState.state.storageId) {
+      const message = `storageId: expected ${hardState.state.storageId}, got ${inspect(state?.storageId)}. A journal finds its log by that id: open the log without one to change it`;
+      throw new LogError('settings', message);
+    }
+    await hardState.save(state);
   }
 
   async rest(): Promise<void> {

@@ -41,12 +41,11 @@ export class SyncedMarker {
     }
   }
 
-  /** Stores in SYNCED what is durable now. */
+  /** Stores in SYNCED what is synced now. */
   write(): void {
-    const { id: segmentId, bytes: position, end } = this.#segments.active;
-    if (this.#synced.latest.segmentId !== segmentId || this.#synced.latest.position !== position) {
-      this.#synced.write({ segmentId, position, end });
-    }
+    const { mark } = this.#segments;
+    const { latest } = this.#synced;
+    if (latest.segmentId !== mark.segmentId || latest.position !== mark.position) this.#synced.write(mark);
     this.#hasFailed = false;
   }
 

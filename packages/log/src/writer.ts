@@ -223,7 +223,7 @@ export class Writer {
   /** Resolves when nothing waits any more, and then saves how far the log is synced. */
   async stop(): Promise<void> {
     for (let busy = this.#busy; busy !== undefined; busy = this.#busy) await busy;
-    this.#mark.stop();
+    await this.#segments.flush().finally(() => this.#mark.stop());
     if (this.#fence.error === undefined) await this.#mark.save();
   }
 
@@ -364,7 +364,7 @@ export class Writer {
     for (const { bytes } of group) this.#pendingBytes -= bytes;
     this.#durableGroup = group;
     this.#durable.set(active.end.index);
-    if (!this.#segments.activeFile.isBehindJournal) this.#mark.saveSoon();
+    this.#mark.saveSoon();
   }
 
   /** @returns the error; `undefined` if the group is durable */
@@ -380,8 +380,7 @@ export class Writer {
       const writing = activeFile.write(batches, bytes, this.#cachePolicy.choose(bytes));
       if (writing !== undefined) await writing;
       const durable = activeFile.commit(batches, bytes);
-      // A replay writes journaled batches again, so they need no mark to tell damage from a tear.
-      if (!activeFile.isBehindJournal) this.#mark.writeMeanwhile();
+      this.#mark.writeMeanwhile();
       await durable;
       return undefined;
     } catch (error) {

@@ -2,9 +2,9 @@ import { defaultLog } from '@commitlog/api';
 import type { CatalogLog, PartitionedLog } from '@commitlog/catalog';
 import { logOfSetAside, setAsidePath } from '@commitlog/cluster/internal';
 import type { GroupToRestore } from '@commitlog/groups/internal';
-import { readJournal } from '@commitlog/log';
+import { LogError, readJournal } from '@commitlog/log';
 import { StoredCarrier, storedExtent } from '@commitlog/replicated-log';
-import { type Clock, type Files, hasErrorCode } from '@commitlog/runtime';
+import { type Clock, type Files, hasErrorCode, LockedError } from '@commitlog/runtime';
 import { type CopyChoice, chooseCopies, type ReplicaCopy } from './copy-choice.js';
 import { isDamage, readCatalogs, type StoredCatalog, type StoredNode } from './stored-catalog.js';
 
@@ -133,11 +133,25 @@ export async function readStoredNodes(
 async function replayJournals(nodes: readonly StoredNode[], components: Components): Promise<readonly string[]> {
   const damage: string[] = [];
   for (const { dir, identity } of nodes) {
-    const journal = await readJournal({ dir, isExpected: identity.hasJournal }, components);
-    await journal.replay();
-    if (journal.damage !== undefined) damage.push(journal.damage);
+    // A node that is starting has not locked its logs yet, but may be replaying.
+    if (identity.hasJournal) await components.files.requireUnlocked?.(dir).catch(inUse(dir));
+    try {
+      const journal = await readJournal({ dir, isExpected: identity.hasJournal }, components);
+      await journal.replay();
+      if (journal.damage !== undefined) damage.push(journal.damage);
+    } catch (error) {
+      // Other nodes may have intact copies.
+      if (!(error instanceof LogError && ['io', 'fenced'].includes(error.code))) throw error;
+      damage.push(`the journal of ${dir} cannot be replayed: ${error.message}`);
+    }
   }
   return damage;
+}
+
+function inUse(path: string): (cause: unknown) => never {
+  return (cause) => {
+    throw cause instanceof LockedError ? new LogError('locked', cause.message, { path, cause }) : cause;
+  };
 }
 
 /** Searches all carriers, because the catalog may be older than the log's first append. */

@@ -1,4 +1,11 @@
-import { type Finding, LogError, type Verification, type VerifySettings, verifyLog } from '@commitlog/log';
+import {
+  type Finding,
+  LogError,
+  type StoredJournal,
+  type Verification,
+  type VerifySettings,
+  verifyLog,
+} from '@commitlog/log';
 import type { Files } from '@commitlog/runtime';
 import type { Command } from 'commander';
 import { checkContents, withLogNames } from '../backup/backup-check.js';
@@ -93,7 +100,7 @@ async function verifyDirectory(
   const { sum } = await verifyEach(
     logs.map(({ dir, path }) => ({ path, verify: () => verifyLog({ dir, progress }, withJournal) })),
   );
-  const damaged = isOfAgent ? await damagedFiles(named, components) : [];
+  const damaged = isOfAgent ? await damagedFiles(named, components) : damageOf(withJournal.journal);
   return { dir: first, ...sum, isSound: sum.isSound && damaged.length === 0, findings: [...damaged, ...sum.findings] };
 }
 
@@ -127,6 +134,11 @@ function unreadableLog(error: unknown): Verification {
   const { message } = error;
   const findings: readonly Finding[] = [{ severity: 'damage', file: 'MANIFEST', message }];
   return { isSound: false, findings, segments: 0, batches: 0, records: 0, bytes: 0 };
+}
+
+function damageOf(journal: StoredJournal | undefined): Finding[] {
+  if (journal?.damage === undefined) return [];
+  return [{ severity: 'damage', file: 'JOURNAL', message: `${journal.damage}, so this log may lack its last records` }];
 }
 
 /** Files that an agent keeps next to its log, such as `IDENTITY`. */

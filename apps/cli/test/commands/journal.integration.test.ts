@@ -1,5 +1,5 @@
 import { cpSync } from 'node:fs';
-import { readdir, readFile, rm, stat, truncate } from 'node:fs/promises';
+import { readdir, readFile, rename, rm, stat, truncate } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { readIdentity } from '@commitlog/agent';
 import { inspectLog } from '@commitlog/log';
@@ -72,6 +72,10 @@ it('finds the records that only the journal has, in a start and in each tool', a
   expect(await typed(['restore', source, restored, '--node-id', 'n1'])).toMatchObject({ status: 0 });
   expect(await contentAt(restored)).toEqual(all);
   expect(await contentAt(source, ownGroups)).toEqual(all);
+
+  await rename(join(crashed, 'logs'), join(root, 'unmounted'));
+  await expect(startedAt(crashed, ownGroups)).rejects.toThrow('the journal has its last records');
+  await rename(join(root, 'unmounted'), join(crashed, 'logs'));
   expect(await contentAt(crashed, ownGroups)).toEqual(all);
 });
 
@@ -80,6 +84,9 @@ it('keeps a node in quarantine whose journal is lost, until an operator decides'
   await rm(join(crashed, 'JOURNAL'));
   const missing = expect.stringMatching(/JOURNAL.*is\smissing/s);
   expect(await typed(['log', 'verify', crashed])).toMatchObject({ status: 1, out: missing });
+  const ofDefault = join(crashed, 'logs/default');
+  expect(await typed(['log', 'verify', ofDefault])).toMatchObject({ status: 1, out: missing });
+  expect(await typed(['restore', ofDefault, join(root, 'one'), '--node-id', 'n1'])).toMatchObject({ err: missing });
   const restored = await typed(['restore', crashed, join(root, 'restored'), '--node-id', 'n1']);
   expect(restored.out + restored.err).toEqual(missing);
 

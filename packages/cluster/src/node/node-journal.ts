@@ -1,6 +1,8 @@
 import { protocolNumbers } from '@commitlog/api/peer';
-import { type Journal, type JournalSettings, openJournal } from '@commitlog/log';
+import { type Journal, type JournalSettings, LogError, openJournal } from '@commitlog/log';
 import { Reserve } from '@commitlog/replicated-log';
+import { type Files, hasErrorCode } from '@commitlog/runtime';
+import type { DataDirectory } from '../identity/data-directory.js';
 import type { NodeComponents } from './node-parts.js';
 
 export type NodeJournalComponents = Pick<
@@ -15,12 +17,11 @@ export type NodeJournalComponents = Pick<
  * A damaged journal makes the directory an older copy of itself: any replica may lack entries that
  * it has acknowledged, so none may vote. Quarantine has the rules for that.
  */
-export function openNodeJournal(
+export async function openNodeJournal(
   settings: Pick<JournalSettings, 'bytes' | 'overlapsMin'>,
   { files, clock, logger, metrics, directory, quarantine, onFailed }: NodeJournalComponents,
 ): Promise<Journal> {
   const onUse = async (isInUse: boolean): Promise<void> => {
-    if (isInUse === (directory.identity!.hasJournal ?? false)) return;
     await directory.change({ hasJournal: isInUse || undefined });
     if (isInUse) logger.info({}, 'small appends share their fsyncs in the journal from now on');
   };
@@ -41,5 +42,18 @@ export function openNodeJournal(
         },
       },
     );
-  return new Reserve(directory.path, files).spend(open);
+  await requireLogs(directory, files);
+  return await new Reserve(directory.path, files).spend(open);
+}
+
+/** A replay skips missing files. If `logs/` were not mounted, it would drop all their batches. */
+async function requireLogs(directory: DataDirectory, files: Files): Promise<void> {
+  const { hasJournal, state, replacing } = directory.identity!;
+  if (!hasJournal || state !== 'whole' || replacing !== undefined) return;
+  const path = directory.logPath('default');
+  await files.list(path).catch((cause: unknown) => {
+    if (!hasErrorCode(cause, 'ENOENT')) throw cause;
+    const message = `${path} is missing, and the journal has its last records: mount or restore it. If it is lost, join again with an empty directory`;
+    throw new LogError('wrong-directory', message, { path, cause });
+  });
 }

@@ -90,8 +90,9 @@ export class Judge {
     const older = starts.filter((start) => sequenceAt(start) > 0 && sequenceAt(start) < newest);
     if (older.length === 0 || this.#random.chance(0.2)) await disk.files.remove(journalPath);
     else disk.flipBit(journalPath, 8 * this.#random.pick(older) + this.#random.below(8 * 200));
-    if ((await replay(disk, remains)) === undefined) await requireLogs(disk, remains.logs, 'damage is reported');
-    else this.#sometimes.reached('damage is reported');
+    if ((await replay(disk, remains)) === undefined) return await requireLogs(disk, remains.logs, 'damage is reported');
+    this.#sometimes.reached('damage is reported');
+    await requireLogs(disk, remains.logs.map(withEarlierEnds), 'a log without its journal only ends earlier');
   }
 
   /** An operator has put another replica in the place of one. */
@@ -107,6 +108,13 @@ export class Judge {
     this.#sometimes.reached('another replica takes a directory');
     await this.#checkStart(disk, { ...remains, logs: remains.logs.map((each) => (each.path === path ? other : each)) });
   }
+}
+
+function withEarlierEnds(known: KnownLog): KnownLog {
+  return {
+    ...known,
+    allowed: known.allowed.flatMap((values) => [values, ...values.map((_, end) => values.slice(0, end))]),
+  };
 }
 
 /** @returns the damage that the journal has reported */

@@ -3,7 +3,7 @@ import type { Mutant } from '@commitlog/simulation/mutants';
 const format = 'journal/format.ts';
 const rounds = 'journal/round-writer.ts';
 const journal = 'journal/journal.ts';
-const log = 'journal/journaled-log.ts';
+const segment = 'journal/journaled-segment.ts';
 const stored = 'journal/stored-journal.ts';
 
 /** These take 10 seeds or more. */
@@ -65,12 +65,27 @@ export const mutants: readonly Mutant[] = [
     '    await this.#nextSync();\n    this.#floor.durable = floor;',
     '    this.#floor.durable = floor;',
   ),
+  {
+    name: 'closed-unsynced',
+    trap: 'a segment is closed with batches that only the journal has',
+    patches: [
+      { file: 'segment-set.ts', find: '    await this.#activeFile?.flush();', replace: '' },
+      { file: segment, find: '    await this.flush();', replace: '    this.#synced = this.#journaled;' },
+    ],
+  },
   mutant(
-    'closed-unsynced',
-    'a segment is closed with batches that only the journal has',
-    log,
-    '    this.#isClosed = true;\n    await this.flush();',
-    '    this.#synced = this.#journaled;',
+    'mark-counts-on-journal',
+    'SYNCED is ahead of the segment, so a log without its journal has holes',
+    'segment-set.ts',
+    'this.#activeFile?.syncedEnd ?? this.active.durableEnd',
+    'this.active.durableEnd',
+  ),
+  mutant(
+    'sealed-unsynced',
+    'the manifest seals batches that only the journal has',
+    'segment-set.ts',
+    ', this.flush()]);',
+    ']);',
   ),
   mutant(
     'replay-unsynced',
@@ -147,8 +162,8 @@ export const mutants: readonly Mutant[] = [
   mutant(
     'failed-segment-forgotten',
     'the journal goes on after a failed fsync of a segment whose batches it has',
-    log,
-    'if (this.isBehind) this.#with.log.journal.fence.close(error as LogError);',
+    segment,
+    'if (this.#needsJournal) log.journal.fence.close(error);',
     'this.#synced = journaled;',
   ),
   mutant(
@@ -169,7 +184,7 @@ export const mutants: readonly Mutant[] = [
     'idle-not-erased',
     'the last records of an idle node stay in the journal',
     rounds,
-    'this.#timer = this.#with.clock.after(retireAfterMs, () => this.#changeHalves(0));',
+    "this.#timer = this.#with.clock.after(retireAfterMs, () => this.#changeHalves('old'));",
     '',
   ),
   mutant(

@@ -160,8 +160,7 @@ export class RoundWriter {
     // The last block is kept for the round that raises the floor.
     if (this.#current.blocks + blocks < this.#halfBlocks) return true;
     if (this.#retiring !== undefined) return false;
-    // The next use overwrites these blocks, so only older ones behind them need zeros.
-    this.#changeHalves(this.#current.blocks);
+    this.#changeHalves('full');
     return true;
   }
 
@@ -223,11 +222,15 @@ export class RoundWriter {
   #retireLater(): void {
     if (this.#timer !== undefined || this.#retiring !== undefined || this.#ending !== undefined) return;
     if (this.#current.recordBlocks + this.#other.recordBlocks === 0) return;
-    this.#timer = this.#with.clock.after(retireAfterMs, () => this.#changeHalves(0));
+    this.#timer = this.#with.clock.after(retireAfterMs, () => this.#changeHalves('old'));
   }
 
-  /** @param erasedFrom the first block of the retired half that is overwritten with zeros */
-  #changeHalves(erasedFrom: number): void {
+  /**
+   * An old half is erased whole. A full one is soon overwritten or old, so only the blocks behind
+   * its last round are erased, which may have records of an earlier use.
+   */
+  #changeHalves(reason: 'full' | 'old'): void {
+    const erasedFrom = reason === 'full' ? this.#current.blocks : 0;
     this.#timer?.cancel();
     this.#timer = undefined;
     [this.#current, this.#other] = [this.#other, this.#current];

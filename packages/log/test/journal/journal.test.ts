@@ -102,6 +102,26 @@ it('opens no log after a failed fsync, and keeps its file for the next start', a
   for (const log of after.logs) expect(await valuesOf(log)).toEqual(['first', 'second']);
 });
 
+it('goes on when a log is fenced for another reason than its segment', async () => {
+  const { disk, journal, logs, open, append } = await busyNode();
+  await append('second');
+  disk.inject({ method: 'syncDirectory', path: '/node/a', code: 'EMFILE', after: 1 });
+  await refused(logs[0]!.trimBefore(2), 'fenced');
+  await append('third', logs.slice(1));
+  disk.inject({ method: 'sync', path: '/node/b/HARDSTATE', code: 'EIO' });
+  await refused(logs[1]!.saveHardState({ ...logs[1]!.hardState, term: 2 }), 'fenced');
+  const closing = Promise.all([logs[0]!.close(), logs[1]!.close()]);
+  expect(await append('fourth', logs.slice(2))).toEqual(['stored']);
+  await closing;
+  expect(journal.isInUse).toBe(true);
+  expect(await valuesOf(await open('b'))).toEqual(['first', 'second', 'third']);
+});
+
+it('refuses another storage id, under which a replay would not find the log', async () => {
+  const [log] = (await node()).logs;
+  await refused(log!.saveHardState({ ...log!.hardState, storageId: 'f'.repeat(32) }), 'settings');
+});
+
 it('refuses to start without an expected journal, or with an unreadable one', async () => {
   expect((await refused(node({ isExpected: true }), 'corrupt')).message).toContain('JOURNAL is missing');
   const { disk, append } = await busyNode();

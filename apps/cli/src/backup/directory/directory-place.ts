@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { type Verification, verifyLog } from '@commitlog/log';
+import { LogError, type Verification, verifyLog } from '@commitlog/log';
 import { hasErrorCode } from '@commitlog/runtime';
 import { whileLocked } from '../../directory-lock.js';
 import { CommandError } from '../../errors.js';
@@ -75,7 +75,11 @@ export class DirectoryPlace implements BackupPlace {
     // The directory of a replica also serves as the backup of its log.
     const dir = copy === onlyCopy ? await logDirectoryIn(this.name, this.#with) : this.pathOf(copy);
     if (!(await this.#namesIn(dir)).includes('MANIFEST')) return undefined;
-    return await storedIn(dir, { ...this.#with, ...(await withJournalOf(dir, this.#with)) });
+    const components = await withJournalOf(dir, this.#with);
+    const damage = components.journal?.damage;
+    if (damage === undefined) return await storedIn(dir, components);
+    const message = `${damage}, so ${dir} may lack its last records. To restore what is left, name the whole data directory`;
+    throw new LogError('corrupt', message, { path: dir });
   }
 
   verify(copy: string, progress: (bytes: number, allBytes: number) => void): Promise<Verification> {
