@@ -44,7 +44,8 @@ export function entryPointsOf(tree: string): Map<string, string> {
   for (const { folder, name, exports } of workspacePackages(tree).filter(({ isPrivate }) => !isPrivate)) {
     for (const [subpath, conditions] of Object.entries(exports)) {
       const source = (conditions as Record<string, string>)['@commitlog/source'];
-      if (source !== undefined && !subpath.includes('*'))
+      // Exports of test code serve only the workspace, and are not published.
+      if (source !== undefined && !subpath.includes('*') && !source.startsWith('./test/'))
         entries.set(name + subpath.slice(1), join(tree, folder, source));
     }
   }
