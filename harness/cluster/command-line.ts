@@ -7,7 +7,7 @@ const execute = promisify(execFile);
 /** A backup prints a line for each log. */
 const outputBytesMax = 64 * 2 ** 20;
 
-interface CommandOptions {
+export interface CommandOptions {
   /** Default: that of the installed command. */
   readonly main?: string;
   readonly input?: string | undefined;

@@ -5,7 +5,8 @@
  *     pnpm test:upgrade [--json] [COMMIT…]
  *
  * Without commits it takes those of scripts/released.json. The first run makes each runnable, in a
- * cache directory.
+ * cache directory. The checks of an archive and of a backup in a bucket need `micromamba`, which
+ * installs their S3 server. Without it, a line reports them as skipped.
  *
  * With --json the last line of standard output is `{ "upgrades": [{ "from", "acknowledged", "lost",
  * "duplicated", "reordered", "longestPauseMs", "wayBack": { "duringUpgrade", "afterUpgrade" },

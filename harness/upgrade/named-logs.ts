@@ -56,6 +56,6 @@ export class NamedLogs {
   }
 
   #run(release: string, line: string, input?: string): Promise<string> {
-    return runRelease(this.#cluster, release, line, input);
+    return runRelease(this.#cluster, release, line, { input });
   }
 }

@@ -21,13 +21,35 @@ export async function backUp(cluster: ProcessCluster, release: string): Promise<
 
 /** This release restores the backup, and serves it with a cluster of its own. */
 export async function requireRestored(cluster: ProcessCluster, data: readonly BackedUpData[]): Promise<void> {
-  const dir = join(cluster.dir, 'restored');
-  await mkdir(join(dir, 'data'), { recursive: true });
-  const restored = await ProcessCluster.create({ dir, nodes: 1, program: programOf(currentRelease), hasKafka: true });
-  try {
-    await runRelease(restored, currentRelease, `restore ../${backup} data/n1 --node-id n1 --cluster-name faults`);
-    await restored.startAll();
+  await withRestored(cluster, { name: 'restored', source: `../${backup}` }, async (restored) => {
     for (const each of data) await each.requireRestored(restored);
+  });
+}
+
+interface RestoreSettings {
+  /** The directory of the restored cluster, below that of the original. */
+  readonly name: string;
+  /** The backup, and any flags of `restore`. */
+  readonly source: string;
+  /** Variables for the command and the node. */
+  readonly environment?: NodeJS.ProcessEnv;
+}
+
+/** Restores a backup with this release, and runs a cluster of one node until `check` has ended. */
+export async function withRestored(
+  cluster: ProcessCluster,
+  { name, source, environment = {} }: RestoreSettings,
+  check: (restored: ProcessCluster) => Promise<void>,
+): Promise<void> {
+  const dir = join(cluster.dir, name);
+  await mkdir(join(dir, 'data'), { recursive: true });
+  const program = programOf(currentRelease);
+  const restored = await ProcessCluster.create({ dir, nodes: 1, program, hasKafka: true, environment });
+  try {
+    const line = `restore ${source} data/n1 --node-id n1 --cluster-name faults`;
+    await runRelease(restored, currentRelease, line, { environment });
+    await restored.startAll();
+    await check(restored);
   } finally {
     await restored.stop();
   }

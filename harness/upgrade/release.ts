@@ -2,9 +2,9 @@ import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { Commitlog } from '@commitlog/client';
-import { runCommand } from '../cluster/command-line.js';
+import { type CommandOptions, runCommand } from '../cluster/command-line.js';
 import type { ProcessCluster } from '../cluster/process-cluster.js';
-import { connectSdk } from '../cluster/sdk.js';
+import { connectSdk, loadSdk } from '../cluster/sdk.js';
 import { cached, runTool } from '../tools/cache.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -45,18 +45,30 @@ export async function protocolOf(release: string): Promise<number> {
   return peerProtocol.max;
 }
 
+const sdkUrlOf = (release: string): string => pathToFileURL(join(release, 'apps/client/dist/index.js')).href;
+
+/** The exports of a runnable release's SDK. */
+export function sdkOf(release: string): ReturnType<typeof loadSdk> {
+  return loadSdk(sdkUrlOf(release));
+}
+
 /** Connects the SDK of a runnable release to all nodes of a cluster. */
 export function connectRelease(
   release: string,
   cluster: ProcessCluster,
   settings: { readonly deadlineMs?: number } = { deadlineMs: 60_000 },
 ): Promise<Commitlog> {
-  return connectSdk(cluster, settings, pathToFileURL(join(release, 'apps/client/dist/index.js')).href);
+  return connectSdk(cluster, settings, sdkUrlOf(release));
 }
 
 /** Runs the command line of a runnable release, and returns its output. */
-export function runRelease(cluster: ProcessCluster, release: string, line: string, input?: string): Promise<string> {
-  return runCommand(cluster, line.split(' '), { main: join(release, 'apps/cli/dist/main.js'), input });
+export function runRelease(
+  cluster: ProcessCluster,
+  release: string,
+  line: string,
+  options: Pick<CommandOptions, 'input' | 'environment'> = {},
+): Promise<string> {
+  return runCommand(cluster, line.split(' '), { main: join(release, 'apps/cli/dist/main.js'), ...options });
 }
 
 /** Where this source tree is, which is built already. */

@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { ApiError, adminV1, logV1 } from '@commitlog/api';
 import { peerProtocol, protocolNumbers } from '@commitlog/api/peer';
+import { canStartS3Server, createS3Server, type S3Server } from '@commitlog/bucket/test-server';
 import { recordBytesMaxLargest } from '@commitlog/record';
 import { type NodeProcess, ProcessCluster } from '../cluster/process-cluster.js';
 import { until } from '../cluster/waiting.js';
@@ -8,6 +9,7 @@ import { type Judgement, judge } from '../faults/judge.js';
 import { Load } from '../faults/load.js';
 import { isCaughtUp } from '../faults/stage.js';
 import { AgedCarrier } from './aged-carrier.js';
+import { BucketData } from './bucket-data.js';
 import { GrownLog } from './grown-log.js';
 import { KeyedData } from './keyed-data.js';
 import { MixedGroup } from './mixed-group.js';
@@ -16,6 +18,7 @@ import { type BackedUpData, backUp, requireRestored } from './old-backup.js';
 import { PartitionedLog } from './partitioned-log.js';
 import { currentRelease, programOf, protocolOf, runnableRelease } from './release.js';
 import { SdkClient } from './sdk-client.js';
+import { WorkerProgress } from './worker-progress.js';
 import { requireProducersKnown, requireSound, requireWhole, type WrittenData, writeData } from './written-data.js';
 
 export interface UpgradeResult extends Judgement {
@@ -25,6 +28,15 @@ export interface UpgradeResult extends Judgement {
   readonly longestPauseMs: number;
   /** What happens to a node that goes back to the old release. */
   readonly wayBack: { readonly duringUpgrade: string; readonly afterUpgrade: string };
+}
+
+/** What an upgrade starts from. */
+interface Origin {
+  readonly commit: string;
+  /** The directory of the runnable release. */
+  readonly release: string;
+  /** Stores the release's archive and backup. */
+  readonly server: S3Server | undefined;
 }
 
 /**
@@ -37,6 +49,24 @@ export interface UpgradeResult extends Judgement {
 export async function upgradeFrom(commit: string, dir: string, say: (step: string) => void): Promise<UpgradeResult> {
   say(`making ${commit} runnable`);
   const release = await runnableRelease(commit);
+  const server = await s3ServerFor(release);
+  try {
+    return await upgradeCluster({ commit, release, server }, dir, say);
+  } finally {
+    await server?.close();
+  }
+}
+
+/** The server warms up while the cluster starts. `undefined` if the release cannot use a bucket. */
+async function s3ServerFor(release: string): Promise<S3Server | undefined> {
+  if ((await protocolOf(release)) < protocolNumbers.archive) return undefined;
+  if (canStartS3Server()) return await createS3Server();
+  console.log('skipped the upgrade of an archived log and of a backup in a bucket: their S3 server needs micromamba');
+  return undefined;
+}
+
+async function upgradeCluster(origin: Origin, dir: string, say: (step: string) => void): Promise<UpgradeResult> {
+  const { commit, release, server } = origin;
   const protocol = await protocolOf(release);
   const hasKafka = protocol >= protocolNumbers.compaction;
   // Only the aged carrier needs HTTP.
@@ -49,12 +79,13 @@ export async function upgradeFrom(commit: string, dir: string, say: (step: strin
     hasKafka,
     hasHttp,
     hasTokens: hasHttp,
+    environment: server && { ...server.environment, COMMITLOG_ARCHIVE_URL: server.newUrl() },
   });
   try {
     await cluster.start(...cluster.nodes);
     say(`${commit} writes data`);
     const written = await writeData(cluster);
-    return { from: commit, ...(await underLoad(cluster, release, written, say)) };
+    return { from: commit, ...(await underLoad(cluster, origin, written, say)) };
   } finally {
     await cluster.stop();
   }
@@ -62,16 +93,17 @@ export async function upgradeFrom(commit: string, dir: string, say: (step: strin
 
 async function underLoad(
   cluster: ProcessCluster,
-  release: string,
+  origin: Origin,
   written: WrittenData,
   say: (step: string) => void,
 ): Promise<Omit<UpgradeResult, 'from'>> {
+  const { release } = origin;
   const named = (await statusOf(cluster)).store && new NamedLogs(cluster, release);
   await named?.write();
   const leader = await cluster.leader(3);
   // The leader last: until then, an old leader serves new followers.
   const [first, ...others] = [...cluster.nodes.filter((node) => node !== leader), leader];
-  const { backedUp, carrier } = await writeAndBackUp(cluster, release, first!);
+  const { backedUp, carrier, bucket } = await writeAndBackUp(cluster, origin, first!, say);
   const group = named && (await MixedGroup.start(cluster, release));
   const partitioned = named && (await PartitionedLog.start(cluster, release));
   const load = await Load.start(cluster, { writers: 4, recordsPerBatch: 10 });
@@ -88,6 +120,7 @@ async function underLoad(
   await group?.work();
   await partitioned?.work();
   for (const data of backedUp) await data.work();
+  await bucket?.work();
   await replace(cluster, first!, release, written);
   for (const node of [first!, ...others]) {
     if (node === leader) await carrier?.copy();
@@ -121,8 +154,14 @@ async function underLoad(
   await load.stop();
   await load.collect();
   const judgement = judge(load.history);
+  if (bucket !== undefined) {
+    // Under load, this would take several times as long.
+    say('this release continues the archive and the backup in the bucket');
+    await bucket.finish();
+  }
+  say('this release checks the logs, and restores the backups in directories');
   await named?.requireWhole();
-  if (backedUp.length > 0) await requireRestored(cluster, backedUp);
+  if (backedUp.length > 0) await requireRestored(cluster, bucket ? [...backedUp, bucket] : backedUp);
   say('the log has no work, and sleeps');
   await requireSleep(cluster);
   const errors = clients.flatMap((client) => client.errors);
@@ -135,12 +174,20 @@ async function underLoad(
   };
 }
 
+interface OldData {
+  readonly backedUp: readonly BackedUpData[];
+  readonly carrier?: AgedCarrier | undefined;
+  /** Not in `backedUp`, because it is finished after the load has stopped. */
+  readonly bucket?: BucketData | undefined;
+}
+
 /** The old release writes the kinds of data that it supports. @param first is upgraded first */
 async function writeAndBackUp(
   cluster: ProcessCluster,
-  release: string,
+  { release, server }: Origin,
   first: NodeProcess,
-): Promise<{ readonly backedUp: readonly BackedUpData[]; readonly carrier?: AgedCarrier | undefined }> {
+  say: (step: string) => void,
+): Promise<OldData> {
   const protocol = await protocolOf(release);
   if (protocol < protocolNumbers.compaction) return { backedUp: [] };
   const backedUp: BackedUpData[] = [await KeyedData.write(cluster, release)];
@@ -149,8 +196,18 @@ async function writeAndBackUp(
     carrier = await AgedCarrier.write(cluster, release, first);
     backedUp.push(carrier, await GrownLog.write(cluster, release));
   }
+  let bucket: BucketData | undefined;
+  if (protocol >= protocolNumbers.groupProgress) {
+    say('workers of the old release save their progress');
+    backedUp.push(await WorkerProgress.write(cluster, release));
+  }
+  if (server !== undefined) {
+    say('the old release archives a log, and backs up to the bucket');
+    bucket = await BucketData.write(cluster, release, server);
+  }
+  say('the old release backs up to a directory');
   await backUp(cluster, release);
-  return { backedUp, carrier };
+  return { backedUp, carrier, bucket };
 }
 
 /** Stops a node, and starts it again with another release. */

@@ -1,0 +1,94 @@
+import { deepStrictEqual } from 'node:assert';
+import type { S3Server } from '@commitlog/bucket/test-server';
+import type { ProcessCluster } from '../cluster/process-cluster.js';
+import { ArchivedLog } from './archived-log.js';
+import { type BackedUpData, withRestored } from './old-backup.js';
+import { currentRelease, runRelease } from './release.js';
+
+/** What `backup` and `restore` print for each log. Only `backup` has `added`. */
+interface CopiedLog {
+  readonly log: string;
+  readonly firstOffset: number;
+  readonly nextOffset: number;
+  readonly added?: number;
+}
+
+/** An archived log, and a backup of the cluster in a bucket. */
+export class BucketData implements BackedUpData {
+  readonly #cluster: ProcessCluster;
+  readonly #server: S3Server;
+  readonly #archived: ArchivedLog;
+  readonly #backupUrl: string;
+  /** The logs that the old release has backed up. */
+  #backedUp: readonly CopiedLog[] = [];
+
+  private constructor(cluster: ProcessCluster, server: S3Server, archived: ArchivedLog) {
+    this.#cluster = cluster;
+    this.#server = server;
+    this.#archived = archived;
+    this.#backupUrl = server.newUrl();
+  }
+
+  /** Call this after the old release has written its other data, so that the backup has it. */
+  static async write(cluster: ProcessCluster, release: string, server: S3Server): Promise<BucketData> {
+    await server.start();
+    const data = new BucketData(cluster, server, await ArchivedLog.write(cluster, release));
+    data.#backedUp = await data.#copy(release, `backup ${data.#backupUrl}`);
+    deepStrictEqual(data.#archivedIn(data.#backedUp).nextOffset, data.#archived.endOffset);
+    return data;
+  }
+
+  async work(): Promise<void> {
+    await this.#archived.work();
+  }
+
+  async finish(): Promise<void> {
+    await Promise.all([this.#archived.extend(), this.#requireOldBackup()]);
+    await this.#continueBackup();
+    await this.#archived.finish();
+  }
+
+  async requireRestored(restored: ProcessCluster): Promise<void> {
+    await this.#archived.requireRestored(restored);
+  }
+
+  /** This release verifies and restores the backup as the old release has left it. */
+  async #requireOldBackup(): Promise<void> {
+    await this.#run(currentRelease, `log verify ${this.#backupUrl}`);
+    const restored = await this.#copy(currentRelease, `restore ${this.#backupUrl} old-from-bucket --node-id n1`);
+    deepStrictEqual(offsetsOf(restored), offsetsOf(this.#backedUp));
+  }
+
+  /** This release adds only the new records, and a cluster from that backup serves all. */
+  async #continueBackup(): Promise<void> {
+    const { endOffset } = this.#archived;
+    const { nextOffset, added } = this.#archivedIn(await this.#copy(currentRelease, `backup ${this.#backupUrl}`));
+    const newRecords = endOffset - this.#archivedIn(this.#backedUp).nextOffset;
+    deepStrictEqual({ nextOffset, added }, { nextOffset: endOffset, added: newRecords });
+    const archiveUrl = this.#server.newUrl();
+    const settings = {
+      name: 'restored-from-bucket',
+      source: `${this.#backupUrl} --log ${this.#archived.name} --archive ${archiveUrl}`,
+      environment: { ...this.#server.environment, COMMITLOG_ARCHIVE_URL: archiveUrl },
+    };
+    await withRestored(this.#cluster, settings, (restored) => this.#archived.requireCurrent(restored));
+  }
+
+  #archivedIn(logs: readonly CopiedLog[]): CopiedLog {
+    const found = logs.find(({ log }) => log === this.#archived.name);
+    if (found === undefined) throw new Error(`expected the archived log in the backup, found ${JSON.stringify(logs)}`);
+    return found;
+  }
+
+  async #copy(release: string, line: string): Promise<readonly CopiedLog[]> {
+    return JSON.parse(await this.#run(release, `${line} --json`)).logs;
+  }
+
+  #run(release: string, line: string): Promise<string> {
+    return runRelease(this.#cluster, release, line, { environment: this.#server.environment });
+  }
+}
+
+function offsetsOf(logs: readonly CopiedLog[]): Record<string, string> {
+  return Object.fromEntries(logs.map(({ log, firstOffset, nextOffset }) => [log, `${firstOffset} to ${nextOffset}`]));
+}
