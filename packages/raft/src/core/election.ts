@@ -21,7 +21,7 @@ import { transfer } from './transfer.js';
 export function tickElection(raft: Raft): void {
   const isAwaited = awaitsLeader(raft);
   const isFounding = awaitsFirstElection(raft);
-  const isDue = raft.nowMs >= campaignDueMs(raft) && !isBackingOff(raft);
+  const isDue = raft.nowMs >= campaignDueMs(raft) && !isWritingElection(raft) && !isBackingOff(raft);
   if (isDue && isAwaited) remindLeader(raft);
   else if (isDue && isFounding) prolongFirstElection(raft);
   else if (isDue) campaign(raft, 'heard no leader');
@@ -52,14 +52,37 @@ function campaign(raft: Raft, cause: string): void {
 const doublingsMax = 3;
 
 /**
- * Whether the election of this term gets more time. The groups of a crowded node share a disk. If
- * their votes take longer than the timeout, each new attempt adds writes that make the others fail,
- * too. So the time doubles with each failed election.
+ * Whether the term of an open election, or this member's vote in it, is on its way to the disk.
+ * Another election would cancel this one, and its votes would wait behind this write.
+ */
+function isWritingElection({ leader, writes }: Raft): boolean {
+  return leader === null && writes.hasHardState;
+}
+
+export function isWritingVote(raft: Raft): boolean {
+  return raft.vote !== null && isWritingElection(raft);
+}
+
+/**
+ * This member's vote is on disk, and is sent only now. The other members probably need as long for
+ * theirs, so the election gets twice that time in addition to the timeout.
+ */
+export function awaitOtherVotes(raft: Raft): void {
+  const writeMs = raft.nowMs - raft.termEnteredAtMs;
+  raft.resetElectionDeadline();
+  raft.electionDeadlineMs += Math.min(2 * writeMs, raft.settings.electionTimeoutMs * 2 ** doublingsMax);
+}
+
+/**
+ * Whether the election of this term gets more time. The disks of the other members may be slower
+ * than this one's. If their votes take longer than the timeout, each new attempt adds writes that
+ * make the elections of other groups fail, too. So the time doubles with each failed election.
  */
 function isBackingOff(raft: Raft): boolean {
   const failures = raft.termsSinceCommit - 1;
-  // Without pre-vote, terms also pass while a member is cut off.
-  if (!raft.sleep.isCrowded || !raft.settings.isPreVoteOn || raft.leader !== null || failures < 1) return false;
+  // Without pre-vote, terms also pass while a member is cut off. A member that has refused its vote
+  // may be the only one that can win.
+  if (!raft.settings.isPreVoteOn || raft.vote === null || raft.leader !== null || failures < 1) return false;
   return raft.nowMs - raft.termEnteredAtMs < raft.electionTimeoutMs * 2 ** Math.min(failures, doublingsMax);
 }
 
@@ -158,8 +181,6 @@ function requestVotes(raft: Raft, isTransfer: boolean): void {
 export function voteForSelf(raft: Raft): void {
   invariant(raft.vote === raft.self, 'the vote on disk is for this member');
   raft.voteWrite = 0;
-  // The others receive the request only now, and their votes must reach their disks, too.
-  raft.resetElectionDeadline();
   raft.votes.set(raft.self, true);
   raft.trace?.('vote', 'its own', { candidate: raft.self, isGranted: true });
   maybeWin(raft);
@@ -208,7 +229,7 @@ export function handleRequestPreVote(raft: Raft, message: RequestPreVote): void 
   // A leader of an older release does not announce that it has stepped down.
   if (message.from === raft.leader) doubtLeader(raft);
   const isPossible = message.term > raft.term && !raft.isLeaderAlive && isUpToDate(raft, message);
-  const isGranted = isPossible && !isFirst(raft, message);
+  const isGranted = isPossible && !isWritingVote(raft) && !isFirst(raft, message);
   raft.trace?.('vote', 'asked for a pre-vote', { candidate: message.from, isGranted, isPreVote: true });
   // It has space on disk: see `full-disk.ts`.
   if (raft.isLeader && raft.isStorageRefusing && isUpToDate(raft, message)) transfer(raft, message.from);

@@ -20,6 +20,8 @@ interface PendingWrite {
   readonly needsSpace: boolean;
   /** The holes that it repairs. */
   repairs: readonly Index[];
+  /** At a leader: how long after it was issued another voter had stored its first entry. */
+  overtakenAfterMs?: number;
 }
 
 /**
@@ -57,6 +59,11 @@ export class Writes {
     return this.#pending.some((pending) => pending.needsSpace);
   }
 
+  /** Whether a term or a vote is being written. */
+  get hasHardState(): boolean {
+    return this.#pending.some((pending) => pending.hasHardState);
+  }
+
   /** Whether entries that repair holes are being written. */
   get isRepairing(): boolean {
     return this.#pending.some((pending) => pending.repairs.length > 0);
@@ -65,6 +72,21 @@ export class Writes {
   /** When the oldest pending write was issued, or null if there is none. */
   get oldestIssuedAtMs(): number | null {
     return this.#pending[0]?.issuedAtMs ?? null;
+  }
+
+  /**
+   * Notes that another voter has stored the log up to `index`.
+   *
+   * @returns how long that took for the oldest pending write that it concerns, or null without one
+   */
+  overtake(index: Index, nowMs: number): number | null {
+    let oldestMs: number | null = null;
+    for (const pending of this.#pending) {
+      if (pending.first === 0 || pending.first > index) continue;
+      pending.overtakenAfterMs ??= nowMs - pending.issuedAtMs;
+      oldestMs ??= pending.overtakenAfterMs;
+    }
+    return oldestMs;
   }
 
   add(write: Omit<PendingWrite, 'write'>): WriteNumber {

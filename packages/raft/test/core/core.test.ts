@@ -62,6 +62,7 @@ test('a member that has just started gives a candidate time to win, also without
   expect(lab.take('request-pre-vote')).toEqual([]);
   // Further candidates that cannot win do not delay its own campaign.
   lab.receive('request-vote', 2, { term: 3, lastIndex: 1, lastTerm: 1, isTransfer: false });
+  lab.sync();
   lab.pass(60);
   expect(lab.role).toBe('pre-candidate');
 });
@@ -159,7 +160,7 @@ test('the only voter of a founding configuration campaigns at once', () => {
   expect(lab.role).toBe('leader');
 });
 
-test('the only voter campaigns again once per election timeout when its disk takes no vote', () => {
+test('the only voter begins no further term until its disk takes a vote', () => {
   const lab = new Lab({ settings, voters: 1 });
   lab.isSyncing = false;
   for (let tick = 0; tick < 200; tick++) {
@@ -168,8 +169,11 @@ test('the only voter campaigns again once per election timeout when its disk tak
       if (effect.kind === 'persist') lab.step({ kind: 'write-failed', from: effect.write, isFatal: false });
     }
   }
-  expect(lab.core.term).toBeGreaterThan(1);
-  expect(lab.core.term, 'a second contains at most ten election timeouts').toBeLessThanOrEqual(11);
+  expect(lab.core.term).toBe(1);
+  lab.isSyncing = true;
+  lab.sync();
+  lab.pass(1000);
+  expect(lab.role).toBe('leader');
 });
 
 test('a new only voter gives its leader time to commit the change', () => {
