@@ -172,7 +172,8 @@ export async function openParts(
     isUnderstood: (): boolean => features.has('sleepingGroups'),
     areAllPatient: (): boolean => features.has('patientFollowers'),
   };
-  const host = network.newHost(settings.host, { transport, clock, onProblem, commits: quarantine.commits, sleep });
+  const { commits } = quarantine;
+  const host = network.newHost(settings.host, { transport, clock, files: components.files, onProblem, commits, sleep });
   const clocks = new VoterClocks(
     { self: identity.nodeId },
     {

@@ -9,14 +9,15 @@ import { type MemberId, nodeOf } from './member.js';
  *    or has said that it no longer leads the group.
  * 2. A leader counts a silent voter as present while that voter's node is alive.
  * 3. A late write does not count as stalled while other writes of the node end.
- * 4. A leader whose write has stalled hands over only to escape a disk that is slower than another
- *    voter's. Nodes that share a disk stall together.
+ * 4. A leader whose write has stalled hands over only if its disk hangs, or is much slower than
+ *    another voter's. Nodes that share a disk, or have the same kind, are slow together.
  * 5. In a new group, the other members do not campaign while the first member's node is alive, and
  *    the first member begins no second term while another voter's node is alive. Nodes that create
  *    many groups open each at different times, and clients were told that the first member leads.
  *
- * Each wait ends after five timeouts, counted in the time in which the node has run. Waiting only
- * postpones a campaign or a step-down. No vote, commit or read depends on it.
+ * Each wait ends after five timeouts, counted in the time in which the node has run; that of rule 4
+ * only if no write of the node has ended in this time. Waiting only postpones a campaign or a
+ * step-down. No vote, commit or read depends on it.
  *
  * Heartbeats, reminders and offers are postponed by the node's backlog. Otherwise each heartbeat
  * would leave before the last one is answered, no group would sleep, and these messages would take
@@ -26,13 +27,18 @@ import { type MemberId, nodeOf } from './member.js';
 /** The limit of each wait, in election timeouts; for a write, in multiples of `diskStallMs`. */
 const timeoutsMax = 5;
 
+/** How many times as long as another voter's a write may take, if the disks are equal. */
+const slowerMax = 3;
+/** The same while other writes end. A write may then be many calls, as when it begins a segment. */
+const slowerMaxIfBusy = 30;
+
 /** What a node knows about itself and its neighbours at a tick. */
 export interface NodeView {
   /** A clock that advances by one interval with each tick, however late the tick is. */
   readonly ranMs: number;
   /** The nodes whose own heartbeats have arrived within the last election timeout of that clock. */
   readonly alive: ReadonlySet<string>;
-  /** For how long on that clock the node has had writes in progress, of which none has ended. */
+  /** For how long on that clock the node has had writes in progress, and no write or sync ended. */
   readonly diskSilentMs: number;
   /** How much longer answers take, because the node is short of processor time. Default: 0. */
   readonly backlogMs?: number;
@@ -68,7 +74,8 @@ export class Patience {
   readonly #peerMsMax: number;
   readonly #diskStallMs: number;
   #node: NodeView | undefined;
-  #isWriteTooLong = false;
+  /** For how long the oldest write has been in progress. */
+  #writeMs = 0;
 
   constructor(settings: { readonly electionTimeoutMs: number; readonly diskStallMs: number }) {
     this.#timeoutMs = settings.electionTimeoutMs;
@@ -79,8 +86,7 @@ export class Patience {
   /** @param writeIssuedAtMs of the oldest write in progress */
   tick(node: NodeView | undefined, writeIssuedAtMs: number | null): void {
     this.#node = node;
-    this.#isWriteTooLong =
-      node !== undefined && this.#forWrite.lastedMs(writeIssuedAtMs, node) >= timeoutsMax * this.#diskStallMs;
+    this.#writeMs = node === undefined ? 0 : this.#forWrite.lastedMs(writeIssuedAtMs, node);
   }
 
   /** Whether others may wait for this member, too. They must be told when it stops leading. */
@@ -105,18 +111,27 @@ export class Patience {
 
   /** Rule 3. */
   get awaitsWrite(): boolean {
-    return this.#node !== undefined && !this.#isWriteTooLong && this.#node.diskSilentMs < this.#diskStallMs;
+    return this.#isDiskBusy && this.#writeMs < timeoutsMax * this.#diskStallMs;
+  }
+
+  get #isDiskBusy(): boolean {
+    return this.#node !== undefined && this.#node.diskSilentMs < this.#diskStallMs;
   }
 
   /**
    * Rule 4. Call this with each tick of a leader. Disks that stall together recover almost
    * together, so the other voter must have been ahead for a while.
    *
-   * @param overtakenAtMs when the oldest write was issued, if another voter has stored more
+   * @param issuedAtMs when the oldest write was issued
+   * @param voterMs how long another voter took to store its entries; null if none has
    */
-  isDiskNoWorse(overtakenAtMs: number | null): boolean {
+  isDiskNoWorse(issuedAtMs: number | null, voterMs: number | null): boolean {
     const node = this.#node;
     if (node === undefined) return false;
-    return this.#behindVoter.lastedMs(overtakenAtMs, node) < this.#diskStallMs / 2 && !this.#isWriteTooLong;
+    const behindMs = this.#behindVoter.lastedMs(voterMs === null ? null : issuedAtMs, node);
+    const isHung = Math.min(this.#writeMs, node.diskSilentMs) >= timeoutsMax * this.#diskStallMs;
+    if (isHung) return false;
+    if (voterMs === null || behindMs < this.#diskStallMs / 2) return true;
+    return this.#writeMs < voterMs * (this.#isDiskBusy ? slowerMaxIfBusy : slowerMax);
   }
 }

@@ -15,8 +15,8 @@ export interface CoreSettings {
   /**
    * A leader whose oldest write takes longer than this hands over, although it still sends
    * heartbeats (hashicorp/raft 503). A write waits for the previous sync and then for its own, so
-   * set more than twice the time of a slow sync. While other writes of its node end, it may wait
-   * five times as long.
+   * set more than twice the time of a slow sync. It waits longer while other writes of its node
+   * end, or while the other voters are as slow (`patience.ts`).
    */
   readonly diskStallMs: number;
   /** Ask the other members before campaigning (thesis §9.6). */

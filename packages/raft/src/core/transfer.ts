@@ -43,9 +43,9 @@ export function tickTransfer(raft: Raft): void {
 
 /** Whether another voter should lead, because this leader's disk has stalled. */
 export function isHeldUpByDisk(raft: Raft): boolean {
-  const { durableIndex, oldestIssuedAtMs } = raft.writes;
-  const isAhead = (voter: MemberId): boolean => (raft.progress.get(voter)?.match ?? 0) > durableIndex;
-  const isNoWorse = raft.patience.isDiskNoWorse(raft.configuration.voters.some(isAhead) ? oldestIssuedAtMs : null);
+  const { writes, progress, configuration } = raft;
+  const stored = configuration.voters.reduce((most, voter) => Math.max(most, progress.get(voter)?.match ?? 0), 0);
+  const isNoWorse = raft.patience.isDiskNoWorse(writes.oldestIssuedAtMs, writes.overtake(stored, raft.nowMs));
   // A single voter remains the leader, because no other member could lead.
   return raft.isDiskStalled && !isNoWorse && !raft.isOnlyVoter;
 }

@@ -1,4 +1,4 @@
-import type { Clock, Random, Timer } from '@commitlog/runtime';
+import type { Clock, Files, Random, Timer } from '@commitlog/runtime';
 import { defaultSettings, type MemberId, type Message, type NodeView, nodeOf } from '../core/index.js';
 import { AwakeGroups } from './awake-groups.js';
 import type { CommitHints } from './commit-hints.js';
@@ -69,6 +69,11 @@ export interface HostComponents {
   readonly sleep?: SleepComponents;
   /** With this, members also protect the entries that were committed just before a restart. */
   readonly commits?: CommitHints | undefined;
+  /**
+   * The file system of the groups. With it, a disk counts as working while any of its syncs end,
+   * even if each write of a group needs many of them.
+   */
+  readonly files?: Pick<Files, 'watchSyncs'> | undefined;
   /** Called for problems that stop nothing, in the host or in a group without its own listener. */
   readonly onProblem?: ProblemSink;
 }
@@ -111,7 +116,7 @@ export class RaftHost {
   #heartbeatDueTick = 0;
   /** From this time on, the next heartbeats do not wait for their tick. */
   #heartbeatLateAtMs = Number.POSITIVE_INFINITY;
-  readonly #disk: DiskWatch = new DiskWatch();
+  readonly #disk: DiskWatch;
   readonly #lateness: Lateness = new Lateness();
   readonly #groups: Map<string, Opened> = new Map();
   readonly #awake: AwakeGroups;
@@ -139,6 +144,7 @@ export class RaftHost {
     this.#transport = components.transport;
     this.#clock = components.clock;
     this.#commits = components.commits;
+    this.#disk = new DiskWatch(components.files);
     this.#sleep = components.transport.sendHeartbeat === undefined ? undefined : components.sleep;
     this.#electionTimeoutMs = electionTimeoutMs;
     this.#awake = new AwakeGroups({
@@ -152,6 +158,7 @@ export class RaftHost {
   start(): void {
     if (this.#isStarted) return;
     this.#isStarted = true;
+    this.#disk.start();
     const { random } = this.#sleep ?? {};
     this.#neighbours = random && this.#newNeighbours(random);
     this.#transport.listen(
@@ -215,6 +222,7 @@ export class RaftHost {
     if (this.#isStarted) {
       this.#isStarted = false;
       this.#timer?.cancel();
+      this.#disk.stop();
       this.#transport.listen(null);
     }
     await Promise.all([...this.#groups.keys()].map((id) => this.close(id)));

@@ -1,4 +1,4 @@
-import type { Clock } from '@commitlog/runtime';
+import { type Clock, sleep } from '@commitlog/runtime';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { type Envelope, type NodeHeartbeat, nodeOf, type RaftGroup, type RaftTransport } from '../../src/index.js';
 import { DriverRig, text } from './rig.js';
@@ -58,6 +58,13 @@ class SlowRig extends DriverRig {
     storage.write = (operations) => released.then(() => write(operations));
     onTestFinished(release);
     return release;
+  }
+
+  /** Each write of a member of `g` takes the time that `msOf` returns. */
+  slowDown(member: RaftGroup, msOf: () => number): void {
+    const storage = this.storages[this.groups.indexOf(member)]!;
+    const write = storage.write.bind(storage);
+    storage.write = (operations) => sleep(msOf(), this.clock).then(() => write(operations));
   }
 
   /** Proposes an entry every 50 ms, while the member leads. */
@@ -270,6 +277,37 @@ describe('slow disks', () => {
     await expectCalm(rig, 100);
     releaseLeader();
     await expectCalm(rig, 2 * timeoutMs);
+  });
+
+  test('the leader stays while all disks are equally slow, but out of step', async () => {
+    const { rig, leader, followers } = await busyGroup();
+    const firstWritesMs = [3 * timeoutMs];
+    for (const follower of followers) rig.slowDown(follower, () => 2 * timeoutMs);
+    rig.slowDown(leader, () => firstWritesMs.pop() ?? 2 * timeoutMs);
+    await expectCalm(rig, 4 * limitMs);
+  });
+
+  test('the leader stays while a write takes over five timeouts on each busy disk', async () => {
+    const { rig } = await busyGroup();
+    await rig.addBusyGroup();
+    for (const member of rig.groups) rig.slowDown(member, () => 2 * limitMs);
+    await expectCalm(rig, 6 * limitMs);
+  });
+
+  test('the leader stays during a write of 20 calls, each as slow as on the other disks', async () => {
+    const { rig, leader, followers } = await busyGroup();
+    await rig.addBusyGroup();
+    const callMs = timeoutMs / 2;
+    for (const follower of followers) rig.slowDown(follower, () => callMs);
+    const longWritesMs = [20 * callMs];
+    rig.slowDown(leader, () => longWritesMs.pop() ?? callMs);
+    await expectCalm(rig, 3 * limitMs);
+  });
+
+  test('a leader hands over if only its own disk is slow', async () => {
+    const { rig, leader } = await busyGroup();
+    rig.slowDown(leader, () => 3 * timeoutMs);
+    expect(await rig.msUntilReplaced(leader)).toBeLessThan(failoverMs);
   });
 
   test('a leader steps down after five timeouts if all disks hang', async () => {
