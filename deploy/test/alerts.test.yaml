@@ -409,3 +409,38 @@ tests:
             exp_annotations:
               summary: n1 does not catch up with archiving
               description: The disks may fill up. See "The bucket is down".
+
+  - name: a disk is slow, another one is fast, and a third node is short of processor time
+    interval: 1m
+    input_series:
+      - series: commitlog_fsync_duration_seconds_count{job="a", instance="n1"}
+        values: 0+600x20
+      - series: commitlog_fsync_duration_seconds_sum{job="a", instance="n1"}
+        values: 0+12x20
+      - series: commitlog_fsync_wait_seconds_sum{job="a", instance="n1"}
+        values: 0+18x20
+      - series: commitlog_fsync_duration_seconds_count{job="a", instance="n2"}
+        values: 0+600x20
+      - series: commitlog_fsync_duration_seconds_sum{job="a", instance="n2"}
+        values: 0+3x20
+      - series: commitlog_fsync_wait_seconds_sum{job="a", instance="n2"}
+        values: 0+0x20
+      - series: commitlog_fsync_duration_seconds_count{job="a", instance="n3"}
+        values: 0+600x20
+      - series: commitlog_fsync_duration_seconds_sum{job="a", instance="n3"}
+        values: 0+60x20
+      - series: commitlog_fsync_wait_seconds_sum{job="a", instance="n3"}
+        values: 0+0x20
+      - series: commitlog_processor_shortage_ratio{job="a", instance="n3"}
+        values: 0.9x20
+    alert_rule_test:
+      - alertname: CommitlogDiskSlow
+        eval_time: 9m
+        exp_alerts: []
+      - alertname: CommitlogDiskSlow
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: a, instance: n1 }
+            exp_annotations:
+              summary: An fsync on n1 takes 50ms on average
+              description: Appends wait for it. Use a faster disk, or raise its limit of operations per second.

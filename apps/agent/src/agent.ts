@@ -23,6 +23,7 @@ import { clusterRecords } from './http/cluster-records.js';
 import { HttpGateway } from './http/http-gateway.js';
 import type { KafkaListener } from './kafka/listener.js';
 import type { KafkaSockets } from './kafka/sockets.js';
+import { DiskSpeedWatch } from './observability/disk-speed.js';
 import { type EndpointAnswer, type EndpointRequest, Endpoints } from './observability/endpoints.js';
 import { LogActivity } from './observability/log-activity.js';
 import { Metrics } from './observability/metrics.js';
@@ -256,6 +257,7 @@ export class Agent {
     this.#abort.signal.throwIfAborted();
     await this.#serveStreams(this.#node, metrics);
     this.#watchExpiry(this.#node);
+    this.#watchSyncs(this.#node, metrics);
     this.#kafka = newKafkaListener?.(this.#node, metrics);
     this.#closing.add("the listener for Kafka's clients", () => this.#kafka?.stop());
     await this.#kafka?.start();
@@ -285,6 +287,16 @@ export class Agent {
     node.watchAlarms(() => expiry.alarms());
     expiry.start();
     this.#closing.add('the watch of certificates', () => expiry.stop());
+  }
+
+  #watchSyncs(node: ClusterNode, metrics: Metrics): void {
+    const speed = new DiskSpeedWatch(this.#with);
+    node.watchAlarms(() => speed.alarms());
+    const unwatch = this.#with.files.watchSyncs?.((timing) => {
+      metrics.observeSync(timing);
+      speed.observe(timing);
+    });
+    this.#closing.add('the watch of syncs', () => unwatch?.());
   }
 
   #newMetrics({ nodeId, tls, audit }: NodeSecurity): Metrics {

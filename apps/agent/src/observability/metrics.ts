@@ -8,11 +8,12 @@ import type { EndedRequest } from '@commitlog/http';
 import type { KvStore } from '@commitlog/kv';
 import type { Member as GossipMember, Membership } from '@commitlog/membership';
 import type { ReplicatedLog, ScrubProgress } from '@commitlog/replicated-log';
-import type { Clock } from '@commitlog/runtime';
+import type { Clock, SyncTiming } from '@commitlog/runtime';
 import { Counter, Gauge, Registry } from 'prom-client';
 import { type Archives, registerArchiveMetrics } from './archives.js';
 import { type BackgroundWork, registerBackgroundMetrics } from './background-work.js';
 import { type CompactionObserver, type LogRun, registerCompactionMetrics } from './compaction-metrics.js';
+import { registerSyncMetrics } from './disk-speed.js';
 import type { LogValues } from './log-activity.js';
 import { processMetrics } from './process-metrics.js';
 import { ReplicationDelays } from './replication-delays.js';
@@ -81,6 +82,7 @@ export class Metrics {
   readonly observeWait: WaitObserver;
   readonly observeCompaction: CompactionObserver;
   readonly observeHttp: (request: EndedRequest) => void;
+  readonly observeSync: (timing: SyncTiming) => void;
   readonly #scraped: ScrapedMetrics = new ScrapedMetrics(this.registry);
   readonly #problems: Counter<'kind'>;
 
@@ -103,6 +105,7 @@ export class Metrics {
     registerBackgroundMetrics(this.registry, () => components.background?.());
     registerArchiveMetrics(this.registry, () => components.archives?.());
     this.observeHttp = registerHttpMetrics(this.registry);
+    this.observeSync = registerSyncMetrics(this.registry);
     this.#problems = new Counter({
       name: 'commitlog_problems_total',
       help: 'Problems that the node recovered from, by kind. Its log has the details.',

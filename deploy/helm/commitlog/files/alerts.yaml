@@ -95,6 +95,20 @@ groups:
           summary: "{{ $labels.instance }} is short of processor time"
           description: Its clients are slowed down. Raise its processor limit, or reduce the load.
 
+      # A busy process is late to notice that an fsync has ended, and has the alert above.
+      - alert: CommitlogDiskSlow
+        expr: >
+          (rate(commitlog_fsync_duration_seconds_sum[5m]) + rate(commitlog_fsync_wait_seconds_sum[5m]))
+          / rate(commitlog_fsync_duration_seconds_count[5m]) > 0.025
+          and rate(commitlog_fsync_duration_seconds_count[5m]) > 1
+          unless avg_over_time(commitlog_processor_shortage_ratio[5m]) >= 0.5
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: An fsync on {{ $labels.instance }} takes {{ $value | humanizeDuration }} on average
+          description: Appends wait for it. Use a faster disk, or raise its limit of operations per second.
+
       - alert: CommitlogDiskFull
         expr: commitlog_log_storage_refusing == 1
         for: 30s
