@@ -50,6 +50,30 @@ export abstract class HealthyRun {
     await this.untilHealthy();
   }
 
+  /** Appends until the world is healed. */
+  protected async keepAppending(writer: Writer, pauseMsMax: number): Promise<void> {
+    while (!this.world.isHealed) {
+      await writer.append();
+      await this.world.wait(pauseMsMax);
+    }
+  }
+
+  /** The highest term of each group on the running nodes. */
+  protected terms(): ReadonlyMap<string, number> {
+    const terms = new Map<string, number>();
+    for (const { service } of this.fleet.members) {
+      for (const [id, { status }] of service!.host.groups) terms.set(id, Math.max(terms.get(id) ?? 0, status.term));
+    }
+    return terms;
+  }
+
+  protected requireTerms(terms: ReadonlyMap<string, number>): void {
+    for (const [group, term] of this.terms()) {
+      if (term === terms.get(group)) continue;
+      throw new Violation('without a fault, no group elects', `${group} went from term ${terms.get(group)} to ${term}`);
+    }
+  }
+
   protected async untilAnswered(calls: Promise<unknown>): Promise<void> {
     if (!(await this.isAnswered(calls))) throw new Violation('every call is answered', this.fleet.describe());
   }

@@ -15,6 +15,7 @@ import { drawOperationsPlan, OperationsRun } from './operations/operations-run.j
 import { drawStatusPlan, StatusRun, statusStates } from './operations/status-run.js';
 import { drawOrderPlan, OrderRun } from './overload/order-run.js';
 import { drawOverloadPlan, OverloadRun } from './overload/overload-run.js';
+import { drawSlowDisksPlan, SlowDisksRun } from './overload/slow-disks-run.js';
 import { drawPlan, type Plan, randomOf } from './plan.js';
 import { Sleepers } from './sleepers.js';
 import { AgeingRun, ageingStates, drawAgeingPlan } from './space/ageing-run.js';
@@ -51,6 +52,7 @@ export async function runSeed(seed: string, components: RunComponents): Promise<
     { name: 'ageing', plan: drawAgeingPlan(seed), Run: AgeingRun },
     { name: 'order', plan: drawOrderPlan(seed), Run: OrderRun },
     { name: 'overload', plan: drawOverloadPlan(seed), Run: OverloadRun },
+    { name: 'slow disks', plan: drawSlowDisksPlan(seed), Run: SlowDisksRun },
     ...(drawPlan(seed).hasOperations
       ? [{ name: 'operations', plan: drawOperationsPlan(seed), Run: OperationsRun }]
       : []),

@@ -18,6 +18,7 @@ export const states: readonly string[] = [
   'nodes were slow',
   'one node was starved',
   'all nodes were starved',
+  'all disks were slow',
   'a node reported that it was short of processor time',
   'a member was stopped and started',
   'a failed sync ended a node',

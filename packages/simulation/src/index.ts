@@ -9,6 +9,8 @@ export {
   type CrashOptions,
   type CrashState,
   type DiskImage,
+  type DiskSpeed,
+  DiskThreads,
   type Failure,
   type Fault,
   faults,

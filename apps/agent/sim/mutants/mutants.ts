@@ -21,6 +21,33 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
+    name: 'slow-disk-counts-as-hung',
+    trap: 'a leader hands over after a long write, although all disks are equally slow',
+    patches: [
+      {
+        file: 'packages/raft/src/core/patience.ts',
+        find: 'Math.min(this.#writeMs, node.diskSilentMs) >=',
+        replace: 'this.#writeMs >=',
+      },
+    ],
+  },
+  {
+    name: 'syncs-show-no-progress',
+    trap: 'while all groups begin a segment, no write ends, and the disk counts as hung',
+    patches: [{ file: 'packages/raft/src/driver/host.ts', find: '    this.#disk.start();\n', replace: '' }],
+  },
+  {
+    name: 'election-outruns-its-votes',
+    trap: 'a new election begins while the votes of the last one are being written',
+    patches: [
+      {
+        file: 'packages/raft/src/core/election.ts',
+        find: 'return leader === null && writes.hasHardState;',
+        replace: 'return false;',
+      },
+    ],
+  },
+  {
     name: 'links-of-followers-unchecked',
     trap: 'two followers cannot reach each other, and the status lets their leader fail',
     patches: [

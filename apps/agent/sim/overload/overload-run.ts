@@ -23,8 +23,9 @@ export class OverloadRun extends HealthyRun {
     const names = ['default', ...Array.from({ length: world.plan.logs }, (_, at) => `log-${at}`)];
     const writers = names.map((name) => new Writer(name, 3, { world, fleet }));
     await this.form(writers);
-    const terms = this.#terms();
-    const appending = Promise.all(writers.map((writer) => this.#keepAppending(writer)));
+    const terms = this.terms();
+    // Some logs have pauses, in which they fall asleep.
+    const appending = Promise.all(writers.map((writer) => this.keepAppending(writer, random.pick([300, 300, 6000]))));
     const one = random.pick(nodes);
     await this.#phase('nodes were slow', () => random.pick([slow, slow, undefined]));
     await this.#phase('one node was starved', (node) => (node === one ? starved : undefined));
@@ -36,10 +37,7 @@ export class OverloadRun extends HealthyRun {
     this.world.isHealed = true;
     await this.untilAnswered(appending);
     await this.untilAnswered(Promise.all(writers.map((writer) => writer.read())));
-    for (const [group, term] of this.#terms()) {
-      if (term === terms.get(group)) continue;
-      throw new Violation('without a fault, no group elects', `${group} went from term ${terms.get(group)} to ${term}`);
-    }
+    this.requireTerms(terms);
   }
 
   async #phase(state: string, slownessOf: (node: SimulatedNode) => Slowness | undefined): Promise<void> {
@@ -49,24 +47,5 @@ export class OverloadRun extends HealthyRun {
     if (await this.world.until(() => alarms().length > 0, phaseMs)) {
       throw new Violation('without a fault, all replicas are in sync', `${state}: ${alarms()[0]!.message}`);
     }
-  }
-
-  /** Some logs have pauses, in which they fall asleep. */
-  async #keepAppending(writer: Writer): Promise<void> {
-    const world = this.world;
-    const pauseMsMax = world.random.pick([300, 300, 6000]);
-    while (!world.isHealed) {
-      await writer.append();
-      await world.wait(pauseMsMax);
-    }
-  }
-
-  /** The highest term of each group. */
-  #terms(): ReadonlyMap<string, number> {
-    const terms = new Map<string, number>();
-    for (const { service } of this.fleet.nodes) {
-      for (const [id, { status }] of service!.host.groups) terms.set(id, Math.max(terms.get(id) ?? 0, status.term));
-    }
-    return terms;
   }
 }

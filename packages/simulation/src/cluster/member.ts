@@ -1,6 +1,6 @@
 import type { Clock, Files } from '@commitlog/runtime';
 import { type Fault, faults } from '../disk/fault.js';
-import { SimulatedDisk } from '../disk/index.js';
+import { type DiskSpeed, DiskThreads, SimulatedDisk } from '../disk/index.js';
 import type { SeededRandom } from '../random.js';
 import type { Sometimes } from '../world/sometimes.js';
 import { type Slowness, Turns } from './turns.js';
@@ -71,6 +71,7 @@ class Process<S extends Service> implements Mortal {
   host: Host | undefined;
   readonly ended: Promise<'ended'>;
   turns: Turns | undefined;
+  threads: DiskThreads | undefined;
   #end = (): void => {};
   /** Timers and packets that wait for the end of a pause. */
   #held: (() => void)[] | undefined;
@@ -166,10 +167,12 @@ export abstract class SimulatedMember<S extends Service, Plan extends WorldPlan 
     const process = new Process<S>();
     this.#process = process;
     this.#starts += 1;
+    const clock = this.#clockOf(process);
+    if (world.plan.hasDiskThreads) process.threads = new DiskThreads(this.disk.files, clock);
     const { host, opening } = this.open({
-      clock: this.#clockOf(process),
+      clock,
       random: world.random.fork(`${this.node} ${this.#starts}`),
-      files: this.disk.files,
+      files: (process.threads ?? this.disk).files,
       transport: world.transport(this.node, process),
       onFailed: (error) => {
         process.failure = error;
@@ -266,6 +269,14 @@ export abstract class SimulatedMember<S extends Service, Plan extends WorldPlan 
     this.world.trace('slowness', { node: this.node, ...slowness });
     this.#process.turns ??= new Turns(this.world.clock);
     this.#process.turns.slowness = slowness;
+  }
+
+  /** Makes the disk slow for the current process, or with `undefined` fast again. */
+  slowDownDisk(speed: DiskSpeed | undefined): void {
+    const { threads } = this.#process;
+    if (threads === undefined) throw new TypeError('a slow disk needs a plan with `hasDiskThreads`');
+    this.world.trace('disk speed', { node: this.node, ...speed });
+    threads.slowDown(speed);
   }
 
   async stop(): Promise<void> {

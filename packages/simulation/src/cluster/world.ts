@@ -21,6 +21,8 @@ export interface WorldPlan {
   readonly answerMsMax: number;
   /** Whether all callers rest at the same times, so that the members have no work. */
   readonly hasRests?: boolean;
+  /** Whether processes use their disks through `DiskThreads`, so that these can be slow. */
+  readonly hasDiskThreads?: boolean;
 }
 
 /** All callers rest at the end of each period. */

@@ -5,3 +5,4 @@ export { PowerCutError, type SyncStall } from './gate.js';
 export type { DiskImage } from './image.js';
 export type { Operation, OperationMethod } from './operation.js';
 export { PosixError } from './posix-error.js';
+export { type DiskSpeed, DiskThreads } from './threads.js';
