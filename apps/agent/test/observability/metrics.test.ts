@@ -42,6 +42,10 @@ it('has no value of the log, Raft or gossip while the node starts', async () => 
     'commitlog_append_seconds_count',
     'commitlog_append_seconds_sum',
     'commitlog_build_info{version="1",node="n1"}',
+    'commitlog_fsync_duration_seconds_count',
+    'commitlog_fsync_duration_seconds_sum',
+    'commitlog_fsync_wait_seconds_count',
+    'commitlog_fsync_wait_seconds_sum',
     'commitlog_ready',
     'commitlog_trace_viewers',
   ]);
