@@ -27,6 +27,7 @@ import { integer, operands, readFlags, toggle } from '../../scripts/kit/flags.js
 import { exitOnInterrupt } from '../cluster/interrupt.js';
 import { isIsolated, rerunIsolated, whyNotIsolated } from '../cluster/isolation.js';
 import { LoopDisk } from './disk.js';
+import { DiskThrottle } from './disk-throttle.js';
 import { installKafkaClients } from './kafka/kafka-load.js';
 import { installOverloadClients } from './overload/overload.js';
 import { interrupt, type Outcome, runScenario } from './run.js';
@@ -59,6 +60,7 @@ if (!isIsolated && whyNoNetwork === undefined) {
 exitOnInterrupt(interrupt);
 const missing = {
   network: whyNoNetwork,
+  throttle: DiskThrottle.missing(),
   bucket: canStartS3Server() ? undefined : 'its S3 server needs micromamba',
   disks: needs.includes('disks') ? await LoopDisk.missing(await mkdtemp(join(tmpdir(), 'commitlog-disk-'))) : undefined,
 };

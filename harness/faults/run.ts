@@ -11,6 +11,7 @@ import { programOf, runnableRelease } from '../upgrade/release.js';
 import { type BucketOutcome, type BucketSetup, runBucket } from './bucket/bucket.js';
 import { CompactedLoad } from './compaction/compacted-load.js';
 import { LoopDisks } from './disk.js';
+import { DiskThrottle } from './disk-throttle.js';
 import { type GrowingOutcome, runGrowing } from './growing/growing.js';
 import type { HistoryEvent } from './history.js';
 import { judge } from './judge.js';
@@ -90,7 +91,7 @@ export async function runScenario(scenario: AnyScenario, options: RunOptions): P
   });
   let recorder: TraceRecorder | undefined;
   try {
-    const { cluster, disks, network, bucket } = await createCluster(scenario, dir);
+    const { cluster, disks, network, bucket, throttle } = await createCluster(scenario, dir);
     recorder = new TraceRecorder(cluster.nodes);
     await cluster.startAll();
     if (!('cycle' in scenario)) {
@@ -144,6 +145,7 @@ export async function runScenario(scenario: AnyScenario, options: RunOptions): P
         ...(compacted && { compacted }),
         ...(disks && { disks }),
         ...(network && { network }),
+        ...(throttle && { throttle }),
       });
     }
     const missingRecords = options.recordsMin - load.acknowledged - (compacted?.acknowledged ?? 0);
@@ -220,6 +222,7 @@ async function createCluster(scenario: AnyScenario, dir: string) {
   const network = isIsolated ? await Network.create(join(dir, 'network')) : undefined;
   if (network !== undefined) cleanups.push(() => network.close());
   const bucket = 'isBucket' in scenario ? await createBucket(diskMebibytes) : undefined;
+  const throttle = needsOf(scenario).includes('throttle') ? await DiskThrottle.build(dir) : undefined;
   const cluster = await ProcessCluster.create({
     dir,
     nodes: nodeNames.length,
@@ -228,13 +231,14 @@ async function createCluster(scenario: AnyScenario, dir: string) {
     ...('isOverload' in scenario ? { hasDefaultTiming: true, flags } : { flags: [...agentFlags, ...flags] }),
     ...(disks && { dataDir: (name: string) => join(disks.of({ name }).path, 'data') }),
     ...(bucket && { hasKafka: true, flags: ['--archive-url', bucket.url], environment: bucket.server.environment }),
+    ...(throttle && { environment: throttle.environment }),
     // The bucket is on loopback, which nodes in namespaces of their own cannot reach.
     ...(network && !bucket && { placeOf: (name: string) => network.placeOf(name) }),
   });
   cleanups.push(() => cluster.stop());
   // A process that waits for a frozen disk cannot be killed.
   if (disks !== undefined) cleanups.push(() => disks.thaw());
-  return { cluster, disks, network, bucket };
+  return { cluster, disks, network, bucket, throttle };
 }
 
 async function createBucket(diskMebibytes: number): Promise<BucketSetup> {

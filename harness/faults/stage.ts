@@ -4,6 +4,7 @@ import type { Network } from '../cluster/network.js';
 import type { NodeProcess, ProcessCluster } from '../cluster/process-cluster.js';
 import type { CompactedLoad } from './compaction/compacted-load.js';
 import type { LoopDisks } from './disk.js';
+import type { DiskThrottle } from './disk-throttle.js';
 import type { KafkaLoad } from './kafka/kafka-load.js';
 import type { Load } from './load.js';
 import type { ManyLogsLoad } from './many-logs-load.js';
@@ -32,9 +33,11 @@ export interface Stage {
   readonly disks?: LoopDisks;
   /** The network between the nodes. Present if the scenario needs `network`. */
   readonly network?: Network;
+  /** Slows the fsyncs of all nodes down. Present if the scenario needs `throttle`. */
+  readonly throttle?: DiskThrottle;
 }
 
-type Need = 'disks' | 'network' | 'bucket';
+type Need = 'disks' | 'network' | 'bucket' | 'throttle';
 
 export interface Scenario {
   readonly name: string;
@@ -44,7 +47,7 @@ export interface Scenario {
   readonly flags?: readonly string[];
   /**
    * `disks`: a file system for each node. `network`: a network namespace for each node. `bucket`:
-   * an S3 server. Without them the scenario is skipped.
+   * an S3 server. `throttle`: slow fsyncs. Without them the scenario is skipped.
    */
   readonly needs?: Need | readonly Need[];
   /** Number of logs besides `default`. With them the cluster has five nodes instead of three. */

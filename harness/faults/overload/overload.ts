@@ -115,7 +115,7 @@ async function kafkaErrorsOf({ nodes }: ProcessCluster): Promise<number> {
 }
 
 /** Counts in the nodes' logs. The target of a transfer campaigns without a pre-vote. */
-async function electionsOf(cluster: ProcessCluster): Promise<number> {
+export async function electionsOf(cluster: ProcessCluster): Promise<number> {
   const logs = await Promise.all(cluster.nodes.map((node) => readFile(cluster.logPath(node), 'utf8')));
   return sum(logs.map((log) => log.match(/raft: candidate in term \d+ \(won the pre-vote\)/g)?.length ?? 0));
 }
