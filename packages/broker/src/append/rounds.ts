@@ -9,8 +9,8 @@ const setWeight = { bytesPerUnit: 32 * kib, max: setsMax / 4 };
 /** With this much, a round or a queue is worth its own messages and fsync. */
 const largeBytes = 64 * kib;
 /**
- * The longest wait for a round, which is about the CPU time of its batches on a small machine. So
- * a node at a modest rate does not wait for its network or its disk.
+ * The longest wait for a round, for each batch that its groups have in flight. That is about their
+ * CPU time on a small machine, so a node at a modest rate does not wait for its network or disk.
  */
 const waitMs = { perBatch: 3, max: 50 };
 /** A group does not wait for groups that take this many times as long to commit. */
@@ -36,6 +36,7 @@ export interface BatchSet {
 
 interface Round {
   readonly beganMs: number;
+  /** Number of batches that its groups have in flight, also from earlier rounds. */
   batches: number;
   bytes: number;
   weight: number;
@@ -77,7 +78,7 @@ export class Rounds<Queue extends { readonly waitingBytes: number }> {
   holds(queue: Queue, member: Member): boolean {
     const round = this.#awaited;
     if (round === undefined || queue.waitingBytes >= largeBytes) return false;
-    if (slowFactor * this.#groupOf(member).commitMs < round.commitMs) return false;
+    if (slowFactor * expectedMsOf(this.#groupOf(member), round) < round.commitMs) return false;
     if (this.#timer === undefined) {
       const leftMs = round.beganMs + Math.min(round.batches * waitMs.perBatch, waitMs.max) - this.#clock.monotonicMs();
       if (leftMs <= 0) return false;
@@ -130,9 +131,9 @@ export class Rounds<Queue extends { readonly waitingBytes: number }> {
   #beginSet(round: Round, replica: ServedLog): BatchSet {
     const group = this.#groupOf(replica.member);
     if (group.unanswered === 0) group.progressMs = round.beganMs;
-    // The last commit of a stalled group may have been quick.
-    round.commitMs = Math.min(round.commitMs, Math.max(group.commitMs, round.beganMs - group.progressMs));
+    round.commitMs = Math.min(round.commitMs, expectedMsOf(group, round));
     round.weight += 1;
+    round.batches += group.unanswered;
     const set = { round, group, replica, weight: 1 };
     this.#sets.set(replica.member, set);
     return set;
@@ -155,4 +156,9 @@ export class Rounds<Queue extends { readonly waitingBytes: number }> {
     for (const queue of this.#held) this.#schedule(queue);
     this.#held.clear();
   };
+}
+
+/** The time that a group needs for a commit. A stalled group's last one may have been quick. */
+function expectedMsOf({ commitMs, unanswered, progressMs }: Group, { beganMs }: Round): number {
+  return unanswered === 0 ? commitMs : Math.max(commitMs, beganMs - progressMs);
 }

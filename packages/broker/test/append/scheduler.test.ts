@@ -149,6 +149,17 @@ describe('rounds', () => {
     expect(log.attempts).toBe(batches + 1);
   });
 
+  it('waits longer while earlier rounds are in flight, as on a node that is short of CPU', async () => {
+    const { client, log, send, pass } = setUp();
+    send(client, log, 100, 5);
+    await pass(0);
+    send(client, log, 100);
+    await pass(15);
+    send(client, log, 100);
+    await pass(17);
+    expect(log.proposedAt).toEqual([5, 6]);
+  });
+
   it('does not wait for the slowest group of a round', async () => {
     const { client, other, log, logs, send, pass, commit } = setUp(2);
     for (const each of logs) send(client, each, 100, 10);
