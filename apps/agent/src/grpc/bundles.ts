@@ -54,6 +54,7 @@ export function handleBundle<Request extends { readonly action?: { readonly $cas
     if (action === undefined) throw invalid('the field "action" in each request, got none');
     if (action.$case === 'bundle') throw invalid('single requests, got another bundle');
   }
+  if (messages.length === 1) return handle(messages[0]!);
   // An `await` would keep all requests in memory until the last answer.
   return Promise.all(messages.map(handle)).then(() => {});
 }

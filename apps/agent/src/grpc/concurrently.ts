@@ -11,21 +11,21 @@ export async function concurrently<Request>(
   handle: (request: Request) => Promise<void>,
   ready: () => Promise<void>,
 ): Promise<void> {
-  let fail: (error: unknown) => void = () => {};
-  const failed = new Promise<never>((_, reject) => {
-    fail = reject;
+  await new Promise<void>((resolve, reject) => {
+    // The stream itself counts as one.
+    let openCount = 1;
+    const ended = (): void => {
+      openCount -= 1;
+      if (openCount === 0) resolve();
+    };
+    const readAll = async (): Promise<void> => {
+      for await (const request of requests) {
+        openCount += 1;
+        // Notice a failure even while no request arrives.
+        handle(request).then(ended, reject);
+        await ready();
+      }
+    };
+    readAll().then(ended, reject);
   });
-  const inProgress = new Set<Promise<void>>();
-  const all = async (): Promise<void> => {
-    for await (const request of requests) {
-      const handled: Promise<void> = handle(request)
-        .catch(fail)
-        .finally(() => inProgress.delete(handled));
-      inProgress.add(handled);
-      await ready();
-    }
-    await Promise.all(inProgress);
-  };
-  // Notice a failure even while no request arrives.
-  await Promise.race([all(), failed]);
 }

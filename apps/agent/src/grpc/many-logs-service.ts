@@ -91,23 +91,22 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
     const session = broker.session(context);
     const answers = new Answers<manyLogsV1.AppendManyResponse>(responses);
     /** The last response for each log that has unanswered batches. */
-    const last = new Map<string, Promise<AppendResult>>();
+    const last = new Map<string, Promise<unknown>>();
     // Not `async`, like its caller: a refused batch would stay in memory until its answer is sent.
-    const append = (number: bigint, request: logV1.AppendRequest): Promise<void> => {
+    const append = (number: bigint, request: logV1.AppendRequest): Promise<void> =>
       // The session refuses what exceeds its memory. Reading no further requests instead would let
       // one log hold up the others.
-      const appended = answerAppend(session, request, context, addressOf).then(({ result }) => result, refusalOf);
-      return answerInOrder(number, request.log, appended);
-    };
-    const answerInOrder = async (number: bigint, log: string, appended: Promise<AppendResult>): Promise<void> => {
+      answerInOrder(number, request.log, answerAppend(session, request, context, addressOf));
+    const answerInOrder = (number: bigint, log: string, appended: Promise<logV1.AppendResponse>): Promise<void> => {
       const before = last.get(log);
       const ended = observeAppend(context);
-      const inOrder = before === undefined ? appended : Promise.all([appended, before]).then(([result]) => result);
+      const inOrder = before === undefined ? appended : Promise.all([appended, before]).then(([response]) => response);
       last.set(log, inOrder);
-      const result = await inOrder;
-      if (last.get(log) === inOrder) last.delete(log);
-      ended(result);
-      await answers.write({ number, result });
+      return inOrder.then(({ result }) => {
+        if (last.get(log) === inOrder) last.delete(log);
+        ended(result);
+        return answers.write({ number, result });
+      });
     };
     const openProducer = async (number: bigint, request: logV1.OpenProducerRequest): Promise<void> => {
       const opened = answerOpenProducer(session, request, addressOf);

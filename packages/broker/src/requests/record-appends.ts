@@ -103,7 +103,7 @@ export class BatchAppend extends RecordAppend<Appended> {
   readonly #wasUnstamped: boolean;
   readonly #early: EarlyBatch | undefined;
 
-  /** Call this in the order in which the batches arrive, and `end` after the answer. */
+  /** Call this in the order in which the batches arrive, and then `until`. */
   constructor(log: string, call: AppendCall, batch: Buffer, options: AppendOptions, session: SessionContext) {
     super(log, call, session);
     const { registersProducer = false, needsPrevious = false } = options;
@@ -142,8 +142,10 @@ export class BatchAppend extends RecordAppend<Appended> {
     return gap ?? (await super.obstacleAfter(error, appender));
   }
 
-  end(): void {
-    this.#early?.end();
+  /** Lets later batches of its producer know of it until its answer. */
+  until(answer: Promise<Appended>): Promise<Appended> {
+    const early = this.#early;
+    return early === undefined ? answer : answer.finally(() => early.end());
   }
 }
 

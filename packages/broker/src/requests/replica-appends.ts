@@ -12,22 +12,20 @@ import type { LogLeaders } from '../routing/log-leaders.js';
  *
  * @param batch stamped in place, and owned by the log from now on
  */
-export async function appendToReplica(
+export function appendToReplica(
   replica: ServedLog,
   batch: Buffer,
   options: AppendOptions,
   leaders: Pick<LogLeaders, 'successorOf'>,
 ): Promise<Appended> {
-  try {
-    return await replica.append(batch, options);
-  } catch (cause) {
+  return replica.append(batch, options).catch(async (cause: unknown) => {
     const error = toApiError(cause);
     // Without the new leader's name, each client would ask all nodes, and so delay the election.
     // Only a producer's batch may wait: its sequence keeps later batches from overtaking it.
     const mayWait = error instanceof ApiError && error.code === 'NO_LEADER' && hasProducer(batch);
     const successor = mayWait ? await leaders.successorOf(replica) : undefined;
     throw successor === undefined ? error : ledBy(successor);
-  }
+  });
 }
 
 export async function openOnReplica(

@@ -42,15 +42,15 @@ export class SessionAppends {
     this.#context = { caller, forwarder, early: new Map(), components };
   }
 
-  async append(call: AppendCall, batch: Buffer, options: AppendOptions = {}): Promise<Appended> {
-    const log = this.#permitted(call, options.group);
-    const unknown = this.#unknownKind(batch, options);
-    if (unknown !== undefined) return await this.#client.refuse(log, unknown);
-    const append = new BatchAppend(log, call, batch, options, this.#context);
+  append(call: AppendCall, batch: Buffer, options: AppendOptions = {}): Promise<Appended> {
     try {
-      return await this.#client.submit(append);
-    } finally {
-      append.end();
+      const log = this.#permitted(call, options.group);
+      const unknown = this.#unknownKind(batch, options);
+      if (unknown !== undefined) return this.#client.refuse(log, unknown);
+      const append = new BatchAppend(log, call, batch, options, this.#context);
+      return append.until(this.#client.submit(append));
+    } catch (error) {
+      return Promise.reject(error);
     }
   }
 

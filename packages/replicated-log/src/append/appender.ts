@@ -12,6 +12,7 @@ import { type AppendedLog, Leadership } from './leadership.js';
 import type { BatchTerms, Judgement, Opening, Reign } from './reign.js';
 
 export interface DataToAppend extends BatchTerms {
+  readonly kind: 'data';
   readonly batch: Buffer;
   readonly expectedMetadata: string | undefined;
   readonly refusalIfNew?: Error | undefined;
@@ -22,7 +23,7 @@ export interface DataToAppend extends BatchTerms {
 
 /** A requested entry. */
 type Wanted =
-  | ({ readonly kind: 'data' } & DataToAppend)
+  | DataToAppend
   | { readonly kind: 'open'; readonly owner: ProducerOwner }
   | { readonly kind: 'expiry'; readonly expiry: Expiry }
   | ({ readonly kind: 'trim' } & Trim)
@@ -52,7 +53,7 @@ interface Accepted {
   readonly batch: Buffer;
   /** The group's entry: the batch itself, or an entry that contains it. */
   readonly entry: Buffer;
-  readonly link?: ChainLink | undefined;
+  link: ChainLink | undefined;
 }
 
 export interface AppenderComponents {
@@ -322,7 +323,8 @@ export class Appender {
     const accepted = acceptedOf(log, reign, batchOf(wanted, registration, log.state), registration);
     const first = judgement.registration;
     if (first !== undefined) accept(acceptedOf(log, reign, encodeRegistration(first), first), judged);
-    accept({ ...accepted, link: linkOf(wanted) }, judged);
+    accepted.link = linkOf(wanted);
+    accept(accepted, judged);
     const { item } = accepted;
     if (wanted.kind === 'expiry') leadership.addExpiry(item, wanted.expiry, log);
     this.#settle(waiting, item.outcome, ({ baseOffset, term, appendTime }) => {
@@ -414,7 +416,8 @@ function abortable(appended: Promise<Appended>, waiting: Waiting, signal: AbortS
 
 /** @throws BatchError if the batch does not fit into an entry of the group */
 function acceptedOf(log: AppendedLog, reign: Reign, batch: Buffer, registration: Registration | undefined): Accepted {
-  return { reign, batch, entry: log.entryOf?.(batch) ?? batch, item: new InFlight(batch, registration) };
+  const entry = log.entryOf?.(batch) ?? batch;
+  return { reign, batch, entry, item: new InFlight(batch, registration), link: undefined };
 }
 
 function accept(accepted: Accepted, judged: Accepted[]): void {

@@ -53,7 +53,9 @@ export class InFlight {
   #reject!: (error: unknown) => void;
 
   constructor(batch: Buffer, registration?: Registration) {
-    const [id, epoch, sequence] = [producerIdOf(batch), producerEpochOf(batch), baseSequenceOf(batch)];
+    const id = producerIdOf(batch);
+    const epoch = producerEpochOf(batch);
+    const sequence = baseSequenceOf(batch);
     this.#producer = { id, epoch };
     this.#sequence = sequence;
     this.#count = countOf(batch);
@@ -133,7 +135,7 @@ export class Flight {
   }
 
   find(id: number, epoch: number, sequence: number): InFlight | undefined {
-    return this.#byKey.get(keyOf(id, epoch, sequence));
+    return this.#byKey.size === 0 ? undefined : this.#byKey.get(keyOf(id, epoch, sequence));
   }
 
   add(item: InFlight): void {

@@ -18,7 +18,7 @@ export class LogAppender {
 
   /** @throws BatchError if it is not an unstamped data batch */
   append(data: DataToAppend, signal?: AbortSignal): Promise<Appended> {
-    return this.#appender.append(this.#log, { kind: 'data', ...data }, signal);
+    return this.#appender.append(this.#log, data, signal);
   }
 
   propose(): void {

@@ -200,11 +200,10 @@ export class Reign {
 
   /** Updates the state after these batches were proposed. Refused ones have no effect. */
   proposed(items: readonly InFlight[]): void {
-    const refused = new Set(items.filter((item) => item.index === 0));
     for (const item of items) if (item.registration?.id === 0 && item.index > 0) item.applyTo(this.#producers);
     for (const { appendTime } of items) this.#appendTime = Math.max(this.#appendTime, appendTime);
-    if (refused.size === 0) return;
-    this.#flight.remove(refused);
+    if (items.every((item) => item.index > 0)) return;
+    this.#flight.remove(new Set(items.filter((item) => item.index === 0)));
     this.dropViews();
     this.#nextOffset = this.#flight.last?.nextOffset ?? this.#state.applied.nextOffset;
   }

@@ -3,6 +3,7 @@ import { inspect } from 'node:util';
 import type { RaftGroup } from '@commitlog/raft';
 import { appendTimeOf, countOf, type RecordView, recordsFrom } from '@commitlog/record';
 import type { AppendChain } from '../append/append-chain.js';
+import type { DataToAppend } from '../append/appender.js';
 import type { AppendResult } from '../append/in-flight.js';
 import type { LogAppender } from '../append/log-appender.js';
 import { RequestRefusal } from '../append/reign.js';
@@ -384,7 +385,8 @@ export class ServedLog {
     const sequenceBits = options.registersProducer ? (options.sequenceBits ?? sequenceBitsDefault) : undefined;
     if (sequenceBits !== undefined) requireShort('subject', subject);
     const { beginsAnywhere, refusalIfNew, chain } = options;
-    const data = {
+    const data: DataToAppend = {
+      kind: 'data',
       batch,
       subject,
       expectedOffset,
@@ -443,7 +445,8 @@ export class ServedLog {
       signal,
     }: Pick<AppendOptions, 'expectedMetadata' | 'refusalIfNew' | 'signal'> = {},
   ): Promise<RequestResult> {
-    const wanted = { batch, subject: '', expectedOffset: undefined, expectedMetadata, refusalIfNew, isRequest: true };
+    const terms = { subject: '', expectedOffset: undefined, expectedMetadata, refusalIfNew };
+    const wanted: DataToAppend = { kind: 'data', batch, ...terms, isRequest: true };
     try {
       const { baseOffset } = await this.#with.appender.append(wanted, signal);
       return { outcome: 'appended', end: baseOffset + countOf(batch), isClosed: changeOf(batch)?.close ?? false };
