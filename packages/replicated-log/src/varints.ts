@@ -10,7 +10,8 @@ export const varintBytesMax = 8;
 
 /** @returns the position after it */
 export function writeVarint(bytes: Buffer, at: number, value: number): number {
-  let [position, rest] = [at, value];
+  let position = at;
+  let rest = value;
   while (rest >= 0x80) {
     bytes[position++] = (rest % 0x80) | 0x80;
     rest = Math.floor(rest / 0x80);

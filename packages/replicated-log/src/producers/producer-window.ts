@@ -37,9 +37,15 @@ export interface RememberedBatch extends ProducerBatch {
 export const batchesMax = 64;
 
 const sequences = 2 ** 32;
-/** Has room for the ten numbers of a head, and for four of each batch. */
-const scratch = Buffer.alloc((10 + 4 * batchesMax) * varintBytesMax);
+/** Has room for the nine numbers of a head, and for four of each batch. */
+const scratch = Buffer.alloc(2 + (9 + 4 * batchesMax) * varintBytesMax);
 const nothing: ProducerBatch = { sequence: 0, count: 0, baseOffset: 0, term: 0, appendTime: 0 };
+
+/**
+ * Where a packed window has the number of its batches, the position at which they begin, and its
+ * newest batch. So the questions about each new batch need not unpack the head.
+ */
+const place = { size: 0, batchesAt: 1, last: 2 };
 
 /** The numbers at the start of a packed window. */
 interface Head {
@@ -80,12 +86,13 @@ export class ProducerWindow {
   }
 
   get size(): number {
-    return new PackedReader(this.#packed).read();
+    return this.#packed.charCodeAt(place.size);
   }
 
   /** The sequence of the producer's next record. */
   get nextSequence(): number {
-    return endOf(lastIn(this.#packed));
+    const reader = new PackedReader(this.#packed, place.last);
+    return (reader.read() + reader.read()) % sequences;
   }
 
   /** Offset of the last record that the producer has appended, in any epoch. */
@@ -101,9 +108,7 @@ export class ProducerWindow {
 
   /** Size of the encoded batches. */
   get byteLength(): number {
-    const reader = new PackedReader(this.#packed);
-    readHead(reader);
-    return this.#packed.length - reader.at;
+    return this.#packed.length - this.#packed.charCodeAt(place.batchesAt);
   }
 
   /** The window of the next epoch: without batches, and with the same last offset. */
@@ -122,8 +127,8 @@ export class ProducerWindow {
   /** The oldest batch, if the window is full. */
   get oldestOfAll(): RememberedBatch | undefined {
     if (this.size < batchesMax) return undefined;
-    const [oldest] = this;
-    return oldest;
+    const reader = new PackedReader(this.#packed);
+    return new Remembered(readBatch(reader, readHead(reader).before));
   }
 
   *[Symbol.iterator](): Generator<RememberedBatch, void, undefined> {
@@ -182,11 +187,12 @@ type Numbers = Pick<VarintReader, 'read'>;
 
 /** Reads the varints of a packed window. */
 class PackedReader implements Numbers {
-  at = 0;
+  at: number;
   readonly #packed: string;
 
-  constructor(packed: string) {
+  constructor(packed: string, at = 0) {
     this.#packed = packed;
+    this.at = at;
   }
 
   read(): number {
@@ -201,9 +207,10 @@ class PackedReader implements Numbers {
 
 /** Writes to the start of `scratch`, and returns the position after the head. */
 function writeHead({ size, last, before }: Head): number {
-  let at = writeVarint(scratch, 0, size);
-  at = writeVarint(scratch, at, last.count);
-  return writeReference(writeReference(at, last), before);
+  const end = writeReference(writeReference(writeVarint(scratch, place.last, last.count), last), before);
+  scratch[place.size] = size;
+  scratch[place.batchesAt] = end;
+  return end;
 }
 
 function writeReference(from: number, { sequence, baseOffset, term, appendTime }: ProducerBatch): number {
@@ -213,8 +220,9 @@ function writeReference(from: number, { sequence, baseOffset, term, appendTime }
   return writeVarint(scratch, at, appendTime);
 }
 
-function readHead(reader: Numbers): Head {
+function readHead(reader: PackedReader): Head {
   const size = reader.read();
+  reader.at = place.last;
   const lastCount = reader.read();
   return { size, last: readReference(reader, lastCount), before: readReference(reader) };
 }
@@ -224,7 +232,8 @@ function readReference(reader: Numbers, count = 0): ProducerBatch {
 }
 
 function lastIn(packed: string): ProducerBatch {
-  return readHead(new PackedReader(packed)).last;
+  const reader = new PackedReader(packed, place.last);
+  return readReference(reader, reader.read());
 }
 
 class Remembered implements RememberedBatch {
