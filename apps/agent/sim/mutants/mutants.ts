@@ -32,11 +32,6 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: 'syncs-show-no-progress',
-    trap: 'while all groups begin a segment, no write ends, and the disk counts as hung',
-    patches: [{ file: 'packages/raft/src/driver/host.ts', find: '    this.#disk.start();\n', replace: '' }],
-  },
-  {
     name: 'election-outruns-its-votes',
     trap: 'a new election begins while the votes of the last one are being written',
     patches: [

@@ -304,6 +304,16 @@ describe('slow disks', () => {
     await expectCalm(rig, 3 * limitMs);
   });
 
+  test('a leader whose only write is late stays while syncs of its node end', async () => {
+    const { rig, leader } = await busyGroup();
+    rig.hang(leader);
+    for (let count = 0; count < 8; count += 1) {
+      await expectCalm(rig, timeoutMs / 2);
+      for (const watcher of rig.syncWatchers) watcher({ waitMs: 0, syncMs: 1, diskMs: 1 });
+    }
+    expect(await rig.msUntilReplaced(leader)).toBeLessThan(failoverMs);
+  });
+
   test('a leader hands over if only its own disk is slow', async () => {
     const { rig, leader } = await busyGroup();
     rig.slowDown(leader, () => 3 * timeoutMs);

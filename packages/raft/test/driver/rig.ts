@@ -1,4 +1,4 @@
-import type { Clock } from '@commitlog/runtime';
+import type { Clock, SyncTiming } from '@commitlog/runtime';
 import { SeededRandom, SimulatedClock } from '@commitlog/simulation';
 import {
   type CommitHints,
@@ -65,6 +65,8 @@ export class DriverRig {
   /** Called when a group has no work. */
   onIdle: (() => void) | undefined;
   areAllPatient = true;
+  /** Call them to tell all hosts that a sync has ended. */
+  readonly syncWatchers: Set<(timing: SyncTiming) => void> = new Set();
   readonly #init: Partial<GroupInit>;
   readonly #components: { readonly format?: EntryFormat; readonly commits?: CommitHints };
   readonly #isUnderstood: (() => boolean) | undefined;
@@ -98,6 +100,12 @@ export class DriverRig {
       {
         clock: this.clockOf(node),
         transport: this.transportOf(node),
+        files: {
+          watchSyncs: (watcher) => {
+            this.syncWatchers.add(watcher);
+            return () => void this.syncWatchers.delete(watcher);
+          },
+        },
         ...(isUnderstood && {
           sleep: { random: new SeededRandom(`start ${node}`), isUnderstood, areAllPatient: () => this.areAllPatient },
         }),
