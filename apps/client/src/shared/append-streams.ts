@@ -59,6 +59,7 @@ export function ownAppendStream(call: LogStream, abort: AbortController, listene
 export class AppendManyCall {
   readonly #call: SharedStream;
   readonly #onOver: () => void;
+  readonly #defer: (work: () => void) => void;
   readonly #users = new Set<User>();
   /** What to do with the responses, by the numbers of their requests. */
   readonly #waiting = new Map<bigint, (result: Result) => void>();
@@ -68,8 +69,10 @@ export class AppendManyCall {
   /**
    * @param onOver called when the call cannot be used any more
    * @param translate replaces the error that ends the call
+   * @param defer runs a function after the current turn, including its promises
    */
-  constructor(call: SharedStream, onOver: () => void, translate: (error: unknown) => unknown) {
+  constructor(call: SharedStream, onOver: () => void, translate: (error: unknown) => unknown, defer: (work: () => void) => void) {
+    this.#defer = defer;
     this.#call = call;
     this.#onOver = onOver;
     void this.#receive(translate);
@@ -92,11 +95,11 @@ export class AppendManyCall {
       const over = (): void => {
         signal.removeEventListener('abort', cancel);
         this.#waiting.delete(number);
-        this.#leave(user);
       };
       const user: User = {
         failed: (error) => {
           over();
+          this.#leave(user);
           reject(error);
         },
       };
@@ -104,6 +107,8 @@ export class AppendManyCall {
       this.#users.add(user);
       const number = this.#send({ $case: 'openProducer', value: request }, (result) => {
         over();
+        // The producer's first batch follows in this turn, and would need a new call.
+        this.#defer(() => this.#leave(user));
         if (result?.$case === 'opened') resolve(result.value);
         else reject(result?.$case === 'error' ? fromStatus(result.value) : unknownResult());
       });

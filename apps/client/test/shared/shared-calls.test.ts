@@ -48,7 +48,7 @@ function duplex<Request, Response>() {
   };
 }
 
-function given({ term = 1, ownCallsMax = 0, connected = ['a:1'], hasManyLogs = false } = {}) {
+function given({ term = 1, ownCallsMax = 0, connected = ['a:1'], hasManyLogs = false, defer = queueMicrotask } = {}) {
   const clock = new VirtualClock();
   const reads = duplex<manyLogsV1.ReadManyRequest, object>();
   const shared = duplex<manyLogsV1.AppendManyRequest, object>();
@@ -59,7 +59,7 @@ function given({ term = 1, ownCallsMax = 0, connected = ['a:1'], hasManyLogs = f
   type Settings = { readonly metadata?: Readonly<Record<string, string>> };
   const calls = new SharedCalls({ ownCallsMax }, {
     clock,
-    defer: queueMicrotask,
+    defer,
     hasManyLogs: () => hasManyLogs,
     log: {
       append: () => alone.stream,
@@ -95,6 +95,20 @@ function streamOf(client: LogCalls) {
   const seen: { responses: number; error?: unknown } = { responses: 0 };
   return { seen, ...client.append({ answered: () => seen.responses++, failed: (error) => (seen.error = error) }) };
 }
+
+test.each([
+  { what: 'stays for a batch that follows in the same turn', hasBatch: true },
+  { what: 'ends after the turn if no batch follows', hasBatch: false },
+])('the call that has opened a producer $what', async ({ hasBatch }) => {
+  const deferred: (() => void)[] = [];
+  const { shared, client, opened } = given({ defer: (work) => void deferred.push(work) });
+  const opening = client.openProducer({ log: 'one' } as logV1.OpenProducerRequest, how());
+  await shared.answer({ number: 1n, result: { $case: 'opened', value: {} } });
+  await opening;
+  if (hasBatch) streamOf(client).write(request('one'));
+  for (const work of deferred) work();
+  expect([opened, shared.hasEnded]).toEqual([['a:1'], !hasBatch]);
+});
 
 test('the appends of two logs share a call, which ends with the last of them', async () => {
   const { shared, client, opened } = given();
