@@ -70,6 +70,8 @@ export class ProducerTransport implements Transport {
   /** The sink in which the sender waits. */
   #waitsIn: Sink | undefined;
   #stallTimer: Timer | undefined;
+  /** The first lookup of the log, while it is unanswered. */
+  #lookup: Promise<void> | undefined;
   #idleTimer: Timer | undefined;
   /** Whether a batch was sent since the last check. */
   #isBusy = false;
@@ -155,6 +157,7 @@ export class ProducerTransport implements Transport {
     const settings = { signal: opening.signal, timeoutMs: deadlineMs, dueMs };
     // A lazy client has asked no server about the cluster yet.
     const known = directory.term === 0 ? sinks.awaitLookup(directory.refresh()) : undefined;
+    if (known !== undefined) this.#postponeStall(known);
     const opened = client.openProducer(request, settings).then((response) => {
       this.#partitioning ??= directory.partitioning;
       // A group checks the id of its output instead.
@@ -321,6 +324,19 @@ export class ProducerTransport implements Transport {
     });
   }
 
+  /**
+   * A request that waits for the first lookup has not reached a leader, so that one is not silent.
+   * A search for the next would add calls while the cluster is busy placing the log.
+   */
+  #postponeStall(lookup: Promise<void>): void {
+    this.#lookup = lookup;
+    void lookup.then(() => {
+      if (this.#lookup !== lookup) return;
+      this.#lookup = undefined;
+      this.#answeredAtMs = this.#with.clock.monotonicMs();
+    });
+  }
+
   /** Asks for a new leader when an answer is overdue: the connection to a paused one stays open. */
   #watchStall(delayMs?: number): void {
     // The timer outlasts the answers, because one for each batch would cost more.
@@ -329,6 +345,7 @@ export class ProducerTransport implements Transport {
       this.#stallTimer = undefined;
       const sentAtMs = this.#unanswered[0]?.sentMs;
       if (sentAtMs === undefined) return;
+      if (this.#lookup !== undefined) return this.#watchStall();
       const leftMs = Math.max(sentAtMs, this.#answeredAtMs) + this.#sink.stallMs - clock.monotonicMs();
       if (leftMs >= 1) return this.#watchStall(leftMs);
       this.#findLeader();

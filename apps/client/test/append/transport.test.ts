@@ -118,6 +118,28 @@ test('an append that the server refuses after an idle time is known not to be in
   transport.close();
 });
 
+test('seeks no other leader while an opening waits for the first lookup', async () => {
+  const clock = new VirtualClock();
+  const sought: number[] = [];
+  const directory = new Directory(['n1:1'], {
+    ask: async (minLeaderTerm) => {
+      if (minLeaderTerm !== undefined) sought.push(minLeaderTerm);
+      else await new Promise<void>((resolve) => clock.after(2500, resolve));
+      return { term: 1, servers: [{ id: 'n1', address: 'n1:1', isLeader: true }] };
+    },
+    pause: async () => {},
+  });
+  const client = { openProducer: () => new Promise(() => {}) };
+  const { sender, transport } = senderOf(client, clock, { directory, deadlineMs: 10_000 });
+
+  sender.open().catch(() => {});
+  await clock.pass(3400);
+  expect(sought).toEqual([]);
+  await clock.pass(200);
+  expect(sought, 'once the leader itself is silent for a second').toEqual([2]);
+  transport.close();
+});
+
 test('a lazy client opens a named producer as soon as it knows the leader', async () => {
   const clock = new VirtualClock();
   const asked: (number | undefined)[] = [];
