@@ -6,6 +6,9 @@ import { setFlagsFromString } from 'node:v8';
  * container's limit, they use up the time of the main thread instead: a node with 8 % of a core
  * spent a third of it there for minutes. So while a process is starved, V8 optimizes only the
  * hottest functions at once, and the others later.
+ *
+ * A new process has the same problem as soon as it shares its cores. Its first clients make
+ * thousands of functions hot together, including those that only open logs and producers.
  */
 
 /** How often a function runs before V8 optimizes it: the option, and its default. */
@@ -19,6 +22,11 @@ const checkEveryMs = 500;
 const starvedChecks = 20;
 /** A starved process runs for less than this share of the time in which it has work. */
 const starvedShare = 0.25;
+/** A process that runs for less than this share has no spare core for the compiler. */
+const contendedShare = 0.75;
+const contendedFactor = 4;
+/** Number of checks in a process's life for which that factor applies, so that it warms up. */
+const contendedChecksMax = 24;
 /** Less work in an interval says nothing about the process. */
 const busyMsMin = 200;
 
@@ -33,15 +41,22 @@ export interface ProcessUse {
 /** @returns a function to call at regular intervals. It calls `setOption` when the pace changes */
 export function compilerPace(first: ProcessUse, setOption: (option: string) => void): (use: ProcessUse) => void {
   let last = first;
-  let checksLeft = 0;
+  let starvedChecksLeft = 0;
+  let contendedChecksLeft = contendedChecksMax;
+  let lastFactor = 1;
   return (use) => {
     const busyMs = use.busyMs - last.busyMs;
-    const isStarved = busyMs >= busyMsMin && use.processorMs - last.processorMs < starvedShare * busyMs;
-    const wasSlow = checksLeft > 0;
+    const share = busyMs < busyMsMin ? 1 : (use.processorMs - last.processorMs) / busyMs;
     last = use;
-    checksLeft = isStarved ? starvedChecks : Math.max(0, checksLeft - 1);
-    const isSlow = checksLeft > 0;
-    if (isSlow !== wasSlow) setOption(`${threshold.option}=${threshold.usual * (isSlow ? starvedFactor : 1)}`);
+    starvedChecksLeft = share < starvedShare ? starvedChecks : Math.max(0, starvedChecksLeft - 1);
+    let factor = 1;
+    if (share < contendedShare && contendedChecksLeft > 0) {
+      contendedChecksLeft -= 1;
+      factor = contendedFactor;
+    }
+    if (starvedChecksLeft > 0) factor = starvedFactor;
+    if (factor !== lastFactor) setOption(`${threshold.option}=${threshold.usual * factor}`);
+    lastFactor = factor;
   };
 }
 
