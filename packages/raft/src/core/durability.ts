@@ -12,12 +12,13 @@ import type { WriteNumber } from './writes.js';
 /** Writes are on disk. Only now this member's own vote and its own copy of the entries count. */
 export function persisted(raft: Raft, write: WriteNumber): void {
   const wasVoting = isWritingVote(raft);
+  const issuedAtMs = raft.writes.oldestIssuedAtMs ?? raft.nowMs;
   const mended = raft.writes.complete(write);
   for (const index of mended) raft.holes.delete(index);
   const isPartKept = staged(raft, write);
   if (mended.length > 0 || isPartKept) fetchNext(raft);
   raft.trace?.('persisted', 'synced', { write, durable: raft.writes.durableIndex });
-  if (wasVoting && !isWritingVote(raft)) awaitOtherVotes(raft);
+  if (wasVoting && !isWritingVote(raft)) awaitOtherVotes(raft, raft.nowMs - issuedAtMs);
   if (raft.role === 'candidate' && raft.voteWrite !== 0 && write >= raft.voteWrite) voteForSelf(raft);
   if (!raft.isLeader) return;
   // The leader counts itself like any other member. So a cluster of one also waits for its disk

@@ -66,9 +66,10 @@ export function isWritingVote(raft: Raft): boolean {
 /**
  * This member's vote is on disk, and is sent only now. The other members probably need as long for
  * theirs, so the election gets twice that time in addition to the timeout.
+ *
+ * @param writeMs how long the write of the vote took
  */
-export function awaitOtherVotes(raft: Raft): void {
-  const writeMs = raft.nowMs - raft.termEnteredAtMs;
+export function awaitOtherVotes(raft: Raft, writeMs: number): void {
   raft.resetElectionDeadline();
   raft.electionDeadlineMs += Math.min(2 * writeMs, raft.settings.electionTimeoutMs * 2 ** doublingsMax);
 }

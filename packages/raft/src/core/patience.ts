@@ -16,8 +16,8 @@ import { type MemberId, nodeOf } from './member.js';
  *    many groups open each at different times, and clients were told that the first member leads.
  *
  * Each wait ends after five timeouts, counted in the time in which the node has run; that of rule 4
- * only if no write of the node has ended in this time. Waiting only postpones a campaign or a
- * step-down. No vote, commit or read depends on it.
+ * only if no write of the node has ended in this time, and otherwise after thirty behind another
+ * voter. Waiting only postpones a campaign or a step-down. No vote, commit or read depends on it.
  *
  * Heartbeats, reminders and offers are postponed by the node's backlog. Otherwise each heartbeat
  * would leave before the last one is answered, no group would sleep, and these messages would take
@@ -130,7 +130,7 @@ export class Patience {
     if (node === undefined) return false;
     const behindMs = this.#behindVoter.lastedMs(voterMs === null ? null : issuedAtMs, node);
     const isHung = Math.min(this.#writeMs, node.diskSilentMs) >= timeoutsMax * this.#diskStallMs;
-    if (isHung) return false;
+    if (isHung || behindMs >= slowerMaxIfBusy * this.#diskStallMs) return false;
     if (voterMs === null || behindMs < this.#diskStallMs / 2) return true;
     return this.#writeMs < voterMs * (this.#isDiskBusy ? slowerMaxIfBusy : slowerMax);
   }

@@ -32,7 +32,7 @@ export class CommitNotices {
   /** Calls `tell` once, with the next proposals or after a short time. */
   add(tell: () => void): void {
     this.#waiting.add(tell);
-    this.#timer ??= this.#clock.after(this.#isBusy ? waitMs.busy : waitMs.lone, this.#tellAll);
+    if (this.#timer === undefined) this.#tellAt(this.#clock.monotonicMs() + (this.#isBusy ? waitMs.busy : waitMs.lone));
   }
 
   delete(tell: () => void): void {
@@ -47,12 +47,20 @@ export class CommitNotices {
     this.#tellAll();
   }
 
-  readonly #tellAll = (): void => {
+  /** Waits in steps of 1 ms, because a longer timer would let a program without sockets end. */
+  #tellAt(dueMs: number): void {
+    this.#timer = this.#clock.after(1, () => {
+      if (this.#clock.monotonicMs() < dueMs) this.#tellAt(dueMs);
+      else this.#tellAll();
+    });
+  }
+
+  #tellAll(): void {
     this.#stopTimer();
     const waiting = [...this.#waiting];
     this.#waiting.clear();
     for (const tell of waiting) tell();
-  };
+  }
 
   #stopTimer(): void {
     this.#timer?.cancel();

@@ -61,3 +61,13 @@ test('sends a commit notice after 5 ms if no append follows', async () => {
   expect(rig.packets).toEqual(['control: commit-notice x']);
   await rig.stop();
 });
+
+// Only such timers of Node's clock keep a process alive.
+test('waits for a commit notice with timers of 1 ms', async () => {
+  const { rig } = await busyNode();
+  for (let ms = 0; ms < 5; ms += 1) {
+    expect(rig.clock.nextTimerMs()).toBeLessThanOrEqual(rig.clock.monotonicMs() + 1);
+    rig.clock.advance(1);
+  }
+  await rig.stop();
+});

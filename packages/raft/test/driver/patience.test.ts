@@ -314,6 +314,17 @@ describe('slow disks', () => {
     expect(await rig.msUntilReplaced(leader)).toBeLessThan(failoverMs);
   });
 
+  test('a leader whose write hangs hands over, also if all disks had stalled together', async () => {
+    const { rig, leader, followers } = await busyGroup();
+    await rig.addBusyGroup();
+    for (const follower of followers) {
+      const firstWritesMs = [10 * timeoutMs];
+      rig.slowDown(follower, () => firstWritesMs.pop() ?? 0);
+    }
+    rig.slowDown(leader, () => 1000 * timeoutMs);
+    expect(await rig.msUntilReplaced(leader)).toBeLessThan(45 * timeoutMs);
+  });
+
   test('a leader hands over if only its own disk is slow', async () => {
     const { rig, leader } = await busyGroup();
     rig.slowDown(leader, () => 3 * timeoutMs);
