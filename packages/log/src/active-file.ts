@@ -37,7 +37,7 @@ export class ActiveFile {
   /** Where to cut off the part of the refused padding that was written. */
   #cutAt: number | undefined;
 
-  /** @param onFlushed called when the journal has had the file synced */
+  /** @param onFlushed called when batches that only the journal had are synced in the file */
   constructor({ directory, journal: log }: SegmentHome, segment: Segment, file: OpenFile, onFlushed: () => void) {
     const durableEnd = (): SyncedMark => segment.durableEnd;
     this.#journaled = log && new JournaledSegment(segment.file, { log, directory, file, durableEnd, onFlushed });

@@ -73,7 +73,7 @@ export class SegmentSet {
   #removal: Promise<void> = Promise.resolve();
   /** What the rolls have left to do, which no write waits for. */
   #cleanUp: Promise<void> = Promise.resolve();
-  /** Called when the journal has had the active segment synced. */
+  /** Called when the {@link mark} has moved without an append. */
   onFlushed: () => void = () => {};
   /** Called after every truncation and reset. Reads that start afterwards find the new end. */
   onCut: () => void = () => {};

@@ -73,9 +73,11 @@ it('finds the records that only the journal has, in a start and in each tool', a
   expect(await contentAt(restored)).toEqual(all);
   expect(await contentAt(source, ownGroups)).toEqual(all);
 
-  await rename(join(crashed, 'logs'), join(root, 'unmounted'));
-  await expect(startedAt(crashed, ownGroups)).rejects.toThrow('the journal has its last records');
-  await rename(join(root, 'unmounted'), join(crashed, 'logs'));
+  for (const name of ['logs', 'system']) {
+    await rename(join(crashed, name), join(root, 'unmounted'));
+    await expect(startedAt(crashed, ownGroups)).rejects.toThrow('the journal has its last records');
+    await rename(join(root, 'unmounted'), join(crashed, name));
+  }
   expect(await contentAt(crashed, ownGroups)).toEqual(all);
 });
 

@@ -1,7 +1,7 @@
 import { protocolNumbers } from '@commitlog/api/peer';
 import { type Journal, type JournalSettings, LogError, openJournal } from '@commitlog/log';
 import { Reserve } from '@commitlog/replicated-log';
-import { type Files, hasErrorCode } from '@commitlog/runtime';
+import { type Files, hasErrorCode, readIfThere } from '@commitlog/runtime';
 import type { DataDirectory } from '../identity/data-directory.js';
 import type { NodeComponents } from './node-parts.js';
 
@@ -46,14 +46,19 @@ export async function openNodeJournal(
   return await new Reserve(directory.path, files).spend(open);
 }
 
-/** A replay skips missing files. If `logs/` were not mounted, it would drop all their batches. */
+/** A replay skips missing files. If a directory were not mounted, it would drop its batches. */
 async function requireLogs(directory: DataDirectory, files: Files): Promise<void> {
-  const { hasJournal, state, replacing } = directory.identity!;
-  if (!hasJournal || state !== 'whole' || replacing !== undefined) return;
-  const path = directory.logPath('default');
-  await files.list(path).catch((cause: unknown) => {
-    if (!hasErrorCode(cause, 'ENOENT')) throw cause;
-    const message = `${path} is missing, and the journal has its last records: mount or restore it. If it is lost, join again with an empty directory`;
-    throw new LogError('wrong-directory', message, { path, cause });
-  });
+  const journalBytes = await readIfThere(files, `${directory.path}/JOURNAL`, (file) => file.size());
+  if (!journalBytes) return;
+  const paths = [
+    directory.logPath('default'),
+    ...(directory.identity!.hasSystem ? [`${directory.systemPath}/raft`] : []),
+  ];
+  for (const path of paths) {
+    await files.list(path).catch((cause: unknown) => {
+      if (!hasErrorCode(cause, 'ENOENT')) throw cause;
+      const message = `${path} is missing, and the journal has its last records: mount or restore it. If it is lost, join again with an empty directory`;
+      throw new LogError('wrong-directory', message, { path, cause });
+    });
+  }
 }
