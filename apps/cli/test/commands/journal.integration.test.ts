@@ -62,9 +62,6 @@ it('finds the records that only the journal has, in a start and in each tool', a
   const verified = async (dir: string) => lastLine((await typed(['log', 'verify', dir, '--json'])).out);
   expect(await verified(crashed)).toMatchObject({ isSound: true, records: names.length * values.length });
   expect(await verified(ofDefault)).toMatchObject({ isSound: true, records: values.length });
-  const one = join(root, 'one');
-  expect(await typed(['restore', ofDefault, one, '--node-id', 'n1'])).toMatchObject({ status: 0 });
-  expect(await valuesOf(await startedAt(one), 'default')).toEqual(values);
   expect((await stat(segment)).size).toBe(size);
 
   const [source, restored] = [join(root, 'source'), join(root, 'restored')];
@@ -88,7 +85,6 @@ it('keeps a node in quarantine whose journal is lost, until an operator decides'
   expect(await typed(['log', 'verify', crashed])).toMatchObject({ status: 1, out: missing });
   const ofDefault = join(crashed, 'logs/default');
   expect(await typed(['log', 'verify', ofDefault])).toMatchObject({ status: 1, out: missing });
-  expect(await typed(['restore', ofDefault, join(root, 'one'), '--node-id', 'n1'])).toMatchObject({ err: missing });
   const restored = await typed(['restore', crashed, join(root, 'restored'), '--node-id', 'n1']);
   expect(restored.out + restored.err).toEqual(missing);
 

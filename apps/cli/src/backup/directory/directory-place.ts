@@ -1,9 +1,9 @@
 import { join } from 'node:path';
-import { LogError, type Verification, verifyLog } from '@commitlog/log';
+import { type Verification, verifyLog } from '@commitlog/log';
 import { hasErrorCode } from '@commitlog/runtime';
 import { whileLocked } from '../../directory-lock.js';
 import { CommandError } from '../../errors.js';
-import { logDirectoryIn, withJournalOf } from '../../log-directory.js';
+import { logDirectoryIn } from '../../log-directory.js';
 import { unreadable } from '../../small-file.js';
 import type { World } from '../../world.js';
 import { type BackupContents, isKeptName, listName } from '../backup-contents.js';
@@ -74,12 +74,7 @@ export class DirectoryPlace implements BackupPlace {
   async read(copy: string): Promise<StoredCopy | undefined> {
     // The directory of a replica also serves as the backup of its log.
     const dir = copy === onlyCopy ? await logDirectoryIn(this.name, this.#with) : this.pathOf(copy);
-    if (!(await this.#namesIn(dir)).includes('MANIFEST')) return undefined;
-    const components = await withJournalOf(dir, this.#with);
-    const damage = components.journal?.damage;
-    if (damage === undefined) return await storedIn(dir, components);
-    const message = `${damage}, so ${dir} may lack its last records. To restore what is left, name the whole data directory`;
-    throw new LogError('corrupt', message, { path: dir });
+    return (await this.#namesIn(dir)).includes('MANIFEST') ? await storedIn(dir, this.#with) : undefined;
   }
 
   verify(copy: string, progress: (bytes: number, allBytes: number) => void): Promise<Verification> {
