@@ -10,6 +10,7 @@ const stored = 'journal/stored-journal.ts';
 const rare = new Set([
   'old-rounds-replayed',
   'half-erased-early',
+  'sealed-unsynced',
   'log-not-released',
   'removed-segment-needed',
   'failed-round-repeated',
