@@ -73,7 +73,9 @@ async function runPhase({ cluster, throttle, disturb }: Stage, client: Commitlog
 
     const victim = await cluster.leader(3);
     const killedAtMs = performance.now();
-    await disturb(() => cluster.signal(victim, 'SIGKILL'));
+    await disturb(async () => {
+      await cluster.signal(victim, 'SIGKILL');
+    });
     await within(recoveredWithinMs, 'an append to each partition', Promise.race([writing, appendToAll(client)]));
     const recoveredMs = Math.round(performance.now() - killedAtMs);
     console.log(
