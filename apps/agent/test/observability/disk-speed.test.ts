@@ -1,4 +1,4 @@
-import type { SyncTiming } from '@commitlog/runtime';
+import type { Logger, SyncTiming } from '@commitlog/runtime';
 import { SimulatedClock } from '@commitlog/simulation';
 import { Registry } from 'prom-client';
 import { expect, test, vi } from 'vitest';
@@ -9,7 +9,8 @@ const slow: SyncTiming = { syncMs: 50, waitMs: 10, diskMs: 60 };
 
 function newWatch() {
   const clock = new SimulatedClock();
-  const logger = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() };
+  const spy = () => vi.fn<Logger['info']>();
+  const logger = { debug: spy(), info: spy(), warn: spy(), error: spy() };
   const watch = new DiskSpeedWatch({ clock, logger });
   const period = (timings: readonly SyncTiming[]): void => {
     for (const timing of timings) watch.observe(timing);
