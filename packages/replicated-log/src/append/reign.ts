@@ -203,7 +203,8 @@ export class Reign {
     for (const item of items) if (item.registration?.id === 0 && item.index > 0) item.applyTo(this.#producers);
     for (const { appendTime } of items) this.#appendTime = Math.max(this.#appendTime, appendTime);
     if (items.every((item) => item.index > 0)) return;
-    this.#flight.remove(new Set(items.filter((item) => item.index === 0)));
+    const refused = new Set(items.filter((item) => item.index === 0));
+    this.#flight.remove(refused);
     this.dropViews();
     this.#nextOffset = this.#flight.last?.nextOffset ?? this.#state.applied.nextOffset;
   }
