@@ -24,13 +24,11 @@ export interface SessionAppendsComponents extends RecordAppendComponents {
 /** Checks a session's batches and single records, and submits them. Also opens its producers. */
 export class SessionAppends {
   readonly #with: SessionAppendsComponents;
-  readonly #caller: Caller;
   readonly #permissions: Permissions;
   readonly #client: ScheduledClient;
   readonly #context: SessionContext;
 
   constructor(caller: Caller, permissions: Permissions, components: SessionAppendsComponents) {
-    this.#caller = caller;
     this.#permissions = permissions;
     this.#with = components;
     const { scheduler, router, forwarding, features } = components;
