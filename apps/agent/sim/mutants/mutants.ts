@@ -472,8 +472,8 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'packages/log/src/writer.ts',
-        find: 'const synced = activeFile.sync();',
-        replace: 'const synced = Promise.resolve();',
+        find: 'const durable = activeFile.commit(batches, bytes);',
+        replace: 'const durable = Promise.resolve();',
       },
     ],
   },

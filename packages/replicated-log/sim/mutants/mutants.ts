@@ -12,8 +12,8 @@ const uncompactedMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'log/src/writer.ts',
-        find: 'const synced = activeFile.sync();',
-        replace: 'const synced = Promise.resolve();',
+        find: 'const durable = activeFile.commit(batches, bytes);',
+        replace: 'const durable = Promise.resolve();',
       },
     ],
   },
@@ -85,8 +85,8 @@ const uncompactedMutants: readonly Mutant[] = [
       },
       {
         file: 'log/src/active-file.ts',
-        find: 'await this.#directory.sync(',
-        replace: 'if (!this.isInPadding) await this.#directory.sync(',
+        find: 'await (this.#journaled?.sync()',
+        replace: 'if (!this.isInPadding) await (this.#journaled?.sync()',
       },
     ],
   },
