@@ -71,7 +71,12 @@ export class AppendManyCall {
    * @param translate replaces the error that ends the call
    * @param defer runs a function after the current turn, including its promises
    */
-  constructor(call: SharedStream, onOver: () => void, translate: (error: unknown) => unknown, defer: (work: () => void) => void) {
+  constructor(
+    call: SharedStream,
+    onOver: () => void,
+    translate: (error: unknown) => unknown,
+    defer: (work: () => void) => void,
+  ) {
     this.#defer = defer;
     this.#call = call;
     this.#onOver = onOver;
