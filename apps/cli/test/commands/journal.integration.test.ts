@@ -1,5 +1,5 @@
 import { cpSync } from 'node:fs';
-import { readdir, readFile, rename, rm, stat, truncate } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rename, rm, stat, truncate } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { readIdentity } from '@commitlog/agent';
 import { inspectLog } from '@commitlog/log';
@@ -70,10 +70,18 @@ it('finds the records that only the journal has, in a start and in each tool', a
   expect(await contentAt(restored)).toEqual(all);
   expect(await contentAt(source, ownGroups)).toEqual(all);
 
-  for (const name of ['logs', 'system']) {
-    await rename(join(crashed, name), join(root, 'unmounted'));
-    await expect(startedAt(crashed, ownGroups)).rejects.toThrow('the journal has its last records');
-    await rename(join(root, 'unmounted'), join(crashed, name));
+  for (const name of ['logs', 'logs/default', 'system']) {
+    const path = join(crashed, name);
+    const expectRefusal = () =>
+      expect(startedAt(crashed, ownGroups)).rejects.toThrow('the journal has its last records');
+    await rename(path, join(root, 'unmounted'));
+    await expectRefusal();
+    await mkdir(path);
+    await expectRefusal();
+    cpSync(join(restored, name), path, { recursive: true });
+    await expectRefusal();
+    await rm(path, { recursive: true });
+    await rename(join(root, 'unmounted'), path);
   }
   expect(await contentAt(crashed, ownGroups)).toEqual(all);
 });

@@ -1,8 +1,8 @@
 import { protocolNumbers } from '@commitlog/api/peer';
-import { type Journal, type JournalSettings, LogError, openJournal } from '@commitlog/log';
+import { inspectLog, type Journal, type JournalSettings, LogError, openJournal } from '@commitlog/log';
 import { Reserve } from '@commitlog/replicated-log';
 import { type Files, hasErrorCode, readIfThere } from '@commitlog/runtime';
-import type { DataDirectory } from '../identity/data-directory.js';
+import { type DataDirectory, type NodeGroup, storageIdIn } from '../identity/data-directory.js';
 import type { NodeComponents } from './node-parts.js';
 
 export type NodeJournalComponents = Pick<
@@ -46,19 +46,27 @@ export async function openNodeJournal(
   return await new Reserve(directory.path, files).spend(open);
 }
 
-/** A replay skips missing files. If a directory were not mounted, it would drop its batches. */
+/** A replay skips missing files and other disks' logs. After a wrong mount, it would drop batches. */
 async function requireLogs(directory: DataDirectory, files: Files): Promise<void> {
   const journalBytes = await readIfThere(files, `${directory.path}/JOURNAL`, (file) => file.size());
   if (!journalBytes) return;
-  const paths = [
-    directory.logPath('default'),
-    ...(directory.identity!.hasSystem ? [`${directory.systemPath}/raft`] : []),
-  ];
-  for (const path of paths) {
-    await files.list(path).catch((cause: unknown) => {
-      if (!hasErrorCode(cause, 'ENOENT')) throw cause;
-      const message = `${path} is missing, and the journal has its last records: mount or restore it. If it is lost, join again with an empty directory`;
-      throw new LogError('wrong-directory', message, { path, cause });
-    });
+  const identity = directory.identity!;
+  const paths = new Map<NodeGroup, string>([['default', directory.logPath('default')]]);
+  if (identity.hasSystem) paths.set('system', `${directory.systemPath}/raft`);
+  for (const [group, path] of paths) {
+    if (await hasLogOf(storageIdIn(group, identity), `${path}/log`, files)) continue;
+    const message = `${path} is missing or from another disk, and the journal has its last records: mount or restore it before the next start. If it is lost, join again with an empty directory`;
+    throw new LogError('wrong-directory', message, { path });
   }
+}
+
+/** A log that is too damaged to name its disk counts, because the start may repair it. */
+async function hasLogOf(storageId: string, dir: string, files: Files): Promise<boolean> {
+  const names = await files.list(dir).catch((error: unknown): string[] => {
+    if (!hasErrorCode(error, 'ENOENT')) throw error;
+    return [];
+  });
+  if (names.length === 0) return false;
+  const log = await inspectLog({ dir }, { files }).catch(() => undefined);
+  return (log?.hardState?.storageId ?? storageId) === storageId;
 }
