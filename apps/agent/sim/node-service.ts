@@ -124,7 +124,11 @@ export class NodeService implements Service {
     await this.node.handOver();
     server.stop();
     try {
-      await this.node.close().finally(() => journal.close());
+      try {
+        await this.node.close();
+      } finally {
+        await journal.close();
+      }
     } finally {
       await quarantine.close();
       await directory.close();

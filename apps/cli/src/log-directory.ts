@@ -1,4 +1,4 @@
-import { join, relative, sep } from 'node:path';
+import { join, sep } from 'node:path';
 import { type OfflineComponents, readJournal } from '@commitlog/log';
 import { type Files, hasErrorCode } from '@commitlog/runtime';
 
@@ -32,9 +32,9 @@ export function isDataDirectory(dir: string, logDirectory: string): boolean {
 
 /** Adds the journal of its agent, if the log is in a data directory. It has the last batches. */
 export async function withJournalOf(logDirectory: string, { files }: OfflineComponents): Promise<OfflineComponents> {
-  const dir = join(logDirectory, '../../..');
-  const isOfAgent = /^(logs\/[^/]+|system\/raft)\/log$/.test(relative(dir, logDirectory).replaceAll(sep, '/'));
-  if (!isOfAgent) return { files };
+  const path = files.absolute(logDirectory);
+  if (!/\/(logs\/[^/]+|system\/raft)\/log$/.test(path.replaceAll(sep, '/'))) return { files };
+  const dir = join(path, '../../..');
   // Loaded late: the agent's package takes longer to load than all others together.
   const { readIdentity } = await import('@commitlog/agent');
   // The log may be a copy without that file, and `verify` reports a damaged one.

@@ -206,10 +206,10 @@ export class SegmentSet {
     const steps = [
       this.#cleanUp,
       this.#saveMark(),
-      sealed.isEmpty || sealed.saveIndex().then(() => this.searched(sealed)),
+      sealed.isEmpty ? undefined : sealed.saveIndex().then(() => this.searched(sealed)),
       sealedFile?.close(),
       this.#discardCheckpoints(({ index }) => index < oldestKept),
-    ];
+    ].filter((step) => step !== undefined);
     this.#cleanUp = Promise.allSettled(steps).then(() => {});
   }
 

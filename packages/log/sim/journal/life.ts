@@ -36,7 +36,7 @@ export class Life {
   #lastRoundAt = 0;
   /** Set by a kill or a power cut. What the process does afterwards has no effect. */
   #remains: Remains | undefined;
-  #violation: unknown;
+  #violation: Error | undefined;
 
   constructor(plan: LifePlan, before: Remains, components: LifeComponents) {
     this.#plan = plan;
@@ -54,7 +54,7 @@ export class Life {
     const { disk, drain } = this.#with;
     disk.onOperation = (operation) => this.#onOperation(operation);
     const fail = (error: unknown): void => {
-      if (this.#remains === undefined) this.#violation ??= error;
+      if (this.#remains === undefined) this.#violation ??= error as Error;
     };
     this.#main().catch(fail);
     for (await drain(); this.#remains === undefined && this.#violation === undefined; await drain()) {

@@ -5,7 +5,11 @@ import type { SeededRandom } from '@commitlog/simulation';
 export function withSlowSyncs(files: Files, msMax: number, clock: Clock, random: SeededRandom): Files {
   const slowly = async (sync: () => Promise<void>): Promise<void> => {
     await sleep(random.below(msMax + 1), clock);
-    await sync().finally(() => sleep(random.below(msMax + 1), clock));
+    try {
+      await sync();
+    } finally {
+      await sleep(random.below(msMax + 1), clock);
+    }
   };
   const slowFile = (file: OpenFile): OpenFile => ({
     size: () => file.size(),

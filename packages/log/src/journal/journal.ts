@@ -1,4 +1,4 @@
-import { isAbsolute, relative, sep } from 'node:path';
+import { join, sep } from 'node:path';
 import type { Clock, Files, OpenFile } from '@commitlog/runtime';
 import { LogDirectory } from '../directory.js';
 import { fileError, LogError, undefinedIfMissing } from '../errors.js';
@@ -89,18 +89,23 @@ export class Journal {
    * a recovery could cut off batches that only the journal has
    */
   requireUsableFor(logPath: string): void {
-    const { path, fence } = this.#directory;
-    const below = relative(path, logPath);
-    if (below === '' || below.split(sep)[0] === '..' || isAbsolute(below)) {
-      throw invalid('dir', `a directory below that of the journal, ${path}`, logPath);
-    }
-    fence.check();
+    this.#pathBelow(logPath);
+    this.#directory.fence.check();
   }
 
   /** @internal */
   attach(logPath: string, storageId: string): JournaledLog {
-    const below = relative(this.#directory.path, logPath).split(sep).join('/');
-    return new JournaledLog(logKey(storageId, below), this.#link);
+    return new JournaledLog(logKey(storageId, this.#pathBelow(logPath)), this.#link);
+  }
+
+  /** Relative to the journal's directory, and with `/` on every system. */
+  #pathBelow(logPath: string): string {
+    const { path } = this.#directory;
+    const [above, whole] = [join(path, sep), join(logPath, '.')];
+    if (whole === above || !whole.startsWith(above)) {
+      throw invalid('dir', `a directory below that of the journal, ${path}`, logPath);
+    }
+    return whole.slice(above.length).replaceAll(sep, '/');
   }
 
   /**
