@@ -45,7 +45,7 @@ export const journalPowerCut: Scenario = {
   diskMebibytes: 400,
   logs: 30,
   isSdk: true,
-  flags: ['--small-log.max-bytes', '0'],
+  flags: ['--small-log-max-bytes', '0'],
   cycle: async (stage) => {
     const { cluster, manyLogs } = stage;
     const dataDirs = cluster.nodes.map(({ name }) => cluster.dataDir(name));
