@@ -46,7 +46,7 @@ export async function openNodeJournal(
   return await new Reserve(directory.path, files).spend(open);
 }
 
-/** A replay skips missing files and other disks' logs. After a wrong mount, it would drop batches. */
+/** A replay skips missing files and foreign logs. After a wrong mount, it would drop batches. */
 async function requireLogs(directory: DataDirectory, files: Files): Promise<void> {
   const journalBytes = await readIfThere(files, `${directory.path}/JOURNAL`, (file) => file.size());
   if (!journalBytes) return;
