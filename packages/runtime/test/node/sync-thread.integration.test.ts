@@ -9,6 +9,7 @@ function runInThread(call: SyncCall): Promise<Error | null> {
   });
 }
 
+// Windows refuses to sync a file that is open only for reading.
 test.skipIf(process.platform === 'win32').each(['fsync', 'fdatasync'] as const)(
   'calls %s with a descriptor of the main thread',
   async (name) => {
