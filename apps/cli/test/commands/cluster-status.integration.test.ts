@@ -60,10 +60,10 @@ it('names a replica that is not in sync, and keeps the nodes that its log needs'
   ]) {
     expect(await run(line)).toMatchObject({ status: 0 });
   }
-  const members = [...cluster.agents.values()]
-    .flatMap(({ node }) => node.replicas.slice(1))
-    .map(({ member }) => member);
-  const leader = members.find(({ isLeader }) => isLeader) as unknown as RaftLeader;
+  // Nodes that activate a log at the same time may each create a carrier, of which one gets the log.
+  const { carrier } = (await (await cluster.leader()).node.logs.catalog.find('orders', { isCurrent: true }))!;
+  const members = [...cluster.agents.values()].flatMap(({ node }) => node.replicas).map(({ member }) => member);
+  const leader = members.find(({ id, isLeader }) => id === carrier!.group && isLeader) as unknown as RaftLeader;
   const behind = leader.sync.findIndex(({ member }) => member !== leader.self);
   const sync = leader.sync.with(behind, { ...leader.sync[behind]!, state: 'out-of-sync' });
   const reported = vi.spyOn(leader, 'sync', 'get').mockReturnValue(sync);
