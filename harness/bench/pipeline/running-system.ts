@@ -10,7 +10,7 @@ import type { Started } from '../comparison/system.js';
 import { coldMs, type Flags, type Rate, type Setup } from './flags.js';
 import type { Delivery, Slice } from './report.js';
 import type { PipelineSystem } from './systems.js';
-import { type Pass, passMs, valueBytes, type WarmUp, warmUp } from './warm-up.js';
+import { type Pass, passMs, valueBytes, type WarmingSystem, type WarmUp } from './warm-up.js';
 
 const openMsMax = 300_000;
 const answerMsMax = 120_000;
@@ -18,13 +18,14 @@ const answerMsMax = 120_000;
 const storedBytesPerRecord = 3 * (valueBytes + 32);
 
 /** The nodes and the driver of one system, with at most one log. */
-export class RunningSystem {
+export class RunningSystem implements WarmingSystem {
+  /** Each slice reports it. */
+  warmUp: WarmUp = { seconds: 0, isLevel: false, recordsPerSecond: 0 };
   readonly #flags: Flags;
   readonly #system: PipelineSystem;
   readonly #cluster: ProcessCluster;
   readonly #driver: Driver;
   #logsCreated = 0;
-  #warmUp: WarmUp = { seconds: 0, isLevel: false, recordsPerSecond: 0 };
 
   constructor(flags: Flags, system: PipelineSystem, { cluster, client }: Started<Driver>) {
     this.#flags = flags;
@@ -33,16 +34,22 @@ export class RunningSystem {
     this.#driver = client;
   }
 
-  /** Creates a log, and warms up on it at full speed. */
-  async openLog(setup: Setup): Promise<WarmUp> {
-    await this.#open(setup);
-    const plan = {
-      minMs: this.#logsCreated === 1 ? this.#system.firstWarmUpMsMin : 0,
-      maxMs: 1000 * this.#flags.warmUp,
-      measuredMs: 1000 * this.#flags.seconds,
-    };
-    this.#warmUp = await warmUp(plan, () => this.#pass());
-    return this.#warmUp;
+  /** A JVM compiles for minutes, but only once. */
+  get warmUpMsMin(): number {
+    return this.#logsCreated === 1 ? this.#system.firstWarmUpMsMin : 0;
+  }
+
+  async openLog({ partitions, clients = 0 }: Setup): Promise<void> {
+    const startMs = performance.now();
+    await this.#driver.ask(`open pipeline-${++this.#logsCreated} ${partitions} ${clients}`, openMsMax);
+    console.error(`${partitions} new partitions were in use after ${Math.round(performance.now() - startMs)} ms`);
+  }
+
+  async pass(): Promise<Pass> {
+    const { recordsPerSecond } = await this.#load(0, passMs);
+    const [groups, { bavail, bsize }] = await Promise.all([this.#groups(), statfs(this.#cluster.dir)]);
+    const diskLastsMs = (1000 * bavail * bsize) / (recordsPerSecond * storedBytesPerRecord);
+    return { recordsPerSecond, groups, diskLastsMs };
   }
 
   /** Measures a rate on the open log, after a lead-in that fills the pipeline. */
@@ -53,7 +60,7 @@ export class RunningSystem {
 
   /** Creates a log, and measures from its first append, without a warm-up or a lead-in. */
   async measureCold(setup: Setup): Promise<Slice> {
-    await this.#open(setup);
+    await this.openLog(setup);
     // The first appends create Raft groups, which are no moves.
     return { ...(await this.#slice(0, coldMs)), movedPartitions: 0 };
   }
@@ -75,12 +82,6 @@ export class RunningSystem {
     return this.#cluster.stop();
   }
 
-  async #open({ partitions, clients = 0 }: Setup): Promise<void> {
-    const startMs = performance.now();
-    await this.#driver.ask(`open pipeline-${++this.#logsCreated} ${partitions} ${clients}`, openMsMax);
-    console.error(`${partitions} new partitions were in use after ${Math.round(performance.now() - startMs)} ms`);
-  }
-
   async #slice(rate: Rate, measuredMs: number): Promise<Slice> {
     const groupsBefore = await this.#groups();
     const idleClients = [...Driver.running].filter((driver) => driver !== this.#driver);
@@ -94,14 +95,7 @@ export class RunningSystem {
     if (delivery.recordsPerSecond === 0) throw new Error('no record arrived in the measured time');
     const usPerRecord = (cores: number): number => rounded((1e6 * cores) / delivery.recordsPerSecond, 1);
     const cpuUsPerRecord = { nodes: usPerRecord(usage.serverCores), client: usPerRecord(clientCores) };
-    return { ...delivery, ...usage, cpuUsPerRecord, movedPartitions, warmUp: this.#warmUp };
-  }
-
-  async #pass(): Promise<Pass> {
-    const { recordsPerSecond } = await this.#load(0, passMs);
-    const [groups, { bavail, bsize }] = await Promise.all([this.#groups(), statfs(this.#cluster.dir)]);
-    const diskLastsMs = (1000 * bavail * bsize) / (recordsPerSecond * storedBytesPerRecord);
-    return { recordsPerSecond, groups, diskLastsMs };
+    return { ...delivery, ...usage, cpuUsPerRecord, movedPartitions, warmUp: this.warmUp };
   }
 
   #load(rate: Rate, ms: number): Promise<Delivery> {

@@ -2,8 +2,9 @@ import type { Turns } from '../comparison/turns.js';
 import { type Case, type Flags, measuredMsOf, type Setup, type SystemName } from './flags.js';
 import { caseText, type Slice, type SlicePair, sliceText, warmUpText } from './report.js';
 import type { RunningSystem } from './running-system.js';
+import { warmUp } from './warm-up.js';
 
-type Running = Pick<RunningSystem, 'openLog' | 'measure' | 'measureCold' | 'rest' | 'deleteLog' | 'stop'>;
+type Running = Pick<RunningSystem, keyof RunningSystem>;
 
 /**
  * The order in which systems and cases run. A machine's speed drifts, so two warm systems alternate
@@ -82,13 +83,17 @@ export class Schedule {
   async #runOnNewLogs(names: readonly SystemName[], loads: readonly Case[]): Promise<void> {
     const setup = loads[0]!;
     const systems = new Map<SystemName, Running>();
-    // The reference is first: Kafka's warm-up takes minutes, and an idle Node.js process gets cold.
     for (const name of names.toReversed()) {
       const system = await this.#turns.warm(name, async () => undefined);
       systems.set(name, system);
-      const warmUp = await system.openLog(setup);
-      this.#turns.say(`${caseText({ ...setup, rate: 0 })}, ${name}: ${warmUpText(warmUp)}`);
+      await system.openLog(setup);
       await system.rest();
+    }
+    const plan = { maxMs: 1000 * this.#flags.warmUp, measuredMs: 1000 * this.#flags.seconds };
+    const warmUps = await warmUp(plan, [...systems.values()]);
+    for (const [at, [name, system]] of [...systems].entries()) {
+      system.warmUp = warmUps[at]!;
+      this.#turns.say(`${caseText({ ...setup, rate: 0 })}, ${name}: ${warmUpText(system.warmUp)}`);
     }
     for (const load of loads) await this.#alternate(systems, load);
     for (const system of systems.values()) await system.deleteLog();

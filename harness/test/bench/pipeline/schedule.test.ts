@@ -35,7 +35,10 @@ async function compare(args: string, fatal?: string) {
     };
     return {
       openLog: ({ partitions, clients }: Setup) =>
-        load(`${name} ${partitions}${clients === undefined ? '' : `x${clients}`}`, slice.warmUp),
+        load(`${name} ${partitions}${clients === undefined ? '' : `x${clients}`}`, undefined),
+      warmUp: slice.warmUp,
+      warmUpMsMin: 0,
+      pass: async () => ({ recordsPerSecond: 1, groups: 0, diskLastsMs: Infinity }),
       measureCold: () => load(`${name} cold`, slice),
       measure: (rate: unknown, ms: number) => load(`${name}@${rate} ${ms}`, slice),
       rest: async () => void busy.delete(name),

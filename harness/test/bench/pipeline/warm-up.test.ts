@@ -1,14 +1,52 @@
 import { expect, it } from 'vitest';
-import { type Pass, type WarmUpPlan, warmUp } from '../../../bench/pipeline/warm-up.js';
+import { type Pass, warmUp } from '../../../bench/pipeline/warm-up.js';
+
+const plan = { maxMs: 120_000, measuredMs: 60_000 };
 
 /** @param passAt gets the second at which the pass ends */
-function run(plan: Partial<WarmUpPlan>, passAt: (second: number) => Partial<Pass>) {
+function systemOf(warmUpMsMin: number, passAt: (second: number) => Partial<Pass>, onRest = () => {}) {
   let second = 0;
-  return warmUp({ minMs: 0, maxMs: 120_000, measuredMs: 60_000, ...plan }, async () => {
-    second += 5;
-    return { recordsPerSecond: 50_000, groups: 0, diskLastsMs: Infinity, ...passAt(second) };
-  });
+  return {
+    warmUpMsMin,
+    rest: async () => onRest(),
+    pass: async () => {
+      second += 5;
+      return { recordsPerSecond: 50_000, groups: 0, diskLastsMs: Infinity, ...passAt(second) };
+    },
+  };
 }
+
+async function run({ minMs = 0 }, passAt: (second: number) => Partial<Pass>) {
+  return (await warmUp(plan, [systemOf(minMs, passAt)]))[0];
+}
+
+/** @returns the results, and the order of passes and rests: `a` is a pass of the first system */
+async function runBoth(minMs: number, rateAt: (second: number) => number) {
+  let steps = '';
+  const systemNamed = (name: string, min: number, rate: typeof rateAt) =>
+    systemOf(
+      min,
+      (second) => {
+        steps += name;
+        return { recordsPerSecond: rate(second) };
+      },
+      () => {
+        steps += '.';
+      },
+    );
+  const results = await warmUp(plan, [systemNamed('a', minMs, () => 1000), systemNamed('b', 0, rateAt)]);
+  return { results, steps };
+}
+
+it('keeps a level system busy until the other one is level', async () => {
+  const { results, steps } = await runBoth(0, (second) => 1000 * Math.min(second, 40));
+  expect(steps).toBe('a.b.'.repeat(12));
+  expect(results.map(({ isLevel }) => isLevel)).toEqual([true, true]);
+});
+
+it('begins with the system that needs longer, so that the other one does not get cold', async () => {
+  expect((await runBoth(20_000, () => 1000)).steps).toBe(`aaaa${'a.b.'.repeat(6)}`);
+});
 
 it('ends when the rate has stopped growing', async () => {
   const result = await run({}, (second) => ({ recordsPerSecond: 1000 * Math.min(second, 40) }));
