@@ -38,7 +38,7 @@ export async function openNodeJournal(
         onDamage: (damage) => quarantine.addLoss(`${damage}, so any log may lack its last records`),
         onProblem: (error) => {
           metrics.problem('journal-unavailable');
-          logger.warn({ error }, 'cannot write the journal: each log syncs its own file, which is slower');
+          logger.warn({ error }, 'cannot use the journal: each log syncs its own file, which is slower');
         },
       },
     );

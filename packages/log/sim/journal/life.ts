@@ -106,7 +106,9 @@ export class Life {
           if (isInUse && (fault === 'journal not allowed' || fault === 'no space for the journal'))
             this.#violation ??= new Violation('the journal waits for permission and space', `it began with: ${fault}`);
         },
-        onProblem: () => sometimes.reached('a write of the journal fails'),
+        onProblem: () => {
+          if (fault !== 'no space for the journal') sometimes.reached('a write of the journal fails');
+        },
         onFailed: () => {
           if (this.#remains !== undefined) return;
           sometimes.reached('the journal fails');

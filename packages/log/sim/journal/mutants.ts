@@ -150,8 +150,8 @@ export const mutants: readonly Mutant[] = [
     'begins-without-space',
     'the journal takes the last space of a disk',
     journal,
-    'if (blocks * blockBytes > freeShareMax * freeBytes) return;',
-    '',
+    'if (freeBytes >= neededBytes) return;',
+    'return;',
   ),
   mutant(
     'failed-round-repeated',

@@ -158,7 +158,7 @@ export class Journal {
     const { files, clock, onUse } = this.#with;
     const blocks = 2 * this.#halfBlocks;
     const freeBytes = (await files.freeBytes?.(directory.path)) ?? Number.POSITIVE_INFINITY;
-    if (blocks * blockBytes > freeShareMax * freeBytes) return;
+    requireSpace(blocks * blockBytes, freeBytes, directory.path);
     // The owner may still expect the file, so an empty one is not removed first.
     const left = await directory.open(journalName, 'write').catch(undefinedIfMissing);
     const file = left ?? (await directory.open(journalName, 'create'));
@@ -216,6 +216,13 @@ export async function openJournal(settings: JournalSettings, components: Journal
     await letGo(file);
   }
   return journal;
+}
+
+function requireSpace(bytes: number, freeBytes: number, path: string): void {
+  const neededBytes = bytes / freeShareMax;
+  if (freeBytes >= neededBytes) return;
+  const message = `cannot create ${journalName} (${path}): expected ${neededBytes} free bytes, found ${freeBytes}. Free some space`;
+  throw new LogError('no-space', message, { path });
 }
 
 /** Removes the content durably, which needs no space, and then the file if that is possible. */

@@ -88,6 +88,19 @@ it('goes on without the journal after a failed write, and begins again later', a
   expect(journal.isInUse).toBe(true);
 });
 
+it('says that it lacks space, and begins when there is enough', async () => {
+  const problems: string[] = [];
+  const onProblem = ({ message }: Error): void => void problems.push(message);
+  const { disk, clock, journal, append } = await node({ overlapsMin: 0 }, { onProblem });
+  disk.capacityBytes = 4 << 20;
+  for (const value of ['first', 'second']) expect(await append(value)).toEqual(['stored', 'stored', 'stored']);
+  expect([problems, journal.isInUse]).toEqual([[expect.stringContaining('expected 8388608 free bytes')], false]);
+  disk.capacityBytes = 16 << 20;
+  clock.advance(30_000);
+  await append('third');
+  expect(journal.isInUse).toBe(true);
+});
+
 it('opens no log after a failed fsync, and keeps its file for the next start', async () => {
   const failures: string[] = [];
   const { disk, journal, logs, open, append } = await busyNode({ onFailed: ({ code }) => void failures.push(code) });
