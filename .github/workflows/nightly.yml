@@ -24,6 +24,7 @@ jobs:
           - { name: http, run: "pnpm test:http --restarts && pnpm test:http-clients --kills 12" }
           - { name: deploy, run: "pnpm test:deploy" }
           - { name: install, run: "pnpm test:install" }
+          - { name: release, run: "pnpm release:publish --dry-run" }
           - { name: newest, run: "pnpm test:node 26 packages/runtime/ packages/api/ packages/auth/ packages/http/" }
           - { name: crash, run: "pnpm --filter @commitlog/log test:crash" }
           - { name: clusters, run: "pnpm sim cluster --seeds 100" }

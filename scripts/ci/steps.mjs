@@ -91,7 +91,7 @@ const groupSeeds = 100;
 const kafkaGroupSeeds = 30;
 
 /** Each takes up to a minute. So few do not reach every rare state. */
-const clusterSeeds = 2;
+const clusterSeeds = 1;
 const appendSeeds = 2;
 
 const gossipSeeds = 15;
@@ -105,12 +105,11 @@ const faults = ['pause-leader', 'total-power-loss', 'one-way-partition', 'wipe-d
 const installIproute = '[ $(id -u) != 0 ] || command -v ip >&2 || (apt-get update && apt-get install -y iproute2) >&2;';
 
 const released = JSON.parse(readFileSync(join(root, 'scripts/released.json'), 'utf8'));
-/** The oldest and the newest release. The nightly workflow upgrades from all. */
-const upgradedFrom = [...new Set([released[0], released.at(-1)])];
+/** The nightly workflow upgrades from all releases. */
+const newestRelease = released.at(-1);
 
 /** @type {Verdict} */
-const everyUpgradePassed = ({ upgrades }) =>
-  upgrades.length === upgradedFrom.length && upgrades.every((/** @type {{ passed: boolean }} */ each) => each.passed);
+const upgradePassed = ({ upgrades }) => upgrades.length === 1 && upgrades[0].passed;
 
 /** @type {Verdict} */
 const noReleaseBreaks = ({ releases }) =>
@@ -179,12 +178,6 @@ const testsAndBuild = [
     judged: 'exit',
     needsBuild: true,
   },
-  {
-    name: 'release',
-    what: 'publishing all packages, without sending them',
-    command: `${pnpm} release:publish --dry-run`,
-    judged: 'exit',
-  },
 ];
 
 /**
@@ -252,9 +245,9 @@ const afterBuild = [
   },
   {
     name: 'upgrade',
-    what: 'clusters of released commits are upgraded to this source tree, under load',
-    command: `node --conditions=@commitlog/source --import tsx harness/upgrade/main.ts ${upgradedFrom.join(' ')} --json`,
-    judged: everyUpgradePassed,
+    what: 'a cluster of the newest release is upgraded to this source tree, under load',
+    command: `node --conditions=@commitlog/source --import tsx harness/upgrade/main.ts ${newestRelease} --json`,
+    judged: upgradePassed,
     needsBuild: true,
   },
   {

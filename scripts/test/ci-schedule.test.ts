@@ -45,6 +45,5 @@ it.each(['lint', 'layers', 'typecheck', 'knip'])(
     const companions = namesOf(await companionsOf(name));
     expect(companions).toContain('soak');
     expect(companions).not.toContain('build');
-    expect(companions).not.toContain('release');
   },
 );
