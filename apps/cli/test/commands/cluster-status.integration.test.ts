@@ -60,7 +60,7 @@ it('names a replica that is not in sync, and keeps the nodes that its log needs'
   ]) {
     expect(await run(line)).toMatchObject({ status: 0 });
   }
-  // Nodes that activate a log at the same time may each create a carrier, of which one gets the log.
+  // Nodes that activate a log together may each create a carrier, of which one gets the log.
   const { carrier } = (await (await cluster.leader()).node.logs.catalog.find('orders', { isCurrent: true }))!;
   const members = [...cluster.agents.values()].flatMap(({ node }) => node.replicas).map(({ member }) => member);
   const leader = members.find(({ id, isLeader }) => id === carrier!.group && isLeader) as unknown as RaftLeader;
