@@ -5,7 +5,7 @@ import { BaseServerInterceptingCall } from '@grpc/grpc-js/build/src/server-inter
 import { ApiError } from '../errors.js';
 import { type GrpcCodeName, grpcCodeName } from '../grpc-code.js';
 import { requireInternals } from './internals.js';
-import type { LargeMessages } from './large-messages.js';
+import { type LargeMessages, largeMessageMs, noSpace, tooSlow } from './large-messages.js';
 import { guardServerStream } from './stream-resets.js';
 import { fromTrailer, type Trailer, toTrailer, withDetails } from './trailer.js';
 
@@ -113,12 +113,6 @@ function decompressInTurn(base: Internals): () => void {
 const readingMessage = 2;
 
 /**
- * Time limit for receiving a large message, in milliseconds. Meanwhile it uses space that others
- * need.
- */
-const largeMessageMs = 60_000;
-
-/**
  * Ends the call if it sends a large message for which there is no space.
  *
  * @param onLarge called when a large message begins, which has a time limit of its own
@@ -178,15 +172,6 @@ export function boundLargeMessages(
 }
 
 const empty = Buffer.alloc(0);
-
-function noSpace(): ApiError {
-  const message = 'too many large messages are being received: send this one again';
-  return new ApiError('OVERLOADED', message, { retryAfterMs: 100 });
-}
-
-function tooSlow(): ApiError {
-  return new ApiError('DEADLINE_EXCEEDED', `a large message took longer than ${largeMessageMs} ms to arrive`);
-}
 
 function cutIfItLingers(stream: ServerHttp2Stream): void {
   if (stream.destroyed) return;

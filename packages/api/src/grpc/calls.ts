@@ -1,21 +1,16 @@
-import {
-  type Metadata,
-  ServerInterceptingCall,
-  type ServerInterceptingCallInterface,
-  type ServerInterceptor,
-} from '@grpc/grpc-js';
+import type { PeerCertificate } from 'node:tls';
+import type { Metadata } from '@grpc/grpc-js';
 import { ApiError } from '../errors.js';
 import type { GrpcCodeName } from '../grpc-code.js';
 import type { Requirement } from '../service.js';
-import { type BaseCall, boundLargeMessages, takeBaseCall } from './base-call.js';
 import type { CallContext } from './call-context.js';
 import type { Failures } from './failures.js';
 import { forwardedOf } from './forwarded.js';
 import { Guard } from './guard.js';
-import type { LargeMessages } from './large-messages.js';
 import { type CallObserver, Observation } from './observer.js';
 import { type Recheckable, Rechecks } from './rechecks.js';
 import type { Security } from './security.js';
+import type { ErrorTrailer } from './trailer.js';
 import type { Workload } from './workload.js';
 
 export interface CallsInit {
@@ -29,7 +24,23 @@ export interface CallsInit {
   readonly requirements: ReadonlyMap<string, Requirement>;
   readonly failures: Failures;
   readonly workload: Workload;
-  readonly largeMessages: LargeMessages;
+}
+
+/** The way on which a call has arrived: gRPC, or a framed connection. */
+export interface CallTransport {
+  readonly isFramed: boolean;
+  /** The same object for all calls of a connection. */
+  connection(): object;
+  /** Bytes that the connection has received, for all of its calls. */
+  bytesReceived(): number;
+  peer(): string;
+  certificate(): PeerCertificate | undefined;
+  /** In milliseconds since 1970; `Infinity` without a deadline. */
+  deadlineMs(): number;
+  /** Sends the error, and calls {@link OpenCall.finish}. */
+  fail(trailer: ErrorTrailer): void;
+  /** Called when the call has ended, and its handler has settled. */
+  release(): void;
 }
 
 /** A connection is busy if it receives this much while a call waits for its first message. */
@@ -40,28 +51,16 @@ export class Calls {
   readonly #init: CallsInit;
   readonly #open = new Set<OpenCall>();
   readonly #rechecks = new Rechecks(this.#open);
-  readonly #admitted = new WeakMap<Metadata, OpenCall>();
   #isStopping = false;
 
   constructor(init: CallsInit) {
     this.#init = init;
   }
 
-  /** The first interceptor for grpc-js, so that it sees every call. */
-  readonly interceptor: ServerInterceptor = (method, call) => {
-    const isStream = method.requestStream || method.responseStream;
-    const kind = { method: method.path, isStream, requirement: this.#init.requirements.get(method.path) };
-    return new OpenCall(this.#init, kind, call, (metadata, opened) => this.#admit(metadata, opened));
-  };
-
-  /**
-   * Runs the handler of a call with its context. The call counts as open until the handler has
-   * settled.
-   */
-  async handle(call: { readonly metadata: Metadata }, handler: (context: CallContext) => Promise<void>): Promise<void> {
-    const admitted = this.#admitted.get(call.metadata);
-    if (admitted === undefined) throw new TypeError('this call did not come through the interceptor');
-    await admitted.handle(handler);
+  /** @param method its path, such as `/log.v1.Log/Produce` */
+  open(method: string, isStream: boolean, transport: CallTransport): OpenCall {
+    const kind = { method, isStream, requirement: this.#init.requirements.get(method) };
+    return new OpenCall(this.#init, kind, transport, (call) => this.#admit(call));
   }
 
   get size(): number {
@@ -83,9 +82,8 @@ export class Calls {
     for (const call of this.#open) if (which === 'all' || call.isStream) call.end(error);
   }
 
-  #admit(metadata: Metadata, call: OpenCall): () => void {
+  #admit(call: OpenCall): () => void {
     if (this.#isStopping) throw stopping();
-    this.#admitted.set(metadata, call);
     this.#open.add(call);
     return () => this.#open.delete(call);
   }
@@ -103,19 +101,19 @@ interface CallKind {
   readonly requirement: Requirement | undefined;
 }
 
-/**
- * Registers a call under the metadata that its handler receives. Returns a function that removes
- * it.
- */
-type Admit = (metadata: Metadata, call: OpenCall) => () => void;
+/** Registers a call. Returns a function that removes it. */
+type Admit = (call: OpenCall) => () => void;
 
-class OpenCall extends ServerInterceptingCall implements Recheckable {
+/** One call. Its transport reports each event, and continues only in the callback `forward`. */
+export class OpenCall implements Recheckable {
   readonly isStream: boolean;
+  /** Whether only nodes may call its method. */
+  readonly isOfNodes: boolean;
   readonly #init: CallsInit;
   readonly #method: string;
   readonly #admit: Admit;
   readonly #requirement: Requirement | undefined;
-  readonly #base: BaseCall;
+  readonly #transport: CallTransport;
   readonly #abort = new AbortController();
   #guard: Guard | undefined;
   #observation: Observation | undefined;
@@ -124,52 +122,22 @@ class OpenCall extends ServerInterceptingCall implements Recheckable {
   #firstMessage: NodeJS.Timeout | undefined;
   #unlist = (): void => {};
   #leaveWork = (): void => {};
-  /** Releases the space of the last large message, when the handler has finished with it. */
-  #releaseMessage: (isOver: boolean) => void = () => {};
   #isStale = false;
   #isHandled = false;
   #isOver = false;
 
-  constructor(init: CallsInit, kind: CallKind, call: ServerInterceptingCallInterface, admit: Admit) {
-    super(call, {
-      start: (next) =>
-        next({
-          onReceiveMetadata: (metadata, forward) => this.#begin(metadata, () => forward(metadata)),
-          onReceiveMessage: (message, forward) => this.#receive(message, () => forward(message)),
-          onReceiveHalfClose: (forward) => this.#endOfMessages(forward),
-          onCancel: () => this.#finish('CANCELLED', undefined),
-        }),
-      sendMessage: (message, forward) => {
-        // grpc-js delays the status while a message is being sent, so sending more messages could
-        // delay it without end.
-        this.#checkBeforeSending();
-        if (this.#isOver) return;
-        if (this.#observation !== undefined) this.#observation.messagesSent += 1;
-        forward(message);
-      },
-    });
+  constructor(init: CallsInit, kind: CallKind, transport: CallTransport, admit: Admit) {
     this.#init = init;
     this.#method = kind.method;
     this.isStream = kind.isStream;
+    this.isOfNodes = kind.requirement?.kind === 'node';
     this.#requirement = kind.requirement;
+    this.#transport = transport;
     this.#admit = admit;
-    // Nodes send only what the receiver has space for, and must not wait for clients.
-    if (kind.requirement?.kind !== 'node') {
-      this.#releaseMessage = boundLargeMessages(call, init.largeMessages, () => clearTimeout(this.#firstMessage));
-    }
-    // A message first waits for its handler, and then for its turn among all that are decompressed.
-    this.#base = takeBaseCall(call, (code, error) => this.#finish(code, error));
-  }
-
-  override startRead(): void {
-    // For unary calls, grpc-js looks for a second message at once.
-    if (this.isStream) this.#releaseMessage(false);
-    this.#base.allowMessage();
-    super.startRead();
   }
 
   end(error: ApiError): void {
-    if (!this.#isOver) this.#base.end(this.#init.failures.trailerOf(this.#method, error));
+    if (!this.#isOver) this.#transport.fail(this.#init.failures.trailerOf(this.#method, error));
   }
 
   get isStale(): boolean {
@@ -205,6 +173,19 @@ class OpenCall extends ServerInterceptingCall implements Recheckable {
     while (!steps.next().done);
   }
 
+  send(forward: () => void): void {
+    this.#checkBeforeSending();
+    if (this.#isOver) return;
+    if (this.#observation !== undefined) this.#observation.messagesSent += 1;
+    forward();
+  }
+
+  /** A large message has a time limit of its own. */
+  beginLargeMessage(): void {
+    clearTimeout(this.#firstMessage);
+  }
+
+  /** Runs the handler with its context. The call counts as open until the handler has settled. */
   async handle(handler: (context: CallContext) => Promise<void>): Promise<void> {
     this.#isHandled = true;
     try {
@@ -215,17 +196,18 @@ class OpenCall extends ServerInterceptingCall implements Recheckable {
     }
   }
 
-  #begin(metadata: Metadata, forward: () => void): void {
+  begin(metadata: Metadata, forward: () => void): void {
     const method = this.#method;
     const { isStream } = this;
+    const transport = this.#transport;
     const onDefect = (error: unknown): void => this.#init.failures.report({ method, error });
     this.#ifOpen(() => {
-      const peer = this.getPeer();
-      const start = { side: 'server', method, isStream, peer, metadata } as const;
+      const peer = transport.peer();
+      const start = { side: 'server', method, isStream, isFramed: transport.isFramed, peer, metadata } as const;
       this.#observation = new Observation(this.#init.observers, start, onDefect);
       const requirement = this.#requirement;
       if (requirement === undefined) throw new ApiError('UNIMPLEMENTED', `${method} is not served here`);
-      const certificate = this.getAuthContext().sslPeerCertificate;
+      const certificate = transport.certificate();
       const forwarded = forwardedOf(metadata);
       this.#guard = new Guard(this.#init.security, { method, requirement, peer, certificate, forwarded });
       this.#guard.admitCall();
@@ -241,13 +223,13 @@ class OpenCall extends ServerInterceptingCall implements Recheckable {
       this.#context = { method, principal, peer, deadlineMs, signal, mayUse, onPolicyChange, timesForwarded };
       // The first node has counted the calls that it passes on.
       const caller = forwarded === undefined ? principal.kind : 'node';
-      this.#leaveWork = this.#init.workload.enter(this.#base.connection, caller);
-      this.#unlist = this.#admit(metadata, this);
+      this.#leaveWork = this.#init.workload.enter(transport.connection(), caller);
+      this.#unlist = this.#admit(this);
       this.#run(forward);
     });
   }
 
-  #receive(message: object, forward: () => void): void {
+  receive(message: object, forward: () => void): void {
     this.#ifOpen(() => {
       clearTimeout(this.#firstMessage);
       this.#observation!.messagesReceived += 1;
@@ -258,7 +240,7 @@ class OpenCall extends ServerInterceptingCall implements Recheckable {
 
   /** Sets a deadline for a unary call without one. */
   #bound(): number {
-    const own = Number(this.getDeadline());
+    const own = this.#transport.deadlineMs();
     if (this.isStream || own !== Number.POSITIVE_INFINITY) return own;
     const { deadlineMs } = this.#init;
     const text = `the call had no deadline of its own, and took longer than ${deadlineMs} ms`;
@@ -277,15 +259,15 @@ class OpenCall extends ServerInterceptingCall implements Recheckable {
     const { firstMessageMs } = this.#init;
     const what = requirement.kind === 'granted' && requirement.namesLog ? 'message that names a log' : 'message';
     const text = `no ${what} within ${firstMessageMs} ms`;
-    let received = this.#base.bytesReceived();
+    let received = this.#transport.bytesReceived();
     this.#firstMessage = setInterval(() => {
       const before = received;
-      received = this.#base.bytesReceived();
+      received = this.#transport.bytesReceived();
       if (received - before < busyConnectionBytes) this.end(new ApiError('DEADLINE_EXCEEDED', text));
     }, firstMessageMs).unref();
   }
 
-  #endOfMessages(forward: () => void): void {
+  endOfMessages(forward: () => void): void {
     this.#ifOpen(() => {
       clearTimeout(this.#firstMessage);
       this.#run(forward);
@@ -293,7 +275,7 @@ class OpenCall extends ServerInterceptingCall implements Recheckable {
   }
 
   #leave(): void {
-    this.#releaseMessage(true);
+    this.#transport.release();
     this.#leaveWork();
   }
 
@@ -312,7 +294,7 @@ class OpenCall extends ServerInterceptingCall implements Recheckable {
     }
   }
 
-  #finish(code: GrpcCodeName, error: ApiError | undefined): void {
+  finish(code: GrpcCodeName, error: ApiError | undefined): void {
     if (this.#isOver) return;
     this.#isOver = true;
     clearTimeout(this.#deadline);

@@ -2,6 +2,7 @@ import { type ChannelCredentials, Client } from '@grpc/grpc-js';
 import type { ServiceDefinition } from '../service.js';
 import { type Caller, clientOf, type ServiceClient } from './client.js';
 import { boundConnections, shareConnections } from './connector.js';
+import { ClientConnections } from './framed-calls/client-connections.js';
 import { channelOptions, defaultDeadline, type Limits, limitsOf } from './limits.js';
 import type { CallObserver } from './observer.js';
 
@@ -41,6 +42,7 @@ export class ApiChannel {
   readonly #caller: Caller;
   readonly #closing = new AbortController();
   readonly #errors: Map<string, unknown>;
+  readonly #ownsConnections: boolean;
 
   /** @throws RangeError for limits or a deadline out of range */
   constructor(init: ChannelInit, { credentials, observers = [], connectionsOf }: ChannelComponents) {
@@ -50,18 +52,25 @@ export class ApiChannel {
     if (options['grpc.enable_retries'] === 0) options['grpc.retry_buffer_size'] = 0;
     const grpc = new Client(init.target, credentials, options);
     this.#errors = connectionsOf === undefined ? new Map() : connectionsOf.#errors;
+    this.#ownsConnections = connectionsOf === undefined;
+    const silence = { silentMsMax: init.silentMsMax ?? 5000, silenceGraceMs: init.silenceGraceMs };
+    const framed =
+      connectionsOf === undefined
+        ? new ClientConnections({ limits, silence }, { credentials, unreachable: this.#errors })
+        : connectionsOf.#caller.framed;
     if (connectionsOf !== undefined) shareConnections(grpc, connectionsOf.#caller.grpc);
     else {
       boundConnections(grpc, {
-        silentMsMax: init.silentMsMax ?? 5000,
-        silenceGraceMs: init.silenceGraceMs,
+        ...silence,
         signal: this.#closing.signal,
         isSecure: credentials._isSecure(),
         errors: this.#errors,
+        companions: framed,
       });
     }
     this.#caller = {
       grpc,
+      framed,
       observers,
       target: init.target,
       deadlineMs: defaultDeadline(init.deadlineMs),
@@ -98,6 +107,7 @@ export class ApiChannel {
     this.#caller.isClosed = true;
     this.#caller.grpc.close();
     this.#closing.abort();
+    if (this.#ownsConnections) this.#caller.framed.close();
   }
 
   [Symbol.dispose](): void {

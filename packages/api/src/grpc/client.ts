@@ -17,6 +17,9 @@ import {
 } from '../service.js';
 import { decode, encode } from './codec.js';
 import { warn } from './failures.js';
+import type { ClientConnection } from './framed-calls/client-connection.js';
+import type { ClientConnections } from './framed-calls/client-connections.js';
+import { deferredCall } from './framed-calls/deferred-call.js';
 import { incoming, once } from './incoming.js';
 import { timerMsMax } from './limits.js';
 import { type CallObserver, Observation } from './observer.js';
@@ -34,6 +37,12 @@ export interface CallSettings {
   readonly signal?: AbortSignal;
   /** Sent before the first message. */
   readonly metadata?: Readonly<Record<string, string>>;
+  /**
+   * The `host:port` that the call goes to. A bidirectional call without a time limit then uses a
+   * framed connection if that server accepts one, which costs less for each message than gRPC.
+   * These calls share one window, so a call that is not read holds up the others.
+   */
+  readonly framedTo?: string;
 }
 
 /**
@@ -72,6 +81,7 @@ export type ServiceClient<S extends ServiceDefinition> = {
 /** Shared by all clients of a channel. */
 export interface Caller {
   readonly grpc: Client;
+  readonly framed: ClientConnections;
   readonly observers: readonly CallObserver[];
   readonly target: string;
   readonly deadlineMs: number;
@@ -96,7 +106,7 @@ async function unary(
   settings: CallSettings = {},
 ): Promise<unknown> {
   const bytes = encode(method.requestType, request);
-  const { metadata, options, observation } = begin(caller, path, false, settings);
+  const { metadata, options, observation } = begin(caller, path, 'unary', settings);
   return new Promise((resolve, reject) => {
     const answered = (error: ServiceError | null, response?: unknown): void => {
       unlink();
@@ -120,7 +130,7 @@ function serverStream(
   settings: CallSettings = {},
 ): Responses<unknown> {
   const bytes = encode(method.requestType, request);
-  const { metadata, options, observation } = begin(caller, path, true, settings);
+  const { metadata, options, observation } = begin(caller, path, 'stream', settings);
   const call = observation.run(() =>
     caller.grpc.makeServerStreamRequest(path, same, decoder(method, observation), bytes, metadata, options),
   );
@@ -134,12 +144,61 @@ function duplex(
   method: MethodDefinition,
   settings: CallSettings = {},
 ): Duplex<unknown, unknown> {
-  const { metadata, options, observation } = begin(caller, path, true, settings);
+  const { framedTo, timeoutMs, signal } = settings;
+  const open = (connection: ClientConnection | undefined): Duplex<unknown, unknown> =>
+    connection?.isOpen
+      ? framedDuplex(connection, caller, path, method, settings)
+      : grpcDuplex(caller, path, method, settings);
+  if (framedTo === undefined || timeoutMs !== undefined || caller.isClosed || signal?.aborted) return open(undefined);
+  const connection = caller.framed.to(framedTo);
+  if (!(connection instanceof Promise)) return open(connection);
+  const deferred = deferredCall(method.requestType, connection, open, () => cancelled(signal));
+  void connection.then(linkSignal(signal, deferred));
+  return deferred;
+}
+
+function framedDuplex(
+  connection: ClientConnection,
+  caller: Caller,
+  path: string,
+  method: MethodDefinition,
+  settings: CallSettings,
+): Duplex<unknown, unknown> {
+  const { signal } = settings;
+  const { metadata, observation } = begin(caller, path, 'framed', settings);
+  const call = connection.open(path, metadata, (error) => {
+    unlink();
+    requests.close(error ?? endedByServer());
+    observation.messagesReceived = call.responseCount;
+    observation.end(grpcCodeName(error?.status ?? 0), error);
+  });
+  const requests = new Outgoing<unknown>(call, method.requestType);
+  const cancel = (): void => call.cancel(cancelled(signal));
+  const unlink = linkSignal(signal, { cancel });
+  const responses = once(() => call.responses((bytes) => decode(method.responseType, bytes)));
+  return duplexOf(requests, { cancel, ...responses }, observation);
+}
+
+function grpcDuplex(
+  caller: Caller,
+  path: string,
+  method: MethodDefinition,
+  settings: CallSettings,
+): Duplex<unknown, unknown> {
+  const { metadata, options, observation } = begin(caller, path, 'stream', settings);
   const call = observation.run(() =>
     caller.grpc.makeBidiStreamRequest<Buffer, unknown>(path, same, decoder(method, observation), metadata, options),
   );
   const requests = new Outgoing<unknown>(call, method.requestType);
   const responses = responsesOf(call, observation, settings, (reason) => requests.close(reason));
+  return duplexOf(requests, responses, observation);
+}
+
+function duplexOf(
+  requests: Outgoing<unknown>,
+  responses: Responses<unknown>,
+  observation: Observation,
+): Duplex<unknown, unknown> {
   return {
     ...responses,
     write: (request) => {
@@ -169,7 +228,7 @@ function responsesOf(
   call.on('status', (status) => {
     unlink();
     if (status.code !== 0) failure ??= errorOf(status, signal);
-    onOver(failure ?? new ApiError('CANCELLED', 'the server ended the call'));
+    onOver(failure ?? endedByServer());
     end(observation, status.code === 0 ? null : status);
   });
   const unlink = linkSignal(signal, call);
@@ -185,12 +244,20 @@ function responsesOf(
   return { cancel: () => call.cancel(), [Symbol.asyncIterator]: () => received[Symbol.asyncIterator]() };
 }
 
-function begin(caller: Caller, method: string, isStream: boolean, settings: CallSettings) {
+function begin(caller: Caller, method: string, kind: 'unary' | 'stream' | 'framed', settings: CallSettings) {
   const { signal } = settings;
+  const isStream = kind !== 'unary';
   if (signal?.aborted) throw aborted(signal);
   const metadata = new Metadata();
   for (const [key, value] of Object.entries(settings.metadata ?? {})) metadata.set(key, value);
-  const start = { side: 'client', method, isStream, peer: caller.target, metadata } as const;
+  const start = {
+    side: 'client',
+    method,
+    isStream,
+    isFramed: kind === 'framed',
+    peer: caller.target,
+    metadata,
+  } as const;
   const observation = new Observation(caller.observers, start, warn);
   if (caller.isClosed) {
     const closed = new ApiError('CANCELLED', 'the channel was closed');
@@ -231,6 +298,14 @@ function reworded(cause: ApiError): ApiError {
   }
   if (emptyNote.test(message)) return new ApiError(code, message.replace(emptyNote, ''), { cause });
   return cause;
+}
+
+function cancelled(signal: AbortSignal | undefined): ApiError {
+  return signal?.aborted ? aborted(signal) : new ApiError('CANCELLED', 'the call was cancelled');
+}
+
+function endedByServer(): ApiError {
+  return new ApiError('CANCELLED', 'the server ended the call');
 }
 
 function aborted({ reason }: AbortSignal): ApiError {

@@ -19,6 +19,7 @@ export class Connections {
   /** Connections of nodes whose TLS handshake is complete. */
   readonly #ofNodes = new Set<Socket>();
   readonly #ofClients = new Set<Socket>();
+  readonly #spare = new Set<Socket>();
   #isDraining = false;
 
   /**
@@ -51,12 +52,36 @@ export class Connections {
       if (this.#isDraining) session.close();
       else keepWhileOpen(this.#sessions, session);
       made = session;
+      if (this.#isCrowded) this.#closeSpare();
     });
     server.on('secureConnection', (socket: TLSSocket) => {
       if (made !== undefined) cutAfterGoodbye(made, socket);
       made = undefined;
       this.#takeRoom(socket);
     });
+  }
+
+  /**
+   * Accepts a second connection of a client, which can also do without it. Such connections use
+   * only the first half of the limit, and give way, so that they never lock out another client.
+   *
+   * @returns false if the caller must close it
+   */
+  takeSpare(socket: Socket): boolean {
+    if (this.#isCrowded || this.#isDraining) return false;
+    keepWhileOpen(this.#spare, socket);
+    return true;
+  }
+
+  get #isCrowded(): boolean {
+    return this.#sockets.size > this.#limits.connectionsMax / 2;
+  }
+
+  #closeSpare(): void {
+    const [oldest] = this.#spare;
+    if (oldest === undefined) return;
+    this.#spare.delete(oldest);
+    oldest.destroy();
   }
 
   /**

@@ -3,20 +3,12 @@ import type { Socket } from 'node:net';
 import { type Client, experimental } from '@grpc/grpc-js';
 import { dial } from './dial.js';
 import { hasInternals, requireInternals } from './internals.js';
-import { checkRegularly } from './regular-checks.js';
+import { closeWhenSilent, type SilenceLimit } from './silence.js';
 import { guardClientStreams } from './stream-resets.js';
 import { explained, tlsRequired, usesTls } from './tls-handshake-error.js';
 
 /** Time limit for the TLS and HTTP/2 handshakes. Both take under 1 s, even on a busy machine. */
 export const handshakeMsMax = 5000;
-
-/** How often a connection is checked within `silentMsMax`. */
-const checksPerSilence = 4;
-/**
- * After this number of checks without data, the server is pinged. With 1, a client that gets data
- * once a second, as consumers do, would also send a ping each second.
- */
-const silentChecksMax = 2;
 
 /**
  * Members of grpc-js 1.14.7 that this file uses although they are not in its API.
@@ -56,16 +48,22 @@ const connectorMembers = {
 } as const;
 const transportMembers = { session: 'object', 'activeCalls.size': 'number', handleDisconnect: 'function' } as const;
 
-export interface BoundsInit {
-  /** See `ChannelInit.silentMsMax`. */
-  readonly silentMsMax: number;
-  readonly silenceGraceMs?: (() => number) | undefined;
+export interface BoundsInit extends SilenceLimit {
   /** Ends connection attempts. */
   readonly signal: AbortSignal;
   /** Whether the client uses TLS. */
   readonly isSecure: boolean;
   /** Why the last attempt to connect to an address failed, by `host:port`. */
   readonly errors: Map<string, unknown>;
+  readonly companions: Companions;
+}
+
+/** Further connections to the same servers, by `host:port`. */
+export interface Companions {
+  /** Calls wait meanwhile, so the server is expected to answer. */
+  isConnecting(address: string): boolean;
+  /** @returns a function to call when this gRPC connection has closed */
+  onConnected(address: string, close: () => void): () => void;
 }
 
 /**
@@ -140,7 +138,7 @@ class BoundedConnector {
       const transport = await Promise.race([attempt.connect(...args), late]);
       if (hasInternals('a transport of grpc-js', transport, transportMembers)) {
         guardClientStreams(transport.session);
-        closeWhenSilent(transport, this.#init);
+        watch(address, transport, this.#init);
       }
       errors.delete(address);
       return transport;
@@ -172,24 +170,15 @@ class BoundedConnector {
   }
 }
 
-/**
- * Closes a connection that has calls and receives no data for a while, although the server was
- * pinged. Time during which this process was blocked does not count.
- */
-function closeWhenSilent(transport: Transport, { silentMsMax, silenceGraceMs }: BoundsInit): void {
-  const everyMs = silentMsMax / checksPerSilence;
+function watch(address: string, transport: Transport, init: BoundsInit): void {
   const { session, activeCalls } = transport;
   const { socket } = session;
-  let bytesRead = 0;
-  let silentChecks = 0;
-  const check = (): void => {
-    if (session.destroyed) return;
-    const isSilent = activeCalls.size > 0 && socket.bytesRead === bytesRead;
-    bytesRead = socket.bytesRead;
-    silentChecks = isSilent ? silentChecks + 1 : 0;
-    if (silentChecks === silentChecksMax) session.ping(() => {});
-    const overMs = (silentChecks - checksPerSilence) * everyMs;
-    if (overMs > 0 && overMs > (silenceGraceMs?.() ?? 0)) transport.handleDisconnect();
-  };
-  session.once('close', checkRegularly(everyMs, check));
+  const close = (): void => transport.handleDisconnect();
+  const stopWatching = closeWhenSilent(init, {
+    expectsData: () => !session.destroyed && (activeCalls.size > 0 || init.companions.isConnecting(address)),
+    bytesRead: () => (session.destroyed ? 0 : socket.bytesRead),
+    ping: () => session.ping(() => {}),
+    close,
+  });
+  session.once('close', stopWatching).once('close', init.companions.onConnected(address, close));
 }

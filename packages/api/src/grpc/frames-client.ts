@@ -1,3 +1,4 @@
+import type { Socket } from 'node:net';
 import { type ChannelCredentials, experimental } from '@grpc/grpc-js';
 import { ClientTls } from './client-tls.js';
 import { handshakeMsMax } from './connector.js';
@@ -23,10 +24,23 @@ export async function connectFrames(
   { target, signal, frameBytesMax = limitsDefault.messageBytesMax, silentMsMax }: ConnectFramesInit,
   { credentials }: { readonly credentials: ChannelCredentials },
 ): Promise<Frames> {
+  const socket = await connectSocket({ target, protocol: framesProtocol, signal }, credentials);
+  return new SocketFrames(socket, { frameBytesMax, silentMsMax });
+}
+
+/** Whether {@link connectSocket} can use these credentials. */
+export function allowsFrames(credentials: ChannelCredentials): boolean {
+  return credentials instanceof ClientTls || !credentials._isSecure();
+}
+
+/** Connects for another protocol than gRPC. Its errors are those of {@link connectFrames}. */
+export async function connectSocket(
+  { target, protocol, signal }: Pick<ConnectFramesInit, 'target' | 'signal'> & { readonly protocol: string },
+  credentials: ChannelCredentials,
+): Promise<Socket> {
   const { host, port } = experimental.splitHostPort(target) ?? {};
   if (host === undefined || port === undefined) throw new TypeError(`expected host:port, got "${target}"`);
-  const isSecure = credentials instanceof ClientTls;
-  if (!isSecure && credentials._isSecure()) throw new TypeError('expected a ClientTls, or insecure credentials');
+  if (!allowsFrames(credentials)) throw new TypeError('expected a ClientTls, or insecure credentials');
   const plain = await dial({ host, port }, signal);
   const close = (): void => void plain.destroy();
   signal.addEventListener('abort', close);
@@ -34,8 +48,7 @@ export async function connectFrames(
   if (signal.aborted) close();
   const late = setTimeout(close, handshakeMsMax);
   try {
-    const socket = isSecure ? await credentials.secure(plain, { host, protocol: framesProtocol }) : plain;
-    return new SocketFrames(socket, { frameBytesMax, silentMsMax });
+    return credentials instanceof ClientTls ? await credentials.secure(plain, { host, protocol }) : plain;
   } finally {
     clearTimeout(late);
   }

@@ -7,7 +7,7 @@ import { checkRegularly } from './regular-checks.js';
 export const framesProtocol = 'commitlog-frames/1';
 
 /**
- * A connection between two nodes that carries frames instead of gRPC calls. A frame is one write,
+ * A connection that carries frames instead of gRPC calls. A frame is one write,
  * while a gRPC message passes through HTTP/2 and several streams.
  */
 export interface Frames {
@@ -34,6 +34,14 @@ export interface FramesInit {
   readonly silentMsMax?: number | undefined;
 }
 
+export interface SocketFramesInit extends FramesInit {
+  /**
+   * Whether to answer with an empty frame when one arrives, and while a long frame is arriving. So
+   * the other side can find out within a second whether this one is alive. Default: false.
+   */
+  readonly answersPings?: boolean;
+}
+
 /** A frame begins with a u32, big-endian: its length, plus this if it contains an error. */
 const errorFlag = 2 ** 31;
 const headerBytes = 4;
@@ -41,6 +49,8 @@ const headerBytes = 4;
 const checksPerSilence = 4;
 /** After this number of checks without a sent frame, an empty one shows that this side is alive. */
 const idleChecksMax = 2;
+/** Minimum time between two answers to pings, in ms. */
+const answerEveryMs = 50;
 /** Time for an error to reach the other side, in ms. */
 const lingerMs = 500;
 /** For this time in each turn of the event loop, a connection's data is handled, in ms. */
@@ -52,6 +62,7 @@ const fullChunkBytes = 16 * 1024;
 export class SocketFrames implements Frames {
   readonly #socket: Socket;
   readonly #frameBytesMax: number;
+  readonly #answersPings: boolean;
   readonly #ended: Promise<never>;
   #end!: (error: unknown) => void;
   #isOver = false;
@@ -62,12 +73,16 @@ export class SocketFrames implements Frames {
   #header: number | undefined;
   #silentChecks = 0;
   #idleChecks = 0;
+  #isPinged = false;
+  #answeredAtMs = Number.NEGATIVE_INFINITY;
+  #isPaused = false;
   /** When the first full chunk of this turn arrived. */
   #turnSinceMs: number | undefined;
 
-  constructor(socket: Socket, { frameBytesMax, silentMsMax = 5000 }: FramesInit) {
+  constructor(socket: Socket, { frameBytesMax, silentMsMax = 5000, answersPings = false }: SocketFramesInit) {
     this.#socket = socket;
     this.#frameBytesMax = frameBytesMax;
+    this.#answersPings = answersPings;
     const endChecks = checkRegularly(silentMsMax / checksPerSilence, () => this.#check());
     this.#ended = new Promise((_, reject) => {
       this.#end = (error) => {
@@ -89,8 +104,21 @@ export class SocketFrames implements Frames {
     return this.#socket.writableLength;
   }
 
-  send(parts: readonly Uint8Array[]): void {
-    if (!this.#isOver) this.#write(parts, 0);
+  get isOpen(): boolean {
+    return !this.#isOver;
+  }
+
+  /** @param onSent called when the frame was passed to the network */
+  send(parts: readonly Uint8Array[], onSent?: () => void): void {
+    if (!this.#isOver) this.#write(parts, 0, onSent);
+  }
+
+  /** Stops or resumes reading. The frames of the current chunk are still received. */
+  setPaused(isPaused: boolean): void {
+    if (isPaused === this.#isPaused) return;
+    this.#isPaused = isPaused;
+    if (isPaused) this.#socket.pause();
+    else this.#socket.resume();
   }
 
   receive(onFrame: (frame: Buffer) => void): Promise<never> {
@@ -102,6 +130,7 @@ export class SocketFrames implements Frames {
       } catch (error) {
         this.#end(error);
       }
+      if (this.#answersPings && (this.#isPinged || this.#partial !== undefined)) this.#answerPing();
     });
     this.#socket.resume();
     return this.#ended;
@@ -121,7 +150,16 @@ export class SocketFrames implements Frames {
     setTimeout(() => socket.destroy(), lingerMs).unref();
   }
 
-  #write(parts: readonly Uint8Array[], flag: number): void {
+  /** Data that is on its way is an answer, too. */
+  #answerPing(): void {
+    const nowMs = performance.now();
+    this.#isPinged = false;
+    if (this.unsentBytes > 0 || nowMs - this.#answeredAtMs < answerEveryMs) return;
+    this.#answeredAtMs = nowMs;
+    this.send([]);
+  }
+
+  #write(parts: readonly Uint8Array[], flag: number, onSent?: () => void): void {
     this.#idleChecks = 0;
     let bytes = 0;
     for (const part of parts) bytes += part.length;
@@ -129,12 +167,12 @@ export class SocketFrames implements Frames {
     header.writeUInt32BE(bytes + flag);
     // To hand each small part to the socket takes longer than to copy it.
     if (bytes < 4096 * parts.length) {
-      this.#socket.write(Buffer.concat([header, ...parts], headerBytes + bytes));
+      this.#socket.write(Buffer.concat([header, ...parts], headerBytes + bytes), onSent);
       return;
     }
     this.#socket.cork();
     this.#socket.write(header);
-    for (const part of parts) this.#socket.write(part);
+    for (const [at, part] of parts.entries()) this.#socket.write(part, at === parts.length - 1 ? onSent : undefined);
     this.#socket.uncork();
   }
 
@@ -147,7 +185,7 @@ export class SocketFrames implements Frames {
       this.#turnSinceMs = performance.now();
       setImmediate(() => {
         this.#turnSinceMs = undefined;
-        this.#socket.resume();
+        if (!this.#isPaused) this.#socket.resume();
       });
     } else if (performance.now() - this.#turnSinceMs > turnMsMax) this.#socket.pause();
   }
@@ -176,6 +214,7 @@ export class SocketFrames implements Frames {
   /** @returns `undefined` for an empty frame */
   #checked(header: number): number | undefined {
     const [bytes, limit] = [header % errorFlag, this.#frameBytesMax];
+    this.#isPinged ||= bytes === 0;
     if (bytes <= limit) return bytes === 0 ? undefined : header;
     throw new ApiError('MESSAGE_TOO_LARGE', `expected a frame of at most ${limit} bytes, got ${bytes}`, {
       metadata: { limit },
@@ -184,7 +223,7 @@ export class SocketFrames implements Frames {
 
   #check(): void {
     if (this.#isOver) return;
-    this.#silentChecks += 1;
+    if (!this.#isPaused) this.#silentChecks += 1;
     this.#idleChecks += 1;
     if (this.#silentChecks > checksPerSilence) {
       this.#end(new ApiError('UNAVAILABLE', 'the other side of the connection is silent'));

@@ -68,7 +68,7 @@ export interface HandlerHost {
 }
 
 // biome-ignore lint/suspicious/noExplicitAny: `Handlers` checks the types of all messages
-type AnyHandler = (...args: any[]) => unknown;
+export type AnyHandler = (...args: any[]) => unknown;
 
 /**
  * The definition of a service for grpc-js. Handlers encode responses themselves, so that the number
@@ -96,20 +96,29 @@ export function grpcService(service: ServiceDefinition): GrpcService {
   return Object.fromEntries(entries);
 }
 
-export function grpcHandlers<S extends ServiceDefinition>(
-  service: S,
-  handlers: Handlers<S>,
-  host: HandlerHost,
-): UntypedServiceImplementation {
+/** A method that has a handler. */
+export interface ServedMethod {
+  readonly key: string;
+  readonly method: MethodDefinition;
+  readonly handler: AnyHandler;
+}
+
+/** @throws TypeError if a method of the service's first release has no handler */
+export function servedMethods<S extends ServiceDefinition>(service: S, handlers: Handlers<S>): ServedMethod[] {
   const byKey = handlers as Readonly<Record<string, AnyHandler | undefined>>;
-  // grpc-js answers the calls of a method without a handler.
   const served = Object.entries(service.methods).filter(([key, method]) => !method.isAddedLater || byKey[key]);
-  const entries = served.map(([key, method]) => {
+  return served.map(([key, method]) => {
     const handler = byKey[key];
     if (handler === undefined) throw new TypeError(`no handler for ${pathOf(service, method)}`);
-    const bound = handler.bind(handlers);
-    if (!method.responseStream) return [key, unary(method, bound, host)];
-    return [key, method.requestStream ? bidirectional(method, bound, host) : serverStream(method, bound, host)];
+    return { key, method, handler: handler.bind(handlers) };
+  });
+}
+
+/** grpc-js answers the calls of a method without a handler. */
+export function grpcHandlers(served: readonly ServedMethod[], host: HandlerHost): UntypedServiceImplementation {
+  const entries = served.map(({ key, method, handler }) => {
+    if (!method.responseStream) return [key, unary(method, handler, host)];
+    return [key, method.requestStream ? bidirectional(method, handler, host) : serverStream(method, handler, host)];
   });
   return Object.fromEntries(entries);
 }
@@ -150,16 +159,28 @@ function stream(
   // grpc-js also listens for errors, and answers with them. Without a listener they would end the
   // process.
   call.on('error', () => responses.close());
-  return host.handle(call, async (context) => {
-    const { signal } = context;
-    signal.addEventListener('abort', () => responses.close(signal.reason), { once: true });
-    try {
-      await handler(context, responses);
-      if (!signal.aborted) call.end();
-    } catch (thrown) {
-      if (!signal.aborted) call.emit('error', host.explain(context, thrown));
-    } finally {
-      responses.close();
-    }
-  });
+  return host.handle(call, (context) =>
+    respond(context, responses, () => handler(context, responses), {
+      succeed: () => call.end(),
+      fail: (thrown) => call.emit('error', host.explain(context, thrown)),
+    }),
+  );
+}
+
+/** Runs the handler of a stream. Then it ends the call, unless that has ended already. */
+export async function respond(
+  { signal }: CallContext,
+  responses: Outgoing<unknown>,
+  handler: () => unknown,
+  call: { succeed(): void; fail(thrown: unknown): void },
+): Promise<void> {
+  signal.addEventListener('abort', () => responses.close(signal.reason), { once: true });
+  try {
+    await handler();
+    if (!signal.aborted) call.succeed();
+  } catch (thrown) {
+    if (!signal.aborted) call.fail(thrown);
+  } finally {
+    responses.close();
+  }
 }

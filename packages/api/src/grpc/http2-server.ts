@@ -3,9 +3,9 @@ import type { PeerCertificate, TLSSocket } from 'node:tls';
 import { type ServerOptions as GrpcServerOptions, Server, type ServerCredentials } from '@grpc/grpc-js';
 import { requireCallInternals } from './base-call.js';
 import type { Connections } from './connections.js';
-import type { FramesServer } from './frames-server.js';
 import { requireInternals } from './internals.js';
 import { type Limits, serverOptions, timerMsMax } from './limits.js';
+import { type FramedProtocols, routeProtocols } from './protocols.js';
 
 /**
  * A grpc-js server with limits for which grpc-js has no options. This file uses two members of
@@ -21,7 +21,7 @@ export interface GrpcServerComponents {
   readonly interceptors: NonNullable<GrpcServerOptions['interceptors']>;
   /** Tracks the server's connections. */
   readonly connections: Connections;
-  readonly frames: FramesServer | undefined;
+  readonly protocols: FramedProtocols;
   /**
    * Receives errors of the listening socket, such as a lack of file descriptors, and exceptions of
    * listeners.
@@ -31,7 +31,7 @@ export interface GrpcServerComponents {
 
 /** @throws Error if grpc-js lacks a member that the limits need */
 export function createGrpcServer(limits: Required<Limits>, components: GrpcServerComponents): Server {
-  const { interceptors, connections, frames, onError } = components;
+  const { interceptors, connections, protocols, onError } = components;
   const server = new Server({ ...serverOptions(limits), interceptors });
   requireInternals('a server of grpc-js', server, { commonServerOptions: 'object', createHttp2Server: 'function' });
   requireCallInternals();
@@ -49,7 +49,7 @@ export function createGrpcServer(limits: Required<Limits>, components: GrpcServe
     // Without a listener, an error of the socket would end the process.
     http2Server.on('error', onError);
     contain(http2Server, onError);
-    frames?.attach(http2Server);
+    routeProtocols(http2Server, limits.prefaceMs, protocols);
     http2Server.on('secureConnection', rememberCertificate);
     connections.watch(http2Server);
     // Runs before the listener of grpc-js, which reads the header.

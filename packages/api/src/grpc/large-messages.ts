@@ -1,5 +1,13 @@
+import { ApiError } from '../errors.js';
+
 /** Messages up to this size are bounded by the number of calls alone. */
-const smallBytesMax = 2 * 1024 * 1024;
+export const smallBytesMax: number = 2 * 1024 * 1024;
+
+/**
+ * Time limit for receiving a large message, in milliseconds. Meanwhile it uses space that others
+ * need.
+ */
+export const largeMessageMs = 60_000;
 
 /** Number of messages that are decompressed at the same time. */
 const decompressedAtOnceMax = 4;
@@ -51,4 +59,13 @@ export class LargeMessages {
       else next();
     }
   }
+}
+
+export function noSpace(): ApiError {
+  const message = 'too many large messages are being received: send this one again';
+  return new ApiError('OVERLOADED', message, { retryAfterMs: 100 });
+}
+
+export function tooSlow(): ApiError {
+  return new ApiError('DEADLINE_EXCEEDED', `a large message took longer than ${largeMessageMs} ms to arrive`);
 }

@@ -117,8 +117,8 @@ export const limitsDefault: Required<Limits> = {
   firstMessageMs: 10_000,
 };
 
-/** How often a server pings its clients, in milliseconds. For clients, see connector.ts. */
-const pingEveryMs = 30_000;
+/** How often a server pings its clients, in milliseconds. For clients, see silence.ts. */
+export const pingEveryMs = 30_000;
 
 /**
  * Options of grpc-js for a server. http2-server.ts sets the limits for which there is no option.

@@ -9,6 +9,8 @@ export interface CallStart {
   /** For example `/log.v1.Log/Produce`. */
   readonly method: string;
   readonly isStream: boolean;
+  /** Whether the call uses a framed connection instead of gRPC. */
+  readonly isFramed?: boolean;
   /** At a server: the client's address and port. At a client: the target of the channel. */
   readonly peer: string;
   /** The client's metadata. At a client, observers may add to it. */

@@ -1,4 +1,3 @@
-import type { Writable } from 'node:stream';
 import { ApiError } from '../errors.js';
 import type { Codec } from '../service.js';
 import { encode } from './codec.js';
@@ -8,20 +7,26 @@ import { encode } from './codec.js';
  */
 const unsentBytesMax = 1_048_576;
 
+/** The part of a `Writable` that takes encoded messages. */
+export interface MessageSink {
+  readonly writableNeedDrain: boolean;
+  write(message: Buffer, onSent: () => void): boolean;
+  end(): void;
+}
+
 /**
  * The sending side of a stream, at a server or a client. Its buffer is bounded if the caller awaits
  * each `write`.
  */
 export class Outgoing<T> {
-  readonly #stream: Writable;
+  readonly #stream: MessageSink;
   readonly #codec: Codec<T>;
   #unsentBytes = 0;
   #waiting: Array<{ readonly resolve: () => void; readonly reject: (error: Error) => void }> = [];
   #over: Error | undefined;
   #hasEnded = false;
 
-  /** @param stream takes encoded messages */
-  constructor(stream: Writable, codec: Codec<T>) {
+  constructor(stream: MessageSink, codec: Codec<T>) {
     this.#stream = stream;
     this.#codec = codec;
   }

@@ -25,6 +25,11 @@ export function toTrailer(error: ApiError): ErrorTrailer {
   return { code: status.code, details: status.message, metadata };
 }
 
+/** The encoded `google.rpc.Status` of an error. */
+export function statusBytesOf({ metadata }: ErrorTrailer): Buffer {
+  return metadata.get(detailsKey)[0] as Buffer;
+}
+
 /**
  * Converts a received error: from its details if they exist and have the same code, otherwise from
  * the status.

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import { connect } from 'node:net';
 import { ChannelCredentials, ServerCredentials } from '@grpc/grpc-js';
 import { describe, expect, it, vi } from 'vitest';
 import { ApiError, ApiServer, ClientTls, type ClientTlsInit, logV1, type Refusal } from '../../src/index.js';
@@ -14,6 +14,7 @@ import {
   TestAuthorizer,
   testAuthenticator,
 } from '../rig.js';
+import { AnyProtocol, rawServer } from './frames-rig.js';
 
 const echo: FramesHandler = (frames) => frames.receive((frame) => frames.send([frame]));
 
@@ -47,17 +48,6 @@ async function open(
   closeAfterTest(() => frames.close());
   const received: Buffer[] = [];
   return { frames, received, ended: frames.receive((frame) => received.push(frame)).catch((error: unknown) => error) };
-}
-
-/** A server that gives each of its connections to the test. */
-async function rawServer(onSocket: (socket: Socket) => void): Promise<string> {
-  const server = createServer((socket) => {
-    closeAfterTest(() => void socket.destroy());
-    onSocket(socket.on('error', () => {}).setNoDelay(true));
-  });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  closeAfterTest(() => void server.close());
-  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
 describe('framed connections', () => {
@@ -138,18 +128,6 @@ describe('framed connections', () => {
     expect(await once(socket, 'close')).toEqual([false]);
   });
 });
-
-/** Mutual TLS that accepts the protocol of every client. */
-class AnyProtocol extends ServerCredentials {
-  constructor(ca: TestCa, identity: Identity) {
-    const ALPNCallback = ({ protocols }: { protocols: string[] }): string | undefined => protocols[0];
-    super({ requestCert: true, rejectUnauthorized: true, ALPNCallback }, { ca: ca.pem, ...identity });
-  }
-
-  override _equals(other: ServerCredentials): boolean {
-    return this === other;
-  }
-}
 
 describe('framed connections with TLS', () => {
   async function secured() {

@@ -303,7 +303,7 @@ function grpcServer(limits: typeof limitsDefault, onError: (error: Error) => voi
   return createGrpcServer(limits, {
     interceptors: [],
     connections: new Connections(limits),
-    frames: undefined,
+    protocols: { calls: { accept() {} }, nodes: undefined },
     onError,
   });
 }

@@ -1,0 +1,155 @@
+import type { Socket } from 'node:net';
+import type { PeerCertificate } from 'node:tls';
+import type { Metadata } from '@grpc/grpc-js';
+import { ApiError } from '../../errors.js';
+import { grpcCodeName } from '../../grpc-code.js';
+import type { CallContext } from '../call-context.js';
+import type { Calls, OpenCall } from '../calls.js';
+import { decode } from '../codec.js';
+import type { Failures } from '../failures.js';
+import { respond, type ServedMethod } from '../handlers.js';
+import { once } from '../incoming.js';
+import { type LargeMessages, largeMessageMs, noSpace, tooSlow } from '../large-messages.js';
+import { Outgoing } from '../outgoing.js';
+import { type ErrorTrailer, fromTrailer, statusBytesOf } from '../trailer.js';
+import { type CallFrames, frameKinds, framesOf, malformed } from './call-frames.js';
+import { Inbox, requireSize } from './inbox.js';
+
+/** What the calls of one connection share. */
+export interface ServerConnection {
+  readonly socket: Socket;
+  readonly frames: CallFrames;
+  readonly peer: string;
+  readonly certificate: PeerCertificate | undefined;
+  /** Its open calls, by their numbers. */
+  readonly open: Map<number, ServerCall>;
+}
+
+export interface ServerCallInit {
+  readonly number: number;
+  readonly path: string;
+  readonly served: ServedMethod;
+  readonly messageBytesMax: number;
+}
+
+export interface ServerCallComponents {
+  readonly calls: Calls;
+  readonly failures: Failures;
+  readonly largeMessages: LargeMessages;
+}
+
+/** Passes a call on a framed connection through the checks of {@link Calls}, to its handler. */
+export class ServerCall {
+  readonly #init: ServerCallInit;
+  readonly #connection: ServerConnection;
+  readonly #with: ServerCallComponents;
+  readonly #call: OpenCall;
+  readonly #requests: Inbox;
+
+  constructor(init: ServerCallInit, connection: ServerConnection, components: ServerCallComponents) {
+    const { socket, frames, peer, certificate } = connection;
+    this.#init = init;
+    this.#connection = connection;
+    this.#with = components;
+    const onLarge = (bytes: number): (() => void) => this.#admitLarge(bytes);
+    this.#requests = new Inbox({ messageBytesMax: init.messageBytesMax, onLarge }, frames);
+    this.#call = components.calls.open(init.path, true, {
+      isFramed: true,
+      connection: () => socket,
+      bytesReceived: () => socket.bytesRead,
+      peer: () => peer,
+      certificate: () => certificate,
+      deadlineMs: () => Number.POSITIVE_INFINITY,
+      fail: (trailer) => this.#end(trailer),
+      release: () => {},
+    });
+  }
+
+  begin(metadata: Metadata): void {
+    this.#connection.open.set(this.#init.number, this);
+    this.#call.begin(metadata, () => void this.#call.handle((context) => this.#serve(context)));
+  }
+
+  /** Takes a frame of this call. */
+  receive(kind: number, body: Buffer): void {
+    try {
+      if (kind === frameKinds.message || kind === frameKinds.large) this.#requests.add(kind, body);
+      else if (kind === frameKinds.end) this.#call.endOfMessages(() => this.#requests.end());
+      else if (kind === frameKinds.cancel) this.cancel();
+      else throw malformed('a frame of a client', `the kind ${kind}`);
+    } catch (thrown) {
+      this.#call.end(this.#with.failures.errorOf(this.#init.path, thrown));
+    }
+  }
+
+  /** The client has cancelled the call, or its connection has closed. */
+  cancel(): void {
+    if (this.#leave()) this.#call.finish('CANCELLED', undefined);
+  }
+
+  #serve(context: CallContext): Promise<void> {
+    const { method, handler } = this.#init.served;
+    const { signal } = context;
+    signal.addEventListener('abort', () => this.#requests.drop(signal.reason), { once: true });
+    const requests = once(() => this.#requests.read((bytes) => this.#admitRequest(bytes, signal)));
+    const succeed = (): void => this.#end(undefined);
+    const write = (bytes: Buffer, onSent: () => void): boolean => this.#send(bytes, onSent);
+    const responses = new Outgoing({ writableNeedDrain: false, write, end: succeed }, method.responseType);
+    const fail = (thrown: unknown): void => this.#call.end(this.#with.failures.errorOfHandler(context, thrown));
+    return respond(context, responses, () => handler(requests, context, responses), { succeed, fail });
+  }
+
+  /** @throws the error with which the call has ended */
+  #admitRequest(bytes: Buffer, signal: AbortSignal): unknown {
+    let request: unknown;
+    try {
+      request = decode(this.#init.served.method.requestType, bytes);
+    } catch (error) {
+      this.#call.end(new ApiError('MALFORMED_MESSAGE', `the message cannot be decoded: ${(error as Error).message}`));
+    }
+    this.#call.receive(request as object, () => {});
+    signal.throwIfAborted();
+    return request;
+  }
+
+  #admitLarge(bytes: number): () => void {
+    const release = this.#call.isOfNodes ? () => {} : this.#with.largeMessages.enter(bytes);
+    if (release === undefined) throw noSpace();
+    this.#call.beginLargeMessage();
+    const timer = setTimeout(() => {
+      if (this.#requests.isReceiving) this.#call.end(tooSlow());
+    }, largeMessageMs).unref();
+    return () => {
+      clearTimeout(timer);
+      release();
+    };
+  }
+
+  #send(response: Buffer, onSent: () => void): boolean {
+    const { number, messageBytesMax } = this.#init;
+    try {
+      requireSize(response.length, messageBytesMax);
+    } catch (error) {
+      this.#call.end(error as ApiError);
+    }
+    this.#call.send(() => {
+      for (const frame of framesOf(response, onSent)) {
+        this.#connection.frames.send(frame.kind, number, frame.body, frame.onSent);
+      }
+    });
+    return true;
+  }
+
+  /** @param trailer absent for a success */
+  #end(trailer: ErrorTrailer | undefined): void {
+    if (!this.#leave()) return;
+    this.#connection.frames.send(frameKinds.status, this.#init.number, trailer && statusBytesOf(trailer));
+    this.#call.finish(grpcCodeName(trailer?.code ?? 0), trailer && fromTrailer(trailer));
+  }
+
+  /** @returns false if the call has ended before */
+  #leave(): boolean {
+    const { open } = this.#connection;
+    return open.get(this.#init.number) === this && open.delete(this.#init.number);
+  }
+}

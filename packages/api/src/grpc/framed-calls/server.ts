@@ -1,0 +1,100 @@
+import type { Socket } from 'node:net';
+import { TLSSocket } from 'node:tls';
+import { Metadata } from '@grpc/grpc-js';
+import { ApiError } from '../../errors.js';
+import { encodeStatus, toStatus } from '../../status.js';
+import { stopping } from '../calls.js';
+import type { Connections } from '../connections.js';
+import type { ServedMethod } from '../handlers.js';
+import { type Limits, pingEveryMs } from '../limits.js';
+import { CallFrames, callsProtocol, frameKinds, malformed } from './call-frames.js';
+import { ServerCall, type ServerCallComponents, type ServerConnection } from './server-call.js';
+
+export interface FramedCallsServerComponents extends ServerCallComponents {
+  readonly connections: Pick<Connections, 'takeSpare'>;
+}
+
+/** Serves the bidirectional methods of a server on framed connections. */
+export class FramedCallsServer {
+  readonly #limits: Required<Limits>;
+  readonly #with: FramedCallsServerComponents;
+  readonly #methods = new Map<string, ServedMethod>();
+  readonly #open = new Set<CallFrames>();
+
+  constructor(limits: Required<Limits>, components: FramedCallsServerComponents) {
+    this.#limits = limits;
+    this.#with = components;
+  }
+
+  add(path: string, served: ServedMethod): void {
+    if (served.method.requestStream) this.#methods.set(path, served);
+  }
+
+  /** A client whose connection is closed before the `hello` uses gRPC instead. */
+  accept(socket: Socket): void {
+    if (this.#with.connections.takeSpare(socket)) void this.#serve(socket);
+    else socket.destroy();
+  }
+
+  /** Closes all connections. End their calls first. */
+  stop(): void {
+    for (const frames of this.#open) frames.close(stopping());
+  }
+
+  /** Never throws. */
+  async #serve(socket: Socket): Promise<void> {
+    const frames = new CallFrames(socket, {
+      silentMsMax: pingEveryMs + this.#limits.pingTimeoutMs,
+      answersPings: true,
+      unreadBytesMax: this.#limits.streamWindowBytes,
+    });
+    const open = new Map<number, ServerCall>();
+    this.#open.add(frames);
+    try {
+      const certificate = socket instanceof TLSSocket ? socket.getPeerCertificate() : undefined;
+      const connection = { socket, frames, peer: `${socket.remoteAddress}:${socket.remotePort}`, certificate, open };
+      frames.send(frameKinds.hello, 0, Buffer.from(callsProtocol));
+      await frames.receive((kind, number, body) => {
+        if (kind === frameKinds.open) this.#begin(connection, number, body);
+        // Frames may cross the end of their call.
+        else open.get(number)?.receive(kind, body);
+      });
+    } catch (thrown) {
+      frames.close(this.#with.failures.errorOf(callsProtocol, thrown));
+    }
+    this.#open.delete(frames);
+    for (const call of open.values()) call.cancel();
+  }
+
+  /** @throws ApiError with which the connection must end */
+  #begin(connection: ServerConnection, number: number, body: Buffer): void {
+    const { messageBytesMax, sessionMemoryMb } = this.#limits;
+    const { frames, open } = connection;
+    if (open.has(number)) throw malformed('the number of a new call', `${number} again`);
+    // The responses of ended calls stay in memory until the client reads them.
+    if (frames.unsentBytes > sessionMemoryMb * 1e6) {
+      throw new ApiError('OVERLOADED', `more than ${sessionMemoryMb} MB of responses wait for this client`);
+    }
+    const { path, metadata } = headersIn(body, this.#limits);
+    const served = this.#methods.get(path);
+    if (served === undefined) {
+      const error = new ApiError('UNIMPLEMENTED', `${path} is not served on framed connections`);
+      frames.send(frameKinds.status, number, encodeStatus(toStatus(error)));
+    } else new ServerCall({ number, path, served, messageBytesMax }, connection, this.#with).begin(metadata);
+  }
+}
+
+/** The body of a frame of the kind `open`. @throws ApiError `MALFORMED_MESSAGE` */
+function headersIn(body: Buffer, { headerBytesMax, headersMax }: Limits): { path: string; metadata: Metadata } {
+  if (body.length > headerBytesMax) throw malformed(`headers of at most ${headerBytesMax} bytes`, body.length);
+  const metadata = new Metadata();
+  try {
+    const [path, ...pairs] = JSON.parse(body.toString());
+    if (typeof path !== 'string' || pairs.length > headersMax) throw new TypeError('no path, or too many headers');
+    for (const [name, value] of pairs)
+      metadata.add(name, name.endsWith('-bin') ? Buffer.from(`${value}`, 'base64') : `${value}`);
+    return { path, metadata };
+  } catch {
+    throw malformed(`a JSON array with a method's path and at most ${headersMax} headers`, 'other bytes');
+  }
+}

@@ -1,0 +1,595 @@
+import { once } from 'node:events';
+import { type AddressInfo, connect, type Socket } from 'node:net';
+import { createServer as createTlsServer } from 'node:tls';
+import { describe, expect, it } from 'vitest';
+import { CallFrames, callsPreface, frameKinds } from '../../src/grpc/framed-calls/call-frames.js';
+import {
+  type ApiChannel,
+  ApiError,
+  ApiServer,
+  type CallOutcome,
+  type CallSettings,
+  type CallStart,
+  type ChannelInit,
+  ClientTls,
+  type Handlers,
+  type Limits,
+  logV1,
+  type Refusal,
+} from '../../src/index.js';
+import { TestCa } from '../certificates.js';
+import {
+  closeAfterTest,
+  drain,
+  eventually,
+  failureOf,
+  logClient,
+  memoryLog,
+  openChannel,
+  produceRequest,
+  roundTrips,
+  serve,
+  serveSecured,
+  simulateTime,
+  TestAuthorizer,
+  testAuthenticator,
+  until,
+} from '../rig.js';
+import { AnyProtocol, rawServer } from './frames-rig.js';
+
+type LogHandlers = Partial<Handlers<typeof logV1.LogDefinition>>;
+
+const mebibyte = 1 << 20;
+const appendPath = '/log.v1.Log/Append';
+const request = (batch: Buffer | string, log = 'orders') =>
+  logV1.AppendRequest.fromPartial({ log, batch: Buffer.from(batch) });
+
+/** Answers each batch with an error whose message is that batch. */
+const echo: LogHandlers = {
+  async append(requests, _context, responses) {
+    for await (const { batch } of requests) {
+      const value = { code: 2, message: Buffer.from(batch).toString(), details: [] };
+      await responses.write({ result: { $case: 'error', value } });
+    }
+  },
+};
+const textOf = ({ result }: logV1.AppendResponse) => (result?.$case === 'error' ? result.value.message : undefined);
+
+/** Records the calls of a server or a channel. */
+function watcher() {
+  const calls: (CallStart & { outcome?: CallOutcome })[] = [];
+  const observer = (start: CallStart) => {
+    const call: (typeof calls)[number] = { ...start };
+    calls.push(call);
+    return {
+      ended(outcome: CallOutcome) {
+        call.outcome = outcome;
+      },
+    };
+  };
+  return { calls, observers: [observer] };
+}
+
+const appendOf = (channel: ApiChannel, framedTo: string, settings: CallSettings = {}) =>
+  channel.client(logV1.LogDefinition).append({ framedTo, ...settings });
+
+async function exchange(call: ReturnType<typeof appendOf>, ...texts: string[]) {
+  for (const text of texts) void call.write(request(text));
+  call.end();
+  return (await drain(call)).map(textOf);
+}
+
+async function setUp(handlers = echo, limits: Partial<Limits> = {}, init: Partial<ChannelInit> = {}) {
+  const { calls, observers } = watcher();
+  const served = await serve(handlers, { limits }, { observers });
+  const channel = openChannel(served.target, init);
+  return { ...served, calls, channel, append: (settings?: CallSettings) => appendOf(channel, served.target, settings) };
+}
+
+/** Passes connections on. `refuses` judges one by its first byte. */
+async function proxyTo(port: number, refuses = (_first: number) => false) {
+  const proxy = { target: '', connections: 0, sockets: [] as Socket[], isStuck: false, stuckUntilGrpcEnded: false };
+  proxy.target = await rawServer((socket) => {
+    proxy.connections += 1;
+    if (proxy.isStuck) {
+      proxy.sockets[0]!.once('end', () => (proxy.stuckUntilGrpcEnded ||= !socket.readableEnded));
+      return void socket.resume();
+    }
+    socket.once('data', (first: Buffer) => {
+      if (refuses(first[0]!)) return void socket.end('HTTP/1.1 400 Bad Request\r\n\r\n');
+      const upstream = connect(port, '127.0.0.1').on('error', () => {});
+      closeAfterTest(() => void upstream.destroy());
+      upstream.write(first);
+      socket.pipe(upstream).pipe(socket);
+      proxy.sockets.push(socket, upstream);
+    });
+  });
+  return proxy;
+}
+
+/** A client that sends any frames, and reads unless it is paused. */
+function rawClient(port: number) {
+  const socket = connect(port, '127.0.0.1');
+  socket.write(callsPreface);
+  const frames = new CallFrames(socket, { unreadBytesMax: mebibyte });
+  closeAfterTest(() => frames.close());
+  const statuses = new Map<number, string>();
+  const ended = failureOf(
+    frames.receive((kind, number, body) => void (kind === frameKinds.status && statuses.set(number, `${body}`))),
+  );
+  const open = (number: number, path = appendPath) =>
+    frames.send(frameKinds.open, number, Buffer.from(JSON.stringify([path])));
+  const announce = (number: number, bytes: number) => {
+    const length = Buffer.alloc(4);
+    length.writeUInt32BE(bytes);
+    frames.send(frameKinds.large, number, length);
+  };
+  const statusOf = async (number: number) => {
+    await eventually(() => statuses.has(number), `call ${number} has ended`);
+    return statuses.get(number);
+  };
+  return { socket, frames, ended, open, announce, statusOf };
+}
+
+describe('a framed call', () => {
+  it('carries messages of any size in their order, and is observed on both sides', async () => {
+    const { target, calls } = await setUp();
+    const own = watcher();
+    const channel = openChannel(target, {}, own);
+    const texts = [0, 1, 70_000, 2 * mebibyte - 20, 5 * mebibyte, 2].map((bytes) => `${bytes % 7}`.repeat(bytes));
+    const answers = await exchange(appendOf(channel, target, { metadata: { colour: 'red' } }), ...texts);
+    expect(answers.map((answer, at) => answer === texts[at])).toEqual(texts.map(() => true));
+    const outcome = { code: 'OK', messagesSent: 6, messagesReceived: 6 };
+    for (const side of [calls, own.calls])
+      expect(side).toMatchObject([{ method: appendPath, isFramed: true, outcome }]);
+    expect(calls[0]!.metadata.get('colour')).toEqual(['red']);
+  });
+
+  it('shares one connection with the others, and ends alone', async () => {
+    const { append, calls } = await setUp();
+    const [one, other] = [append(), append()];
+    await eventually(() => calls.length === 2, 'both have begun');
+    one.cancel();
+    expect(await failureOf(drain(one))).toMatchObject({ code: 'CANCELLED' });
+    expect(await exchange(other, 'tea')).toEqual(['tea']);
+    expect(await exchange(append(), 'milk')).toEqual(['milk']);
+    expect(calls.map(({ outcome }) => outcome?.code)).toEqual(['CANCELLED', 'OK', 'OK']);
+    expect(new Set(calls.map(({ peer }) => peer)).size).toBe(1);
+  });
+
+  it('delivers its responses before the error of the handler, and hides a defect', async () => {
+    const defect = new Error('a secret');
+    const { append, defects } = await setUp({
+      async append(requests, _context, responses) {
+        for await (const { log } of requests) {
+          await responses.write({ result: undefined });
+          throw log === 'orders' ? new ApiError('OVERLOADED', 'later', { retryAfterMs: 7 }) : defect;
+        }
+      },
+    });
+    const [one, other] = [append(), append()];
+    void one.write(request(''));
+    void other.write(request('', 'other'));
+    const responses = one[Symbol.asyncIterator]();
+    expect(await responses.next()).toMatchObject({ done: false });
+    expect(await failureOf(responses.next())).toMatchObject({ code: 'OVERLOADED', retryAfterMs: 7 });
+    expect(await failureOf(one.write(request('')))).toMatchObject({ code: 'OVERLOADED' });
+    expect(await failureOf(drain(other))).toMatchObject({
+      code: 'INTERNAL',
+      message: expect.not.stringMatching(/secret/),
+    });
+    expect(defects).toMatchObject([{ error: defect }]);
+  });
+
+  it('sends nothing if it is cancelled while it connects', async () => {
+    const { append, calls } = await setUp();
+    const abort = new AbortController();
+    const call = append({ signal: abort.signal });
+    void call.write(request('tea'));
+    abort.abort('enough');
+    expect(await failureOf(drain(call))).toMatchObject({ code: 'CANCELLED', cause: 'enough' });
+    await exchange(append());
+    expect(calls).toHaveLength(1);
+  });
+
+  it('sends a request as it was at the time of the write', async () => {
+    const call = (await setUp()).append();
+    const changing = request('tea');
+    void call.write(changing);
+    changing.batch.fill(0);
+    expect(await exchange(call)).toEqual(['tea']);
+  });
+
+  it('continues after its channel was closed', async () => {
+    const { append, channel, calls } = await setUp();
+    const call = append();
+    await eventually(() => calls.length === 1, 'it has begun');
+    channel.close();
+    expect(() => append()).toThrow('the channel was closed');
+    expect(await exchange(call, 'tea')).toEqual(['tea']);
+  });
+
+  it('ends with STOPPING, and does not delay the stop', async () => {
+    const { append, server, calls } = await setUp();
+    const failure = failureOf(drain(append()));
+    await eventually(() => calls.length === 1, 'it has begun');
+    await server.stop(3_600_000);
+    expect(await failure).toMatchObject({ code: 'STOPPING' });
+  });
+
+  it('ends on both sides when its connection is lost, and the next one connects again', async () => {
+    const { server, calls } = await setUp();
+    const proxy = await proxyTo(server.port);
+    const channel = openChannel(proxy.target);
+    const failure = failureOf(drain(appendOf(channel, proxy.target)));
+    await eventually(() => calls.length === 1, 'it has begun');
+    for (const socket of proxy.sockets) socket.destroy();
+    expect(await failure).toMatchObject({ code: 'UNAVAILABLE' });
+    await eventually(() => server.openCalls === 0, 'the server has noticed');
+    await exchange(appendOf(channel, proxy.target));
+    expect(calls).toMatchObject([{ outcome: { code: 'CANCELLED' } }, { isFramed: true }]);
+  });
+
+  it('notices a silent server, and closes the connection of gRPC too', async () => {
+    const { server, calls } = await setUp();
+    const proxy = await proxyTo(server.port);
+    const channel = openChannel(proxy.target, { silentMsMax: 400 });
+    await channel.connect(120_000);
+    const failure = failureOf(drain(appendOf(channel, proxy.target)));
+    await eventually(() => calls.length === 1, 'it has begun');
+    const framed = proxy.sockets[3]!;
+    const { bytesRead } = framed;
+    await eventually(() => framed.bytesRead >= bytesRead + 4 * 4, 'the server has answered four pings');
+    expect(calls[0]!.outcome).toBeUndefined();
+    framed.unpipe().pause();
+    expect(await failure).toMatchObject({ code: 'UNAVAILABLE' });
+    await eventually(() => proxy.sockets[0]!.readableEnded || proxy.sockets[0]!.destroyed, 'gRPC has disconnected');
+  });
+});
+
+describe('a framed connection', () => {
+  it('is not used again after the connection of gRPC has ended', async () => {
+    const { server, calls } = await setUp();
+    const proxy = await proxyTo(server.port);
+    const channel = openChannel(proxy.target);
+    await channel.connect(120_000);
+    await exchange(appendOf(channel, proxy.target));
+    proxy.sockets[0]!.destroy();
+    await eventually(() => proxy.sockets[2]!.readableEnded || proxy.sockets[2]!.destroyed, 'it is closed');
+    await exchange(appendOf(channel, proxy.target));
+    expect(calls.map(({ isFramed }) => isFramed)).toEqual([true, true]);
+  });
+
+  it('is given up with the connection of gRPC if the server hangs while it opens', async () => {
+    const { server } = await setUp();
+    const proxy = await proxyTo(server.port);
+    const own = watcher();
+    const channel = openChannel(proxy.target, { silentMsMax: 400 }, own);
+    await channel.connect(120_000);
+    proxy.isStuck = true;
+    proxy.sockets[1]!.unpipe().pause();
+    const call = appendOf(channel, proxy.target);
+    await eventually(() => proxy.sockets[0]!.readableEnded || proxy.sockets[0]!.destroyed, 'gRPC has disconnected');
+    await eventually(() => own.calls.length === 1, 'the call has begun');
+    call.cancel();
+    // Otherwise the call would first have waited for a hello, and then for the same silence.
+    expect([own.calls[0]!.isFramed, proxy.stuckUntilGrpcEnded]).toEqual([false, true]);
+  });
+
+  it("lets a call pass another one's backlog, which a cancellation drops", async () => {
+    const order: string[] = [];
+    const { append, calls } = await setUp({
+      async append(requests) {
+        for await (const { log } of requests) order.push(log);
+      },
+    });
+    await exchange(append());
+    const [bulk, small] = [append(), append()];
+    for (let count = 0; count < 50; count += 1) void bulk.write(request(Buffer.alloc(mebibyte), 'bulk'));
+    void small.write(request('', 'small'));
+    bulk.cancel();
+    await exchange(small);
+    expect(calls[1]!.outcome?.code).toBe('CANCELLED');
+    expect([['small'], ['bulk', 'small']]).toContainEqual(order);
+  });
+});
+
+describe('a call uses gRPC instead', () => {
+  it('if a proxy completes TLS without the protocol', async () => {
+    const ca = await TestCa.create();
+    const server = createTlsServer(await ca.issue('server'), (socket) => socket.on('error', () => {}).resume());
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    closeAfterTest(() => void server.close());
+    const identity = await ca.issue('alice');
+    const credentials = await ClientTls.open(async () => ({ ca: ca.pem, ...identity }));
+    closeAfterTest(() => credentials.close());
+    const target = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const { calls, observers } = watcher();
+    // No timer ends the attempt.
+    simulateTime();
+    const call = appendOf(openChannel(target, {}, { credentials, observers }), target);
+    await eventually(() => calls.length === 1, 'the call has begun', 20_000);
+    call.cancel();
+    expect(calls).toMatchObject([{ isFramed: false }]);
+  });
+
+  it('behind a proxy, and tries frames again only on a new connection', async () => {
+    const { server, calls } = await setUp();
+    let isHttp2Only = true;
+    const proxy = await proxyTo(server.port, (first) => isHttp2Only && first !== 'P'.charCodeAt(0));
+    const channel = openChannel(proxy.target);
+    await channel.connect(120_000);
+    for (const text of ['tea', 'milk']) expect(await exchange(appendOf(channel, proxy.target), text)).toEqual([text]);
+    expect([proxy.connections, ...calls.map(({ isFramed }) => isFramed)]).toEqual([2, false, false]);
+
+    isHttp2Only = false;
+    const failure = failureOf(drain(appendOf(channel, proxy.target)));
+    await eventually(() => calls.length === 3, 'it has begun');
+    for (const socket of proxy.sockets) socket.destroy();
+    await failure;
+    await channel.connect(120_000);
+    await exchange(appendOf(channel, proxy.target));
+    expect(calls.at(-1)).toMatchObject({ isFramed: true });
+  });
+
+  it("if the server's TLS knows only HTTP/2, as in earlier releases", async () => {
+    const { calls, observers } = watcher();
+    const { target, ca } = await serveSecured(new TestAuthorizer(['alice produce orders']), echo, { observers });
+    const identity = await ca.issue('alice');
+    const credentials = await ClientTls.open(async () => ({ ca: ca.pem, ...identity }));
+    closeAfterTest(() => credentials.close());
+    expect(await exchange(appendOf(openChannel(target, {}, { credentials }), target), 'tea')).toEqual(['tea']);
+    expect(calls).toMatchObject([{ isFramed: false }]);
+  });
+
+  it('if other clients need the room for connections', async () => {
+    const { append, target, calls, channel } = await setUp(echo, { connectionsMax: 4 });
+    await channel.connect(120_000);
+    const failure = failureOf(drain(append()));
+    await eventually(() => calls.length === 1, 'it has begun');
+    await logClient(target).produce(produceRequest('tea'));
+    expect(await failure).toMatchObject({ code: 'UNAVAILABLE' });
+    expect(await exchange(append(), 'tea')).toEqual(['tea']);
+    expect([calls[0]!.isFramed, calls.at(-1)!.isFramed]).toEqual([true, false]);
+    for (const value of ['third', 'fourth']) await logClient(target).produce(produceRequest(value));
+  });
+
+  it('if it has a time limit', async () => {
+    const { append, calls } = await setUp();
+    await exchange(append({ timeoutMs: 120_000 }));
+    expect(calls).toMatchObject([{ isFramed: false }]);
+  });
+});
+
+describe('access to framed calls', () => {
+  async function secured() {
+    const ca = await TestCa.create();
+    const authorizer = new TestAuthorizer(['alice produce orders']);
+    const refusals: Refusal[] = [];
+    const { calls, observers } = watcher();
+    const security = { authenticator: testAuthenticator, authorizer, onRefused: (one: Refusal) => refusals.push(one) };
+    const credentials = new AnyProtocol(ca, await ca.issue('server'));
+    const server = new ApiServer({ address: '127.0.0.1:0' }, { credentials, security, observers, onDefect: () => {} });
+    await server.serve(logV1.LogDefinition, { ...memoryLog(), ...echo }).start();
+    closeAfterTest(() => server.stop(0));
+    const target = `127.0.0.1:${server.port}`;
+    const appendAs = async (name: string, settings?: CallSettings) => {
+      const identity = await ca.issue(name);
+      const tls = await ClientTls.open(async () => ({ ca: ca.pem, ...identity }));
+      closeAfterTest(() => tls.close());
+      return appendOf(openChannel(target, {}, { credentials: tls }), target, settings);
+    };
+    return { authorizer, refusals, calls, appendAs };
+  }
+
+  it.each([
+    ['unnamed', {}, 'UNAUTHENTICATED'],
+    ['bob', {}, 'PERMISSION_DENIED'],
+    ['bob', { 'commitlog-forwarded': '1 alice' }, 'PERMISSION_DENIED'],
+  ])('is refused and audited for %s with the headers %j', async (name, metadata, code) => {
+    const { appendAs, authorizer, refusals, calls } = await secured();
+    expect(await failureOf(exchange(await appendAs(name, { metadata }), 'tea'))).toMatchObject({ code });
+    expect(calls).toMatchObject([{ isFramed: true, outcome: { messagesSent: 0 } }]);
+    // The authorizer audits its own denials.
+    expect([...refusals, ...authorizer.asked]).toHaveLength(1);
+  });
+
+  it('ends for an idle call when its grant is revoked', async () => {
+    const { appendAs, authorizer, calls } = await secured();
+    const call = await appendAs('alice');
+    const responses = call[Symbol.asyncIterator]();
+    void call.write(request('tea'));
+    expect(textOf((await responses.next()).value)).toBe('tea');
+    authorizer.change([]);
+    expect(await failureOf(responses.next())).toMatchObject({ code: 'PERMISSION_DENIED' });
+    expect(calls).toMatchObject([{ isFramed: true, outcome: { principal: { subject: 'alice' } } }]);
+  });
+});
+
+describe('limits of framed calls', () => {
+  it.each([
+    ['server', 1000, 2000],
+    ['server', 3 * mebibyte, 4 * mebibyte],
+    ['client', 1000, 2000],
+  ])(
+    'end only the call whose message is too large for the %s, above %i bytes',
+    async (side, messageBytesMax, bytes) => {
+      const limits = { messageBytesMax };
+      const { append } = await (side === 'server' ? setUp(echo, limits) : setUp(echo, {}, { limits }));
+      const other = append();
+      expect(await failureOf(exchange(append(), 'x'.repeat(bytes)))).toMatchObject({ code: 'MESSAGE_TOO_LARGE' });
+      expect(await exchange(other, 'tea')).toEqual(['tea']);
+    },
+  );
+
+  it('end a call whose response is too large', async () => {
+    const { append } = await setUp(
+      flood(1, () => {}, 2000),
+      { messageBytesMax: 1000 },
+    );
+    expect(await failureOf(drain(append()))).toMatchObject({ code: 'MESSAGE_TOO_LARGE' });
+  });
+
+  it('share the space for large messages with gRPC, and give it back', async () => {
+    const { server, target, calls, append } = await setUp(echo, { largeMessagesBytesMax: 4 * mebibyte });
+    const raw = rawClient(server.port);
+    raw.open(1);
+    raw.announce(1, 3 * mebibyte);
+    raw.open(2);
+    raw.announce(2, 3 * mebibyte);
+    expect(await raw.statusOf(2)).toContain('OVERLOADED');
+    const large = produceRequest(Buffer.alloc(3 * mebibyte));
+    expect(await failureOf(logClient(target).produce(large))).toMatchObject({ code: 'OVERLOADED' });
+    raw.frames.close();
+    await eventually(() => calls[0]!.outcome !== undefined, 'the server has noticed');
+    const text = 'x'.repeat(3 * mebibyte);
+    expect(await exchange(append(), text, text)).toHaveLength(2);
+  });
+
+  it('count the calls of a connection, and the time until their first message', async () => {
+    const { append } = await setUp(echo, { streamsMax: 1, firstMessageMs: 200 });
+    const failures = await Promise.all([append(), append()].map((call) => failureOf(drain(call))));
+    expect(failures).toMatchObject([{ code: 'DEADLINE_EXCEEDED' }, { code: 'OVERLOADED' }]);
+  });
+
+  it('slow a client down while the handler does not read', async () => {
+    const gate = new AbortController();
+    let received = 0;
+    const { append } = await setUp(
+      {
+        async append(requests) {
+          await until(gate.signal);
+          for await (const _ of requests) received += 1;
+        },
+      },
+      {},
+      { silentMsMax: 3_600_000 },
+    );
+    const call = append();
+    let written = 0;
+    const writing = (async () => {
+      for (; written < 100; written += 1) await call.write(request(Buffer.alloc(mebibyte)));
+      call.end();
+    })();
+    await untilStill(() => written);
+    expect(written).toBeLessThan(50);
+    gate.abort();
+    await Promise.all([writing, drain(call)]);
+    expect(received).toBe(100);
+  });
+
+  it('slow a handler down while the client does not read', async () => {
+    let written = 0;
+    const { append } = await setUp(
+      flood(100, () => (written += 1)),
+      {},
+      { silentMsMax: 200 },
+    );
+    const call = append();
+    call.end();
+    await untilStill(() => written);
+    expect(written).toBeLessThan(50);
+    expect(await drain(call)).toHaveLength(100);
+  });
+
+  it('do not keep a connection waiting for the unread responses of an ended call', async () => {
+    const { append, calls } = await setUp(
+      flood(1, () => {}, 600_000),
+      {},
+      { limits: { streamWindowBytes: mebibyte } },
+    );
+    const unread = [append(), append()];
+    await eventually(() => calls.filter(({ outcome }) => outcome).length === 2, 'both have ended');
+    // The second response pauses the connection until one of them is read or cancelled.
+    await drain(unread[1]!);
+    expect(await drain(append())).toHaveLength(1);
+    expect(await drain(unread[0]!)).toHaveLength(1);
+  });
+
+  it('close a connection that begins calls and reads none of their responses', async () => {
+    const { server, calls } = await setUp(
+      flood(100, () => {}),
+      { sessionMemoryMb: 8 },
+    );
+    const raw = rawClient(server.port);
+    raw.socket.pause();
+    let number = 0;
+    await eventually(() => {
+      raw.frames.send(frameKinds.cancel, number);
+      raw.open(++number);
+      return !raw.frames.isOpen;
+    }, 'the connection is closed');
+    expect(calls.length).toBeLessThan(50);
+  });
+});
+
+describe('bad frames', () => {
+  const bytes = (text: string) => Buffer.from(text);
+
+  it.each([
+    ['a message that cannot be decoded', frameKinds.message, Buffer.from([0xff])],
+    ['a length of three bytes', frameKinds.large, Buffer.alloc(3)],
+    ['a small length', frameKinds.large, Buffer.alloc(4)],
+    ['an unknown kind', 99, Buffer.alloc(0)],
+  ])('end their call: %s', async (_, kind, body) => {
+    const { server, defects } = await setUp();
+    const raw = rawClient(server.port);
+    raw.open(1);
+    raw.frames.send(kind, 1, body);
+    expect(await raw.statusOf(1)).toContain('MALFORMED_MESSAGE');
+    expect([raw.frames.isOpen, defects]).toEqual([true, []]);
+  });
+
+  it('end a call whose large message is cut off', async () => {
+    const raw = rawClient((await setUp()).server.port);
+    raw.open(1);
+    raw.announce(1, 3 * mebibyte);
+    raw.frames.send(frameKinds.end, 1);
+    expect(await raw.statusOf(1)).toContain('MALFORMED_MESSAGE');
+  });
+
+  it.each([
+    ['no JSON', 2, bytes('[')],
+    ['no path', 2, bytes('[7]')],
+    ['an invalid header', 2, bytes(`["${appendPath}", ["a b", "c"]]`)],
+    ['long headers', 2, bytes(`["${appendPath}", ["a", "${'b'.repeat(20_000)}"]]`)],
+    ['the number of an open call', 1, bytes(`["${appendPath}"]`)],
+  ])('end their connection: %s', async (_, number, body) => {
+    const { server, defects } = await setUp();
+    const raw = rawClient(server.port);
+    raw.open(1);
+    raw.frames.send(frameKinds.open, number, body);
+    expect(await raw.ended).toMatchObject({ code: 'MALFORMED_MESSAGE' });
+    await eventually(() => server.openCalls === 0, 'its calls have ended');
+    expect(defects).toEqual([]);
+  });
+
+  it('reach no observer if they name another method than a bidirectional one', async () => {
+    const { server, calls } = await setUp();
+    const raw = rawClient(server.port);
+    for (const [number, path] of ['/log.v1.Log/Produce', '/none'].entries()) {
+      raw.open(number, path);
+      expect(await raw.statusOf(number)).toContain('UNIMPLEMENTED');
+    }
+    expect(calls).toEqual([]);
+  });
+});
+
+/** Sends responses without reading a request. */
+function flood(count: number, onWritten: () => void, bytes = mebibyte): LogHandlers {
+  const value = { code: 2, message: 'x'.repeat(bytes), details: [] };
+  return {
+    async append(_requests, _context, responses) {
+      for (let sent = 0; sent < count; sent += 1) {
+        await responses.write({ result: { $case: 'error', value } });
+        onWritten();
+      }
+    },
+  };
+}
+
+/** Waits until a count has begun to grow, and has stopped. */
+async function untilStill(count: () => number): Promise<void> {
+  await eventually(() => count() > 0, 'it has begun');
+  for (let before = 0; count() > before; await roundTrips()) before = count();
+}
