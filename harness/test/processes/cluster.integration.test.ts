@@ -1,11 +1,14 @@
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
 import { constants } from 'node:os';
 import { join } from 'node:path';
-import { adminV1, fromStatus, logsV1, logV1, manyLogsV1 } from '@commitlog/api';
+import { adminV1, ClientTls, fromStatus, logsV1, logV1, manyLogsV1 } from '@commitlog/api';
 import { membershipV1, raftV1 } from '@commitlog/api/peer';
-import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
+import { connect } from '@commitlog/client';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type NodeProcess, ProcessCluster } from '../../cluster/process-cluster.js';
+import { sdkSettingsOf } from '../../cluster/sdk.js';
 import { judge } from '../../faults/judge.js';
 import { Load } from '../../faults/load.js';
 import { TraceRecorder } from '../../faults/trace-recorder.js';
@@ -86,8 +89,12 @@ describe('three processes with certificates', () => {
     await vi.waitFor(() => log(leader).produce({ record: recordOf('tea'), log: 'idle/used' }), 60_000);
     const names = ['default', 'idle/empty', 'idle/used'];
     const states = new Map<string, string>();
-    const streams = cluster.nodes.map((node) => {
-      const stream = cluster.client(node, manyLogsV1.ManyLogsDefinition, 'reader').readMany();
+    const ways = cluster.nodes.flatMap((node) => [
+      { way: `gRPC to ${node.name}`, node, settings: {} },
+      { way: `frames to ${node.name}`, node, settings: { framedTo: cluster.addressOf(node) } },
+    ]);
+    const streams = ways.map(({ way, node, settings }) => {
+      const stream = cluster.client(node, manyLogsV1.ManyLogsDefinition, 'reader').readMany(settings);
       const follow = async (): Promise<void> => {
         for (const [at, name] of names.entries()) {
           const value = logV1.ReadRequest.fromPartial({ log: name, follow: true });
@@ -95,7 +102,7 @@ describe('three processes with certificates', () => {
           await stream.write({ number: BigInt(at), action: { $case: 'more', value: 100 } });
         }
         for await (const { number, result } of stream) {
-          states.set(`${node.name} ${number}`, result?.$case === 'end' ? fromStatus(result.value).code : 'open');
+          states.set(`${way} ${number}`, result?.$case === 'end' ? fromStatus(result.value).code : 'open');
         }
       };
       follow().catch(() => states.clear());
@@ -103,13 +110,36 @@ describe('three processes with certificates', () => {
     });
     const untilStates = (...expected: readonly string[]) =>
       vi.waitFor(() => {
-        for (const { name } of cluster.nodes)
-          expect(names.map((_, at) => states.get(`${name} ${at}`))).toEqual(expected);
+        for (const { way } of ways) expect(names.map((_, at) => states.get(`${way} ${at}`))).toEqual(expected);
       }, 20_000);
     await untilStates('open', 'open', 'open');
     await writeFile(join(cluster.dir, 'policy.csv'), 'p, reader, idle/*, consume, deny\n', { flag: 'a' });
     await untilStates('open', 'PERMISSION_DENIED', 'PERMISSION_DENIED');
     for (const stream of streams) stream.cancel();
+  });
+
+  it("carries the SDK's appends and reads of many partitions on frames", async () => {
+    const secure = vi.spyOn(ClientTls.prototype, 'secure');
+    onTestFinished(() => secure.mockRestore());
+    await using client = await connect({ ...sdkSettingsOf(cluster), deadlineMs: 120_000 });
+    await client.logs.create('framed', { partitions: 12 });
+    const log = await client.partitioned('framed');
+    const keys = Array.from({ length: 100 }, (_, at) => `key-${at}`);
+    const value = randomBytes(10_000);
+    await Promise.all(keys.map((key) => log.append(value, { key })));
+    const counts = await Promise.all(
+      log.partitions.map(async (partition) => {
+        let count = 0;
+        for await (const _ of partition.read({ from: 'start', follow: false })) count += 1;
+        return count;
+      }),
+    );
+    expect(counts.reduce((sum, count) => sum + count)).toBe(keys.length);
+    // A client that falls back to gRPC says nothing, so only its sockets show the way.
+    const sockets = await Promise.all(secure.mock.results.map((result) => result.value));
+    for (const direction of ['bytesWritten', 'bytesRead']) {
+      expect(sockets.reduce((sum, socket) => sum + socket[direction], 0)).toBeGreaterThan(500_000);
+    }
   });
 
   it('audits a denial that does not end its call', async () => {
