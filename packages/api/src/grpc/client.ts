@@ -40,7 +40,8 @@ export interface CallSettings {
   /**
    * The `host:port` that the call goes to. A bidirectional call without a time limit then uses a
    * framed connection if that server accepts one, which costs less for each message than gRPC.
-   * These calls share one window, so a call that is not read holds up the others.
+   * These calls share one window. So a call that is not read holds up the others, and a server
+   * that stops reading for `silentMsMax` counts as silent.
    */
   readonly framedTo?: string;
 }

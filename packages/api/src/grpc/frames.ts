@@ -45,6 +45,8 @@ export interface SocketFramesInit extends FramesInit {
 /** A frame begins with a u32, big-endian: its length, plus this if it contains an error. */
 const errorFlag = 2 ** 31;
 const headerBytes = 4;
+/** `toStatus` keeps an error shorter. A long one could take a second to decode. */
+const errorBytesMax = 8 * 1024;
 /** How often a connection is checked within `silentMsMax`. */
 const checksPerSilence = 4;
 /** After this number of checks without a sent frame, an empty one shows that this side is alive. */
@@ -55,8 +57,8 @@ const answerEveryMs = 50;
 const lingerMs = 500;
 /** For this time in each turn of the event loop, a connection's data is handled, in ms. */
 const turnMsMax = 20;
-/** A smaller chunk has emptied the socket, so no more data waits. */
-const fullChunkBytes = 16 * 1024;
+/** That time is checked after this much data, and not for each small chunk. */
+const sharedAfterBytes = 16 * 1024;
 
 /** Frames on a socket, with or without TLS. */
 export class SocketFrames implements Frames {
@@ -73,10 +75,13 @@ export class SocketFrames implements Frames {
   #header: number | undefined;
   #silentChecks = 0;
   #idleChecks = 0;
+  /** Bytes that had been passed to the network at the last check. */
+  #sentBytes = 0;
   #isPinged = false;
   #answeredAtMs = Number.NEGATIVE_INFINITY;
   #isPaused = false;
-  /** When the first full chunk of this turn arrived. */
+  #unsharedBytes = 0;
+  /** When the time of this turn was first checked. */
   #turnSinceMs: number | undefined;
 
   constructor(socket: Socket, { frameBytesMax, silentMsMax = 5000, answersPings = false }: SocketFramesInit) {
@@ -124,7 +129,8 @@ export class SocketFrames implements Frames {
   receive(onFrame: (frame: Buffer) => void): Promise<never> {
     this.#socket.on('data', (chunk: Buffer) => {
       this.#silentChecks = 0;
-      if (chunk.length >= fullChunkBytes) this.#shareTurn();
+      this.#unsharedBytes += chunk.length;
+      if (this.#unsharedBytes >= sharedAfterBytes) this.#shareTurn();
       try {
         this.#take(chunk, onFrame);
       } catch (error) {
@@ -181,6 +187,7 @@ export class SocketFrames implements Frames {
    * all its time on their entries, and starve the clients of the logs that it leads itself.
    */
   #shareTurn(): void {
+    this.#unsharedBytes = 0;
     if (this.#turnSinceMs === undefined) {
       this.#turnSinceMs = performance.now();
       setImmediate(() => {
@@ -213,7 +220,7 @@ export class SocketFrames implements Frames {
 
   /** @returns `undefined` for an empty frame */
   #checked(header: number): number | undefined {
-    const [bytes, limit] = [header % errorFlag, this.#frameBytesMax];
+    const [bytes, limit] = [header % errorFlag, header < errorFlag ? this.#frameBytesMax : errorBytesMax];
     this.#isPinged ||= bytes === 0;
     if (bytes <= limit) return bytes === 0 ? undefined : header;
     throw new ApiError('MESSAGE_TOO_LARGE', `expected a frame of at most ${limit} bytes, got ${bytes}`, {
@@ -223,7 +230,11 @@ export class SocketFrames implements Frames {
 
   #check(): void {
     if (this.#isOver) return;
-    if (!this.#isPaused) this.#silentChecks += 1;
+    // A paused connection receives nothing, so only writes that get stuck show a silent peer.
+    const sentBytes = this.#socket.bytesWritten - this.unsentBytes;
+    const isSending = this.unsentBytes === 0 || sentBytes > this.#sentBytes;
+    this.#sentBytes = sentBytes;
+    this.#silentChecks = this.#isPaused && isSending ? 0 : this.#silentChecks + 1;
     this.#idleChecks += 1;
     if (this.#silentChecks > checksPerSilence) {
       this.#end(new ApiError('UNAVAILABLE', 'the other side of the connection is silent'));

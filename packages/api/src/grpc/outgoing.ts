@@ -58,6 +58,8 @@ export class Outgoing<T> {
     const bytes = encode(this.#codec, message);
     this.#unsentBytes += bytes.length;
     const hasRoom = this.#stream.write(bytes, () => this.#sent(bytes.length));
+    // The message itself may have ended the call.
+    if (this.#over !== undefined) throw this.#over;
     if (!hasRoom || this.#unsentBytes > unsentBytesMax) {
       await new Promise<void>((resolve, reject) => this.#waiting.push({ resolve, reject }));
     }

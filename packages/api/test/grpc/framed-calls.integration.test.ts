@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { CallFrames, callsPreface, frameKinds } from '../../src/grpc/framed-calls/call-frames.js';
 import {
   type ApiChannel,
@@ -108,10 +108,10 @@ async function proxyTo(port: number, refuses = (_first: number) => false) {
 }
 
 /** A client that sends any frames, and reads unless it is paused. */
-function rawClient(port: number) {
+function rawClient(port: number, silentMsMax = 120_000) {
   const socket = connect(port, '127.0.0.1');
   socket.write(callsPreface);
-  const frames = new CallFrames(socket, { unreadBytesMax: mebibyte });
+  const frames = new CallFrames(socket, { unreadBytesMax: mebibyte, silentMsMax });
   closeAfterTest(() => frames.close());
   const statuses = new Map<number, string>();
   const ended = failureOf(
@@ -422,12 +422,62 @@ describe('limits of framed calls', () => {
     },
   );
 
-  it('end a call whose response is too large', async () => {
-    const { append } = await setUp(
-      flood(1, () => {}, 2000),
-      { messageBytesMax: 1000 },
+  it('reject the write of a message that is too large, on both sides', async () => {
+    const limits = { messageBytesMax: mebibyte };
+    const { append, server } = await setUp(
+      flood(1, () => {}, 2 * mebibyte),
+      limits,
+      { limits },
     );
-    expect(await failureOf(drain(append()))).toMatchObject({ code: 'MESSAGE_TOO_LARGE' });
+    const tooLarge = { code: 'MESSAGE_TOO_LARGE' };
+    expect(await failureOf(drain(append()))).toMatchObject(tooLarge);
+    expect(await failureOf(append().write(request(Buffer.alloc(2 * mebibyte))))).toMatchObject(tooLarge);
+    // It waits for all handlers.
+    await server.stop(3_600_000);
+  });
+
+  it('keep few small responses for a client that does not read', async () => {
+    const unsentBytes: number[] = [];
+    const value = { code: 2, message: 'x'.repeat(1000), details: [] };
+    const { server } = await setUp({
+      async append(_requests, _context, responses) {
+        for (;;) {
+          const written = responses.write({ result: { $case: 'error', value } });
+          unsentBytes.push(responses.unsentBytes);
+          await written;
+        }
+      },
+    });
+    const raw = rawClient(server.port);
+    raw.socket.pause();
+    raw.open(1);
+    await untilStill(() => unsentBytes.length);
+    expect(unsentBytes.reduce((most, bytes) => Math.max(most, bytes))).toBeLessThan(17 * 1020);
+  });
+
+  it('close a paused connection whose client has frozen', async () => {
+    simulateTime();
+    let written = 0;
+    // Its own interval, because connections with the same one share a timer.
+    const { server } = await setUp(
+      flood(100, () => (written += 1)),
+      { pingTimeoutMs: 2000, firstMessageMs: 3_600_000 },
+    );
+    const raw = rawClient(server.port, 3_600_000);
+    raw.socket.pause();
+    raw.open(1);
+    for (let count = 0; count < 5; count += 1) raw.frames.send(frameKinds.message, 1, Buffer.alloc(mebibyte));
+    await untilStill(() => written);
+    await eventually(() => raw.frames.unsentBytes === 0, 'the requests are sent');
+    expect(server.openCalls).toBe(1);
+    await eventually(
+      () => {
+        vi.advanceTimersByTime(8000);
+        return server.openCalls === 0;
+      },
+      'the server has given up',
+      20_000,
+    );
   });
 
   it('share the space for large messages with gRPC, and give it back', async () => {
@@ -562,6 +612,12 @@ describe('bad frames', () => {
     expect(await raw.ended).toMatchObject({ code: 'MALFORMED_MESSAGE' });
     await eventually(() => server.openCalls === 0, 'its calls have ended');
     expect(defects).toEqual([]);
+  });
+
+  it('end their connection before a long error is decoded', async () => {
+    const raw = rawClient((await setUp()).server.port);
+    raw.socket.write(Buffer.from([0x80, 0x10, 0, 0]));
+    expect(await raw.ended).toMatchObject({ code: 'MESSAGE_TOO_LARGE' });
   });
 
   it('reach no observer if they name another method than a bidirectional one', async () => {

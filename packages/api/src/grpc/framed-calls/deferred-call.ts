@@ -37,14 +37,19 @@ export function deferredCall<Connection>(
     };
     connection.then(begin).catch(reject);
   });
-  const writable = opened.then(() => {});
-  // Avoid an unhandled rejection when the caller neither awaits a write nor reads.
-  writable.catch(() => {});
+  // Avoid an unhandled rejection when the caller neither writes nor reads.
+  opened.catch(() => {});
+  const writeEarly = async (request: unknown): Promise<void> => {
+    early.push(encode(requestType, request));
+    await opened;
+  };
   return {
     write(request) {
       if (call !== undefined) return call.write(request);
-      early.push(encode(requestType, request));
-      return writable;
+      const written = writeEarly(request);
+      // Avoid an unhandled rejection when the caller does not await the promise.
+      written.catch(() => {});
+      return written;
     },
     end() {
       hasEnded = true;

@@ -100,7 +100,7 @@ export class Inbox {
     const length = body.readUInt32BE();
     requireSize(length, this.#init.messageBytesMax);
     if (length <= smallBytesMax) throw malformed(`a length above ${smallBytesMax}`, length);
-    // The connection pauses until the previous one is read, so the two can share their space.
+    // An unread one counts towards the connection's window, and must not block its own call.
     this.#releaseLarge();
     const release = this.#init.onLarge?.(length);
     this.#large = { bytes: Buffer.allocUnsafe(length), release, filled: 0 };

@@ -10,10 +10,13 @@ import type { Failures } from '../failures.js';
 import { respond, type ServedMethod } from '../handlers.js';
 import { once } from '../incoming.js';
 import { type LargeMessages, largeMessageMs, noSpace, tooSlow } from '../large-messages.js';
-import { Outgoing } from '../outgoing.js';
+import { type MessageSink, Outgoing } from '../outgoing.js';
 import { type ErrorTrailer, fromTrailer, statusBytesOf } from '../trailer.js';
 import { type CallFrames, frameKinds, framesOf, malformed } from './call-frames.js';
 import { Inbox, requireSize } from './inbox.js';
+
+/** As in a stream of grpc-js. A small message takes far more memory than its bytes. */
+const unsentMessagesMax = 16;
 
 /** What the calls of one connection share. */
 export interface ServerConnection {
@@ -39,12 +42,13 @@ export interface ServerCallComponents {
 }
 
 /** Passes a call on a framed connection through the checks of {@link Calls}, to its handler. */
-export class ServerCall {
+export class ServerCall implements MessageSink {
   readonly #init: ServerCallInit;
   readonly #connection: ServerConnection;
   readonly #with: ServerCallComponents;
   readonly #call: OpenCall;
   readonly #requests: Inbox;
+  #unsentMessages = 0;
 
   constructor(init: ServerCallInit, connection: ServerConnection, components: ServerCallComponents) {
     const { socket, frames, peer, certificate } = connection;
@@ -60,7 +64,7 @@ export class ServerCall {
       peer: () => peer,
       certificate: () => certificate,
       deadlineMs: () => Number.POSITIVE_INFINITY,
-      fail: (trailer) => this.#end(trailer),
+      fail: (trailer) => this.#finish(trailer),
       release: () => {},
     });
   }
@@ -87,14 +91,40 @@ export class ServerCall {
     if (this.#leave()) this.#call.finish('CANCELLED', undefined);
   }
 
+  get writableNeedDrain(): boolean {
+    return this.#unsentMessages >= unsentMessagesMax;
+  }
+
+  write(response: Buffer, onSent: () => void): boolean {
+    const { number, messageBytesMax } = this.#init;
+    try {
+      requireSize(response.length, messageBytesMax);
+    } catch (error) {
+      this.#call.end(error as ApiError);
+    }
+    this.#call.send(() => {
+      this.#unsentMessages += 1;
+      const frames = framesOf(response, () => {
+        this.#unsentMessages -= 1;
+        onSent();
+      });
+      for (const frame of frames) this.#connection.frames.send(frame.kind, number, frame.body, frame.onSent);
+    });
+    return !this.writableNeedDrain;
+  }
+
+  /** Ends the call with a success. */
+  end(): void {
+    this.#finish(undefined);
+  }
+
   #serve(context: CallContext): Promise<void> {
     const { method, handler } = this.#init.served;
     const { signal } = context;
     signal.addEventListener('abort', () => this.#requests.drop(signal.reason), { once: true });
     const requests = once(() => this.#requests.read((bytes) => this.#admitRequest(bytes, signal)));
-    const succeed = (): void => this.#end(undefined);
-    const write = (bytes: Buffer, onSent: () => void): boolean => this.#send(bytes, onSent);
-    const responses = new Outgoing({ writableNeedDrain: false, write, end: succeed }, method.responseType);
+    const responses = new Outgoing(this, method.responseType);
+    const succeed = (): void => this.end();
     const fail = (thrown: unknown): void => this.#call.end(this.#with.failures.errorOfHandler(context, thrown));
     return respond(context, responses, () => handler(requests, context, responses), { succeed, fail });
   }
@@ -125,23 +155,8 @@ export class ServerCall {
     };
   }
 
-  #send(response: Buffer, onSent: () => void): boolean {
-    const { number, messageBytesMax } = this.#init;
-    try {
-      requireSize(response.length, messageBytesMax);
-    } catch (error) {
-      this.#call.end(error as ApiError);
-    }
-    this.#call.send(() => {
-      for (const frame of framesOf(response, onSent)) {
-        this.#connection.frames.send(frame.kind, number, frame.body, frame.onSent);
-      }
-    });
-    return true;
-  }
-
   /** @param trailer absent for a success */
-  #end(trailer: ErrorTrailer | undefined): void {
+  #finish(trailer: ErrorTrailer | undefined): void {
     if (!this.#leave()) return;
     this.#connection.frames.send(frameKinds.status, this.#init.number, trailer && statusBytesOf(trailer));
     this.#call.finish(grpcCodeName(trailer?.code ?? 0), trailer && fromTrailer(trailer));
