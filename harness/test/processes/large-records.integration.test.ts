@@ -11,9 +11,9 @@ const recordBytes = 8 * 2 ** 20;
 const residentMebibytesMax = 512;
 /**
  * A server refuses records for which it has no memory. On a busy machine an election may be in
- * progress, or a connection may be lost.
+ * progress, a connection may be lost, or a record may take longer to arrive than a server allows.
  */
-const expected: readonly string[] = ['OVERLOADED', 'NOT_LEADER', 'NO_LEADER', 'UNAVAILABLE'];
+const expected: readonly string[] = ['OVERLOADED', 'NOT_LEADER', 'NO_LEADER', 'UNAVAILABLE', 'DEADLINE_EXCEEDED'];
 
 let cluster: ProcessCluster;
 
@@ -35,14 +35,15 @@ it.skipIf(!existsSync('/proc/self/status'))(
     const value = Buffer.alloc(recordBytes, 'x');
     let leader = await cluster.leader();
     const produce = async (): Promise<bigint> => {
-      for (;;) {
+      // Refused records share the connection with the accepted ones, so retries must back off.
+      for (let pauseMs = 500; ; pauseMs = Math.min(2 * pauseMs, 4000)) {
         try {
           const log = cluster.client(leader, logV1.LogDefinition);
           const record = { value, offset: 0n, term: 0n, type: 0 };
           return (await log.produce({ log: '', record }, { timeoutMs: 300_000 })).offset;
         } catch (error) {
           if (!(error instanceof ApiError) || !expected.includes(error.code)) throw error;
-          await sleep(500);
+          await sleep(pauseMs);
           if (error.code !== 'OVERLOADED') leader = await cluster.leader();
         }
       }
