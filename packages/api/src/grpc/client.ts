@@ -16,6 +16,7 @@ import {
   type ServiceDefinition,
 } from '../service.js';
 import { decode, encode } from './codec.js';
+import type { Duplex, Responses } from './duplex.js';
 import { warn } from './failures.js';
 import type { ClientConnection } from './framed-calls/client-connection.js';
 import type { ClientConnections } from './framed-calls/client-connections.js';
@@ -44,25 +45,6 @@ export interface CallSettings {
    * that stops reading for `silentMsMax` counts as silent.
    */
   readonly framedTo?: string;
-}
-
-/**
- * The messages that a server streams. They can be iterated once. Leaving the loop early cancels the
- * call.
- */
-export interface Responses<T> extends AsyncIterable<T> {
-  /** Cancels the call. The loop throws an {@link ApiError} `CANCELLED`. */
-  cancel(): void;
-}
-
-/** A bidirectional stream. */
-export interface Duplex<Req, Res> extends Responses<Res> {
-  /** See {@link Outgoing.write}. */
-  write(request: Req): Promise<void>;
-  /** Ends the requests. Responses continue. */
-  end(): void;
-  /** Bytes that were written but not sent yet. */
-  readonly unsentBytes: number;
 }
 
 /**

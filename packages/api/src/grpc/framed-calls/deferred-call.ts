@@ -1,7 +1,7 @@
 import type { ApiError } from '../../errors.js';
 import type { Codec } from '../../service.js';
-import type { Duplex } from '../client.js';
 import { decode, encode } from '../codec.js';
+import type { Duplex } from '../duplex.js';
 
 type Call = Duplex<unknown, unknown>;
 
