@@ -93,6 +93,9 @@ describe('three processes with certificates', () => {
       { way: `gRPC to ${node.name}`, node, settings: {} },
       { way: `frames to ${node.name}`, node, settings: { framedTo: cluster.addressOf(node) } },
     ]);
+    for (const address of cluster.nodes.map((node) => cluster.addressOf(node))) {
+      expect(await cluster.channel(address, 'reader').connectFrames(address)).toBe(true);
+    }
     const streams = ways.map(({ way, node, settings }) => {
       const stream = cluster.client(node, manyLogsV1.ManyLogsDefinition, 'reader').readMany(settings);
       const follow = async (): Promise<void> => {
@@ -118,27 +121,21 @@ describe('three processes with certificates', () => {
     for (const stream of streams) stream.cancel();
   });
 
-  it("carries the SDK's appends and reads of many partitions on frames", async () => {
+  it("moves the SDK's appends to frames once a client is busy", async () => {
     const secure = vi.spyOn(ClientTls.prototype, 'secure');
     onTestFinished(() => secure.mockRestore());
+    // A client that stays with gRPC says nothing, so only its sockets show the way.
+    const framedBytes = (): number =>
+      secure.mock.settledResults.reduce((sum, { value }) => sum + (value?.bytesWritten ?? 0), 0);
     await using client = await connect({ ...sdkSettingsOf(cluster), deadlineMs: 120_000 });
     await client.logs.create('framed', { partitions: 12 });
     const log = await client.partitioned('framed');
-    const keys = Array.from({ length: 100 }, (_, at) => `key-${at}`);
+    await Promise.all(log.partitions.map((partition) => partition.append(Buffer.alloc(0))));
+    expect(secure).not.toHaveBeenCalled();
     const value = randomBytes(10_000);
-    await Promise.all(keys.map((key) => log.append(value, { key })));
-    const counts = await Promise.all(
-      log.partitions.map(async (partition) => {
-        let count = 0;
-        for await (const _ of partition.read({ from: 'start', follow: false })) count += 1;
-        return count;
-      }),
-    );
-    expect(counts.reduce((sum, count) => sum + count)).toBe(keys.length);
-    // A client that falls back to gRPC says nothing, so only its sockets show the way.
-    const sockets = await Promise.all(secure.mock.results.map((result) => result.value));
-    for (const direction of ['bytesWritten', 'bytesRead']) {
-      expect(sockets.reduce((sum, socket) => sum + socket[direction], 0)).toBeGreaterThan(500_000);
+    for (let offset = 1; framedBytes() < 10 * value.length; offset += 1) {
+      expect(await log.partitions[0]!.append(value)).toMatchObject({ offset });
+      expect(offset).toBeLessThan(3000);
     }
   });
 

@@ -55,9 +55,8 @@ export {
 } from './growth.js';
 export type { CallContext } from './grpc/call-context.js';
 export { ApiChannel, type ChannelComponents, type ChannelInit } from './grpc/channel.js';
-export type { CallSettings, Method, ServiceClient } from './grpc/client.js';
+export type { CallSettings, Duplex, Method, Responses, ServiceClient } from './grpc/client.js';
 export { ClientTls, type ClientTlsInit } from './grpc/client-tls.js';
-export type { Duplex, Responses } from './grpc/duplex.js';
 export type { Defect } from './grpc/failures.js';
 export type { CompleteHandlers, Handler, Handlers } from './grpc/handlers.js';
 export { type Limits, limitsDefault } from './grpc/limits.js';

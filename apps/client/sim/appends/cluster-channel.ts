@@ -41,6 +41,11 @@ export class ClusterChannel implements Channel {
     return methods as ServiceClient<S>;
   }
 
+  /** Frames are calls like the others here, so that the SDK's move to them is simulated. */
+  connectFrames(): Promise<boolean> {
+    return Promise.resolve(true);
+  }
+
   close(): void {
     this.#timer?.cancel();
     for (const channel of this.#channels.values()) channel.close();

@@ -55,32 +55,39 @@ export function ownAppendStream(call: LogStream, abort: AbortController, listene
   };
 }
 
+/**
+ * After this many requests, a call moves to frames. Their connection costs as much as dozens of
+ * requests, which a new cluster or a short-lived client must not pay.
+ */
+const requestsBeforeFrames = 100n;
+
+export interface AppendManyComponents {
+  readonly begin: (way: 'grpc' | 'frames') => SharedStream;
+  /** Resolves with whether the server has accepted a framed connection. Never rejects. */
+  readonly connectFrames: () => Promise<boolean>;
+  /** Called when the call cannot be used any more. */
+  readonly onOver: () => void;
+  /** Replaces the error that ends the call. */
+  readonly translate: (error: unknown) => unknown;
+  /** Runs a function after the current turn, including its promises. */
+  readonly defer: (work: () => void) => void;
+}
+
 /** One call to a server, with the streams of many logs. It ends with the last of them. */
 export class AppendManyCall {
-  readonly #call: SharedStream;
-  readonly #onOver: () => void;
-  readonly #defer: (work: () => void) => void;
+  readonly #with: AppendManyComponents;
+  #call: SharedStream;
   readonly #users = new Set<User>();
   /** What to do with the responses, by the numbers of their requests. */
   readonly #waiting = new Map<bigint, (result: Result) => void>();
   #last = 0n;
   #answers = 0n;
+  #mayMove = false;
 
-  /**
-   * @param onOver called when the call cannot be used any more
-   * @param translate replaces the error that ends the call
-   * @param defer runs a function after the current turn, including its promises
-   */
-  constructor(
-    call: SharedStream,
-    onOver: () => void,
-    translate: (error: unknown) => unknown,
-    defer: (work: () => void) => void,
-  ) {
-    this.#defer = defer;
-    this.#call = call;
-    this.#onOver = onOver;
-    void this.#receive(translate);
+  constructor(components: AppendManyComponents) {
+    this.#with = components;
+    this.#call = components.begin('grpc');
+    void this.#receive(this.#call);
   }
 
   open(listener: AppendListener): AppendStream {
@@ -113,7 +120,7 @@ export class AppendManyCall {
       const number = this.#send({ $case: 'openProducer', value: request }, (result) => {
         over();
         // The producer's first batch follows in this turn, and would need a new call.
-        this.#defer(() => this.#leave(user));
+        this.#with.defer(() => this.#leave(user));
         if (result?.$case === 'opened') resolve(result.value);
         else reject(result?.$case === 'error' ? fromStatus(result.value) : unknownResult());
       });
@@ -123,34 +130,55 @@ export class AppendManyCall {
   }
 
   #send(action: manyLogsV1.AppendManyRequest['action'], onResult: (result: Result) => void): bigint {
+    // Only without unanswered requests, which one on the other connection could overtake.
+    if (this.#mayMove && this.#answers === this.#last) this.#moveToFrames();
     this.#last += 1n;
+    if (this.#last === requestsBeforeFrames) void this.#connectFrames();
     this.#waiting.set(this.#last, onResult);
     this.#call.write({ number: this.#last, action }, action?.$case === 'append' ? action.value.batch.length : 0);
     return this.#last;
   }
 
+  async #connectFrames(): Promise<void> {
+    this.#mayMove = await this.#with.connectFrames();
+  }
+
+  #moveToFrames(): void {
+    const former = this.#call;
+    this.#mayMove = false;
+    try {
+      this.#call = this.#with.begin('frames');
+    } catch {
+      // The client has closed its channel, on which only open calls continue.
+      return;
+    }
+    former.end();
+    void this.#receive(this.#call);
+  }
+
   #leave(user: User): void {
     if (!this.#users.delete(user) || this.#users.size > 0) return;
-    this.#onOver();
+    this.#with.onOver();
     // The responses of a log without a quorum may take long, and a server allows 128 calls.
     if (this.#answers === this.#last) this.#call.end();
     else this.#call.cancel();
   }
 
   /** Never throws. */
-  async #receive(translate: (error: unknown) => unknown): Promise<void> {
+  async #receive(call: SharedStream): Promise<void> {
     let failure = endedByServer();
     try {
-      await this.#call.receive(({ number, result }) => {
+      await call.receive(({ number, result }) => {
         this.#answers += 1n;
         const respond = this.#waiting.get(number);
         this.#waiting.delete(number);
         respond?.(result);
       });
     } catch (error) {
-      failure = this.#failureOf(translate(error));
+      failure = this.#failureOf(this.#with.translate(error));
     }
-    this.#onOver();
+    if (call !== this.#call) return;
+    this.#with.onOver();
     for (const user of this.#users) user.failed(failure);
   }
 

@@ -52,15 +52,18 @@ function given({ term = 1, ownCallsMax = 0, connected = ['a:1'], hasManyLogs = f
   const clock = new VirtualClock();
   const reads = duplex<manyLogsV1.ReadManyRequest, object>();
   const shared = duplex<manyLogsV1.AppendManyRequest, object>();
+  const framed = duplex<manyLogsV1.AppendManyRequest, object>();
+  const connectFrames = vi.fn(async (_server: string) => true);
   const alone = duplex<logV1.AppendRequest, logV1.AppendResponse>();
   const opened: string[] = [];
   const openedAlone: string[] = [];
   const readAlone: string[] = [];
-  type Settings = { readonly metadata?: Readonly<Record<string, string>> };
+  type Settings = { readonly metadata?: Readonly<Record<string, string>>; readonly framedTo?: string };
   const calls = new SharedCalls({ ownCallsMax }, {
     clock,
     defer,
     hasManyLogs: () => hasManyLogs,
+    connectFrames,
     log: {
       append: () => alone.stream,
       read: (_request: unknown, { metadata }: Settings) => {
@@ -70,9 +73,9 @@ function given({ term = 1, ownCallsMax = 0, connected = ['a:1'], hasManyLogs = f
       openProducer: async ({ log }: logV1.OpenProducerRequest) => void openedAlone.push(log),
     },
     manyLogs: {
-      appendMany: ({ metadata }: Settings) => {
+      appendMany: ({ metadata, framedTo }: Settings) => {
         opened.push(metadata!['commitlog-server']!);
-        return shared.stream;
+        return framedTo === undefined ? shared.stream : framed.stream;
       },
       readMany: () => reads.stream,
     },
@@ -80,7 +83,18 @@ function given({ term = 1, ownCallsMax = 0, connected = ['a:1'], hasManyLogs = f
   } as unknown as SharedCallsComponents);
   const replicas = ['a', 'b', 'c'].map((id) => ({ id, address: `${id}:1`, isLeader: id === 'a' }));
   const servers = { leader: 'a:1', servers: replicas, term, refresh: async () => true };
-  return { clock, shared, reads, alone, opened, openedAlone, readAlone, client: calls.callsOf(servers) };
+  return {
+    clock,
+    shared,
+    framed,
+    connectFrames,
+    reads,
+    alone,
+    opened,
+    openedAlone,
+    readAlone,
+    client: calls.callsOf(servers),
+  };
 }
 
 const how = (timeoutMs = 10_000) => ({ signal: new AbortController().signal, timeoutMs });
@@ -108,6 +122,40 @@ test.each([
   if (hasBatch) streamOf(client).write(request('one'));
   for (const work of deferred) work();
   expect([opened, shared.hasEnded]).toEqual([['a:1'], !hasBatch]);
+});
+
+/** A stream that has made 100 requests, of which the last one is unanswered. */
+async function busyStream({ shared, client, connectFrames }: ReturnType<typeof given>) {
+  const stream = streamOf(client);
+  for (let count = 0; count < 99; count += 1) stream.write(request('one'));
+  expect(connectFrames).not.toHaveBeenCalled();
+  stream.write(request('one'));
+  for (let number = 1n; number < 100n; number += 1n) await shared.answer(answerTo(number));
+  expect(connectFrames.mock.calls).toEqual([['a:1']]);
+  return stream;
+}
+
+test('a busy call moves to frames, but only without unanswered requests', async () => {
+  const setUp = given();
+  const { shared, framed } = setUp;
+  const { write, seen } = await busyStream(setUp);
+  write(request('behind'));
+  for (const number of [100n, 101n]) await shared.answer(answerTo(number));
+  write(request('moved'));
+  await framed.answer(answerTo(102n));
+  expect([sent(shared.written).at(-1), sent(framed.written)]).toEqual(['101 behind', ['102 moved']]);
+  expect([shared.hasEnded, seen]).toEqual([true, { responses: 102 }]);
+  await framed.answer(new ApiError('UNAVAILABLE', 'lost'));
+  expect(seen.error).toMatchObject({ code: 'UNAVAILABLE' });
+});
+
+test('a busy call stays with gRPC if the server refuses frames', async () => {
+  const setUp = given();
+  setUp.connectFrames.mockResolvedValue(false);
+  const { write } = await busyStream(setUp);
+  await setUp.shared.answer(answerTo(100n));
+  write(request('stays'));
+  expect([sent(setUp.shared.written).at(-1), setUp.opened]).toEqual(['101 stays', ['a:1']]);
 });
 
 test('the appends of two logs share a call, which ends with the last of them', async () => {

@@ -56,7 +56,7 @@ export class ApiChannel {
     const silence = { silentMsMax: init.silentMsMax ?? 5000, silenceGraceMs: init.silenceGraceMs };
     const framed =
       connectionsOf === undefined
-        ? new ClientConnections({ limits, silence }, { credentials, unreachable: this.#errors })
+        ? new ClientConnections({ limits, silence }, credentials)
         : connectionsOf.#caller.framed;
     if (connectionsOf !== undefined) shareConnections(grpc, connectionsOf.#caller.grpc);
     else {
@@ -65,7 +65,7 @@ export class ApiChannel {
         signal: this.#closing.signal,
         isSecure: credentials._isSecure(),
         errors: this.#errors,
-        companions: framed,
+        onConnected: (address, close) => framed.onConnected(address, close),
       });
     }
     this.#caller = {
@@ -100,6 +100,17 @@ export class ApiChannel {
     return new Promise((resolve, reject) => {
       this.#caller.grpc.waitForReady(Date.now() + timeoutMs, (error) => (error ? reject(error) : resolve()));
     });
+  }
+
+  /**
+   * Opens a second connection to a server, for calls with `CallSettings.framedTo`. It carries
+   * frames, which cost less for each message than gRPC. It ends with the gRPC connection.
+   *
+   * @param address `host:port`
+   * @returns whether it is open. Earlier releases, proxies and crowded servers refuse it
+   */
+  async connectFrames(address: string): Promise<boolean> {
+    return !this.#caller.isClosed && (await this.#caller.framed.connect(address));
   }
 
   /** Refuses new calls with `CANCELLED`. Open calls continue. */

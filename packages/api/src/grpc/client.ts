@@ -16,11 +16,9 @@ import {
   type ServiceDefinition,
 } from '../service.js';
 import { decode, encode } from './codec.js';
-import type { Duplex, Responses } from './duplex.js';
 import { warn } from './failures.js';
 import type { ClientConnection } from './framed-calls/client-connection.js';
 import type { ClientConnections } from './framed-calls/client-connections.js';
-import { deferredCall } from './framed-calls/deferred-call.js';
 import { incoming, once } from './incoming.js';
 import { timerMsMax } from './limits.js';
 import { type CallObserver, Observation } from './observer.js';
@@ -39,12 +37,31 @@ export interface CallSettings {
   /** Sent before the first message. */
   readonly metadata?: Readonly<Record<string, string>>;
   /**
-   * The `host:port` that the call goes to. A bidirectional call without a time limit then uses a
-   * framed connection if that server accepts one, which costs less for each message than gRPC.
-   * These calls share one window. So a call that is not read holds up the others, and a server
-   * that stops reading for `silentMsMax` counts as silent.
+   * The `host:port` that the call goes to. A bidirectional call without a time limit then uses the
+   * connection of `ApiChannel.connectFrames` if it is open, and otherwise gRPC. The calls on it
+   * share one window. So a call that is not read holds up the others, and a server that stops
+   * reading for `silentMsMax` counts as silent.
    */
   readonly framedTo?: string;
+}
+
+/**
+ * The messages that a server streams. They can be iterated once. Leaving the loop early cancels the
+ * call.
+ */
+export interface Responses<T> extends AsyncIterable<T> {
+  /** Cancels the call. The loop throws an {@link ApiError} `CANCELLED`. */
+  cancel(): void;
+}
+
+/** A bidirectional stream. */
+export interface Duplex<Req, Res> extends Responses<Res> {
+  /** See {@link Outgoing.write}. */
+  write(request: Req): Promise<void>;
+  /** Ends the requests. Responses continue. */
+  end(): void;
+  /** Bytes that were written but not sent yet. */
+  readonly unsentBytes: number;
 }
 
 /**
@@ -127,17 +144,11 @@ function duplex(
   method: MethodDefinition,
   settings: CallSettings = {},
 ): Duplex<unknown, unknown> {
-  const { framedTo, timeoutMs, signal } = settings;
-  const open = (connection: ClientConnection | undefined): Duplex<unknown, unknown> =>
-    connection?.isOpen
-      ? framedDuplex(connection, caller, path, method, settings)
-      : grpcDuplex(caller, path, method, settings);
-  if (framedTo === undefined || timeoutMs !== undefined || caller.isClosed || signal?.aborted) return open(undefined);
-  const connection = caller.framed.to(framedTo);
-  if (!(connection instanceof Promise)) return open(connection);
-  const deferred = deferredCall(method.requestType, connection, open, () => cancelled(signal));
-  void connection.then(linkSignal(signal, deferred));
-  return deferred;
+  const { framedTo, timeoutMs } = settings;
+  const connection = framedTo === undefined || timeoutMs !== undefined ? undefined : caller.framed.to(framedTo);
+  return connection === undefined
+    ? grpcDuplex(caller, path, method, settings)
+    : framedDuplex(connection, caller, path, method, settings);
 }
 
 function framedDuplex(

@@ -55,15 +55,8 @@ export interface BoundsInit extends SilenceLimit {
   readonly isSecure: boolean;
   /** Why the last attempt to connect to an address failed, by `host:port`. */
   readonly errors: Map<string, unknown>;
-  readonly companions: Companions;
-}
-
-/** Further connections to the same servers, by `host:port`. */
-export interface Companions {
-  /** Calls wait meanwhile, so the server is expected to answer. */
-  isConnecting(address: string): boolean;
-  /** @returns a function to call when this gRPC connection has closed */
-  onConnected(address: string, close: () => void): () => void;
+  /** Called with `host:port`. Returns a function to call when that connection has closed. */
+  readonly onConnected: (address: string, close: () => void) => () => void;
 }
 
 /**
@@ -175,10 +168,10 @@ function watch(address: string, transport: Transport, init: BoundsInit): void {
   const { socket } = session;
   const close = (): void => transport.handleDisconnect();
   const stopWatching = closeWhenSilent(init, {
-    expectsData: () => !session.destroyed && (activeCalls.size > 0 || init.companions.isConnecting(address)),
+    expectsData: () => !session.destroyed && activeCalls.size > 0,
     bytesRead: () => (session.destroyed ? 0 : socket.bytesRead),
     ping: () => session.ping(() => {}),
     close,
   });
-  session.once('close', stopWatching).once('close', init.companions.onConnected(address, close));
+  session.once('close', stopWatching).once('close', init.onConnected(address, close));
 }

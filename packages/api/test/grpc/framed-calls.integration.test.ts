@@ -73,6 +73,11 @@ function watcher() {
 const appendOf = (channel: ApiChannel, framedTo: string, settings: CallSettings = {}) =>
   channel.client(logV1.LogDefinition).append({ framedTo, ...settings });
 
+async function connectAndAppend(channel: ApiChannel, target: string, settings?: CallSettings) {
+  await channel.connectFrames(target);
+  return appendOf(channel, target, settings);
+}
+
 async function exchange(call: ReturnType<typeof appendOf>, ...texts: string[]) {
   for (const text of texts) void call.write(request(text));
   call.end();
@@ -83,18 +88,15 @@ async function setUp(handlers = echo, limits: Partial<Limits> = {}, init: Partia
   const { calls, observers } = watcher();
   const served = await serve(handlers, { limits }, { observers });
   const channel = openChannel(served.target, init);
+  await channel.connectFrames(served.target);
   return { ...served, calls, channel, append: (settings?: CallSettings) => appendOf(channel, served.target, settings) };
 }
 
 /** Passes connections on. `refuses` judges one by its first byte. */
 async function proxyTo(port: number, refuses = (_first: number) => false) {
-  const proxy = { target: '', connections: 0, sockets: [] as Socket[], isStuck: false, stuckUntilGrpcEnded: false };
+  const proxy = { target: '', connections: 0, sockets: [] as Socket[] };
   proxy.target = await rawServer((socket) => {
     proxy.connections += 1;
-    if (proxy.isStuck) {
-      proxy.sockets[0]!.once('end', () => (proxy.stuckUntilGrpcEnded ||= !socket.readableEnded));
-      return void socket.resume();
-    }
     socket.once('data', (first: Buffer) => {
       if (refuses(first[0]!)) return void socket.end('HTTP/1.1 400 Bad Request\r\n\r\n');
       const upstream = connect(port, '127.0.0.1').on('error', () => {});
@@ -137,7 +139,7 @@ describe('a framed call', () => {
     const own = watcher();
     const channel = openChannel(target, {}, own);
     const texts = [0, 1, 70_000, 2 * mebibyte - 20, 5 * mebibyte, 2].map((bytes) => `${bytes % 7}`.repeat(bytes));
-    const answers = await exchange(appendOf(channel, target, { metadata: { colour: 'red' } }), ...texts);
+    const answers = await exchange(await connectAndAppend(channel, target, { metadata: { colour: 'red' } }), ...texts);
     expect(answers.map((answer, at) => answer === texts[at])).toEqual(texts.map(() => true));
     const outcome = { code: 'OK', messagesSent: 6, messagesReceived: 6 };
     for (const side of [calls, own.calls])
@@ -181,23 +183,11 @@ describe('a framed call', () => {
     expect(defects).toMatchObject([{ error: defect }]);
   });
 
-  it('sends nothing if it is cancelled while it connects', async () => {
-    const { append, calls } = await setUp();
+  it('is cancelled by its signal', async () => {
     const abort = new AbortController();
-    const call = append({ signal: abort.signal });
-    void call.write(request('tea'));
+    const call = (await setUp()).append({ signal: abort.signal });
     abort.abort('enough');
     expect(await failureOf(drain(call))).toMatchObject({ code: 'CANCELLED', cause: 'enough' });
-    await exchange(append());
-    expect(calls).toHaveLength(1);
-  });
-
-  it('sends a request as it was at the time of the write', async () => {
-    const call = (await setUp()).append();
-    const changing = request('tea');
-    void call.write(changing);
-    changing.batch.fill(0);
-    expect(await exchange(call)).toEqual(['tea']);
   });
 
   it('continues after its channel was closed', async () => {
@@ -221,12 +211,12 @@ describe('a framed call', () => {
     const { server, calls } = await setUp();
     const proxy = await proxyTo(server.port);
     const channel = openChannel(proxy.target);
-    const failure = failureOf(drain(appendOf(channel, proxy.target)));
+    const failure = failureOf(drain(await connectAndAppend(channel, proxy.target)));
     await eventually(() => calls.length === 1, 'it has begun');
     for (const socket of proxy.sockets) socket.destroy();
     expect(await failure).toMatchObject({ code: 'UNAVAILABLE' });
     await eventually(() => server.openCalls === 0, 'the server has noticed');
-    await exchange(appendOf(channel, proxy.target));
+    await exchange(await connectAndAppend(channel, proxy.target));
     expect(calls).toMatchObject([{ outcome: { code: 'CANCELLED' } }, { isFramed: true }]);
   });
 
@@ -235,7 +225,7 @@ describe('a framed call', () => {
     const proxy = await proxyTo(server.port);
     const channel = openChannel(proxy.target, { silentMsMax: 400 });
     await channel.connect(120_000);
-    const failure = failureOf(drain(appendOf(channel, proxy.target)));
+    const failure = failureOf(drain(await connectAndAppend(channel, proxy.target)));
     await eventually(() => calls.length === 1, 'it has begun');
     const framed = proxy.sockets[3]!;
     const { bytesRead } = framed;
@@ -253,27 +243,11 @@ describe('a framed connection', () => {
     const proxy = await proxyTo(server.port);
     const channel = openChannel(proxy.target);
     await channel.connect(120_000);
-    await exchange(appendOf(channel, proxy.target));
+    await exchange(await connectAndAppend(channel, proxy.target));
     proxy.sockets[0]!.destroy();
     await eventually(() => proxy.sockets[2]!.readableEnded || proxy.sockets[2]!.destroyed, 'it is closed');
-    await exchange(appendOf(channel, proxy.target));
+    await exchange(await connectAndAppend(channel, proxy.target));
     expect(calls.map(({ isFramed }) => isFramed)).toEqual([true, true]);
-  });
-
-  it('is given up with the connection of gRPC if the server hangs while it opens', async () => {
-    const { server } = await setUp();
-    const proxy = await proxyTo(server.port);
-    const own = watcher();
-    const channel = openChannel(proxy.target, { silentMsMax: 400 }, own);
-    await channel.connect(120_000);
-    proxy.isStuck = true;
-    proxy.sockets[1]!.unpipe().pause();
-    const call = appendOf(channel, proxy.target);
-    await eventually(() => proxy.sockets[0]!.readableEnded || proxy.sockets[0]!.destroyed, 'gRPC has disconnected');
-    await eventually(() => own.calls.length === 1, 'the call has begun');
-    call.cancel();
-    // Otherwise the call would first have waited for a hello, and then for the same silence.
-    expect([own.calls[0]!.isFramed, proxy.stuckUntilGrpcEnded]).toEqual([false, true]);
   });
 
   it("lets a call pass another one's backlog, which a cancellation drops", async () => {
@@ -304,13 +278,9 @@ describe('a call uses gRPC instead', () => {
     const credentials = await ClientTls.open(async () => ({ ca: ca.pem, ...identity }));
     closeAfterTest(() => credentials.close());
     const target = `127.0.0.1:${(server.address() as AddressInfo).port}`;
-    const { calls, observers } = watcher();
     // No timer ends the attempt.
     simulateTime();
-    const call = appendOf(openChannel(target, {}, { credentials, observers }), target);
-    await eventually(() => calls.length === 1, 'the call has begun', 20_000);
-    call.cancel();
-    expect(calls).toMatchObject([{ isFramed: false }]);
+    expect(await openChannel(target, {}, { credentials }).connectFrames(target)).toBe(false);
   });
 
   it('behind a proxy, and tries frames again only on a new connection', async () => {
@@ -319,16 +289,17 @@ describe('a call uses gRPC instead', () => {
     const proxy = await proxyTo(server.port, (first) => isHttp2Only && first !== 'P'.charCodeAt(0));
     const channel = openChannel(proxy.target);
     await channel.connect(120_000);
-    for (const text of ['tea', 'milk']) expect(await exchange(appendOf(channel, proxy.target), text)).toEqual([text]);
+    for (const text of ['tea', 'milk'])
+      expect(await exchange(await connectAndAppend(channel, proxy.target), text)).toEqual([text]);
     expect([proxy.connections, ...calls.map(({ isFramed }) => isFramed)]).toEqual([2, false, false]);
 
     isHttp2Only = false;
-    const failure = failureOf(drain(appendOf(channel, proxy.target)));
+    const failure = failureOf(drain(await connectAndAppend(channel, proxy.target)));
     await eventually(() => calls.length === 3, 'it has begun');
     for (const socket of proxy.sockets) socket.destroy();
     await failure;
     await channel.connect(120_000);
-    await exchange(appendOf(channel, proxy.target));
+    await exchange(await connectAndAppend(channel, proxy.target));
     expect(calls.at(-1)).toMatchObject({ isFramed: true });
   });
 
@@ -338,7 +309,9 @@ describe('a call uses gRPC instead', () => {
     const identity = await ca.issue('alice');
     const credentials = await ClientTls.open(async () => ({ ca: ca.pem, ...identity }));
     closeAfterTest(() => credentials.close());
-    expect(await exchange(appendOf(openChannel(target, {}, { credentials }), target), 'tea')).toEqual(['tea']);
+    expect(await exchange(await connectAndAppend(openChannel(target, {}, { credentials }), target), 'tea')).toEqual([
+      'tea',
+    ]);
     expect(calls).toMatchObject([{ isFramed: false }]);
   });
 
@@ -349,6 +322,7 @@ describe('a call uses gRPC instead', () => {
     await eventually(() => calls.length === 1, 'it has begun');
     await logClient(target).produce(produceRequest('tea'));
     expect(await failure).toMatchObject({ code: 'UNAVAILABLE' });
+    expect(await channel.connectFrames(target)).toBe(false);
     expect(await exchange(append(), 'tea')).toEqual(['tea']);
     expect([calls[0]!.isFramed, calls.at(-1)!.isFramed]).toEqual([true, false]);
     for (const value of ['third', 'fourth']) await logClient(target).produce(produceRequest(value));
@@ -377,7 +351,7 @@ describe('access to framed calls', () => {
       const identity = await ca.issue(name);
       const tls = await ClientTls.open(async () => ({ ca: ca.pem, ...identity }));
       closeAfterTest(() => tls.close());
-      return appendOf(openChannel(target, {}, { credentials: tls }), target, settings);
+      return await connectAndAppend(openChannel(target, {}, { credentials: tls }), target, settings);
     };
     return { authorizer, refusals, calls, appendAs };
   }
