@@ -53,7 +53,7 @@ function given({ term = 1, ownCallsMax = 0, connected = ['a:1'], hasManyLogs = f
   const reads = duplex<manyLogsV1.ReadManyRequest, object>();
   const shared = duplex<manyLogsV1.AppendManyRequest, object>();
   const framed = duplex<manyLogsV1.AppendManyRequest, object>();
-  const connectFrames = vi.fn(async (_server: string) => true);
+  const connectFrames = vi.fn<SharedCallsComponents['connectFrames']>(async () => true);
   const alone = duplex<logV1.AppendRequest, logV1.AppendResponse>();
   const opened: string[] = [];
   const openedAlone: string[] = [];
@@ -138,23 +138,23 @@ async function busyStream({ shared, client, connectFrames }: ReturnType<typeof g
 test('a busy call moves to frames, but only without unanswered requests', async () => {
   const setUp = given();
   const { shared, framed } = setUp;
-  const { write, seen } = await busyStream(setUp);
-  write(request('behind'));
+  const stream = await busyStream(setUp);
+  stream.write(request('behind'));
   for (const number of [100n, 101n]) await shared.answer(answerTo(number));
-  write(request('moved'));
+  stream.write(request('moved'));
   await framed.answer(answerTo(102n));
   expect([sent(shared.written).at(-1), sent(framed.written)]).toEqual(['101 behind', ['102 moved']]);
-  expect([shared.hasEnded, seen]).toEqual([true, { responses: 102 }]);
+  expect([shared.hasEnded, stream.seen]).toEqual([true, { responses: 102 }]);
   await framed.answer(new ApiError('UNAVAILABLE', 'lost'));
-  expect(seen.error).toMatchObject({ code: 'UNAVAILABLE' });
+  expect(stream.seen.error).toMatchObject({ code: 'UNAVAILABLE' });
 });
 
 test('a busy call stays with gRPC if the server refuses frames', async () => {
   const setUp = given();
   setUp.connectFrames.mockResolvedValue(false);
-  const { write } = await busyStream(setUp);
+  const stream = await busyStream(setUp);
   await setUp.shared.answer(answerTo(100n));
-  write(request('stays'));
+  stream.write(request('stays'));
   expect([sent(setUp.shared.written).at(-1), setUp.opened]).toEqual(['101 stays', ['a:1']]);
 });
 

@@ -53,13 +53,13 @@ export class Outgoing<T> {
   }
 
   async #write(message: T): Promise<void> {
-    if (this.#over !== undefined) throw this.#over;
+    this.#requireOpen();
     if (this.#hasEnded) throw new TypeError('nothing more can be written: the stream was ended');
     const bytes = encode(this.#codec, message);
     this.#unsentBytes += bytes.length;
     const hasRoom = this.#stream.write(bytes, () => this.#sent(bytes.length));
     // The message itself may have ended the call.
-    if (this.#over !== undefined) throw this.#over;
+    this.#requireOpen();
     if (!hasRoom || this.#unsentBytes > unsentBytesMax) {
       await new Promise<void>((resolve, reject) => this.#waiting.push({ resolve, reject }));
     }
@@ -78,6 +78,10 @@ export class Outgoing<T> {
     const waiting = this.#waiting;
     this.#waiting = [];
     for (const { reject } of waiting) reject(reason);
+  }
+
+  #requireOpen(): void {
+    if (this.#over !== undefined) throw this.#over;
   }
 
   #sent(byteLength: number): void {
