@@ -15,6 +15,9 @@ import type { SyncCall, SyncThread, SyncThreadEvents } from './sync-thread.js';
  *
  * A busy event loop also makes a sync look slow, because its callback is late. More threads would
  * not help then. So for the pool, only the time counts in which the event loop was idle.
+ *
+ * A container's CPU limit suspends the process, which counts as idle time. Threads would then take
+ * the little CPU that it has, so one starts only after a timer has fired on time.
  */
 
 /** From this average time of a sync on, the disk is slow. */
@@ -25,6 +28,10 @@ const lateSyncMs = 50;
 const sampleWeight = 1 / 16;
 /** A worker thread is started when a sync has waited for this long. */
 const growAfterMs = 20;
+/** A timer that is this late shows that the process is short of CPU. */
+const lateTimerMs = 20;
+/** The pause after such a timer. Otherwise one would soon be on time by chance. */
+const starvedMs = 500;
 /** Each worker thread takes about 9 MB. */
 const threadsMax = 16;
 /** A worker thread ends after this time without a sync. */
@@ -153,12 +160,17 @@ export class SyncScheduler {
 
   /** Threads start one at a time, because a start takes about 50 ms of CPU time. */
   #growSoon(): void {
-    const oldest = this.#waiting[0];
-    if (oldest === undefined || this.#isGrowing || this.#threadCount >= threadsMax) return;
+    if (this.#waiting.length === 0 || this.#isGrowing || this.#threadCount >= threadsMax) return;
     const { clock } = this.#with;
-    const leftMs = oldest.asked.atMs + growAfterMs - clock.monotonicMs();
-    if (leftMs > 0) this.#pauseGrowth(leftMs);
-    else this.#startThread();
+    const sinceMs = clock.monotonicMs();
+    this.#isGrowing = true;
+    clock.after(growAfterMs, () => {
+      this.#isGrowing = false;
+      const hasWaited = this.#waiting.length > 0 && this.#waiting[0]!.asked.atMs <= sinceMs;
+      if (clock.monotonicMs() - sinceMs >= growAfterMs + lateTimerMs) this.#pauseGrowth(starvedMs);
+      else if (hasWaited) this.#startThread();
+      else this.#growSoon();
+    });
   }
 
   #pauseGrowth(ms: number): void {

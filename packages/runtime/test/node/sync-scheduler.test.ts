@@ -57,6 +57,12 @@ class Rig {
     }
   }
 
+  /** The process gets no CPU, as at the end of a container's quota. That counts as idle time. */
+  suspend(ms: number): void {
+    this.#nowMs += ms;
+    this.#idleMs += ms;
+  }
+
   #after(ms: number, callback: () => void): Timer {
     const timer = { atMs: this.#nowMs + ms, callback };
     this.timers.add(timer);
@@ -107,6 +113,16 @@ test('does not take a busy event loop for a slow disk', () => {
   rig.pass(250);
   expect(rig.starts).toBe(0);
   expect(rig.timings.at(-1)).toEqual({ waitMs: 200, syncMs: 50, diskMs: 0 });
+});
+
+test('starts no thread while a CPU limit makes a fast disk look slow', () => {
+  const rig = new Rig(2).warm();
+  for (let period = 0; period < 50; period += 1) {
+    rig.ask(20);
+    rig.pass(8);
+    rig.suspend(92);
+  }
+  expect(rig.starts).toBe(0);
 });
 
 test('leaves a thread of the pool to other calls while the disk is slow', () => {
