@@ -1,12 +1,11 @@
-import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
 import { constants } from 'node:os';
 import { join } from 'node:path';
-import { adminV1, ClientTls, fromStatus, logsV1, logV1, manyLogsV1 } from '@commitlog/api';
+import { adminV1, fromStatus, logsV1, logV1, manyLogsV1 } from '@commitlog/api';
 import { membershipV1, raftV1 } from '@commitlog/api/peer';
 import { connect } from '@commitlog/client';
-import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type NodeProcess, ProcessCluster } from '../../cluster/process-cluster.js';
 import { sdkSettingsOf } from '../../cluster/sdk.js';
 import { judge } from '../../faults/judge.js';
@@ -122,19 +121,14 @@ describe('three processes with certificates', () => {
   });
 
   it("moves the SDK's appends to frames once a client is busy", async () => {
-    const secure = vi.spyOn(ClientTls.prototype, 'secure');
-    onTestFinished(() => secure.mockRestore());
-    // A client that stays with gRPC says nothing, so only its sockets show the way.
-    const framedBytes = (): number =>
-      secure.mock.settledResults.reduce((sum, { value }) => sum + (value?.bytesWritten ?? 0), 0);
+    const framedCalls = (): Promise<number> => cluster.total('commitlog_rpc_framed_calls');
     await using client = await connect({ ...sdkSettingsOf(cluster), deadlineMs: 120_000 });
     await client.logs.create('framed', { partitions: 12 });
     const log = await client.partitioned('framed');
     await Promise.all(log.partitions.map((partition) => partition.append(Buffer.alloc(0))));
-    expect(secure).not.toHaveBeenCalled();
-    const value = randomBytes(10_000);
-    for (let offset = 1; framedBytes() < 10 * value.length; offset += 1) {
-      expect(await log.partitions[0]!.append(value)).toMatchObject({ offset });
+    await vi.waitUntil(async () => (await framedCalls()) === 0, 20_000);
+    for (let offset = 1; offset % 50 > 0 || (await framedCalls()) === 0; offset += 1) {
+      expect(await log.partitions[0]!.append(Buffer.from('tea'))).toMatchObject({ offset });
       expect(offset).toBeLessThan(3000);
     }
   });

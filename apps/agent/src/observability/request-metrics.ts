@@ -2,7 +2,7 @@ import { type CallContext, type CallObserver, fromStatus, type manyLogsV1 } from
 import type { WaitObserver, WaitReason } from '@commitlog/broker';
 import type { EndedRequest } from '@commitlog/http';
 import type { Clock } from '@commitlog/runtime';
-import { Counter, Histogram, type Registry } from 'prom-client';
+import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 
 /** Call this when a batch arrives on a stream, and the returned function with its result. */
 export type AppendObserver = (context: CallContext) => (result: manyLogsV1.AppendManyResponse['result']) => void;
@@ -27,12 +27,21 @@ export function registerCallMetrics(registry: Registry): CallObserver {
     buckets: durationBuckets,
     registers: [registry],
   });
-  return ({ method, isStream }) => ({
-    ended: ({ code, durationMs }) => {
-      calls.inc({ method, code });
-      if (!isStream) seconds.observe({ method }, durationMs / 1000);
-    },
+  const framed = new Gauge({
+    name: 'commitlog_rpc_framed_calls',
+    help: 'Open calls that use a framed connection instead of gRPC.',
+    registers: [registry],
   });
+  return ({ method, isStream, isFramed }) => {
+    if (isFramed) framed.inc();
+    return {
+      ended: ({ code, durationMs }) => {
+        calls.inc({ method, code });
+        if (isFramed) framed.dec();
+        if (!isStream) seconds.observe({ method }, durationMs / 1000);
+      },
+    };
+  };
 }
 
 /** Adds the metrics of batches. Their streams stay open, so the metrics of RPCs miss them. */
