@@ -10,6 +10,8 @@ export type WaitReason =
   | 'dead-letter'
   | 'letter-search'
   | 'crash-search'
+  | 'outage'
+  // Only workers of release 0.3.0 report this.
   | 'last-attempts'
   | 'ancestor';
 
@@ -23,6 +25,7 @@ const explanations: Readonly<Record<WaitReason, string>> = {
   'max-handlers': 'other logs use all handlers of the consumer (maxHandlers)',
   'dead-letter': 'a dead letter cannot be written',
   'letter-search': 'the consumer must first read its last dead letters',
+  outage: 'many records have failed in a row, so new ones begin slowly until one succeeds',
   'last-attempts': 'many records have just become dead letters, so further last attempts are slowed down',
   'crash-search': 'a record that may have ended a process runs alone',
   ancestor: 'the group must first process earlier records of its keys',

@@ -67,14 +67,6 @@ export class Attempts {
     return Math.max(2, this.#init.maxAttempts);
   }
 
-  /** How many attempts a record gets, and how long the delays between them can take. */
-  get schedule(): { readonly maxAttempts: number; readonly durationMs: number } {
-    const { maxAttempts, retryMs } = this.#init;
-    const doubling = Math.min(maxAttempts - 1, Math.ceil(Math.log2(retryMs.max / retryMs.first)));
-    const durationMs = retryMs.first * (2 ** doubling - 1) + retryMs.max * (maxAttempts - 1 - doubling);
-    return { maxAttempts, durationMs };
-  }
-
   get writesDeadLetters(): boolean {
     return this.#init.deadLetterLog !== false;
   }
@@ -104,6 +96,7 @@ export class Attempts {
       return undefined;
     }
     const attempts = earlier + 1;
+    if (attempts === 1 && verdict === undefined) worker.processor.firstAttemptFailed?.();
     if (verdict === 'give up' || attempts >= this.#init.maxAttempts) return { log, offset, error, attempts };
     const delayMs = this.#delayMsAfter(attempts);
     retries.set(offset, { attempts, isPostponed: false }, delayMs);

@@ -47,7 +47,7 @@ export class ConsumerEvents {
     return true;
   }
 
-  /** This and the next two never go to `on.error`, because programs may stop at such an error. */
+  /** This and the next three never go to `on.error`, because programs may stop at such an error. */
   skipped(log: string, count: number): void {
     if (!this.tell('skipped', log, count)) this.#with.observer.warn(skippedRecords(log, count, 'on.skipped'));
   }
@@ -64,6 +64,11 @@ export class ConsumerEvents {
     const { log, offset, attempts, error } = failed;
     const message = `offset ${offset} of ${log} became a dead letter after attempt ${attempts}`;
     this.#printer.add('dead letter', { code: 'HANDLER_FAILED', message, thrown: error });
+  }
+
+  outage(log: string, failures: number): void {
+    const message = `${failures} records of ${log} have failed in a row, so new ones begin more slowly until one succeeds`;
+    this.#printer.add('outage', { code: 'HANDLER_FAILED', message, thrown: undefined });
   }
 
   /** A problem that a person must solve. It is reported once, so it needs no limit. */

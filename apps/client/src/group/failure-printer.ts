@@ -3,7 +3,7 @@ import type { ConsumerObserver } from '../connection/consumer-observer.js';
 import type { CommitlogError } from '../errors.js';
 
 /** Each kind has its own limit, so that many retries do not hide a dead letter. */
-type FailureKind = 'retry' | 'dead letter' | 'call' | 'other';
+type FailureKind = 'retry' | 'dead letter' | 'outage' | 'call' | 'other';
 
 interface Failure extends Pick<CommitlogError, 'code' | 'message'> {
   /** Its stack is printed. */
@@ -41,8 +41,8 @@ export class FailurePrinter {
   /** Prints what is left of the intervals that end by this time. Call it regularly. */
   flush(untilMs: number): void {
     for (const [kind, interval] of this.#intervals) {
-      // A failing call repeats. Once it has succeeded, its last error would mislead.
-      if (kind !== 'call' && interval.endMs <= untilMs) this.#print(kind, interval);
+      // These two repeat while they last. Afterwards, their last message would mislead.
+      if (kind !== 'call' && kind !== 'outage' && interval.endMs <= untilMs) this.#print(kind, interval);
     }
   }
 

@@ -133,7 +133,7 @@ export class GroupConsumer<T> implements Consumer<T> {
         clock,
         memories,
         attempt,
-        schedule: attempts.schedule,
+        onOutage: (failures) => this.#events.outage(worker.assigned.log, failures),
         onDefect: this.#onDefect,
       });
     };

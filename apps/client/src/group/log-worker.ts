@@ -78,6 +78,7 @@ export class LogWorker implements LogWork {
   readonly feed: BatchFeed;
   readonly letters: LettersAhead;
   readonly position: LogCursor;
+  readonly processor: Processor;
   readonly retries: Retries;
   readonly saves: ProgressSaves;
   readonly status: LogStatus;
@@ -89,7 +90,6 @@ export class LogWorker implements LogWork {
   readonly #running: Promise<void>;
   readonly #gate: HandlerGate;
   readonly #calls: HandlerCalls;
-  readonly #processor: Processor;
   readonly #abandoned = new Changes();
   #abandonment: { readonly atMs: number; readonly timer: Timer } | undefined;
   #isOver = false;
@@ -111,7 +111,7 @@ export class LogWorker implements LogWork {
     this.contexts = new HandlerContexts(assigned);
     const { world, reading, replay, limits, handlerLimit, processorOf } = components;
     this.position = new LogCursor(assigned, {
-      owesWarning: (offset) => this.#processor.owesWarning?.(offset) === true,
+      owesWarning: (offset) => this.processor.owesWarning?.(offset) === true,
       onPassedGap: () => this.feed.passedGap(),
       onSkipped: (count) => {
         // The next owner reports them.
@@ -139,7 +139,7 @@ export class LogWorker implements LogWork {
     });
     gate.add(this);
     const processor = processorOf(this);
-    this.#processor = processor;
+    this.processor = processor;
     this.feed = new BatchFeed({ delayMs: replay === undefined ? limits.delayMs : 0, hasLanes: this.#hasLanes }, this, {
       clock: world.clock,
       budget: reading.budget,
@@ -171,7 +171,7 @@ export class LogWorker implements LogWork {
   }
 
   get #hasLanes(): boolean {
-    return this.#processor.progress !== undefined;
+    return this.processor.progress !== undefined;
   }
 
   /** The target of the last seek, until the cursor has moved there. */
@@ -373,7 +373,7 @@ export class LogWorker implements LogWork {
   renewed(): void {
     if (!this.#isLost) this.contexts.renew();
     this.feed.ahead.confirmed();
-    this.#processor.renewed?.();
+    this.processor.renewed?.();
     this.#changes.notify();
   }
 
@@ -395,13 +395,13 @@ export class LogWorker implements LogWork {
   }
 
   report(room: CallRoom): LogReport {
-    const begunOffset = Math.max(this.#processor.begunOffset ?? 0, this.cursor);
+    const begunOffset = Math.max(this.processor.begunOffset ?? 0, this.cursor);
     const { cursor } = this.heldBack ?? this;
-    const recovery = this.recovery?.report(this.#processor);
-    const progress = this.#hasLanes ? this.#processor.progress!() : this.retries.progressFrom(this.cursor);
+    const recovery = this.recovery?.report(this.processor);
+    const progress = this.#hasLanes ? this.processor.progress!() : this.retries.progressFrom(this.cursor);
     const isNeeded = this.#isOver || this.retries.size > 0 || recovery?.isOver === false;
     return {
-      slowHandler: this.slowHandler ?? this.#processor.heldUpBy?.(),
+      slowHandler: this.slowHandler ?? this.processor.heldUpBy?.(),
       recovery,
       hasBegun: true,
       progress: this.saves.report({ progress, cursor, isNeeded }, room),
@@ -425,7 +425,7 @@ export class LogWorker implements LogWork {
     if (!this.#gate.admits(this)) return 'crash-search';
     if (this.#with.handlerLimit?.holdsUp(this)) return 'max-handlers';
     if (this.feed.isDelaying) return 'delay';
-    return this.#processor.obstacle?.();
+    return this.processor.obstacle?.();
   }
 
   #leaveBehind(processor: Processor): void {
@@ -443,7 +443,7 @@ export class LogWorker implements LogWork {
     this.#calls.close();
     this.#gate.remove(this);
     this.#with.handlerLimit?.remove(this);
-    this.#processor.close?.();
+    this.processor.close?.();
     this.turns.leave();
     this.#with.onEnded();
   }
@@ -470,7 +470,7 @@ export class LogWorker implements LogWork {
     this.#reachSought();
     if (offset === undefined) return;
     this.position.forgetGaps();
-    this.#processor.sought?.();
+    this.processor.sought?.();
     this.retries.clear();
     this.saves.discard();
     this.feed.ahead.seek(offset);

@@ -31,6 +31,8 @@ export interface Processor {
    * @returns whether that search is over
    */
   endSearch?(): boolean;
+  /** A handler has thrown an error, and no verdict, in a record's first attempt. */
+  firstAttemptFailed?(): void;
   /** The member still has the log. */
   renewed?(): void;
   /** The next batch is from another offset. No handler is running. */

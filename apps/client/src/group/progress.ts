@@ -18,8 +18,6 @@ export interface LaneProgress {
   /** The lane has no unfinished record before this offset. */
   readonly offset: number;
   readonly retry: Retry | undefined;
-  /** See `OutageGuard`. */
-  readonly isExcused: boolean;
 }
 
 /** What is known of a record whose handler has run without finishing it. */
@@ -43,7 +41,8 @@ export const lanesMax = 1000;
  */
 const frontBytes = 8;
 const laneBytes = 21;
-const flags = { isPostponed: 1, isExcused: 2, isSingle: 4 } as const;
+/** Release 0.3.0 also sets the flag 2, which is ignored. */
+const flags = { isPostponed: 1, isSingle: 4 } as const;
 
 /** The cluster passes progress on only between owners with the same format. */
 export function progressFormatOf(by: LaneKind): string {
@@ -53,10 +52,9 @@ export function progressFormatOf(by: LaneKind): string {
 export function encodeProgress({ front, lanes }: Progress): Buffer {
   const bytes = Buffer.alloc(frontBytes + lanes.length * laneBytes);
   let at = bytes.writeDoubleLE(front);
-  for (const { hash, offset, retry, isExcused } of lanes) {
+  for (const { hash, offset, retry } of lanes) {
     const set =
       (retry?.isPostponed ? flags.isPostponed : 0) |
-      (isExcused ? flags.isExcused : 0) |
       (retry?.isSingle ? flags.isSingle : 0);
     at = bytes.writeUIntLE(hash, at, 6);
     at = bytes.writeUIntLE(front - offset, at, 6);
@@ -81,7 +79,6 @@ export function decodeProgress(data: Uint8Array): Progress | undefined {
       hash: bytes.readUIntLE(at, 6),
       offset: front - bytes.readUIntLE(at + 6, 6),
       retry: dueAtMs === 0 ? undefined : { attempts: last >>> 3, dueAtMs, isPostponed, isSingle },
-      isExcused: (last & flags.isExcused) !== 0,
     });
   }
   return Number.isSafeInteger(front) && lanes.length <= lanesMax ? { front, lanes } : undefined;

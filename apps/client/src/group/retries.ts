@@ -57,7 +57,7 @@ export class Retries {
   progressFrom(cursor: number): Progress | undefined {
     for (const offset of this.#all.keys()) if (offset < cursor) this.#all.delete(offset);
     const [offset, retry] = [...this.#all].at(-1) ?? [0, undefined];
-    return retry && { front: offset + 1, lanes: [{ hash: 0, offset, retry, isExcused: false }] };
+    return retry && { front: offset + 1, lanes: [{ hash: 0, offset, retry }] };
   }
 
   delete(offset: number): void {

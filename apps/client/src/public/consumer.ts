@@ -102,9 +102,8 @@ export interface Concurrency {
   /** Maximum number of running handlers, up to 1,000. Default 64. */
   readonly running?: number;
   /**
-   * Maximum number of keys or records that run or wait for a retry, from `running` to 1,000. By
-   * default it rises from `running` to 1,000 only while other records succeed, so that an outage
-   * does not make dead letters of a whole backlog.
+   * Maximum number of keys or records that run or wait for a retry, from `running` to 1,000.
+   * Default 1,000.
    */
   readonly unfinished?: number;
 }

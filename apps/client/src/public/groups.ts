@@ -44,7 +44,7 @@ export interface RecordFailure {
 export interface LogWait {
   /**
    * `retry`, `postponed`, `delay`, `paused`, `unfinished`, `unsaved-progress`, `max-handlers`,
-   * `dead-letter`, `letter-search`, `crash-search`, `last-attempts` or `ancestor`. Later releases
+   * `dead-letter`, `letter-search`, `crash-search`, `outage` or `ancestor`. Later releases
    * may add others.
    */
   readonly reason: string;

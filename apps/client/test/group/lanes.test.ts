@@ -146,28 +146,35 @@ describe.each([1, 5, 'key'] as const)('with concurrency %s', (concurrency) => {
   });
 });
 
-test.each([
-  [10, 10],
-  [{ by: 'record', running: 10, unfinished: 300 }, 300],
-] as const)('in an outage, concurrency %j begins %d records', async (concurrency, expected) => {
-  const { work } = backlog(2000, () => 'bad');
-  let calls = 0;
-  await work(30_000, { concurrency, retryMs: minute }, (record) => {
-    calls += 1;
-    failBad(record);
-  });
-  expect(calls).toBe(expected);
+test.each([5, 'key'] as const)('with concurrency %s, healthy records pass 90 that fail in a row', async (concurrency) => {
+  const { done, work } = backlog(200);
+  await work(100, { concurrency, retryMs: minute }, ({ offset }) => offset < 90 && Promise.reject(new Error('full')));
+  expect(done).toHaveLength(110);
 });
 
-test('an outage that spares some records makes no more dead letters than the slots allow', async () => {
-  const { world, done, start } = backlog(200, (offset) => (offset % 2 === 0 ? 'bad' : 'ignored'));
+test('an outage slows new records down, and its end lets them all run', async () => {
+  const { world, done, start } = backlog(2000, () => 'bad');
   let isDown = true;
-  start({ concurrency: 4, maxAttempts: 2, retryMs: { first: 5000, max: 5000 } }, (record) => isDown && failBad(record));
-  await world.pass(12_000);
-  expect(world.requests.at(-1)!.held[0]!.wait).toEqual({ reason: 'last-attempts' });
+  start({ concurrency: 10, maxAttempts: 1 }, (record) => isDown && failBad(record));
+  await world.pass(100_000);
+  const letters = world.valuesOf('jobs.dead').length;
+  expect(Math.round(letters / 50)).toBe(5);
+  expect(world.requests.at(-1)!.held[0]!.wait).toEqual({ reason: 'outage' });
   isDown = false;
-  await world.pass(5000);
-  expect([world.valuesOf('jobs.dead').length, done.length]).toEqual([8, 192]);
+  await world.pass(1100);
+  expect(done).toHaveLength(2000 - letters);
+});
+
+test('records that a handler gives up are no outage', async () => {
+  const { world, work } = backlog(500);
+  await work(100, { concurrency: 10 }, () => Promise.reject(giveUp('gone')));
+  expect(world.valuesOf('jobs.dead')).toHaveLength(500);
+});
+
+test('last attempts keep their time while one record in ten fails', async () => {
+  const { world, done, work } = backlog(2000, badOrOwn);
+  await work(5500, { concurrency: 4, maxAttempts: 2, retryMs: { first: 5000, max: 5000 } }, failBad);
+  expect([world.valuesOf('jobs.dead').length, done.length]).toEqual([200, 1800]);
 });
 
 test('keys that fail slowly leave half of the slots to the others', async () => {
@@ -279,7 +286,6 @@ test("a lane that resumes at the record of another one does not take that record
     hash: laneHashOf('key', { offset, key: Buffer.from(key) }),
     offset,
     retry: key === 'bad' ? { attempts: 1, dueAtMs: world.clock.wallMs() + 60_000, isPostponed: true } : undefined,
-    isExcused: false,
   }));
   world.progress!.set('jobs', { sequence: 0, data: encodeProgress({ front: 3, lanes }) });
   world.cursors.set('jobs', 1);
@@ -357,7 +363,7 @@ test('an error that cannot be printed still makes a dead letter', async () => {
 test('logs whose progress does not fit into one call are released in later ones', async () => {
   const { world } = backlog(0);
   const retry = { attempts: 1, dueAtMs: 2 ** 45, isPostponed: false };
-  const lanes = offsets(1000).map((offset) => ({ hash: offset, offset, retry, isExcused: true }));
+  const lanes = offsets(1000).map((offset) => ({ hash: offset, offset, retry }));
   const data = encodeProgress({ front: 1000, lanes });
   world.read = () => ({ endOffset: 1000, [Symbol.asyncIterator]: () => ({ next: () => new Promise(() => {}) }) });
   for (const log of offsets(210).map(String)) {
@@ -370,18 +376,6 @@ test('logs whose progress does not fit into one call are released in later ones'
   await world.pass(0);
   await Promise.all([consumer.close(), world.pass(2500)]);
   expect([...world.progress!.values()].filter(({ sequence }) => sequence === 1)).toHaveLength(210);
-});
-
-test('keys that always fail do not take all last attempts', async () => {
-  const { world, done, start } = backlog(2880, (offset) => (offset % 2 === 0 ? `bad${offset % 48}` : `${offset}`));
-  const settings = { maxAttempts: 2, retryMs: { first: 1000, max: 1000 } };
-  start({ ...settings, concurrency: { by: 'key', running: 8 } }, ({ value }, { attempt }) => {
-    if (value.startsWith('bad') || (value === 'flaky' && attempt === 1)) throw new Error('refused');
-  });
-  await world.pass(2300);
-  world.put('jobs', 'flaky');
-  await world.pass(6000);
-  expect(done).toContain(2880);
 });
 
 test('a dead letter does not wait for a free handler', async () => {

@@ -10,10 +10,13 @@ import type { AttemptOutcome, RecordAttempt } from '../record-attempt.js';
 import type { Lane } from './lane.js';
 import { LaneSearch } from './lane-search.js';
 import { type LaneSettings, Lanes, type LanesComponents } from './lanes.js';
+import { Outage } from './outage.js';
 import { SecondRead } from './second-read.js';
 
-export interface LaneProcessorComponents extends Pick<LanesComponents, 'clock' | 'memories' | 'schedule'> {
+export interface LaneProcessorComponents extends Pick<LanesComponents, 'clock' | 'memories'> {
   readonly attempt: RecordAttempt;
+  /** This many records have failed in a row, so the log slows down. */
+  readonly onOutage: (failures: number) => void;
   readonly onDefect: (error: unknown) => void;
 }
 
@@ -36,6 +39,7 @@ export class LaneProcessor implements Processor {
   readonly #with: LaneProcessorComponents;
   /** The input is used up, or the worker stops. */
   readonly #changes = new Changes();
+  readonly #outage: Outage;
   #lanes: Lanes;
   #secondRead: SecondRead;
   #search: LaneSearch | undefined;
@@ -51,6 +55,8 @@ export class LaneProcessor implements Processor {
     this.#settings = settings;
     this.#worker = worker;
     this.#with = components;
+    const { unfinished = settings.running } = settings;
+    this.#outage = new Outage(unfinished, { clock: components.clock, onDue: this.#advance });
     [this.#lanes, this.#secondRead] = this.#newLanes();
     const { saves } = worker;
     if (saves.restored !== undefined) this.#lanes.restore(saves.restored, worker.cursor);
@@ -64,9 +70,14 @@ export class LaneProcessor implements Processor {
 
   obstacle(): WaitReason | undefined {
     if (this.#running === this.#settings.running) return undefined;
+    if (this.#outage.isPausing) return 'outage';
     if (this.#lanes.ready.length > 0) return this.#awaitsSave ? 'unsaved-progress' : undefined;
-    if (this.#running === 0 && this.#lanes.holdsLastAttempts) return 'last-attempts';
     return this.#input?.next !== undefined && this.#lanes.isFull ? 'unfinished' : undefined;
+  }
+
+  firstAttemptFailed(): void {
+    this.#outage.failures += 1;
+    if (this.#outage.isOngoing) this.#with.onOutage(this.#outage.failures);
   }
 
   endSearch(): boolean {
@@ -99,6 +110,7 @@ export class LaneProcessor implements Processor {
   close(): void {
     this.#secondRead.close();
     this.#lanes.close();
+    this.#outage.end();
   }
 
   #newSearch(): LaneSearch | undefined {
@@ -107,11 +119,11 @@ export class LaneProcessor implements Processor {
   }
 
   #newLanes(): [Lanes, SecondRead] {
-    const { clock, memories, schedule } = this.#with;
+    const { clock, memories } = this.#with;
     const worker = this.#worker;
     const { retries, assigned } = worker;
     const canReread = assigned.replay === undefined;
-    const lanes = new Lanes(this.#settings, { clock, retries, memories, schedule, canReread, onDue: this.#advance });
+    const lanes = new Lanes(this.#settings, { clock, retries, memories, canReread, onDue: this.#advance });
     const secondRead = new SecondRead({
       clock,
       lanes,
@@ -152,6 +164,7 @@ export class LaneProcessor implements Processor {
     const { ready } = this.#lanes;
     const free = this.#settings.running - this.#running;
     if (free === 0 || this.#search?.isBusy) return false;
+    if (this.#outage.isPausing) return this.#startRetry();
     if (ready.length === 0) return this.#takeInput();
     if (this.#search?.isNarrow) return (!this.#lanes.hasReady(free) && this.#takeInput()) || this.#startInTurn();
     if (!ready[0]!.isFailing) return this.#start(ready[0]!);
@@ -161,6 +174,11 @@ export class LaneProcessor implements Processor {
     }
     // The lane whose turn it is may be too far from the cursor.
     return this.#start(longestReadyOf(ready)) || (!this.#search?.isBusy && this.#start(ready[0]!));
+  }
+
+  #startRetry(): boolean {
+    const lane = this.#lanes.ready.find(({ hasRetry }) => hasRetry);
+    return lane !== undefined && this.#start(lane);
   }
 
   #startInTurn(): boolean {
@@ -183,19 +201,19 @@ export class LaneProcessor implements Processor {
   }
 
   #start(lane: Lane): boolean {
-    if (this.#lanes.holdsBack(lane)) return true;
     if (!this.#mayStart(lane)) return false;
     const { view, place } = lane.records[0]!;
     const { attempt } = this.#with;
-    const start = this.#lanes.started(lane);
+    this.#lanes.started(lane);
+    if (!lane.hasRetry) this.#outage.started();
     this.#running += 1;
     if (lane.isFailing) this.#runningFailing += 1;
     this.#wasLastStartFailing = lane.isFailing;
     const outcome = this.#search?.run(lane, () => attempt(view, place)) ?? attempt(view, place);
-    if (typeof outcome === 'string') this.#ended(lane, start, outcome);
+    if (typeof outcome === 'string') this.#ended(lane, outcome);
     else {
       const ended = (late: AttemptOutcome): void => {
-        this.#ended(lane, start, late);
+        this.#ended(lane, late);
         this.#advance();
       };
       const failed = (defect: unknown): void => {
@@ -225,16 +243,17 @@ export class LaneProcessor implements Processor {
     this.#advance();
   }
 
-  #ended(lane: Lane, start: number, outcome: AttemptOutcome): void {
+  #ended(lane: Lane, outcome: AttemptOutcome): void {
     const worker = this.#worker;
     this.#running -= 1;
     if (lane.isFailing) this.#runningFailing -= 1;
+    if (outcome === 'handled') this.#outage.end();
     if (outcome === 'unfinished') worker.letters.unfinished(lane.offset);
     else if (!worker.isOver) {
       worker.letters.finished(lane.offset);
       worker.saves.finished();
     }
-    this.#lanes.ended(lane, start, outcome);
+    this.#lanes.ended(lane, outcome);
     worker.processed(this.#lanes.cursor);
   }
 }

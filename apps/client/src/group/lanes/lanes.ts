@@ -3,21 +3,18 @@ import type { Clock } from '@commitlog/runtime';
 import type { BatchPlace } from '../../public/record.js';
 import { wantedOf } from '../../read/log-reading.js';
 import type { StoredBatch } from '../../read/stream.js';
-import type { Attempts } from '../attempts.js';
 import { laneHashOf, lanesMax, type Progress, type Retry } from '../progress.js';
 import type { AttemptOutcome } from '../record-attempt.js';
 import type { Retries } from '../retries.js';
 import { Lane, SortedLanes } from './lane.js';
 import { type LaneMemories, LaneMemory } from './lane-memory.js';
-import { LastAttempts } from './last-attempts.js';
-import { OutageGuard } from './outage-guard.js';
 import { WaitingRecord } from './waiting-record.js';
 
 /** As `Concurrency`, checked. */
 export interface LaneSettings {
   readonly by: 'key' | 'record';
   readonly running: number;
-  /** `undefined`: as many as {@link OutageGuard} allows. */
+  /** `undefined`: {@link lanesMax}. */
   readonly unfinished: number | undefined;
 }
 
@@ -25,7 +22,6 @@ export interface LanesComponents {
   readonly clock: Clock;
   readonly retries: Retries;
   readonly memories: LaneMemories;
-  readonly schedule: Attempts['schedule'];
   /** Whether records that were dropped can be read again. */
   readonly canReread: boolean;
   /** A delay has ended. */
@@ -44,8 +40,6 @@ export class Lanes {
   readonly #settings: LaneSettings;
   readonly #with: LanesComponents;
   readonly #memory: LaneMemory;
-  readonly #guard = new OutageGuard();
-  readonly #lastAttempts: LastAttempts;
   readonly #byHash = new Map<number, Lane>();
   readonly #sorted = new SortedLanes();
   readonly #ready = new SortedLanes();
@@ -55,15 +49,6 @@ export class Lanes {
     this.#settings = settings;
     this.#with = components;
     this.#memory = new LaneMemory(components.memories);
-    const { schedule, clock, onDue } = components;
-    const onAdmitted = (lanes: readonly Lane[]): void => {
-      for (const lane of lanes) this.#schedule(lane);
-      onDue();
-    };
-    this.#lastAttempts = new LastAttempts(
-      { count: settings.running, durationMs: schedule.durationMs },
-      { clock, onAdmitted },
-    );
   }
 
   /** In the order of their offsets, as {@link ready}. */
@@ -85,7 +70,6 @@ export class Lanes {
       hash: lane.hash,
       offset: lane.offset,
       retry: this.#retryOf(lane),
-      isExcused: this.#guard.isExcused(lane),
     }));
     return lanes.length === 0 ? undefined : { front: this.front, lanes };
   }
@@ -110,15 +94,13 @@ export class Lanes {
   /** Continues the work of a former owner. The cursor may be newer than its progress. */
   restore({ front, lanes }: Progress, cursor: number): void {
     this.front = front;
-    for (const { hash, offset, retry, isExcused } of lanes) {
+    for (const { hash, offset, retry } of lanes) {
       const lane = this.#open(hash, offset);
       const nextOffset = this.#settings.by === 'record' ? offset + 1 : front;
       lane.isLagging = true;
       lane.hasRetry = retry !== undefined;
       lane.isFailing = lane.hasRetry;
       lane.missing = { firstOffset: offset, nextOffset };
-      if (isExcused) this.#guard.excuse(lane);
-      else if (retry !== undefined) this.#guard.failed(lane);
       this.#searchedUntil(lane, Math.max(offset, cursor));
     }
   }
@@ -143,30 +125,16 @@ export class Lanes {
     return true;
   }
 
-  /** Delays a ready lane if {@link LastAttempts} has no room for it. @returns whether it did */
-  holdsBack(lane: Lane): boolean {
-    if (!this.#isLastAttempt(lane) || this.#lastAttempts.admits(lane)) return false;
-    this.#enter(lane, 'delayed');
-    return true;
-  }
-
-  get holdsLastAttempts(): boolean {
-    return this.#lastAttempts.hasWaiting;
-  }
-
-  /** The first record of a ready lane starts. @returns a number for {@link ended} */
-  started(lane: Lane): number {
+  /** The first record of a ready lane starts. */
+  started(lane: Lane): void {
     this.#enter(lane, 'running');
-    return this.#guard.started();
   }
 
-  ended(lane: Lane, start: number, outcome: AttemptOutcome): void {
+  ended(lane: Lane, outcome: AttemptOutcome): void {
     if (this.#isClosed) return;
-    this.#lastAttempts.release(lane, outcome === 'dead letter');
     lane.hasRetry ||= outcome === 'unfinished';
     lane.isFailing = outcome !== 'handled';
-    if (outcome === 'handled') this.#guard.succeeded(lane, start);
-    else this.#heldUp(lane);
+    if (lane.isFailing && this.#with.canReread) this.#memory.setLagging(lane);
     if (outcome === 'unfinished') this.#memory.copyFirst(lane);
     else this.#memory.shift(lane);
     this.#schedule(lane);
@@ -213,7 +181,6 @@ export class Lanes {
   /** Frees records and timers. The progress stays as it is. */
   close(): void {
     this.#isClosed = true;
-    this.#lastAttempts.close();
     for (const lane of this.all) {
       lane.timer?.cancel();
       this.#memory.drop(lane, 0);
@@ -222,10 +189,7 @@ export class Lanes {
 
   /** Whether the number of lanes is at its limit. */
   get isFull(): boolean {
-    // Only a success in another lane can excuse a failing one.
-    const running = Math.max(2, this.#settings.running);
-    const { unfinished = Math.min(lanesMax, running + this.#guard.excusedCount) } = this.#settings;
-    return this.all.length >= unfinished;
+    return this.all.length >= (this.#settings.unfinished ?? lanesMax);
   }
 
   get #mayOpenLane(): boolean {
@@ -253,23 +217,11 @@ export class Lanes {
     return hasRetry ? this.#with.retries.get(offset) : undefined;
   }
 
-  /** A program that sets `unfinished` has chosen how many lanes may fail at once. */
-  #isLastAttempt(lane: Lane): boolean {
-    const { attempts = 0 } = this.#retryOf(lane) ?? {};
-    return attempts > 0 && attempts + 1 >= this.#with.schedule.maxAttempts && this.#settings.unfinished === undefined;
-  }
-
   #open(hash: number, offset: number): Lane {
     const lane = new Lane(hash, offset);
     this.#byHash.set(hash, lane);
     this.#sorted.add(lane);
     return lane;
-  }
-
-  #heldUp(lane: Lane): void {
-    if (this.#retryOf(lane)?.isPostponed) this.#guard.excuse(lane);
-    else this.#guard.failed(lane);
-    if (this.#with.canReread) this.#memory.setLagging(lane);
   }
 
   /** A lane misses no record before this offset any more. */
@@ -287,7 +239,6 @@ export class Lanes {
       if (lane.hasRetry) retries.delete(lane.offset);
       lane.hasRetry = false;
       this.#sorted.delete(lane);
-      this.#lastAttempts.release(lane);
       if (offset === undefined) {
         this.#remove(lane);
         return;
@@ -312,7 +263,6 @@ export class Lanes {
   #remove(lane: Lane): void {
     this.#leaveState(lane);
     this.#byHash.delete(lane.hash);
-    this.#guard.forget(lane);
   }
 
   #enter(lane: Lane, state: Lane['state']): void {
