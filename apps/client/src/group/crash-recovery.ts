@@ -26,6 +26,8 @@ const stages = [
   { suspected: 2048, step: 16 },
   { suspected: 16, step: 1 },
 ] as const;
+/** Number of records that run alone in the last stage, because each stops the whole process. */
+export const aloneMax = 4;
 /** Number of further suspected records for a loop that acknowledges only some records. */
 const unacknowledgedMax = 2048;
 /**
@@ -40,9 +42,9 @@ const turnMsMax = 20;
 
 /**
  * Processes a log whose last owners were lost, and finds the record that has ended their processes,
- * if there is one. With each loss, the cursor is saved in smaller steps. At last each record runs
- * alone in the process, after the cluster has stored its attempt. Only a death in such an attempt
- * counts against the record.
+ * if there is one. With each loss, the cursor is saved in smaller steps. At last the first records
+ * run alone in the process, after the cluster has stored their attempt. Only a death in such an
+ * attempt counts against a record.
  */
 export class CrashRecovery implements Recovery {
   readonly #worker: LogWorker;
@@ -54,6 +56,8 @@ export class CrashRecovery implements Recovery {
   #stepEndOffset: number | undefined;
   /** Offset after the last record that was given to the processor alone. */
   #givenOffset = 0;
+  /** Number of those records that the cursor has passed at once. */
+  #finishedCount = 0;
   /** The record that the processor has alone, also between its attempts. */
   #suspect: number | undefined;
   #attempt: { readonly offset: number; readonly untilMs: number } | undefined;
@@ -123,7 +127,7 @@ export class CrashRecovery implements Recovery {
       if (step === undefined || this.#worker.isStopping) break;
       const nextOffset = step === 1 ? view.offset + 1 : await this.#stepEnd(view.offset, step, processor);
       const part = { ...batch, firstOffset, nextOffset: Math.min(nextOffset, batch.nextOffset) };
-      await (step === 1 ? this.#processAlone(view, part, processor) : processor.process(part));
+      await (step === 1 ? this.#processSingle(view, part, processor) : processor.process(part));
       firstOffset = part.nextOffset;
     }
     if (firstOffset < batch.nextOffset && !this.#worker.isStopping) await processor.process({ ...batch, firstOffset });
@@ -214,7 +218,7 @@ export class CrashRecovery implements Recovery {
     return this.#stepEndOffset;
   }
 
-  async #processAlone(view: RecordView, part: StoredBatch, processor: Processor): Promise<void> {
+  async #processSingle(view: RecordView, part: StoredBatch, processor: Processor): Promise<void> {
     const worker = this.#worker;
     // An empty part waits until the processor can start a handler, as when a loop is busy.
     // A death during that wait must not count against the record.
@@ -228,10 +232,14 @@ export class CrashRecovery implements Recovery {
       return;
     }
     this.#givenOffset = part.nextOffset;
-    await this.runAlone(view.offset, async () => {
+    const run = async (): Promise<void> => {
       await processor.process(part);
       await processor.idle?.();
-    });
+    };
+    // If a later record ends the process, the saved cursor makes it the next owner's first.
+    const isAlone = this.#finishedCount < aloneMax || this.deathsAt(view.offset) > 0;
+    await (isAlone ? this.runAlone(view.offset, run) : this.save().then(run));
+    if (worker.cursor >= part.nextOffset) this.#finishedCount += 1;
   }
 
   /** Resolves when the cluster has the cursor and the attempt, or when no handler may start. */

@@ -132,6 +132,7 @@ export class LogWorker implements LogWork {
       onEnded: ({ hasTimedOut }) => {
         // A handler that has timed out may still run, and end the process.
         if (!hasTimedOut) this.recovery?.withdraw();
+        if (this.recovery !== undefined && this.busySinceMs === undefined) this.touch();
         gate.handlerEnded();
         handlerLimit?.ended(this);
         this.turns.touchPartners();
@@ -332,14 +333,19 @@ export class LogWorker implements LogWork {
   }
 
   /** Waits before another attempt. Returns early when no handler may start any more. */
-  async pause(delayMs: number): Promise<void> {
+  async pause(delayMs: number, isDone: () => boolean = () => false): Promise<void> {
     let isOver = false;
     const timer = this.#with.world.clock.after(delayMs, () => {
       isOver = true;
       this.#changes.notify();
     });
-    while (!isOver && !this.isStopping) await this.#changes.next();
+    while (!isOver && !this.isStopping && !isDone()) await this.#changes.next();
     timer.cancel();
+  }
+
+  /** Pauses until no handler is running. Only during a search, whose handlers touch the worker. */
+  untilIdle(msMax: number): Promise<void> {
+    return this.pause(msMax, () => this.busySinceMs === undefined);
   }
 
   /** Pauses until no time is left. Timers may fire early, and cannot wait for a month. */

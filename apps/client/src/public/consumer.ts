@@ -44,7 +44,7 @@ export interface ConsumerSettings<T> {
   readonly prefetchBytes?: number;
   /**
    * Number of times that a handler may fail with a record before it becomes a dead letter. A record
-   * that ends the process becomes one after as many deaths, but at least two. Up to three deaths
+   * that ends the process becomes one after as many deaths, but at least two. A few deaths
    * before these serve to find the record. Default 10.
    */
   readonly maxAttempts?: number;

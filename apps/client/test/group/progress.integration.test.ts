@@ -181,11 +181,11 @@ describe('a record that ends its process', () => {
     { name: 'runBatches', start: withHandlers.runBatches, logs: 2, records: 60, concurrency: 1 },
     { name: 'transform', start: withHandlers.transform, logs: 2, records: 60, concurrency: 1 },
     { name: 'a loop', start: loop, logs: 2, records: 60, concurrency: 1 },
-  ])('is the only dead letter within six starts, with $name', async ({ start, logs, records, concurrency }) => {
+  ])('is the only dead letter within nine starts, with $name', async ({ start, logs, records, concurrency }) => {
     const { world, letters, worker } = clusterWith(logs, records);
     const poison = `id1#${records - 20}`;
     const done = new Set<string>();
-    for (let starts = 0; starts < 6 && letters.length === 0; starts += 1) {
+    for (let starts = 0; starts < 9 && letters.length === 0; starts += 1) {
       const { consumer, process } = worker({ maxAttempts: 2, concurrency });
       void start(consumer, async (value) => {
         if (logs > 1) await sleep(10, process.clock);
@@ -196,6 +196,23 @@ describe('a record that ends its process', () => {
       await world.until(() => process.isDead, 15_000);
     }
     expect([letters, done.size]).toEqual([[poison], logs * records - 1]);
+  });
+
+  test.each([3, 12])('costs the next release little if it does not exist, after %i crashes', async (crashes) => {
+    const { world, worker } = clusterWith(1, 1000);
+    for (let starts = 0; starts < crashes; starts += 1) {
+      const { consumer, process } = worker({ concurrency: 50 });
+      void consumer.run(() => sleep(1500, process.clock).then(() => [process.kill(), never][1]));
+      await world.until(() => process.isDead, 15_000);
+    }
+    let done = 0;
+    const { consumer, process } = worker({ concurrency: 50 });
+    void consumer.run(async () => {
+      await sleep(1000, process.clock);
+      done += 1;
+    });
+    await world.pass(23_000);
+    expect(done).toBeGreaterThan(500);
   });
 
   test('is not blamed for clean closes, or for a single kill while it runs alone', async () => {

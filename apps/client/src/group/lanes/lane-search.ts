@@ -1,11 +1,18 @@
+import { aloneMax } from '../crash-recovery.js';
 import type { LogWorker, Recovery } from '../log-worker.js';
 import type { AttemptOutcome } from '../record-attempt.js';
 import type { Lane } from './lane.js';
 import type { Lanes } from './lanes.js';
 
+/** In the last stage, a step waits this long for the handlers of the step before it. */
+const stepMsMax = 3000;
+
 /**
  * `CrashRecovery` for lanes. The record that has ended a process may be far from the cursor, so
  * this counts the records that start instead of offsets, and saves the progress after each step.
+ *
+ * In the last stage, only the first records run alone, and then the steps double. So another crash
+ * at least halves the suspects, and a process that has no such record is soon at full speed.
  */
 export class LaneSearch {
   readonly #worker: LogWorker;
@@ -16,7 +23,9 @@ export class LaneSearch {
   /** The unfinished records that have started, and whether each is still suspected. */
   readonly #started = new Map<number, boolean>();
   #startedCount = 0;
-  #savedCount = 0;
+  #finishedCount = 0;
+  /** The value of `#startedCount` at which the next step begins. */
+  #stepEndCount: number | undefined;
   #endOffset: number | undefined;
   #isBusy = false;
 
@@ -56,9 +65,14 @@ export class LaneSearch {
   /** Saves the progress if a step is complete. @returns whether the next record must wait */
   savesFirst(onSaved: () => void): boolean {
     const { step } = this.#recovery.stage;
-    if (step === 1 || this.#startedCount - this.#savedCount < step) return false;
-    this.#savedCount = this.#startedCount;
-    void this.#exclusively(() => this.#recovery.save()).then(onSaved);
+    if (this.#isAtFirstSuspects || this.#startedCount >= this.#suspectedCount) return false;
+    this.#stepEndCount ??= this.#startedCount + (step === 1 ? aloneMax : step);
+    if (this.#startedCount < this.#stepEndCount) return false;
+    void this.#exclusively(async () => {
+      if (step === 1) await this.#worker.untilIdle(stepMsMax);
+      await this.#recovery.save();
+      this.#stepEndCount = this.#startedCount + (step === 1 ? this.#finishedCount : step);
+    }).then(onSaved);
     return true;
   }
 
@@ -68,12 +82,26 @@ export class LaneSearch {
     if (!this.#suspects(offset)) return await attempt();
     if (!this.#started.has(offset)) this.#startedCount += 1;
     this.#started.set(offset, true);
-    const isAlone = this.#recovery.stage.step === 1;
+    const isAlone = this.#isAtFirstSuspects || this.#recovery.deathsAt(offset) > 0;
     const outcome = await (isAlone ? this.#exclusively(() => this.#runAlone(lane, attempt)) : attempt());
-    if (outcome !== 'unfinished') this.#started.delete(offset);
-    // If its next attempt ends the process, the next owner begins with that attempt.
-    else if (this.#worker.saves.isStored && this.#isDelayed(offset)) this.#started.set(offset, false);
+    if (outcome !== 'unfinished') {
+      this.#started.delete(offset);
+      this.#finishedCount += 1;
+    } else if (this.#worker.saves.isStored && this.#isDelayed(offset)) {
+      // If its next attempt ends the process, the next owner begins with that attempt.
+      this.#started.set(offset, false);
+    }
     return outcome;
+  }
+
+  /** Only finished records count, because the next owner would begin with the others again. */
+  get #isAtFirstSuspects(): boolean {
+    return this.#recovery.stage.step === 1 && this.#finishedCount < aloneMax;
+  }
+
+  /** Twice those of the stage, because the records start in another order than before. */
+  get #suspectedCount(): number {
+    return 2 * this.#recovery.stage.suspected + this.#formerCount;
   }
 
   /** A short `retryLater` ends while the attempt is withdrawn, and may be repeated without end. */
@@ -103,7 +131,6 @@ export class LaneSearch {
     this.#endOffset ??= this.#worker.endOffset;
     if (offset >= (this.#endOffset ?? Number.POSITIVE_INFINITY)) return false;
     if (this.#startedCount === 0) return true;
-    // Twice, because the records start in another order than in the lost process.
-    return this.#started.get(offset) ?? this.#startedCount < 2 * this.#recovery.stage.suspected + this.#formerCount;
+    return this.#started.get(offset) ?? this.#startedCount < this.#suspectedCount;
   }
 }
