@@ -23,7 +23,9 @@ export interface HandlerCall {
   readonly offset: number;
   readonly startMs: number;
   isReported: boolean;
-  hasTimedOut: boolean;
+  isRunning: boolean;
+  /** Set when it has exceeded `handlerTimeoutMs`. */
+  timeoutError: CommitlogError | undefined;
 }
 
 /** The running handlers of one log. Reports those that run very long, and limits their time. */
@@ -58,14 +60,13 @@ export class HandlerCalls {
   }
 
   /** Calls a handler. Without a promise if the handler returns none, which is faster. */
-  run<R>(offset: number, startMs: number, handler: (timeout?: AbortSignal) => R | PromiseLike<R>): R | Promise<R> {
-    const timeout = this.#limits.handlerTimeoutMs === undefined ? undefined : new AbortController();
+  run<R>(offset: number, startMs: number, handler: (call: HandlerCall) => R | PromiseLike<R>): R | Promise<R> {
     const call = this.begin(offset, startMs);
     let running: Promise<R> | undefined;
     try {
-      const result = handler(timeout?.signal);
+      const result = handler(call);
       if (!isThenable(result)) return checked(result);
-      running = (timeout === undefined ? Promise.resolve(result) : this.#limited(call, result, timeout)).then(checked);
+      running = this.#limited(call, result).then(checked);
       const end = (): void => this.end(call);
       running.then(end, end);
       return running;
@@ -76,7 +77,7 @@ export class HandlerCalls {
 
   /** Notes the start of a handler, or of the body of a loop. */
   begin(offset: number, startMs: number): HandlerCall {
-    const call = { offset, startMs, isReported: false, hasTimedOut: false };
+    const call = { offset, startMs, isReported: false, isRunning: true, timeoutError: undefined };
     this.#running.push(call);
     if (this.#watch === undefined) this.#checkAfter(this.#limits.slowHandlerMs);
     return call;
@@ -86,6 +87,7 @@ export class HandlerCalls {
   end(call: HandlerCall): void {
     if (this.#running.at(-1) === call) this.#running.pop();
     else this.#running.splice(this.#running.indexOf(call), 1);
+    call.isRunning = false;
     this.#with.onEnded(call);
   }
 
@@ -96,18 +98,18 @@ export class HandlerCalls {
     for (const timer of this.#timeouts) timer.cancel();
   }
 
-  #limited<R>(call: HandlerCall, result: PromiseLike<R>, timeout: AbortController): Promise<R> {
+  #limited<R>(call: HandlerCall, result: PromiseLike<R>): Promise<R> {
     const { offset, startMs } = call;
     const { clock } = this.#with;
-    const limitMs = this.#limits.handlerTimeoutMs!;
+    const limitMs = this.#limits.handlerTimeoutMs;
+    if (limitMs === undefined) return Promise.resolve(result);
     let timer: Timer;
     return new Promise<R>((resolve, reject) => {
       timer = clock.after(Math.max(0, limitMs - (clock.monotonicMs() - startMs)), () => {
         const message = `the handler for offset ${offset} of ${this.#log} did not end within ${limitMs} ms (handlerTimeoutMs)`;
         const error = new CommitlogError('DEADLINE_EXCEEDED', message, { retryable: true, offset });
-        call.hasTimedOut = true;
+        call.timeoutError = error;
         reject(error);
-        timeout.abort(error);
       });
       this.#timeouts.add(timer);
       result.then(resolve, reject);
@@ -132,7 +134,7 @@ export class HandlerCalls {
         return;
       }
       call.isReported = true;
-      const message = `the handler for offset ${offset} of ${this.#log} has been running for ${Math.round((nowMs - startMs) / 100) / 10} s, and holds up the log. Set handlerTimeoutMs to limit it, or skip the record with \`commitlog group reset\``;
+      const message = `the handler for offset ${offset} of ${this.#log} has been running for ${Math.round((nowMs - startMs) / 100) / 10} s. Set handlerTimeoutMs to limit it, so that its record is retried and can be skipped`;
       this.#with.onError(new CommitlogError('DEADLINE_EXCEEDED', message, { retryable: true, offset }));
     }
   }

@@ -1,12 +1,16 @@
 import type { groupsV1 } from '@commitlog/api/client';
 import type { HandlerContext } from '../public/handler.js';
+import type { HandlerCall } from './handler-calls.js';
 
-/** Creates the contexts for the handlers of one log, and aborts their signals. */
+/**
+ * Creates the contexts for the handlers of one log, and aborts their signals. Each call has its own
+ * signal, because a shared one would collect the listeners of all handlers.
+ */
 export class HandlerContexts {
   readonly #assigned: groupsV1.AssignedLog;
   #abort = new AbortController();
-  /** Shared by all first attempts without a timeout. */
-  #usual: HandlerContext | undefined;
+  /** Of the running handlers that have read their signal. */
+  readonly #signals = new Map<HandlerCall, AbortController>();
   /** Whether a handler has read the signal of its context. */
   #isSignalUsed = false;
 
@@ -14,26 +18,42 @@ export class HandlerContexts {
     this.#assigned = assigned;
   }
 
-  /** The signal for handlers that start now. */
+  /** Aborted together with the signals of the handlers that start now. */
   get signal(): AbortSignal {
     return this.#abort.signal;
   }
 
-  of(attempt: number, timeout: AbortSignal | undefined): HandlerContext {
-    if (attempt > 1 || timeout !== undefined) return this.#create(attempt, timeout);
-    this.#usual ??= this.#create(1, undefined);
-    return this.#usual;
+  of(call: HandlerCall, attempt: number): HandlerContext {
+    const { log, replay } = this.#assigned;
+    const shared = this.signal;
+    let own: AbortSignal | undefined;
+    const useSignal = (): AbortSignal => {
+      own ??= this.#signalOf(call, shared);
+      return own;
+    };
+    return {
+      log,
+      logId: replay?.sourceId ?? this.#assigned.logId,
+      attempt,
+      get signal() {
+        return useSignal();
+      },
+    };
+  }
+
+  ended(call: HandlerCall): void {
+    if (call.timeoutError !== undefined) this.#signals.get(call)?.abort(call.timeoutError);
+    if (this.#isSignalUsed) this.#signals.delete(call);
   }
 
   abort(reason: Error): void {
     this.#abort.abort(reason);
+    for (const own of this.#signals.values()) own.abort(reason);
   }
 
   /** Gives later handlers a new signal, if the present one was aborted. */
   renew(): void {
-    if (!this.signal.aborted) return;
-    this.#abort = new AbortController();
-    this.#usual = undefined;
+    if (this.signal.aborted) this.#abort = new AbortController();
   }
 
   /**
@@ -44,23 +64,12 @@ export class HandlerContexts {
     return this.#isSignalUsed && signal.aborted;
   }
 
-  #create(attempt: number, timeout: AbortSignal | undefined): HandlerContext {
-    const { log, replay } = this.#assigned;
-    const logId = replay?.sourceId ?? this.#assigned.logId;
-    const { signal } = this;
-    let combined: AbortSignal | undefined;
-    const useSignal = (): AbortSignal => {
-      this.#isSignalUsed = true;
-      combined ??= timeout === undefined ? signal : AbortSignal.any([signal, timeout]);
-      return combined;
-    };
-    return {
-      log,
-      logId,
-      attempt,
-      get signal() {
-        return useSignal();
-      },
-    };
+  #signalOf(call: HandlerCall, shared: AbortSignal): AbortSignal {
+    this.#isSignalUsed = true;
+    const own = new AbortController();
+    const reason: unknown = shared.reason ?? call.timeoutError;
+    if (reason !== undefined) own.abort(reason);
+    else if (call.isRunning) this.#signals.set(call, own);
+    return own.signal;
   }
 }

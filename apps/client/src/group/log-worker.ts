@@ -129,9 +129,10 @@ export class LogWorker implements LogWork {
     this.recovery = assigned.losses ? components.recoveryOf(this, gate) : undefined;
     this.#calls = new HandlerCalls(assigned.log, components.limits, {
       ...{ clock: world.clock, onError: components.onError },
-      onEnded: ({ hasTimedOut }) => {
+      onEnded: (call) => {
+        this.contexts.ended(call);
         // A handler that has timed out may still run, and end the process.
-        if (!hasTimedOut) this.recovery?.withdraw();
+        if (call.timeoutError === undefined) this.recovery?.withdraw();
         if (this.recovery !== undefined && this.busySinceMs === undefined) this.touch();
         gate.handlerEnded();
         handlerLimit?.ended(this);
@@ -221,8 +222,8 @@ export class LogWorker implements LogWork {
   ): R | Promise<R> {
     const total = 1 + (this.retries.get(offset)?.attempts ?? 0) + (this.recovery?.deathsAt(offset) ?? 0);
     this.#with.handlerLimit?.started(this);
-    return this.#calls.run(this.originOf(offset), this.#checkedMs, (timeout) =>
-      handler(input, this.contexts.of(total, timeout)),
+    return this.#calls.run(this.originOf(offset), this.#checkedMs, (call) =>
+      handler(input, this.contexts.of(call, total)),
     );
   }
 

@@ -304,6 +304,17 @@ test('fetches the first lane again while all ready ones are too far ahead', asyn
   expect(done).toHaveLength(10_010);
 });
 
+test.each([{}, { handlerTimeoutMs: 5000 }])('each call has its own signal, with %j', async (settings) => {
+  const { work } = backlog(3);
+  const signals: AbortSignal[] = [];
+  await work(100, { concurrency: 3, closeTimeoutMs: 0, ...settings }, ({ offset }, { signal }) => {
+    signals.push(signal);
+    return offset > 0 && new Promise(() => {});
+  });
+  // The consumer no longer knows the signal of a handler that has ended.
+  expect([new Set(signals).size, ...signals.map(({ aborted }) => aborted)]).toEqual([3, false, true, true]);
+});
+
 test('quick handlers store no progress', async () => {
   const { world, done, work } = backlog(2000);
   await work(5000, { concurrency: 10 }, () => sleep(20, world.clock));
