@@ -1,6 +1,6 @@
 import type { Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
-import { GroupConsumer } from '../src/group/group-consumer.js';
+import { type GroupComponents, GroupConsumer } from '../src/group/group-consumer.js';
 import type { LaneSettings } from '../src/group/lanes/lanes.js';
 import { ReadTurns } from '../src/group/read-turns.js';
 import { type CheckedSettings, checkedSettings } from '../src/group/settings.js';
@@ -11,6 +11,7 @@ import type { LogRecord } from '../src/public/record.js';
 import { giveUp, retryLater } from '../src/public/verdicts.js';
 import { ClientWorld, type ClientWorldComponents } from './client-world.js';
 import type { History } from './history.js';
+import type { RunningJob } from './lanes/running-jobs.js';
 import { leastMsOf, type Outcome, outcomeOf } from './lanes/workload.js';
 import { type LogModel, letterTerm, placeOf } from './log-model.js';
 import { outputName, resultsOf } from './output.js';
@@ -38,8 +39,6 @@ export class Application {
   readonly #history: History;
   readonly #sometimes: Sometimes;
   readonly #consumers: readonly GroupConsumer<string>[];
-  /** The contexts of the handlers that run in lanes. */
-  readonly #calls: Set<{ readonly member: string; readonly context: HandlerContext }> = new Set();
   #running = 0;
 
   constructor(name: string, components: ClientWorldComponents) {
@@ -50,12 +49,17 @@ export class Application {
     this.process = new SimulatedProcess(name, world);
     const client = new ClientWorld(this.process, components);
     this.process.isForwarded = world.random.chance(0.35);
-    const shared = { world: client, syncs: new GroupSyncs(client), turns: new ReadTurns(client.clock) };
+    const shared: GroupComponents = {
+      onBegun: (member, { logId }) => history.lanesOf(logId)?.begun(member, this.lanes?.by ?? 'log'),
+      world: client,
+      syncs: new GroupSyncs(client),
+      turns: new ReadTurns(client.clock),
+    };
     const { random, plan, isHealed } = world;
     const differs = (): boolean => plan.otherFormatRate > 0 && !isHealed && random.chance(plan.otherFormatRate);
     this.process.isEarlierRelease = differs();
     const concurrency = differs() ? random.pick([1, 5, 'key'] as const) : plan.concurrency;
-    const settings = Array.from({ length: plan.membersPerProcess }, (_, at) => this.#settingsOf(at, concurrency));
+    const settings = Array.from({ length: plan.membersPerProcess }, () => this.#settingsOf(concurrency));
     this.lanes = settings[0]!.lanes;
     this.#consumers = settings.map((each) => new GroupConsumer(each, shared));
     for (const consumer of this.#consumers) this.#run(consumer);
@@ -81,7 +85,7 @@ export class Application {
     }
   }
 
-  #settingsOf(memberIndex: number, concurrency: Plan['concurrency']): CheckedSettings<string> {
+  #settingsOf(concurrency: Plan['concurrency']): CheckedSettings<string> {
     const { limits, maxAttempts, retryMs, hasHandlerTimeout, hangOffset } = this.#world.plan;
     return checkedSettings(
       {
@@ -94,12 +98,11 @@ export class Application {
         ...limits,
         ...(hasHandlerTimeout ? { handlerTimeoutMs: limitMs } : { slowHandlerMs: limitMs }),
         on: {
-          assigned: (_log, logId) =>
-            this.#history.lanesOf(logId)?.begun(this.members[memberIndex]!, this.lanes?.by ?? 'log'),
           skipped: () => this.#sometimes.reached('records were skipped'),
           error: ({ message, offset }) => {
             const log = / of (\S+) has been running/.exec(message)?.[1];
             if (log !== undefined && offset === hangOffset) this.reported.add(log);
+            if (message.startsWith('the seek')) this.#history.seekDropped(this.members[0]!, offset!);
             this.#noteDoubts(message);
           },
         },
@@ -110,7 +113,9 @@ export class Application {
 
   #run(consumer: GroupConsumer<string>): void {
     const handle = (record: LogRecord<string>, context: HandlerContext): Promise<void> =>
-      record.term === letterTerm ? this.#handleLetter(record.value) : this.#handle(consumer.memberId, record, context);
+      record.term === letterTerm
+        ? this.#handleLetter(consumer.memberId, record, context)
+        : this.#handle(consumer.memberId, record, context);
     const running =
       this.#world.plan.use === 'run'
         ? consumer.run(handle)
@@ -129,7 +134,7 @@ export class Application {
     const { random, plan, isHealed } = this.#world;
     const { logId, offset } = placeOf(value);
     this.#history.started(member, logId, offset);
-    const endInLane = this.#startInLane(member, value, context);
+    const endInLane = this.#startInLane({ member, key: `${key}`, record: value, context });
     this.#history.blame.started(value, this.members, this.#running);
     this.#running += 1;
     const ended = (): void => {
@@ -170,31 +175,39 @@ export class Application {
   }
 
   /** The further checks with `concurrency`. @returns the function for the handler's outcome */
-  #startInLane(member: string, record: string, context: HandlerContext): ((outcome: Outcome) => void) | undefined {
+  #startInLane(job: Omit<RunningJob, 'by'>): ((outcome: Outcome) => void) | undefined {
+    const { member, record, context } = job;
     const { logId, offset } = placeOf(record);
     const ended = this.#history.lanesOf(logId)?.started(member, offset, context.attempt);
     if (ended === undefined) return undefined;
     this.#history.blame.attempted(record, context.attempt);
-    const call = { member, context };
-    const running = [...this.#calls.add(call)].filter((each) => each.member === member && !each.context.signal.aborted);
-    const inLog = running.filter((each) => each.context.logId === logId);
-    const { maxHandlers = Number.POSITIVE_INFINITY } = this.#world.plan.limits;
-    if (running.length > maxHandlers || inLog.length > (this.lanes?.running ?? 1))
-      this.#world.violated('handlers stay within their limits', `${running.length} run with ${record}`);
+    const endJob = this.#startJob(job);
     return (outcome) => {
-      this.#calls.delete(call);
+      endJob();
       if (!context.signal.aborted) ended(outcome);
     };
   }
 
+  #startJob(job: Omit<RunningJob, 'by'>): () => void {
+    const { by = 'log', running = 1 } = this.lanes ?? {};
+    return this.#history.jobs.start({ ...job, by }, running);
+  }
+
   /** The cause of the failure is gone, at the latest when the faults end. */
-  async #handleLetter(record: string): Promise<void> {
+  async #handleLetter(
+    member: string,
+    { key, value: record }: LogRecord<string>,
+    context: HandlerContext,
+  ): Promise<void> {
     if (this.process.isDead) return await never();
     const { random, plan, isHealed } = this.#world;
     this.#world.trace('replayed', { process: this.process.name, record });
     this.#history.blame.started(record, this.members, this.#running);
     this.#running += 1;
-    await this.process.work(plan.handlerMsMax);
+    const job = { member, key: `${key}`, record: `the letter of ${record}`, context };
+    const endJob = this.lanes && this.#startJob(job);
+    await this.process.work(!isHealed && this.lanes && random.chance(0.3) ? slowMs / 2 : plan.handlerMsMax);
+    endJob?.();
     this.#running -= 1;
     if (!isHealed && random.chance(0.6)) throw new Error('this replay has failed');
     this.#history.letters.replayed(record);

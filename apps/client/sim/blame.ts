@@ -2,6 +2,7 @@ import type { StoredCursor } from '@commitlog/agent/components';
 import type { Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
 import type { Plan } from './plan.js';
+import { lossesIn, sharesIn, sharesOnlyIn } from './shares.js';
 
 /** Checks what the group holds against a record: failures, deaths, and the dead letter. */
 export class Blame {
@@ -20,12 +21,16 @@ export class Blame {
   }
 
   /** @param hasLease whether the former owner still counts on the log, so that it was not lost */
-  stored(logId: string, now: StoredCursor, hasLease: boolean): void {
-    const before = this.#cursors.get(logId)?.crashes;
+  stored(logId: string, now: StoredCursor, hasLease: (member: string) => boolean): void {
+    const before = this.#cursors.get(logId);
     this.#cursors.set(logId, now);
-    if ((now.crashes?.losses ?? 0) <= (before?.losses ?? 0)) return;
-    if (hasLease) this.#world.violated('a clean close is no loss', `${logId} in epoch ${now.epoch}`);
-    else if (before?.attempt?.offset !== undefined) count(this.#deaths, `${logId}#${before.attempt.offset}`);
+    const lost = sharesOnlyIn(before, now).filter(({ owner }) => !hasLease(owner));
+    if (lossesIn(now) > lossesIn(before) && lost.length === 0)
+      this.#world.violated('a clean close is no loss', `${logId} in epoch ${now.epoch}`);
+    for (const { crashes, slots } of lost) {
+      const offset = crashes?.attempt?.offset;
+      if (offset !== undefined && lossesIn(now, slots) > crashes!.losses) count(this.#deaths, `${logId}#${offset}`);
+    }
   }
 
   /**
@@ -35,7 +40,9 @@ export class Blame {
    * @param others number of other handlers that run in its process
    */
   started(record: string, members: readonly string[], others: number): void {
-    for (const [logId, { owner, crashes }] of this.#cursors) {
+    const shares = [...this.#cursors].flatMap(([logId, stored]) => sharesIn(stored).map((share) => ({ logId, share })));
+    for (const { logId, share } of shares) {
+      const { owner, crashes } = share;
       if (crashes?.attempt?.offset === undefined || !members.includes(owner)) continue;
       const suspect = `${logId}#${crashes.attempt.offset}`;
       if (suspect === record && others === 0) this.#sometimes.reached('a record ran alone');
@@ -47,10 +54,6 @@ export class Blame {
   /** A handler has thrown, or runs into its time limit. */
   failed(record: string): void {
     count(this.#failures, record);
-  }
-
-  hasFailed(record: string): boolean {
-    return this.#failures.has(record);
   }
 
   /** A handler has asked for a dead letter. */

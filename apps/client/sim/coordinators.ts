@@ -145,6 +145,7 @@ export class Coordinators {
       security: 'insecure',
       isUpgraded: () => world.nowMs >= world.plan.upgradedMs,
       storesProgress: () => world.nowMs >= world.plan.storesProgressMs,
+      hasShares: () => world.nowMs >= 2 * world.plan.storesProgressMs,
       clock: process.clock,
       logger: {
         debug() {},

@@ -5,9 +5,11 @@ import type { World } from '@commitlog/simulation/cluster';
 import { Blame } from './blame.js';
 import { KeyOrder } from './key-order.js';
 import { LaneHistory } from './lanes/lane-history.js';
+import { RunningJobs } from './lanes/running-jobs.js';
 import { LetterHistory } from './letter-history.js';
 import type { LogModel } from './log-model.js';
 import type { Plan } from './plan.js';
+import { sharesIn, sharesOnlyIn } from './shares.js';
 
 export interface HistoryComponents {
   readonly world: World<Plan>;
@@ -44,6 +46,7 @@ export class History {
   readonly blame: Blame;
   readonly letters: LetterHistory;
   readonly keys: KeyOrder;
+  readonly jobs: RunningJobs;
   /** Records for which an error has said that results may be missing, as `<log name>#<offset>`. */
   readonly mayLackResults: Set<string> = new Set();
   /** The same for dead letters whose replay may repeat results. */
@@ -60,11 +63,18 @@ export class History {
     this.blame = new Blame(components.world, components.sometimes);
     this.letters = new LetterHistory(components);
     this.keys = new KeyOrder(components);
+    this.jobs = new RunningJobs(components.world);
   }
 
   created(log: LogModel): void {
     if (this.#with.world.plan.concurrency === 1 || log.deadLettersOf !== undefined) return;
-    this.#lanes.set(log.id, new LaneHistory(log, { ...this.#with, letters: this.letters, formats: this.#formats }));
+    const onSought = (offset: number): void => {
+      for (let skipped = 0; skipped < offset; skipped += 1) this.#logOf(log.id).settled.add(skipped);
+    };
+    this.#lanes.set(
+      log.id,
+      new LaneHistory(log, { ...this.#with, letters: this.letters, formats: this.#formats, onSought }),
+    );
   }
 
   /** Absent without `concurrency`, and for dead letters. */
@@ -81,8 +91,11 @@ export class History {
   /** A member continues at an offset, and so skips the records before it. */
   sought(member: string, logId: string, offset: number): void {
     this.#with.world.trace('seek', { member, logId, offset });
-    for (let skipped = 0; skipped < offset; skipped += 1) this.#logOf(logId).settled.add(skipped);
     this.lanesOf(logId)?.sought(member, offset);
+  }
+
+  seekDropped(member: string, offset: number): void {
+    for (const lanes of this.#lanes.values()) lanes.seekDropped(member, offset);
   }
 
   /** A member's sync has arrived at a coordinator. */
@@ -103,6 +116,7 @@ export class History {
    */
   leased(member: string, sentMs: number, leaseMs: number, logs: readonly { readonly logId: string }[]): void {
     this.#askedMs.set(member, sentMs);
+    this.jobs.leasesMs.set(member, sentMs + leaseMs);
     for (const { logId } of logs) {
       const { leasesMs } = this.#logOf(logId);
       leasesMs.set(member, Math.max(sentMs + leaseMs, leasesMs.get(member) ?? 0));
@@ -116,7 +130,7 @@ export class History {
     log.stored = now;
     this.keys.stored(logId, now.cursor);
     this.lanesOf(logId)?.stored(now);
-    const hasLease = this.#with.world.nowMs < (log.leasesMs.get(before?.owner ?? '') ?? 0);
+    const hasLease = (member: string): boolean => this.#with.world.nowMs < (log.leasesMs.get(member) ?? 0);
     this.blame.stored(logId, now, hasLease);
     const what = `${logId}: ${text(before)}, then ${text(now)}`;
     if (before === undefined) {
@@ -124,9 +138,10 @@ export class History {
       else if (now.cursor > 0 && !log.starts.has(now.cursor)) this.#violated('a group begins at the start', what);
       return;
     }
-    if (now.epoch < before.epoch || (now.epoch === before.epoch && now.owner !== before.owner && now.owner !== ''))
+    const granted = sharesOnlyIn(now, before);
+    if (now.epoch < before.epoch || granted.some(({ epoch }) => epoch <= before.epoch))
       this.#violated('each owner has an epoch of its own', what);
-    if (now.owner !== '' && now.owner !== before.owner) {
+    if (granted.length > 0 && now.resetEpoch === before.resetEpoch) {
       this.handovers += 1;
       this.#with.sometimes.reached('a log got another owner');
     }
@@ -137,12 +152,16 @@ export class History {
       return;
     }
     // Once its lease has ended, a handler may overlap with those of the next owner.
-    if (now.owner !== before.owner && hasLease && (log.running.get(before.owner) ?? 0) > 0)
+    const isRunning = hasLease(before.owner) && (log.running.get(before.owner) ?? 0) > 0;
+    // With lanes, `RunningJobs` checks each key instead.
+    if (now.owner !== before.owner && isRunning && this.lanesOf(logId) === undefined)
       this.#violated('a log moves after its last handler', what);
     if (now.cursor === before.cursor) return;
     if (now.cursor < before.cursor) this.#violated('cursors never go back', what);
     const isReported = reported.has(`${before.owner}/${before.epoch}/${now.cursor}`);
-    if (!isReported && !log.starts.has(now.cursor)) this.#violated('only the owner moves the cursor', what);
+    const isShared = (before.shares ?? now.shares) !== undefined;
+    if (!isReported && !isShared && !log.starts.has(now.cursor))
+      this.#violated('only the owner moves the cursor', what);
     if (!this.#areSettled(log, before.cursor, now.cursor))
       this.#violated('the cursor moves only over processed records', what);
   }
@@ -163,13 +182,16 @@ export class History {
     const { nowMs, plan } = world;
     world.trace('started', { member, logId, offset });
     this.letters.started(`${logId}#${offset}`);
-    this.keys.started(`${logId}#${offset}`, this.#askedMs.get(member) ?? 0);
+    // A number above 1 keeps no order.
+    if (plan.concurrency === 1 || plan.concurrency === 'key')
+      this.keys.started(`${logId}#${offset}`, this.#askedMs.get(member) ?? 0);
     const untilMs = log.leasesMs.get(member) ?? 0;
     const what = `${member} starts with ${logId}#${offset}`;
     if (nowMs > untilMs)
       this.#violated('no handler starts after the lease', `${what}, ${nowMs - untilMs} ms after its lease`);
     const { stored } = log;
-    if (stored?.owner !== member) this.#violated('one owner at a time', `${what}, but the log has ${text(stored)}`);
+    if (!this.ownersOf(logId).includes(member))
+      this.#violated('one owner at a time', `${what}, but the log has ${text(stored)}`);
     log.running.set(member, (log.running.get(member) ?? 0) + 1);
     if (plan.concurrency !== 1) return;
     const owner = `${member}/${stored?.epoch}`;
@@ -216,9 +238,9 @@ export class History {
     this.#logOf(logId).removed.add(offset);
   }
 
-  /** The member that has a log; empty if none has. */
-  ownerOf(logId: string): string {
-    return this.#logOf(logId).stored?.owner ?? '';
+  /** The members that have a log. An empty name stands for keys without an owner. */
+  ownersOf(logId: string): readonly string[] {
+    return sharesIn(this.#logOf(logId).stored).map(({ owner }) => owner);
   }
 
   /** Whether the group has processed everything up to this offset, and has saved that. */
@@ -264,5 +286,7 @@ export class History {
 
 function text(stored: StoredCursor | undefined): string {
   if (stored === undefined) return 'no cursor';
-  return `${stored.owner === '' ? 'no owner' : stored.owner} in epoch ${stored.epoch} at ${stored.cursor}`;
+  return sharesIn(stored)
+    .map(({ owner, epoch, cursor }) => `${owner || 'no owner'} in epoch ${epoch} at ${cursor}`)
+    .join(' and ');
 }

@@ -48,7 +48,7 @@ export interface Plan extends StoreViewPlan {
   readonly faultRate: number;
   /** When the coordinators begin to store cursors together, in ms. */
   readonly upgradedMs: number;
-  /** When they begin to store progress, in ms. */
+  /** When they begin to store progress, in ms. Shares begin at twice that time. */
   readonly storesProgressMs: number;
 }
 
@@ -124,7 +124,7 @@ export function drawLanePlan(seed: string): Plan {
     inputCounts: [],
     outputCounts: [],
     logs: random.pick([1, 2]),
-    processes: 2,
+    processes: random.pick([2, 2, 3]),
     membersPerProcess: 1,
     concurrency: random.pick<Plan['concurrency']>([
       'key',

@@ -8,6 +8,7 @@ import { Coordinators } from './coordinators.js';
 import { CursorView } from './cursor-view.js';
 import { GrowingLog } from './growing-log.js';
 import { History } from './history.js';
+import { FreeSlots } from './lanes/free-slots.js';
 import { checkStuckKey } from './lanes/stuck-key.js';
 import { drawKey } from './lanes/workload.js';
 import { type LogModel, placeOf } from './log-model.js';
@@ -102,7 +103,7 @@ class GroupRun {
           this.history.firstEpoch = Math.floor(decodeGroup(current).createdMs / 1000);
       }
       for (const [log, cursor] of cursors.apply(events)) {
-        world.trace('stored', { log, ...cursor });
+        world.trace('stored', { log, cursor: JSON.stringify(cursor) });
         this.history.stored(log, cursor);
       }
     };
@@ -133,11 +134,11 @@ class GroupRun {
     for (const log of this.#inputs) this.history.requireAll(log.id, log.end);
     const { history, sometimes } = this;
     if (plan.use === 'transform') checkOutput(this.#inputs, outputs, { world: this.#world, history, sometimes });
-    if (plan.hasHardKeys) await this.#checkStuckKey();
+    if (plan.hasHardKeys) await this.#checkHealthyKeys();
     await this.#stop();
   }
 
-  async #checkStuckKey(): Promise<void> {
+  async #checkHealthyKeys(): Promise<void> {
     const restart = async (): Promise<void> => {
       await this.#stop(restartMsMax);
       this.#supervise();
@@ -152,8 +153,15 @@ class GroupRun {
       sometimes,
       restart,
       supervise: () => this.#supervise(),
+      members: () => this.#applications.flatMap(({ members }) => members),
+      join: () => this.#start(),
+      replay: () => this.#replay(),
     };
-    await checkStuckKey(this.#inputs[0]!, this.#applications[0]!.lanes!, components);
+    const [log, lanes] = [this.#inputs[0]!, this.#applications[0]!.lanes!];
+    const slots = new FreeSlots(log, lanes, components);
+    await slots.checkLongJobs();
+    await checkStuckKey(log, lanes, components);
+    await slots.checkFailures();
   }
 
   get #inputs() {
@@ -356,8 +364,8 @@ class GroupRun {
    */
   async #handOver(): Promise<void> {
     const { history } = this;
-    const owners = new Map(this.#inputs.map(({ id }) => [id, history.ownerOf(id)]));
-    const killed = this.#applications.find(({ members }) => members.includes([...owners.values()][0]!))!;
+    const owners = new Map(this.#inputs.map(({ id }) => [id, history.ownersOf(id)]));
+    const killed = this.#applications.find(({ members }) => members.includes([...owners.values()].flat()[0]!))!;
     const isKilled = (owner: string): boolean => owner === '' || killed.members.includes(owner);
     if (killed.process.isForwarded) this.sometimes.reached('a process behind a forwarding node was replaced');
     else await this.#block(killed, owners);
@@ -365,19 +373,21 @@ class GroupRun {
     if (isVanishing) killed.process.vanish();
     else killed.process.kill();
     this.#applications.splice(this.#applications.indexOf(killed), 1);
-    const open = (): string[] => [...owners.keys()].filter((id) => isKilled(history.ownerOf(id)));
+    const open = (): string[] => [...owners.keys()].filter((id) => history.ownersOf(id).some(isKilled));
     if (!(await this.#world.until(() => open().length === 0, isVanishing ? vanishedMsMax : handoverMsMax)))
       this.#world.violated('others take over in time', `${open().join(', ')} still belong to ${killed.process.name}`);
-    for (const [id, owner] of owners) {
-      if (!isKilled(owner) && history.ownerOf(id) !== owner)
-        this.#world.violated('other logs stay', `${id} went from ${owner} to ${history.ownerOf(id)}`);
+    // The members of a shared log may have to help elsewhere.
+    const wasShared = [...owners.values()].some(({ length }) => length > 1);
+    for (const [id, [owner]] of wasShared ? [] : owners) {
+      if (!isKilled(owner!) && history.ownersOf(id).join() !== owner)
+        this.#world.violated('other logs stay', `${id} went from ${owner} to ${history.ownersOf(id).join()}`);
     }
     await this.#world.pass(0);
   }
 
-  async #block({ process }: Application, owners: ReadonlyMap<string, string>): Promise<void> {
+  async #block({ process }: Application, owners: ReadonlyMap<string, readonly string[]>): Promise<void> {
     process.pause(blockedMs);
-    const hasMoved = (): boolean => [...owners].some(([id, owner]) => this.history.ownerOf(id) !== owner);
+    const hasMoved = (): boolean => [...owners].some(([id, all]) => this.history.ownersOf(id).join() !== all.join());
     if (await this.#world.until(hasMoved, blockedMs + 2000))
       this.#world.violated('a blocked process keeps its logs', `a log has moved while ${process.name} was blocked`);
     this.sometimes.reached('a blocked process kept its logs');

@@ -50,4 +50,9 @@ export const states: readonly string[] = [
   'a seek outdated stored progress',
   'two keys had the same hash',
   'a crash was found behind a stuck key',
+  'a log was split',
+  'shares with different fronts were joined',
+  'the owner of a share was lost',
+  'a kept job was handled',
+  'a kept job failed',
 ];

@@ -213,7 +213,7 @@ export function writesFailed(log: string, cause: CommitlogError): CommitlogError
 
 /** The warning for a program without the `callback` that reports skipped records. */
 export function skippedRecords(log: string, count: number, callback: string): CommitlogError {
-  const message = `skipped ${count} ${count === 1 ? 'record' : 'records'} of log "${log}" that retention or a trim has removed. Keep records for longer, or handle this in \`${callback}\``;
+  const message = `skipped ${count} ${count === 1 ? 'record' : 'records'} of log "${log}" that retention, a trim or the log's deletion has removed. Keep records for longer, or handle this in \`${callback}\``;
   return new CommitlogError('OFFSET_OUT_OF_RANGE', message);
 }
 

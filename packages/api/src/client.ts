@@ -14,6 +14,25 @@ export * as logV1 from './generated/log/v1/log.js';
 export * as logsV1 from './generated/log/v1/logs.js';
 export * as manyLogsV1 from './generated/log/v1/many_logs.js';
 export { anyGroupNameProblem, isAnyGroupName, isNativeGroupName } from './group-name.js';
+/** @internal */
+export {
+  allSlots,
+  decodeProgress,
+  encodeProgress,
+  frontOf,
+  hasSlot,
+  keptJobsMax,
+  type LaneKind,
+  laneHashOf,
+  laneKindOf,
+  lanesMax,
+  type Progress,
+  progressFormatOf,
+  type Retry,
+  slotCount,
+  slotOf,
+  slotsIn,
+} from './group-progress.js';
 export {
   type Ancestor,
   type AwaitedAncestor,

@@ -36,6 +36,22 @@ export * as logV1 from './generated/log/v1/log.js';
 export * as logsV1 from './generated/log/v1/logs.js';
 export * as manyLogsV1 from './generated/log/v1/many_logs.js';
 export { anyGroupNameProblem, isAnyGroupName, isNativeGroupName } from './group-name.js';
+/** @internal */
+export {
+  allSlots,
+  decodeProgress,
+  encodeProgress,
+  frontOf,
+  hasSlot,
+  keptJobsMax,
+  type LaneProgress,
+  laneKindOf,
+  lanesMax,
+  type Progress,
+  slotCount,
+  slotOf,
+  slotsIn,
+} from './group-progress.js';
 export {
   type Ancestor,
   type AwaitedAncestor,

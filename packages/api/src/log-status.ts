@@ -10,6 +10,7 @@ export type WaitReason =
   | 'dead-letter'
   | 'letter-search'
   | 'crash-search'
+  | 'handover'
   | 'outage'
   // Only workers of release 0.3.0 report this.
   | 'last-attempts'
@@ -25,6 +26,7 @@ const explanations: Readonly<Record<WaitReason, string>> = {
   'max-handlers': 'other logs use all handlers of the consumer (maxHandlers)',
   'dead-letter': 'a dead letter cannot be written',
   'letter-search': 'the consumer must first read its last dead letters',
+  handover: 'some keys wait for jobs that still run in a former owner or in a replay',
   outage: 'many records have failed in a row, so new ones begin slowly until one succeeds',
   'last-attempts': 'many records have just become dead letters, so further last attempts are slowed down',
   'crash-search': 'a record that may have ended a process runs alone',

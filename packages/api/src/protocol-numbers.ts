@@ -102,6 +102,8 @@ export const protocolNumbers = {
   archive: 16,
   /** The file `JOURNAL`, without which the logs of a node may lack their last batches. */
   journal: 17,
+  /** Cursors with the shares of several owners, kept jobs, and notes on jobs. */
+  groupShares: 17,
 } as const;
 
 /** The protocol numbers that this release knows, both included. */

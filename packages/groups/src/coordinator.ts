@@ -1,4 +1,12 @@
-import { ApiError, type groupsV1, type Principal, requireLogName, type Security, toStatus } from '@commitlog/api';
+import {
+  ApiError,
+  type groupsV1,
+  laneKindOf,
+  type Principal,
+  requireLogName,
+  type Security,
+  toStatus,
+} from '@commitlog/api';
 import { subjectOf } from '@commitlog/auth/server';
 import { gapsRefused } from '@commitlog/broker/internal';
 import type { SystemStore } from '@commitlog/cluster';
@@ -12,13 +20,15 @@ import { type IndexedLog, LogIndex } from './logs/log-index.js';
 import type { LogPositions } from './logs/log-positions.js';
 import { isPrefix, Selections, type Wish } from './logs/selections.js';
 import { isNewer } from './logs/subscriptions.js';
+import { assignedLogs, formerLogs, type Heard, sourceOf } from './members/assigned-logs.js';
 import { DueTimes } from './members/due-times.js';
 import { notOwner, ownedCursor } from './members/ownership.js';
 import { ProgressRoom } from './members/progress-room.js';
-import { lettersIdOf, ReplayMembers, replayIdOf } from './members/replay-members.js';
+import { lettersIdOf, ReplayMembers } from './members/replay-members.js';
 import { StreamedMembers } from './members/streamed-members.js';
 import {
   invalid,
+  requireEndedJobs,
   requireFrom,
   requireGroupName,
   requireHeld,
@@ -28,15 +38,12 @@ import {
   requireProgressFormat,
   requireWish,
 } from './requests.js';
-import { reportedResults } from './restore/restored-cursors.js';
 import { ExpiryScan } from './rounds/expiry-scan.js';
 import { expirePurgedCursors } from './rounds/purged-cursors.js';
 import { type FindGroup, Rounds } from './rounds/rounds.js';
-import { reportedDeaths } from './state/crashes.js';
-import type { Group, MemberReport, Selection, WantedStart } from './state/group.js';
-import { isRepeating, lettersAhead, type StoredCursor } from './state/group-records.js';
+import type { Group, WantedStart } from './state/group.js';
 import { leaseMs, type MemberConnection } from './state/lease.js';
-import { reportedProgress } from './state/progress.js';
+import type { MemberReport, Selection } from './state/member.js';
 
 export interface GroupCoordinatorComponents {
   readonly store: SystemStore;
@@ -49,6 +56,8 @@ export interface GroupCoordinatorComponents {
   readonly isUpgraded?: () => boolean;
   /** Whether all nodes know the progress of members. Default: true. */
   readonly storesProgress?: () => boolean;
+  /** Whether all nodes know shares, kept jobs and notes. Default: true. */
+  readonly hasShares?: () => boolean;
   /** Whether all nodes can read the names of Kafka's groups. Default: true. */
   readonly hasKafka?: () => boolean;
   /** Whether all nodes know compaction. Before that, no log has gaps. Default: true. */
@@ -125,10 +134,10 @@ export class GroupCoordinator {
         this.#checked = new WeakMap();
       },
     });
-    this.#replays = new ReplayMembers({ index, rounds: this.#rounds });
     this.administration = new GroupAdministration({ ...components, access, index, rounds: this.#rounds });
     const shared = { isLeading: () => true, ...components, index, rounds: this.#rounds };
     this.#progressRoom = new ProgressRoom(shared);
+    this.#replays = new ReplayMembers({ index, rounds: this.#rounds, room: this.#progressRoom });
     this.kafka = new KafkaGroups(shared);
     this.#expiry = new ExpiryScan(
       [(entries) => expireKafkaGroups(entries, shared), (entries) => expirePurgedCursors(entries, shared)],
@@ -217,7 +226,7 @@ export class GroupCoordinator {
     await this.#index.loaded();
     await ownedCursor(request, this.#rounds);
     const letters = lettersIdOf(request.logId);
-    const log = letters === undefined ? this.#index.get(request.logId) : this.#sourceOf(letters);
+    const log = letters === undefined ? this.#index.get(request.logId) : sourceOf(letters, this.#index);
     if (log === undefined) throw notOwner(request);
     return log;
   }
@@ -228,12 +237,9 @@ export class GroupCoordinator {
     principal: Principal,
     connection: MemberConnection | undefined,
   ): MemberRequest {
-    const held = requireHeld(member.held);
-    const format = requireProgressFormat(member.progressFormat);
-    const progressFormat = this.#with.storesProgress?.() === false ? undefined : format;
+    const present = { held: requireHeld(member), connection, ...this.#abilitiesOf(member) };
     const known = this.#checked.get(member);
-    if (known !== undefined)
-      return { group: known.group, report: { ...known.report, held, connection, progressFormat } };
+    if (known !== undefined) return { group: known.group, report: { ...known.report, ...present } };
     const group = requireGroupName(member.group);
     const wish = requireWish(member.logs, member.matchesDeadLetters);
     if (wish.patterns.length === 0) {
@@ -251,11 +257,11 @@ export class GroupCoordinator {
         id: requireMemberId(member.memberId),
         selection,
         from,
-        held,
-        connection,
+        ...present,
+        endedJobs: requireEndedJobs(member),
+        keepsReplay: member.keepsReplay,
         isLeaving: member.isLeaving,
         takesReplays: member.takesReplays,
-        progressFormat,
         outputLog: member.outputLog === undefined ? undefined : requireLogName(member.outputLog),
         host: requireHost(member.host),
         subscription: { subject: subjectOf(principal), ...wish, isFromStart: from === 'start' },
@@ -263,6 +269,15 @@ export class GroupCoordinator {
     };
     this.#checked.set(member, request);
     return request;
+  }
+
+  /** What a member can do, as far as all nodes know it. */
+  #abilitiesOf(member: groupsV1.GroupMember): Pick<MemberReport, 'progressFormat' | 'takesNotes' | 'sharesKeys'> {
+    const format = requireProgressFormat(member.progressFormat);
+    const progressFormat = this.#with.storesProgress?.() === false ? undefined : format;
+    const by = laneKindOf(progressFormat);
+    const takesNotes = member.takesNotes === true && by !== undefined && this.#with.hasShares?.() !== false;
+    return { progressFormat, takesNotes, sharesKeys: takesNotes && by !== 'log' && member.sharesKeys === true };
   }
 
   #withinRoom(request: MemberRequest, find: FindGroup): MemberRequest {
@@ -294,40 +309,22 @@ export class GroupCoordinator {
     if (heard instanceof ApiError) {
       return { error: toStatus(heard), logs: [], leaseMs: 0, syncEveryMs: until(dueMs) };
     }
-    const { group, replay, id, matchesNoLog, patterns, heldWithProgress } = heard;
-    const missingPartition = patterns.map((name) => this.#index.missingPartitionOf(name)).find(Boolean);
+    const { group, replay, report } = heard;
+    const { id, selection, subscription, takesReplays } = report;
+    const missingPartition = subscription?.patterns.map((name) => this.#index.missingPartitionOf(name)).find(Boolean);
     const unreadAncestor = group && this.#unreadAncestorOf(group, id);
-    const logs: groupsV1.AssignedLog[] = [];
-    let isWaiting = group?.isWaiting(id, nowMs) === true || replay?.isWaiting(id, nowMs) === true;
-    for (const [logId, stored] of group?.logsOf(id) ?? []) {
-      const log = this.#index.get(logId);
-      if (log === undefined) continue;
-      const held = heldWithProgress?.get(logId);
-      const hasBegun = held?.hasBegun === true && held.epoch === stored.epoch;
-      const progress = heldWithProgress && reportedProgress(stored, hasBegun ? undefined : room);
-      // The member gets the log with the next answer that has room for its progress.
-      if (progress !== undefined && progress.data === undefined && held === undefined) continue;
-      const retention = log.retentionMs !== undefined && { retentionMs: BigInt(log.retentionMs) };
-      logs.push({ ...assignedOf(log.name, logId, stored), ...(progress && { progress }), ...retention });
-      // Its next request gets the replay.
-      if (stored.replayEnds !== undefined && stored.takesReplays && replay === undefined) isWaiting = true;
-    }
-    for (const [lettersId, stored] of replay?.logsOf(id) ?? []) {
-      const source = this.#sourceOf(lettersId);
-      if (source === undefined) continue;
-      logs.push({
-        ...assignedOf(source.name, replayIdOf(lettersId), stored),
-        replay: { sourceId: source.id, lettersId, lettersLog: this.#index.get(lettersId)!.name },
-      });
-    }
+    // Without `replay`, the member's next request gets it.
+    const awaitsReplay = replay?.isWaiting(id, nowMs) ?? (takesReplays && group?.hasReplay(id));
+    const isWaiting = awaitsReplay || group?.isWaiting(id, nowMs);
     const syncEveryMs = isWaiting ? waitingSyncEveryMs : until(Math.min(dueMs, group?.endingMs ?? dueMs));
     return {
       error: undefined,
-      logs,
+      logs: assignedLogs(heard, this.#index, room),
+      former: formerLogs(heard, this.#index),
       leaseMs,
       syncEveryMs,
       ownsHeld: group?.ownsHeld(id) && replay?.ownsHeld(id) !== false,
-      ...(matchesNoLog && { matchesNoLog }),
+      ...(selection.logs.size === 0 && { matchesNoLog: true }),
       ...(missingPartition !== undefined && { missingPartition }),
       ...(unreadAncestor !== undefined && { unreadAncestor }),
     };
@@ -338,10 +335,6 @@ export class GroupCoordinator {
       if (group.reportOf(member)?.selection.logs.has(partition)) return this.#index.get(ancestor)?.name;
     }
     return undefined;
-  }
-
-  #sourceOf(letters: string): IndexedLog | undefined {
-    return this.#index.get(this.#index.get(letters)?.deadLettersOf ?? '');
   }
 
   #warnOfUnassigned(group: Group): void {
@@ -382,35 +375,6 @@ interface RequestTimes {
   readonly dueMs: number;
 }
 
-interface Heard {
-  /** Absent if a member leaves a group that was deleted. */
-  readonly group: Group | undefined;
-  /** `<group>.replay`, if the member takes part in a replay. */
-  readonly replay: Group | undefined;
-  readonly id: string;
-  readonly matchesNoLog: boolean;
-  readonly patterns: readonly string[];
-  /** The logs in the member's request, by their ids. Absent if it stores no progress. */
-  readonly heldWithProgress: ReadonlyMap<string, MemberReport['held'][number]> | undefined;
-}
-
-function assignedOf(log: string, logId: string, stored: StoredCursor): groupsV1.AssignedLog {
-  const { epoch, cursor, skipped, resetEpoch, crashes } = stored;
-  const assigned = {
-    log,
-    logId,
-    epoch,
-    cursor: BigInt(cursor),
-    skipped: BigInt(skipped),
-    resetEpoch,
-    ...reportedResults(stored),
-    ...(cursor < (stored.unfinishedOffset ?? 0) && { isUnfinished: true }),
-    ...(lettersAhead(stored) && { hasLettersAhead: true }),
-    ...(isRepeating(stored) && { isRepeating: true }),
-  };
-  return crashes === undefined ? assigned : { ...assigned, losses: crashes.losses, deaths: reportedDeaths(stored) };
-}
-
 function heardBy(
   find: FindGroup,
   { group: name, report }: MemberRequest,
@@ -421,15 +385,7 @@ function heardBy(
   if (group !== undefined) requireNoKafkaMembers(group, 'stop them, or use another group');
   if (replays === undefined) group?.hear(report, nowMs);
   const replay = group && replays?.hear(group, report, find, nowMs);
-  return {
-    group,
-    replay,
-    id: report.id,
-    matchesNoLog: report.selection.logs.size === 0,
-    patterns: report.subscription?.patterns ?? [],
-    heldWithProgress:
-      report.progressFormat === undefined ? undefined : new Map(report.held.map((held) => [held.log, held])),
-  };
+  return { report, group, replay };
 }
 
 /** @returns the error, if it is one for the client */

@@ -9,5 +9,5 @@ export { GroupCoordinator, type GroupCoordinatorComponents } from './coordinator
 export { DeadLetters, type DeadLettersComponents } from './dead-letters/dead-letters.js';
 export type { KafkaGroups } from './kafka/kafka-groups.js';
 export type { LogPosition, LogPositions } from './logs/log-positions.js';
-export type { From } from './state/group.js';
 export type { MemberConnection } from './state/lease.js';
+export type { From } from './state/member.js';

@@ -47,6 +47,7 @@ export class NodeGroups {
       hasKafka: () => features.has('kafka'),
       hasCompaction: () => features.has('compaction'),
       storesProgress: () => features.has('groupProgress'),
+      hasShares: () => features.has('groupShares'),
       isLeading: () => system.opened?.member.isLeader === true,
       positions: new RoutedPositions({ broker, principal, clock }),
     });

@@ -6,18 +6,24 @@ import {
   isAnyGroupName,
   isLogName,
   isNativeGroupName,
+  keptJobsMax,
   requireInteger,
   requireOffset,
 } from '@commitlog/api';
 import { logsMax } from '@commitlog/catalog/internal';
 import { isPrefix, type Wish } from './logs/selections.js';
-import type { From, HeldReport } from './state/group.js';
+import type { EndedJob } from './state/jobs.js';
+import type { From, HeldReport } from './state/member.js';
 import type { SupersededLetters } from './state/superseded-letters.js';
 
 /** Limits of one request. A member may have all logs, and `default`. */
 const limits = { members: 1000, patterns: 100, held: logsMax + 1, hostCharacters: 256, idCharacters: 128 } as const;
 
-const progressBytesMax = 32 * 1024;
+/** The progress of joined shares may have the lanes of them all. */
+const progressBytesMax = { whole: 32 * 1024, joined: 336 * 1024 };
+const outcomeKinds = ['handled', 'retry', 'dead-letter'];
+/** The highest `maxAttempts` of the SDK. */
+const attemptsMax = 1_000_000;
 /** Later than any retry, and early enough for a `Date`. */
 const timeMsMax = 2n ** 47n;
 const memberIdPattern = /^[A-Za-z0-9_-]{16,64}$/;
@@ -86,7 +92,7 @@ export function requireFrom(from: groupsV1.GroupMember['from']): From {
 }
 
 /** @throws ApiError `INVALID_REQUEST`, `INVALID_OFFSET` */
-export function requireHeld(held: readonly groupsV1.HeldLog[]): readonly HeldReport[] {
+export function requireHeld({ held, takesNotes }: groupsV1.GroupMember): readonly HeldReport[] {
   if (held.length > limits.held) {
     throw invalid('held', `expected at most ${limits.held} logs of a member, got ${held.length}`);
   }
@@ -101,7 +107,12 @@ export function requireHeld(held: readonly groupsV1.HeldLog[]): readonly HeldRep
     lastFailure: more.lastFailure && limitedFailure(more.lastFailure),
     wait: more.wait && limitedWait(more.wait),
     superseded: more.superseded && requireSuperseded(more.superseded),
-    progress: more.progress && requireProgress(more.progress),
+    progress: more.progress && requireProgress(more.progress, progressBytesMax[takesNotes ? 'joined' : 'whole']),
+    keptJobs: more.keptJobs?.map(({ offset, lane }) => ({
+      offset: requireOffset(offset),
+      lane: requireInteger('lane', lane),
+    })),
+    settledNotes: more.settledNotes,
     hasBegun: more.hasBegun,
     recovery: recovery && {
       ...recovery,
@@ -110,17 +121,52 @@ export function requireHeld(held: readonly groupsV1.HeldLog[]): readonly HeldRep
   }));
 }
 
+/** @throws ApiError `INVALID_REQUEST`, `INVALID_OFFSET` */
+export function requireEndedJobs({ endedJobs = [] }: groupsV1.GroupMember): readonly EndedJob[] {
+  if (endedJobs.length > keptJobsMax) {
+    throw invalid('ended_jobs', `expected at most ${keptJobsMax} jobs, got ${endedJobs.length}: use several calls`);
+  }
+  return endedJobs.map(({ logId: log, epoch, offset, outcome }) => ({
+    log,
+    epoch,
+    offset: requireOffset(offset),
+    outcome: outcome && requireOutcome(outcome),
+  }));
+}
+
+function requireOutcome({ kind, attempts, dueAtMs, isPostponed, error }: groupsV1.JobOutcome): EndedJob['outcome'] {
+  if (!outcomeKinds.includes(kind)) {
+    throw invalid('kind', `expected one of ${outcomeKinds.join(', ')}, got ${shown(kind)}`);
+  }
+  return {
+    kind,
+    attempts: Math.min(attempts, attemptsMax),
+    dueAtMs: dueAtMs === undefined ? undefined : Number(limitedTime(dueAtMs)),
+    isPostponed,
+    error: error && cutErrorText(error),
+  };
+}
+
 /** @throws ApiError `INVALID_REQUEST` */
 export function requireProgressFormat(format: string | undefined): string | undefined {
   if (format === undefined || format.length <= limits.idCharacters) return format;
   throw invalid('progress_format', `expected at most ${limits.idCharacters} characters, got ${format.length}`);
 }
 
-function requireProgress({ sequence, data, front, waiting }: groupsV1.Progress): HeldReport['progress'] {
-  if (data.length > progressBytesMax) {
-    throw invalid('progress', `expected at most ${progressBytesMax} bytes, got ${data.length}`);
+function requireProgress(
+  { sequence, data, front, waiting, counts }: groupsV1.Progress,
+  bytesMax: number,
+): HeldReport['progress'] {
+  if (data.length > bytesMax) {
+    throw invalid('progress', `expected at most ${bytesMax} bytes, got ${data.length}`);
   }
-  return { sequence, data: Buffer.from(data).toString('base64'), front: requireOffset(front), waiting };
+  return {
+    sequence,
+    data: Buffer.from(data).toString('base64'),
+    front: requireOffset(front),
+    waiting,
+    ...(counts?.length && { counts }),
+  };
 }
 
 /** A member must not lose its logs over a field that is only for display, so none is refused. */

@@ -1,17 +1,31 @@
 import type { StoredCursor } from '@commitlog/agent/components';
 import type { groupsV1 } from '@commitlog/api/client';
+import {
+  allSlots,
+  decodeProgress,
+  frontOf,
+  hasSlot,
+  type LaneKind,
+  laneHashOf,
+  laneKindOf,
+  type Progress,
+  slotOf,
+  slotsIn,
+} from '@commitlog/api/client';
 import type { Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
-import { decodeProgress, type LaneKind, laneHashOf } from '../../src/group/progress.js';
 import type { LetterHistory } from '../letter-history.js';
 import type { LogModel } from '../log-model.js';
 import type { Plan } from '../plan.js';
+import { lossesIn, type Share, sharesAt, sharesIn, sharesOnlyIn } from '../shares.js';
 import type { Outcome } from './workload.js';
 
 export interface LaneHistoryComponents {
   readonly world: World<Plan>;
   readonly sometimes: Sometimes;
   readonly letters: LetterHistory;
+  /** A seek skips the records before this offset. */
+  readonly onSought: (offset: number) => void;
   /** The progress format of each member. */
   readonly formats: ReadonlyMap<string, string | undefined>;
 }
@@ -27,6 +41,11 @@ interface Knowledge {
 interface Ownership {
   readonly epoch: number;
   readonly by: LaneKind;
+  readonly slots: number;
+  /** The offsets of the lanes that it has got. */
+  listed: readonly number[];
+  /** It has got progress with other lanes, which it cannot pass on together with its own. */
+  readonly hasInherited: boolean;
   /** Its first cursor, or the target of its last seek. */
   firstOffset: number;
   known: Knowledge;
@@ -47,7 +66,10 @@ export class LaneHistory {
   readonly #owners: Map<string, Ownership> = new Map();
   /** What the owner in each epoch must know from the start. */
   readonly #handedOver: Map<number, Knowledge> = new Map();
-  #released: Knowledge | undefined;
+  /** By slot. */
+  readonly #released: Map<number, Knowledge> = new Map();
+  /** The offsets that members want while they have only a share. */
+  readonly #seeks: Map<string, number> = new Map();
   #stored: StoredCursor | undefined;
   /** The records after the cursor that the stored progress calls finished. */
   #claimed: readonly number[] = [];
@@ -59,7 +81,7 @@ export class LaneHistory {
 
   /** Whether the owner searches for a record that ends its process. */
   get isSearching(): boolean {
-    return this.#stored?.crashes !== undefined;
+    return lossesIn(this.#stored) > 0;
   }
 
   /** Whether the store says that a record is finished. */
@@ -70,13 +92,14 @@ export class LaneHistory {
   /** A member sends a request. */
   reported(member: string, { epoch, isReleased }: groupsV1.HeldLog): void {
     const owner = this.#owners.get(member);
-    if (isReleased && owner?.epoch === epoch) owner.isOrderly ??= owner.savesProgress;
+    if (isReleased && owner?.epoch === epoch) owner.isOrderly ??= owner.savesProgress && !owner.hasInherited;
   }
 
   /** A member receives an answer. */
   assigned(member: string, assigned: groupsV1.AssignedLog): void {
     this.#assignments.set(member, assigned);
     const owner = this.#owners.get(member);
+    if (owner?.epoch === assigned.epoch) this.#noted(owner, assigned);
     if (owner?.epoch !== assigned.epoch || owner.savesProgress || assigned.progress === undefined) return;
     owner.savesProgress = true;
     this.#with.sometimes.reached('an upgrade let an owner store progress');
@@ -84,17 +107,38 @@ export class LaneHistory {
 
   /** A member begins to work on its last assignment. */
   begun(member: string, by: LaneKind): void {
-    const { epoch, cursor, progress } = this.#assignments.get(member)!;
+    const assigned = this.#assignments.get(member)!;
+    const { epoch, cursor, progress, slots = allSlots } = assigned;
     const firstOffset = Number(cursor);
     const known = this.#handedOver.get(epoch) ?? this.#noKnowledge(member);
     if ([...known.finished].some((offset) => offset > firstOffset))
       this.#with.sometimes.reached('finished records were handed over');
-    for (const offset of this.#finishedIn(progress?.data, by, firstOffset)) known.finished.add(offset);
-    this.#owners.set(member, { epoch, by, firstOffset, known, savesProgress: progress !== undefined });
+    const formerBy = laneKindOf(progress?.format) ?? by;
+    const former = progress?.data && decodeProgress(progress.data);
+    for (const offset of this.#finishedIn(former, formerBy, firstOffset, slots)) known.finished.add(offset);
+    const listed = former?.lanes.map(({ offset }) => offset) ?? [];
+    const [savesProgress, hasInherited] = [progress !== undefined, formerBy !== by];
+    const owner = { epoch, by, slots, listed, hasInherited, firstOffset, known, savesProgress };
+    if (former?.fronts !== undefined) this.#with.sometimes.reached('shares with different fronts were joined');
+    this.#owners.set(member, owner);
+    this.#noted(owner, assigned);
+    if (this.#seeks.has(member)) this.sought(member, this.#seeks.get(member)!);
+  }
+
+  /** The member has said that its seek had no effect. */
+  seekDropped(member: string, offset: number): void {
+    if (this.#seeks.get(member) === offset) this.#seeks.delete(member);
   }
 
   sought(member: string, offset: number): void {
     const owner = this.#owners.get(member)!;
+    if (owner.slots !== allSlots || owner.isOrderly !== undefined) {
+      this.#seeks.set(member, offset);
+      return;
+    }
+    this.#seeks.delete(member);
+    this.#with.onSought(offset);
+    owner.listed = [];
     owner.firstOffset = offset;
     owner.known = this.#noKnowledge(member);
     for (let skipped = 0; skipped < offset; skipped += 1) this.#finished.add(skipped);
@@ -110,15 +154,20 @@ export class LaneHistory {
     const earlier = lane.find((at) => at >= owner.firstOffset && at < offset && this.#isOpen(at, known.finished));
     if (earlier !== undefined) this.#violated('a key is processed in order', offset, `starts before #${earlier} ends`);
     if (known.finished.has(offset)) this.#violated('an orderly handover repeats nothing', offset, 'starts again');
+    if (!hasSlot(owner.slots, this.#slotOf(by, offset)))
+      this.#violated('one owner at a time', offset, 'is in another share');
     this.#checkRetry(owner, offset, attempt);
     // A member may not know of a reset yet.
-    if (epoch === this.#stored?.epoch) for (const at of lane) if (at >= offset) this.#finished.delete(at);
+    if (this.#counts(member, epoch))
+      for (const at of lane) if (at >= offset && !known.finished.has(at)) this.#finished.delete(at);
     this.#checkProgress();
     return (outcome) => {
+      if (outcome === 'handled' && this.#counts(member, epoch)) this.#finished.add(offset);
+      // The outcome of a kept job is lost if its member dies before the next call.
+      if (owner.isOrderly !== undefined) return;
       const { attempts = 0 } = known.retries.get(offset) ?? {};
       if (outcome === 'handled') {
         known.finished.add(offset);
-        if (epoch === this.#stored?.epoch) this.#finished.add(offset);
       } else if (typeof outcome === 'object') {
         known.retries.set(offset, { attempts, dueMs: world.nowMs + outcome.afterMs, epoch });
       } else if (outcome === 'failed' && attempt < world.plan.maxAttempts) {
@@ -133,27 +182,87 @@ export class LaneHistory {
     this.#stored = now;
     if (now.resetEpoch !== before.resetEpoch) {
       this.#finished.clear();
-      this.#released = undefined;
-    } else if (now.owner !== before.owner || now.epoch !== before.epoch) this.#moved(before, now);
-    const { data = '', format = '' } = now.progress?.epoch === now.epoch ? now.progress : {};
-    this.#claimed = this.#finishedIn(Buffer.from(data, 'base64'), format.split('/')[0] as LaneKind, now.cursor);
+      this.#released.clear();
+    } else this.#moved(before, now);
+    this.#claimed = sharesIn(now).flatMap((share) => this.#claimedBy(share, now));
     this.#checkProgress();
     const { world } = this.#with;
-    if (now.epoch === before.epoch && (now.progress?.sequence ?? 0) < (before.progress?.sequence ?? 0))
-      world.violated('progress never goes back', this.#log.id);
+    if (slotsIn(allSlots).some((slot) => sharesAt(now, slot).length !== 1))
+      world.violated('each slot is in one share', this.#log.id);
+    for (const { owner, epoch, progress } of sharesIn(now)) {
+      const former = sharesIn(before).find((each) => each.owner === owner && each.epoch === epoch && owner !== '');
+      if ((progress?.sequence ?? 0) < (former?.progress?.sequence ?? 0))
+        world.violated('progress never goes back', this.#log.id);
+    }
     if (now.progress !== undefined && world.nowMs < world.plan.storesProgressMs)
       world.violated('progress is stored only after the upgrade', this.#log.id);
+    if ((now.shares ?? now.kept) !== undefined && world.nowMs < 2 * world.plan.storesProgressMs)
+      world.violated('shares are stored only after the upgrade', this.#log.id);
+  }
+
+  /** Whether the store has this member's share, or its kept jobs. */
+  #counts(member: string, epoch: number): boolean {
+    const { kept = [], resetEpoch = 0 } = this.#stored ?? {};
+    const isKept = epoch >= resetEpoch && kept.some((job) => job.member === member && job.epoch === epoch);
+    return isKept || sharesIn(this.#stored).some((share) => share.owner === member && share.epoch === epoch);
+  }
+
+  #noted({ known, listed }: Ownership, { jobs }: groupsV1.AssignedLog): void {
+    for (const { offset, outcome } of (jobs?.notes ?? []).filter((note) => listed.includes(Number(note.offset)))) {
+      this.#with.sometimes.reached(outcome!.kind === 'handled' ? 'a kept job was handled' : 'a kept job failed');
+      if (outcome!.kind === 'handled') known.finished.add(Number(offset));
+      else if (!known.retries.has(Number(offset)))
+        known.retries.set(Number(offset), { attempts: outcome!.attempts, dueMs: 0, epoch: 0 });
+    }
   }
 
   #moved(before: StoredCursor, now: StoredCursor): void {
-    if (before.owner !== '') {
-      const former = this.#owners.get(before.owner);
-      const isLost = (now.crashes?.losses ?? 0) > (before.crashes?.losses ?? 0);
-      this.#released = former?.epoch === before.epoch && former.isOrderly && !isLost ? former.known : undefined;
+    const { sometimes } = this.#with;
+    if (now.shares !== undefined) sometimes.reached('a log was split');
+    for (const { owner, epoch, slots = allSlots } of sharesOnlyIn(before, now)) {
+      const former = this.#owners.get(owner);
+      const isLost = lossesIn(now, slots) > lossesIn(before, slots);
+      if (isLost && slots !== allSlots) sometimes.reached('the owner of a share was lost');
+      for (const slot of slotsIn(slots)) {
+        if (former?.epoch === epoch && former.isOrderly && !isLost) this.#released.set(slot, former.known);
+        else this.#released.delete(slot);
+      }
     }
-    if (now.owner === '' || this.#released === undefined) return;
-    if (this.#released.format === this.#with.formats.get(now.owner)) this.#handedOver.set(now.epoch, this.#released);
-    else this.#with.sometimes.reached('an owner had another format of progress');
+    for (const share of sharesOnlyIn(now, before)) this.#handedOver.set(share.epoch, this.#knowledgeFor(share));
+  }
+
+  #knowledgeFor({ owner, slots = allSlots }: Share): Knowledge {
+    const known = this.#noKnowledge(owner);
+    for (const former of new Set(this.#released.values())) {
+      if (former.format !== known.format) {
+        this.#with.sometimes.reached('an owner had another format of progress');
+        continue;
+      }
+      const isPassed = (offset: number): boolean => {
+        const slot = this.#slotOf(laneKindOf(known.format)!, offset);
+        return hasSlot(slots, slot) && this.#released.get(slot) === former;
+      };
+      for (const offset of former.finished) if (isPassed(offset)) known.finished.add(offset);
+      for (const [offset, retry] of former.retries) if (isPassed(offset)) known.retries.set(offset, retry);
+    }
+    return known;
+  }
+
+  #claimedBy({ slots = allSlots, epoch, cursor, progress }: Share, stored: StoredCursor): number[] {
+    const { data = '', format = stored.sharedFormat } = progress?.epoch === epoch ? progress : {};
+    const by = laneKindOf(format) ?? 'log';
+    return [
+      ...this.#finishedIn({ front: cursor, lanes: [] }, by, stored.cursor, slots),
+      ...this.#finishedIn(decodeProgress(Buffer.from(data, 'base64')), by, cursor, slots),
+    ];
+  }
+
+  #hashOf(by: LaneKind, offset: number): number {
+    return laneHashOf(by, { offset, key: Buffer.from(this.#log.keys[offset]!) });
+  }
+
+  #slotOf(by: LaneKind, offset: number): number {
+    return slotOf(this.#hashOf(by, offset));
   }
 
   #checkRetry({ known, epoch }: Ownership, offset: number, attempt: number): void {
@@ -173,11 +282,12 @@ export class LaneHistory {
   }
 
   /** The records from the cursor on that this progress calls finished. */
-  #finishedIn(data: Uint8Array | undefined, by: LaneKind, cursor: number): number[] {
-    const { front = 0, lanes = [] } = (data && decodeProgress(data)) ?? {};
+  #finishedIn(progress: Progress | undefined, by: LaneKind, cursor: number, slots: number): number[] {
+    const { front = 0, lanes = [] } = progress ?? {};
     const finished: number[] = [];
     for (let offset = cursor; offset < front; offset += 1) {
-      const hash = laneHashOf(by, { offset, key: Buffer.from(this.#log.keys[offset]!) });
+      const hash = this.#hashOf(by, offset);
+      if (!hasSlot(slots, slotOf(hash)) || offset >= frontOf(progress!, slotOf(hash))) continue;
       if (!lanes.some((lane) => lane.hash === hash && lane.offset <= offset)) finished.push(offset);
     }
     return finished;

@@ -1,7 +1,7 @@
+import { laneHashOf, lanesMax } from '@commitlog/api/client';
 import type { Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
 import type { LaneSettings } from '../../src/group/lanes/lanes.js';
-import { laneHashOf, lanesMax } from '../../src/group/progress.js';
 import type { History } from '../history.js';
 import type { LogModel } from '../log-model.js';
 import type { Logs } from '../logs.js';
@@ -23,12 +23,10 @@ export interface StuckKeyComponents {
 const healthyMsMax = 60_000;
 /** The same if one of them ends each process that handles it. */
 const searchMsMax = 180_000;
-const outageMs = 4000;
 
 /**
  * Follows the faults. One key waits for an hour, while the other keys must get through a
  * deployment, past a record that ends its process, and past keys that are retried without a pause.
- * At last all records fail.
  */
 export async function checkStuckKey(log: LogModel, lanes: LaneSettings, components: StuckKeyComponents): Promise<void> {
   const { world, history, sometimes, logs, restart } = components;
@@ -54,7 +52,6 @@ export async function checkStuckKey(log: LogModel, lanes: LaneSettings, componen
   await finish(log, ['flaky', 'flaky', ...mixed], healthyMsMax, components);
   if (!(await world.until(() => !history.lanesOf(log.id)!.isSearching, healthyMsMax)))
     world.violated('the search for a crash ends', `it continues in ${log.id}`);
-  await checkOutage(log, lanes, components);
 }
 
 /** Appends records, and waits until the store calls all but the stuck ones finished. */
@@ -71,17 +68,4 @@ async function finish(
     supervise();
     open = open.filter((offset) => !history.lanesOf(log.id)!.isSaved(offset));
   }
-}
-
-async function checkOutage(
-  log: LogModel,
-  { running, unfinished = running }: LaneSettings,
-  { world, history, logs }: StuckKeyComponents,
-): Promise<void> {
-  const keys = Array.from({ length: 12 }, (_, at) => `down ${at}`);
-  const records = keys.map((_, at) => `${log.id}#${log.end + at}`);
-  const isFailing = (record: string): boolean => history.blame.hasFailed(record) && !history.letters.has(record);
-  logs.write(log, keys);
-  if (await world.until(() => records.filter(isFailing).length > unfinished, outageMs))
-    world.violated('an outage begins few records', `more than ${unfinished} of ${log.id} fail at once`);
 }

@@ -30,7 +30,7 @@ export const growthMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'packages/groups/src/state/group.ts',
-        find: 'this.#wanted.has(log) ? 0 : undefined',
+        find: 'this.#plan.wanted.has(log) ? 0 : undefined',
         replace: 'undefined',
       },
     ],
@@ -46,7 +46,7 @@ export const growthMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'packages/groups/src/state/group.ts',
-        find: ' || this.#deferred.some((log) => !this.#mustWait(log))',
+        find: ' || this.#plan.deferred.some((log) => !this.#mustWait(log))',
         replace: '',
       },
     ],

@@ -17,7 +17,13 @@ export const laneMutants: readonly Mutant[] = [
   {
     name: 'lanes-progress-survives-another-format',
     trap: 'progress stays while an owner that cannot read it repeats records',
-    patches: [{ file: 'packages/groups/src/state/progress.ts', find: ' || progress.format !== format', replace: '' }],
+    patches: [
+      {
+        file: 'packages/groups/src/state/progress.ts',
+        find: ' || (progress.format !== format && !takesNotes)',
+        replace: '',
+      },
+    ],
   },
   {
     name: 'lanes-progress-survives-a-seek',
@@ -52,7 +58,7 @@ export const laneMutants: readonly Mutant[] = [
   {
     name: 'lanes-attempts-begin-again',
     trap: 'the next owner does not know the failed attempts',
-    patches: [{ file: 'apps/client/src/group/progress.ts', find: 'attempts: last', replace: 'attempts: 0' }],
+    patches: [{ file: 'packages/api/src/group-progress.ts', find: 'attempts: last', replace: 'attempts: 0' }],
   },
   {
     name: 'lanes-delay-ends-with-a-handover',
@@ -87,8 +93,8 @@ export const laneMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'apps/client/src/group/lanes/lanes.ts',
-        find: 'if (!this.#mayOpenLane) return false;',
-        replace: 'if (!this.#mayOpenLane) { this.front = view.offset + 1; return false; }',
+        find: 'if (this.isFull) return false;',
+        replace: 'if (this.isFull) { this.front = view.offset + 1; return false; }',
       },
     ],
   },
@@ -146,13 +152,6 @@ export const laneMutants: readonly Mutant[] = [
         find: ' || retries.get(offset)?.isPostponed === true',
         replace: '',
       },
-    ],
-  },
-  {
-    name: 'lanes-outage-opens-all-lanes',
-    trap: 'further records begin although none succeeds',
-    patches: [
-      { file: 'apps/client/src/group/lanes/lanes.ts', find: 'running + this.#guard.excusedCount', replace: 'lanesMax' },
     ],
   },
   {

@@ -1,6 +1,7 @@
 import type { Mutant } from '@commitlog/simulation/mutants';
 import { growthMutants } from './growth-mutants.js';
 import { laneMutants } from './lane-mutants.js';
+import { shareMutants } from './share-mutants.js';
 
 /** Planted bugs in the coordinator and in the consumer. Their patches name files below `apps`. */
 export const mutants: readonly Mutant[] = [
@@ -32,8 +33,8 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'apps/client/src/group/member.ts',
-        find: 'void holding.work.end().then(() => this.#ended(holding));',
-        replace: 'void holding.work.end(); this.#ended(holding);',
+        find: 'void holding.work.end().then(',
+        replace: 'void holding.work.end(); void Promise.resolve().then(',
       },
     ],
   },
@@ -175,8 +176,9 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'packages/groups/src/state/group.ts',
-        find: 'if (stored?.owner !== member.id || stored.epoch !== epoch) return;',
-        replace: 'if (stored === undefined) return;',
+        find: 'if (share?.epoch !== epoch) return;',
+        replace:
+          'if (share?.epoch !== epoch) return this.#cursors.move(log, { ...stored, cursor: Math.max(cursor, stored.cursor) });',
       },
     ],
   },
@@ -186,13 +188,13 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'packages/groups/src/state/group.ts',
-        find: 'if (cursor > stored.cursor || skipped > stored.skipped) {',
-        replace: 'if (cursor > 0 || skipped > stored.skipped) {',
+        find: 'if (cursor > share.cursor ||',
+        replace: 'if (cursor > 0 ||',
       },
       {
         file: 'packages/groups/src/state/group.ts',
-        find: 'cursor: Math.max(cursor, stored.cursor),',
-        replace: 'cursor: cursor || stored.cursor,',
+        find: 'cursor: Math.max(cursor, share.cursor),',
+        replace: 'cursor: cursor || share.cursor,',
       },
     ],
   },
@@ -203,7 +205,7 @@ export const mutants: readonly Mutant[] = [
       {
         file: 'packages/groups/src/state/group.ts',
         find: "if (owner !== '') this.#member(owner, nowMs).logs.add(log);",
-        replace: '',
+        replace: ';',
       },
     ],
   },
@@ -245,9 +247,9 @@ export const mutants: readonly Mutant[] = [
     trap: 'a log goes to its next owner while the present one still has it',
     patches: [
       {
-        file: 'packages/groups/src/state/group.ts',
-        find: 'filter(([log]) => !owners.has(log))',
-        replace: 'filter(([log, to]) => owners.get(log)?.id !== to)',
+        file: 'packages/groups/src/state/plan.ts',
+        find: 'report!) & this.#heldIn(log))',
+        replace: 'report!) & 0)',
       },
     ],
   },
@@ -301,8 +303,8 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'packages/groups/src/state/group.ts',
-        find: 'released(this.cursors.get(log)!)',
-        replace: 'orphaned(this.cursors.get(log)!)',
+        find: 'member.id, released)',
+        replace: 'member.id, orphaned)',
       },
     ],
   },
@@ -385,4 +387,5 @@ export const mutants: readonly Mutant[] = [
   },
   ...growthMutants,
   ...laneMutants,
+  ...shareMutants,
 ];

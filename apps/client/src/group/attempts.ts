@@ -71,6 +71,14 @@ export class Attempts {
     return this.#init.deadLetterLog !== false;
   }
 
+  /** Whether a note can make a record a dead letter. If not, says why. */
+  maySkip(log: string, offset: number): boolean {
+    if (this.writesDeadLetters) return true;
+    const message = `offset ${offset} of ${log} cannot be skipped, because this consumer has deadLetterLog: false`;
+    this.#with.events.warn(new CommitlogError('INVALID_ARGUMENT', message, { retryable: true, offset }));
+    return false;
+  }
+
   /**
    * Notes in the worker's `retries` when a record is due again.
    *
@@ -173,6 +181,10 @@ export class Attempts {
       worker.retries.delete(view.offset);
       const message = `the handler has failed ${attempts} times at offset ${offset} of ${log}: ${wordsOf(error)}`;
       this.#with.fail(new CommitlogError('HANDLER_FAILED', message, { offset, cause: error }));
+      return false;
+    }
+    if (worker.kept !== undefined) {
+      worker.kept.gaveUp(view.offset, attempts, wordsOf(error));
       return false;
     }
     worker.status.failed(failed);

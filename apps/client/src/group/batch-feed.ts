@@ -7,7 +7,6 @@ import type { Processor } from './processor.js';
 import type { ProgressSaves } from './progress-saves.js';
 import type { ReadAhead, ReadAheadComponents, ReadBudget } from './read-ahead.js';
 import type { ReplayReading } from './replay-reading.js';
-import type { ReplayTurns } from './replay-turns.js';
 import { type Retries, timerMsOf } from './retries.js';
 
 /** What a feed needs of its `LogWorker`. */
@@ -20,7 +19,6 @@ export interface FedWorker {
   readonly recovery: { process(batch: StoredBatch, processor: Processor): Promise<void> } | undefined;
   readonly retries: Retries;
   readonly saves: ProgressSaves;
-  readonly turns: ReplayTurns;
   changed(): Promise<void>;
   openRead(offset: number, how: Pick<ReadAheadComponents, 'budget' | 'onArrived' | 'onSkipped'>): ReadAhead;
   processed(offset: number): void;
@@ -46,8 +44,6 @@ export interface BatchFeedComponents {
 /** Reads a worker's log, and gives each batch to the processor once it is due. */
 export class BatchFeed {
   readonly ahead: ReadAhead;
-  /** Whether a batch is in process, or waits for that. */
-  hasBatch = false;
   readonly #init: BatchFeedInit;
   readonly #worker: FedWorker;
   readonly #with: BatchFeedComponents;
@@ -60,8 +56,8 @@ export class BatchFeed {
     this.#worker = worker;
     this.#with = components;
     this.#hasPassedGap = worker.assigned.skipped > 0n;
-    const { front = 0 } = worker.saves.restored ?? {};
-    this.ahead = worker.openRead(Math.max(worker.cursor, init.hasLanes ? front : 0), {
+    const { front = 0, fronts = [front] } = worker.saves.restored ?? {};
+    this.ahead = worker.openRead(Math.max(worker.cursor, init.hasLanes ? Math.min(...fronts) : 0), {
       budget: components.budget,
       onArrived: () => worker.touch(),
       onSkipped: (gap) => {
@@ -86,9 +82,6 @@ export class BatchFeed {
   next(): Promise<void> {
     const worker = this.#worker;
     const batch = worker.letters.isKnown ? this.ahead.take() : undefined;
-    // Only after work: idle partners would wake each other without end.
-    if (this.hasBatch) worker.turns.touchPartners();
-    this.hasBatch = batch !== undefined;
     this.#with.replay?.processed(worker.cursor);
     return batch === undefined ? this.#idle() : this.#process(batch);
   }

@@ -2,6 +2,7 @@ import type { Clock } from '@commitlog/runtime';
 import type { Codec } from '../public/codec.js';
 import type { HandlerContext } from '../public/handler.js';
 import type { RecordBatch } from '../public/record.js';
+import { giveUp } from '../public/verdicts.js';
 import { decode, wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
 import type { Attempts, Failure } from './attempts.js';
@@ -131,6 +132,8 @@ export class BatchProcessor<T> implements Processor {
     const { signal } = worker.contexts;
     const startMs = clock.monotonicMs();
     try {
+      const { error } = worker.notes.decisionOn(offset) ?? {};
+      if (error !== undefined) throw giveUp(error.message);
       await worker.call(offset, handler, batch);
       if (worker.contexts.hasInterrupted(signal)) signal.throwIfAborted();
     } catch (error) {

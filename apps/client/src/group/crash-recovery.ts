@@ -80,6 +80,11 @@ export class CrashRecovery implements Recovery {
     return this.#stage;
   }
 
+  /** Whether the cluster may have an attempt, which counts only while the member has the log. */
+  get isAlone(): boolean {
+    return this.#attempt !== undefined || this.#withdrawal !== undefined;
+  }
+
   /** Number of processes that have died while this record ran alone. */
   deathsAt(offset: number): number {
     const { deaths } = this.#worker.assigned;

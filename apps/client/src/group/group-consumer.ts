@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { inspect } from 'node:util';
 import type { groupsV1 } from '@commitlog/api/client';
+import { progressFormatOf } from '@commitlog/api/client';
 import type { RecordView } from '@commitlog/record';
 import { TaskLimit } from '@commitlog/runtime';
 import { type ConsumerObserver, unobserved } from '../connection/consumer-observer.js';
@@ -20,12 +21,12 @@ import { HandlerLimit } from './handler-limit.js';
 import { RecordIteration } from './iteration.js';
 import { SharedMemory } from './lanes/lane-memory.js';
 import { LaneProcessor } from './lanes/lane-processor.js';
-import { LogWorker } from './log-worker.js';
+import { LogWorker, type Partners } from './log-worker.js';
+import { LogWorkers } from './log-workers.js';
 import { Member } from './member.js';
 import { OutputFinder } from './output-finder.js';
 import { Pauses } from './pauses.js';
 import type { Processor } from './processor.js';
-import { progressFormatOf } from './progress.js';
 import { type UnsavedReason, unsavedWarning } from './progress-saves.js';
 import { ReadBudget } from './read-ahead.js';
 import type { ReadTurns } from './read-turns.js';
@@ -53,6 +54,8 @@ export interface GroupComponents {
   readonly syncs: GroupSyncs;
   readonly turns: ReadTurns;
   readonly observerOf?: ((group: string) => ConsumerObserver) | undefined;
+  /** For the simulation, because `on.assigned` leaves out the changes of a share. */
+  readonly onBegun?: (member: string, assigned: groupsV1.AssignedLog) => void;
   readonly unknownOptions?: OptionWarnings | undefined;
   /** The codec for the results of `transform`. Default: that of the target. */
   readonly outputCodecOf?: <U>(target: TransformTarget<U>) => TransformTarget<U>['codec'];
@@ -72,9 +75,7 @@ export class GroupConsumer<T> implements Consumer<T> {
   readonly #budget: ReadBudget;
   readonly #handlerLimit: HandlerLimit | undefined;
   readonly #unsavedReasons = new Set<UnsavedReason>();
-  readonly #workers = new Set<LogWorker>();
-  /** Those of them that replay dead letters. */
-  readonly #replayWorkers = new Set<LogWorker>();
+  readonly #workers: LogWorkers;
   readonly #observer: ConsumerObserver;
   readonly #events: ConsumerEvents;
   readonly #pauses = new Pauses((log) => partitionedOf(log, this.#settings));
@@ -106,16 +107,12 @@ export class GroupConsumer<T> implements Consumer<T> {
     // Lanes get the other half.
     this.#budget = new ReadBudget(lanes === undefined ? prefetchBytes : prefetchBytes / 2);
     this.#handlerLimit = maxHandlers === undefined ? undefined : new HandlerLimit(maxHandlers, components.world.clock);
+    this.#workers = new LogWorkers(lanes?.running ?? 1, { clock: components.world.clock, events: this.#events });
     this.memberId = Buffer.from(components.world.random.bytes(16)).toString('hex');
   }
 
   get logs(): readonly ConsumedLog[] {
-    return this.#shownWorkers.map(({ assigned: { log }, cursor, lag, isPaused }) => ({ log, cursor, lag, isPaused }));
-  }
-
-  /** The program knows a replay only as further records of its log. */
-  get #shownWorkers(): readonly LogWorker[] {
-    return [...this.#workers].filter(({ assigned }) => assigned.replay === undefined);
+    return this.#workers.shown.map(({ assigned: { log }, cursor, lag, isPaused }) => ({ log, cursor, lag, isPaused }));
   }
 
   run(handler: (record: LogRecord<T>, context: HandlerContext) => unknown): Promise<void> {
@@ -123,7 +120,10 @@ export class GroupConsumer<T> implements Consumer<T> {
     const { clock } = this.#with.world;
     const init = {
       handler: this.#observer.handler(handler),
-      decode: (view: RecordView, place: BatchPlace) => decode(view, place, codec),
+      decode: (view: RecordView, place: BatchPlace) => {
+        if (lanes?.isImplied && view.key !== undefined) this.#events.unorderedKey(lanes.running);
+        return decode(view, place, codec);
+      },
     };
     const memories = { flowing: new SharedMemory(prefetchBytes / 4), lagging: new SharedMemory(prefetchBytes / 4) };
     const processorOf: ProcessorOf = (worker, attempts) => {
@@ -227,13 +227,14 @@ export class GroupConsumer<T> implements Consumer<T> {
     if (!Number.isSafeInteger(offset) || offset < 0) {
       throw invalid(`offset: expected a whole number from 0 to 2^53 − 1, got ${inspect(offset)}`);
     }
-    const worker = this.#shownWorkers.find(({ assigned }) => assigned.log === log);
+    const worker = this.#workers.shown.find(({ assigned }) => assigned.log === log);
     const partition = this.logs.find((each) => partitionedOf(each.log, this.#settings) === log);
     if (worker === undefined && partition !== undefined) {
       throw invalid(`each partition of ${inspect(log)} has its own offsets: name one, such as '${partition.log}'`);
     }
     if (worker === undefined) throw invalid(`this consumer does not have the log ${inspect(log)}: see \`logs\``);
-    worker.seek(offset);
+    this.#member!.stopSharing();
+    this.#workers.seek(worker, offset);
   }
 
   close(): Promise<void> {
@@ -248,12 +249,13 @@ export class GroupConsumer<T> implements Consumer<T> {
   /** Ends without waiting for handlers: their signals are aborted, and their records come again. */
   abandon(): void {
     this.#failure ??= closed('the client');
-    for (const worker of this.#workers) worker.abandon(0);
+    for (const worker of this.#workers.all) worker.abandon(0);
   }
 
   async #close(): Promise<void> {
     const saveError = await this.#member?.leave(this.#settings.closeTimeoutMs);
     if (saveError !== undefined) this.#events.warn(saveError);
+    this.#workers.dropSeeks(Number.POSITIVE_INFINITY);
     this.#events.closed();
     this.#isClosed = true;
     this.#changes.notify();
@@ -282,7 +284,7 @@ export class GroupConsumer<T> implements Consumer<T> {
     if (how === 'for await' && this.#settings.handlerTimeoutMs !== undefined) {
       throw invalid('handlerTimeoutMs: expected none, because the body of a loop cannot be repeated. Use run()');
     }
-    const attempts = this.#attempts();
+    const use = { attempts: this.#attempts(), processorOf, inherits: how === 'run' };
     const { world, syncs } = this.#with;
     this.#member = new Member(
       {
@@ -294,11 +296,11 @@ export class GroupConsumer<T> implements Consumer<T> {
         outputLog,
         takesReplays: world.readDeadLetters !== undefined,
         progressFormat: how === 'for await' ? undefined : progressFormatOf(lanes?.by ?? 'log'),
+        sharesKeys: lanes?.isShared,
       },
       {
         ...{ world, syncs },
-        begin: (assigned) =>
-          this.#observer.detached(() => this.#begin(assigned, attempts, (worker) => processorOf(worker, attempts))),
+        begin: (assigned) => this.#observer.detached(() => this.#begin(assigned, use)),
         onSynced: (state) => this.#synced(state),
         onError: (error, isFinal) => (isFinal ? this.#fail(error) : this.#events.syncFailed(error)),
         onLost: (error) => this.#events.error(error),
@@ -311,6 +313,7 @@ export class GroupConsumer<T> implements Consumer<T> {
   #synced(state: groupsV1.MemberState): void {
     this.#observer.synced();
     this.#events.synced();
+    this.#workers.dropSeeks(this.#with.world.clock.monotonicMs());
     this.#iteration?.touch();
     this.#events.tell('progress', this.logs);
     const obstacle = obstacleIn(state, this.#settings);
@@ -329,15 +332,32 @@ export class GroupConsumer<T> implements Consumer<T> {
     );
   }
 
-  #begin(assigned: groupsV1.AssignedLog, attempts: Attempts, processorOf: (worker: LogWorker) => Processor): LogWorker {
+  #begin(assigned: groupsV1.AssignedLog, use: Use): LogWorker {
+    this.#with.onBegun?.(this.memberId, assigned);
+    const worker = this.#workers.begin(assigned, (partners) => this.#workerFor(assigned, partners, use));
+    if (assigned.replay === undefined) this.#events.delayed(assigned, 'delayMs', this.#settings.delayMs);
+    if (assigned.skipped > 0n) this.#skipped(assigned, Number(assigned.skipped));
+    return worker;
+  }
+
+  #skipped({ log, replay }: groupsV1.AssignedLog, count: number): void {
+    this.#events.skipped(replay === undefined ? log : (replay.lettersLog ?? `${log}.dead`), count);
+  }
+
+  #workerFor(assigned: groupsV1.AssignedLog, partners: Partners, { attempts, processorOf, inherits }: Use): LogWorker {
     const { log, logId, epoch } = assigned;
     const { world, turns, syncs } = this.#with;
     const owner = { group: this.#settings.group, memberId: this.memberId, logId, epoch };
     const replay = assigned.replay && new ReplayReading(owner, world);
-    const readLog = assigned.replay === undefined ? log : (assigned.replay.lettersLog ?? `${log}.dead`);
-    const onSkipped = (count: number): void => this.#events.skipped(readLog, count);
-    const worker = new LogWorker(assigned, this.#pauses.has(log), {
-      ...{ world, processorOf, member: this.#member! },
+    const worker: LogWorker = new LogWorker(assigned, this.#pauses.has(log), {
+      world,
+      partners,
+      inherits,
+      by: this.#settings.lanes?.by ?? 'log',
+      member: this.#member!,
+      processorOf: (of) => processorOf(of, attempts),
+      awaitsSeek: () => this.#workers.awaitsSeek(assigned),
+      mayGiveUp: (offset) => attempts.maySkip(log, offset),
       reading: { turns, budget: this.#budget, onError: (error) => this.#events.readFailed(error) },
       limits: this.#settings,
       handlerLimit: this.#handlerLimit,
@@ -350,27 +370,12 @@ export class GroupConsumer<T> implements Consumer<T> {
       recoveryOf: (of, gate) => new CrashRecovery(of, { world, gate, attempts, syncSoon: () => syncs.soon() }),
       onError: (error) => this.#events.error(error),
       replay,
-      onSkipped,
-      onEnded: () => {
-        this.#workers.delete(worker);
-        this.#replayWorkers.delete(worker);
-        if (worker.unreachedOffset !== undefined) this.#events.warn(seekDropped(log, worker.unreachedOffset));
-        if (replay === undefined) this.#events.tell('revoked', log, worker.cursor);
-      },
+      onSkipped: (count) => this.#skipped(assigned, count),
+      onEnded: () => this.#workers.ended(worker),
       onDefect: this.#onDefect,
     });
     worker.letters.onUnknown = () => void attempts.findLetters(worker);
     if (!worker.letters.isKnown) void attempts.findLetters(worker);
-    const sourceId = assigned.replay?.sourceId ?? logId;
-    for (const other of replay === undefined ? this.#replayWorkers : this.#workers) {
-      if ((other.assigned.replay?.sourceId ?? other.assigned.logId) === sourceId) worker.turns.join(other.turns);
-    }
-    this.#workers.add(worker);
-    if (replay === undefined) {
-      this.#events.tell('assigned', log, assigned.logId);
-      this.#events.delayed(assigned, 'delayMs', this.#settings.delayMs);
-    } else this.#replayWorkers.add(worker);
-    if (assigned.skipped > 0n) onSkipped(Number(assigned.skipped));
     return worker;
   }
 
@@ -380,7 +385,7 @@ export class GroupConsumer<T> implements Consumer<T> {
       return;
     }
     this.#pauses.set(log, isPaused);
-    for (const worker of this.#workers) worker.isPaused = this.#pauses.has(worker.assigned.log);
+    for (const worker of this.#workers.all) worker.isPaused = this.#pauses.has(worker.assigned.log);
     this.#iteration?.touch();
   }
 
@@ -403,6 +408,14 @@ export class GroupConsumer<T> implements Consumer<T> {
 }
 
 type ProcessorOf = (worker: LogWorker, attempts: Attempts) => Processor;
+
+/** How a started consumer processes its records. */
+interface Use {
+  readonly attempts: Attempts;
+  readonly processorOf: ProcessorOf;
+  /** See `ProgressSavesComponents.inherits`. */
+  readonly inherits: boolean;
+}
 
 /** Why a member does not get all logs that it asks for. */
 function obstacleIn(
@@ -431,9 +444,4 @@ function absenceIn(
   const name = logs.find((log) => !log.endsWith('*'));
   const hint = name === undefined ? '' : `. For ordinary logs such as "${name}/0", read "${name}/*", or use logs.adopt`;
   return `no log that this client may consume matches ${patterns}, so the consumer waits for one: check the names and the permission "consume"${hint}`;
-}
-
-function seekDropped(log: string, offset: number): CommitlogError {
-  const message = `the seek to offset ${offset} of "${log}" had no effect: the consumer gave up the log before it got there`;
-  return new CommitlogError('OFFSET_OUT_OF_RANGE', message, { offset });
 }

@@ -46,6 +46,10 @@ export class HandlerCalls {
     this.#with = components;
   }
 
+  get count(): number {
+    return this.#running.length;
+  }
+
   get oldest(): HandlerCall | undefined {
     return this.#running[0];
   }

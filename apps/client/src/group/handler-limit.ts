@@ -9,7 +9,7 @@ interface LimitedLog {
 /** A log that does not use its turn within this time has nothing to start any more. */
 const turnMs = 10;
 
-/** Limits the running handlers of all logs of a consumer. Logs that wait take turns. */
+/** Limits the running handlers of several logs, or of a log and its replay. They take turns. */
 export class HandlerLimit {
   readonly #clock: Clock;
   readonly #running = new Map<LimitedLog, number>();
@@ -44,7 +44,7 @@ export class HandlerLimit {
 
   ended(log: LimitedLog): void {
     const running = this.#running.get(log);
-    if (running === undefined) return;
+    if (!running) return;
     this.#running.set(log, running - 1);
     this.#release(1);
   }

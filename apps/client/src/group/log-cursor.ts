@@ -1,4 +1,4 @@
-import type { groupsV1 } from '@commitlog/api/client';
+import { type groupsV1, slotCount, slotsIn } from '@commitlog/api/client';
 import type { LogWork } from './member.js';
 import type { Gap } from './read-ahead.js';
 
@@ -14,6 +14,8 @@ export class LogCursor {
   offset: number;
   skipped: number;
   readonly #with: LogCursorComponents;
+  /** The part of the log's keys that the member has. */
+  readonly #part: number;
   /**
    * Records after the cursor that retention has removed, in order. They count as skipped when they
    * are passed: until then, the next owner would count them again.
@@ -21,9 +23,10 @@ export class LogCursor {
   #gaps: Gap[] = [];
   #beforeGap: LogWork['heldBack'];
 
-  constructor({ cursor, skipped }: groupsV1.AssignedLog, components: LogCursorComponents) {
+  constructor({ cursor, skipped, slots }: groupsV1.AssignedLog, components: LogCursorComponents) {
     this.offset = Number(cursor);
     this.skipped = Number(skipped);
+    this.#part = slots === undefined ? 1 : slotsIn(slots).length / slotCount;
     this.#with = components;
   }
 
@@ -61,6 +64,11 @@ export class LogCursor {
     while (this.#gaps.length > 0 && this.#gaps[0]!.nextOffset <= front) this.#count(this.#gaps.shift()!);
   }
 
+  /** About how many of some records are in the member's share, if their keys are unknown. */
+  ownOf(count: number): number {
+    return Math.ceil(count * this.#part);
+  }
+
   countSkipped(count: number): void {
     this.skipped += count;
     if (count > 0) this.#with.onSkipped(count);
@@ -72,6 +80,6 @@ export class LogCursor {
   }
 
   #count({ firstOffset, nextOffset, isCompacted }: Gap): void {
-    if (!isCompacted) this.countSkipped(nextOffset - firstOffset);
+    if (!isCompacted) this.countSkipped(this.ownOf(nextOffset - firstOffset));
   }
 }

@@ -1,8 +1,8 @@
+import type { Progress } from '@commitlog/api/client';
 import { cutErrorText, type groupsV1, type WaitReason } from '@commitlog/api/client';
 import type { Clock } from '@commitlog/runtime';
 import { describeThrown } from '../failures.js';
 import type { FailedRecord } from '../public/consumer.js';
-import type { Progress } from './progress.js';
 import type { Retries } from './retries.js';
 
 /** Length of all error texts in a call. Thousands of logs may fail at once. */

@@ -1,4 +1,4 @@
-import type { groupsV1, WaitReason } from '@commitlog/api/client';
+import { type groupsV1, keptJobsMax, type WaitReason } from '@commitlog/api/client';
 import type { RecordView } from '@commitlog/record';
 import { sleep, type Timer } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
@@ -10,15 +10,16 @@ import { type HandlerCall, HandlerCalls, type HandlerLimits } from './handler-ca
 import { HandlerContexts } from './handler-contexts.js';
 import { gateOf, type HandlerGate } from './handler-gate.js';
 import type { HandlerLimit } from './handler-limit.js';
+import { JobNotes } from './job-notes.js';
+import { KeptJobs } from './kept-jobs.js';
 import { LettersAhead } from './letters-ahead.js';
 import { LogCursor } from './log-cursor.js';
 import { LogStatus } from './log-status.js';
-import type { LogReport, LogWork } from './member.js';
+import { abandonMs, type LogReport, type LogWork } from './member.js';
 import type { Processor } from './processor.js';
 import { type CallRoom, ProgressSaves, type ProgressSavesComponents } from './progress-saves.js';
 import { ReadAhead, type ReadAheadComponents } from './read-ahead.js';
 import type { ReplayReading } from './replay-reading.js';
-import { ReplayTurns } from './replay-turns.js';
 import { Retries } from './retries.js';
 import type { GroupWorld } from './world.js';
 
@@ -30,6 +31,7 @@ export interface Stage {
 
 /** The search for a record that ends processes. `CrashRecovery` describes each method. */
 export interface Recovery {
+  readonly isAlone: boolean;
   readonly stage: Stage;
   process(batch: StoredBatch, processor: Processor): Promise<void>;
   deathsAt(offset: number): number;
@@ -44,10 +46,21 @@ export interface Recovery {
   saved(): void;
 }
 
+/** All workers that a consumer has for one log: see `LogWorkers`. */
+export interface Partners {
+  readonly workers: ReadonlySet<LogWorker>;
+  readonly limit: HandlerLimit;
+}
+
 export interface LogWorkerComponents extends ProgressSavesComponents {
   readonly limits: HandlerLimits & { readonly delayMs: number; readonly retryMs: { readonly max: number } };
   /** Shared by all logs of the consumer. */
   readonly handlerLimit: HandlerLimit | undefined;
+  readonly partners: Partners;
+  /** See `LogWorkers.awaitsSeek`. */
+  readonly awaitsSeek: () => boolean;
+  /** Whether a note may make a record a dead letter. */
+  readonly mayGiveUp: (offset: number) => boolean;
   readonly world: Pick<GroupWorld, 'clock' | 'random' | 'read'>;
   readonly reading: Pick<ReadAheadComponents, 'turns' | 'budget' | 'onError'>;
   /** Present if the worker replays dead letters. It reads them in place of the log. */
@@ -82,7 +95,10 @@ export class LogWorker implements LogWork {
   readonly retries: Retries;
   readonly saves: ProgressSaves;
   readonly status: LogStatus;
-  readonly turns: ReplayTurns;
+  readonly notes: JobNotes;
+  readonly partners: Partners;
+  /** Set when the log was released while handlers still ran. */
+  kept: KeptJobs | undefined;
   /** Only if owners of the log were lost. */
   readonly recovery: Recovery | undefined;
   readonly #with: LogWorkerComponents;
@@ -92,6 +108,9 @@ export class LogWorker implements LogWork {
   readonly #calls: HandlerCalls;
   readonly #abandoned = new Changes();
   #abandonment: { readonly atMs: number; readonly timer: Timer } | undefined;
+  /** When a reset has begun this worker. */
+  #resetMs: number | undefined;
+  #isDeleted = false;
   #isOver = false;
   /** When the lease was last checked. That is the start of a handler, and saves a clock reading. */
   #checkedMs = 0;
@@ -118,12 +137,12 @@ export class LogWorker implements LogWork {
         if (!this.#isLost) components.onSkipped(count);
       },
     });
-    this.turns = new ReplayTurns({ isReplay: replay !== undefined, createdMs: world.clock.monotonicMs() }, this);
     this.saves = new ProgressSaves(assigned.progress, components);
-    this.retries = new Retries(world.clock);
+    this.retries = new Retries(world.clock, limits.retryMs.max);
+    this.notes = new JobNotes(this, components.mayGiveUp);
+    this.partners = components.partners;
     this.status = new LogStatus(world.clock, this.retries);
-    const { lanes = [] } = this.saves.restored ?? {};
-    for (const { offset, retry } of lanes) if (retry) this.retries.restore(offset, retry, limits.retryMs.max);
+    for (const { offset, retry } of this.saves.formerLanes) if (retry) this.retries.restore(offset, retry);
     const gate = gateOf(world.clock);
     this.#gate = gate;
     this.recovery = assigned.losses ? components.recoveryOf(this, gate) : undefined;
@@ -136,12 +155,14 @@ export class LogWorker implements LogWork {
         if (this.recovery !== undefined && this.busySinceMs === undefined) this.touch();
         gate.handlerEnded();
         handlerLimit?.ended(this);
-        this.turns.touchPartners();
+        this.partners.limit.ended(this);
       },
     });
     gate.add(this);
     const processor = processorOf(this);
     this.processor = processor;
+    this.notes.update(assigned);
+    if (assigned.epoch === assigned.resetEpoch && replay === undefined) this.#resetMs = world.clock.monotonicMs();
     this.feed = new BatchFeed({ delayMs: replay === undefined ? limits.delayMs : 0, hasLanes: this.#hasLanes }, this, {
       clock: world.clock,
       budget: reading.budget,
@@ -186,6 +207,10 @@ export class LogWorker implements LogWork {
     return this.#isOver;
   }
 
+  get isLost(): boolean {
+    return this.#isLost;
+  }
+
   get skipped(): number {
     return this.position.skipped;
   }
@@ -222,6 +247,7 @@ export class LogWorker implements LogWork {
   ): R | Promise<R> {
     const total = 1 + (this.retries.get(offset)?.attempts ?? 0) + (this.recovery?.deathsAt(offset) ?? 0);
     this.#with.handlerLimit?.started(this);
+    this.partners.limit.started(this);
     return this.#calls.run(this.originOf(offset), this.#checkedMs, (call) =>
       handler(input, this.contexts.of(call, total)),
     );
@@ -243,19 +269,15 @@ export class LogWorker implements LogWork {
 
   /** Begins a read of the log, or of the dead letters that this worker replays. */
   openRead(offset: number, how: Pick<ReadAheadComponents, 'budget' | 'onArrived' | 'onSkipped'>): ReadAhead {
-    const { world, reading, replay } = this.#with;
+    const { world, reading } = this.#with;
+    const replay = this.#with.replay?.fork();
     const read: GroupWorld['read'] = (log, from) => replay?.read(from.offset, from.signal) ?? world.read(log, from);
     const { clock, random } = world;
     return new ReadAhead(this.assigned, offset, { ...reading, ...how, world: { clock, random, read } });
   }
 
-  get hasDueRecords(): boolean {
-    return this.feed.hasBatch && this.retries.waitMsIn(this.cursor, Number.POSITIVE_INFINITY) === 0;
-  }
-
   /** Waits until a record is due again. After crashes, it also waits until the record is alone. */
   async beforeRetry(offset: number): Promise<void> {
-    this.turns.touchPartners();
     await this.waitWhile(() => this.retries.waitMs(offset));
     await this.recovery?.isolate();
   }
@@ -271,13 +293,14 @@ export class LogWorker implements LogWork {
 
   /** Whether a handler may start at this moment. If not, {@link opened} waits. */
   get isOpen(): boolean {
-    if (!this.isReady || this.#checkedMs >= this.#sliceEndMs || !this.turns.admits(this.#checkedMs)) return false;
+    if (!this.isReady || this.#checkedMs >= this.#sliceEndMs || !this.partners.limit.admits(this)) return false;
     return this.#with.handlerLimit?.admits(this) ?? true;
   }
 
   /** As `isOpen`, for callers that let other events of the process run by themselves. */
   get isReady(): boolean {
     if (this.#isPaused || this.isStopping || this.saves.isDiscarding || !this.#gate.admits(this)) return false;
+    if (this.assigned.slots !== undefined && this.#with.awaitsSeek()) return false;
     this.#checkedMs = this.#with.world.clock.monotonicMs();
     return this.#checkedMs < this.#with.member.leaseEndMs;
   }
@@ -351,12 +374,12 @@ export class LogWorker implements LogWork {
 
   /** Pauses until no time is left. Timers may fire early, and cannot wait for a month. */
   async waitWhile(leftMs: () => number): Promise<void> {
-    while (leftMs() > 0 && !this.isStopping) await this.pause(leftMs());
+    while (leftMs() > 0 && !this.isStopping) await this.pause(leftMs(), () => leftMs() === 0);
   }
 
   /** All records before `offset` are processed. */
   processed(offset: number): void {
-    if (!this.#isOver || !this.#isLost) this.position.advanceTo(offset);
+    if (this.kept === undefined && (!this.#isOver || !this.#isLost)) this.position.advanceTo(offset);
   }
 
   /** Continues at `offset`, once no handler is running. */
@@ -372,6 +395,19 @@ export class LogWorker implements LogWork {
     await this.#running;
   }
 
+  keepJobs(): KeptJobs | undefined {
+    const { count } = this.#calls;
+    const isBound = this.#isLost || this.#isDeleted || this.#soughtOffset !== undefined || this.recovery?.isAlone;
+    if (isBound || count === 0 || count > this.position.ownOf(keptJobsMax)) return undefined;
+    const jobs = this.processor.keepJobs?.(count);
+    this.kept = jobs && new KeptJobs(this.assigned, jobs, this.#with.syncSoon);
+    return this.kept;
+  }
+
+  deleted(): void {
+    this.#isDeleted = true;
+  }
+
   lapsed(): void {
     this.contexts.abort(new Error('the lease of the consumer has ended'));
     this.#changes.notify();
@@ -381,6 +417,7 @@ export class LogWorker implements LogWork {
     if (!this.#isLost) this.contexts.renew();
     this.feed.ahead.confirmed();
     this.processor.renewed?.();
+    if (this.#resetMs !== undefined) this.#passHangingPartners(this.#resetMs);
     this.#changes.notify();
   }
 
@@ -406,13 +443,14 @@ export class LogWorker implements LogWork {
     const { cursor } = this.heldBack ?? this;
     const recovery = this.recovery?.report(this.processor);
     const progress = this.#hasLanes ? this.processor.progress!() : this.retries.progressFrom(this.cursor);
-    const isNeeded = this.#isOver || this.retries.size > 0 || recovery?.isOver === false;
+    const isNeeded = this.#isOver || this.kept !== undefined || this.retries.size > 0 || recovery?.isOver === false;
     return {
       slowHandler: this.slowHandler ?? this.processor.heldUpBy?.(),
       recovery,
       hasBegun: true,
       progress: this.saves.report({ progress, cursor, isNeeded }, room),
       ...this.letters.report(cursor),
+      ...this.notes.report(),
       ...this.status.report({ obstacle: this.#obstacle, isRunning: this.busySinceMs !== undefined, progress }),
       ...(this.#isOver && begunOffset > cursor && { unfinishedOffset: BigInt(begunOffset) }),
     };
@@ -420,6 +458,7 @@ export class LogWorker implements LogWork {
 
   saved(now: groupsV1.AssignedLog | undefined): void {
     if (now?.epoch === this.assigned.epoch) this.saves.saved(now.progress);
+    if (now?.epoch === this.assigned.epoch && !this.#isEnding) this.notes.update(now);
     this.recovery?.saved();
     this.letters.saved();
     this.#changes.notify();
@@ -433,6 +472,21 @@ export class LogWorker implements LogWork {
     if (this.#with.handlerLimit?.holdsUp(this)) return 'max-handlers';
     if (this.feed.isDelaying) return 'delay';
     return this.processor.obstacle?.();
+  }
+
+  /** A reset also gets a log past a handler of its replay that never ends. */
+  #passHangingPartners(resetMs: number): void {
+    if (this.#with.world.clock.monotonicMs() < resetMs + abandonMs) return;
+    this.#resetMs = undefined;
+    const { workers, limit } = this.partners;
+    if (!this.#hasLanes) for (const other of workers) if ((other.busySinceMs ?? resetMs) < resetMs) limit.remove(other);
+  }
+
+  /** Number of records that are left to process, by the last response. */
+  get #unfinishedCount(): number {
+    const { front = this.cursor, lanes = [] } = this.processor.progress?.() ?? {};
+    const unread = this.position.ownOf(Math.max(0, (this.endOffset ?? 0) - front));
+    return lanes.reduce((sum, { count = 1 }) => sum + count, unread);
   }
 
   #leaveBehind(processor: Processor): void {
@@ -451,7 +505,9 @@ export class LogWorker implements LogWork {
     this.#gate.remove(this);
     this.#with.handlerLimit?.remove(this);
     this.processor.close?.();
-    this.turns.leave();
+    this.partners.limit.remove(this);
+    this.kept?.abandon();
+    if (this.#isDeleted && this.#unfinishedCount > 0) this.#with.onSkipped(this.#unfinishedCount);
     this.#with.onEnded();
   }
 
@@ -459,7 +515,6 @@ export class LogWorker implements LogWork {
     for (;;) {
       if (this.isStopping) {
         await processor.settled();
-        while (this.#isEnding && !this.#isLost && this.turns.awaitsReplayEnd) await this.#changes.next();
         this.#applySeek();
         if (this.#isEnding) return;
       }
@@ -479,6 +534,7 @@ export class LogWorker implements LogWork {
     this.position.forgetGaps();
     this.processor.sought?.();
     this.retries.clear();
+    this.notes.clear();
     this.saves.discard();
     this.feed.ahead.seek(offset);
   }

@@ -1,8 +1,9 @@
-import { type ApiError, fromStatus, type groupsV1 } from '@commitlog/api/client';
+import { type ApiError, fromStatus, type groupsV1, keptJobsMax } from '@commitlog/api/client';
 import type { Timer } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { isPassing, toCommitlogError } from '../failures.js';
 import { Changes } from '../waiting/changes.js';
+import type { KeptJobs } from './kept-jobs.js';
 import { type CallRoom, mostCrowdedFirst } from './progress-saves.js';
 import type { GroupSyncs, SyncedMember } from './syncs.js';
 import type { GroupWorld } from './world.js';
@@ -24,6 +25,10 @@ export interface LogWork {
   readonly crowdedReports?: number;
   /** Starts no more handlers. Resolves when none is running: the cursor is final. Never rejects. */
   end(): Promise<void>;
+  /** After `end`: makes the cursor final while handlers still run, if that is possible now. */
+  keepJobs?(): KeptJobs | undefined;
+  /** The log was deleted. */
+  deleted?(): void;
   /** The lease has ended, and the cluster does not answer: another member may have the log. */
   lapsed(): void;
   /** The member still has the log, and its lease was extended. */
@@ -52,6 +57,8 @@ export interface MemberInit {
   readonly takesReplays?: boolean;
   /** Of the progress that its work reports and continues. Default: none. */
   readonly progressFormat?: string | undefined;
+  /** Whether `begin` understands a share of a log. Default: false. */
+  readonly sharesKeys?: boolean | undefined;
 }
 
 export interface MemberComponents {
@@ -71,6 +78,13 @@ interface Holding {
   assigned: groupsV1.AssignedLog;
   readonly work: LogWork;
   phase: 'working' | 'ending' | 'released';
+  /** Whether no handler runs any more. */
+  hasEnded: boolean;
+  /** Whether the handlers have had {@link handoverMs} to end. */
+  isOverdue: boolean;
+  /** The jobs that run on after the release, and how many ends the last request had. */
+  kept: KeptJobs | undefined;
+  sentEnds: number;
   /** The assignment that replaces this one as soon as its work has ended. */
   next: groupsV1.AssignedLog | undefined;
   /** The cursor that the cluster has, and the one in the last request. */
@@ -89,16 +103,22 @@ const lastSaveMs = 1000;
 const slowSaveMs = 8000;
 /** How long a log that was reset or lost waits for its running handlers, in ms. */
 export const abandonMs = 10_000;
+/** A log that moves waits this long for its handlers, in ms. Kept jobs cost further writes. */
+const handoverMs = 200;
 
 /**
  * One member of a consumer group: which logs it has, and until when. It follows the rules of
  * `log/v1/groups.proto`: no handler starts after the lease, and a log that moves is released when
- * its last handler has ended.
+ * its handlers have ended or become kept jobs.
  */
 export class Member implements SyncedMember {
   readonly #init: MemberInit;
   readonly #with: MemberComponents;
   readonly #held = new Map<string, Holding>();
+  readonly #replayIds = new Set<string>();
+  /** The released logs with kept jobs, until the cluster knows that these have ended. */
+  readonly #keeping = new Set<Holding>();
+  #sharesKeys: boolean;
   readonly #changes = new Changes();
   #leaseEndMs = Number.NEGATIVE_INFINITY;
   #leaseTimer: Timer | undefined;
@@ -115,6 +135,7 @@ export class Member implements SyncedMember {
   constructor(init: MemberInit, components: MemberComponents) {
     this.#init = init;
     this.#with = components;
+    this.#sharesKeys = init.sharesKeys === true;
     components.syncs.add(this);
   }
 
@@ -125,6 +146,12 @@ export class Member implements SyncedMember {
 
   get crowdedReports(): number {
     return [...this.#held.values()].reduce((most, { work }) => Math.max(most, work.crowdedReports ?? 0), 0);
+  }
+
+  /** From now on, the member takes only whole logs. */
+  stopSharing(): void {
+    if (this.#sharesKeys) this.#with.syncs.soon();
+    this.#sharesKeys = false;
   }
 
   /** The state of this member for the next call. */
@@ -145,6 +172,7 @@ export class Member implements SyncedMember {
         cursor: isMoved ? BigInt(holding.sentCursor) : undefined,
         skipped: next?.skipped ?? BigInt(skipped),
         ...report,
+        ...(holding.isReleaseSent && holding.kept && { keptJobs: holding.kept.all }),
       };
     });
     this.#isLeavingSent = this.#isLeaving;
@@ -152,12 +180,15 @@ export class Member implements SyncedMember {
       ...{ group, memberId, logs: [...logs], from, held, matchesDeadLetters, outputLog, takesReplays },
       acceptsGaps: true,
       progressFormat: this.#init.progressFormat,
+      takesNotes: this.#init.progressFormat !== undefined,
+      sharesKeys: this.#sharesKeys,
+      ...this.#reportKept(),
       ...{ isLeaving: this.#isLeaving, host: this.#with.world.host },
     };
   }
 
   answered(state: groupsV1.MemberState, sentMs: number): void {
-    const { error, logs, leaseMs, ownsHeld } = state;
+    const { error, logs, leaseMs, ownsHeld, former } = state;
     if (this.#isOver) return;
     if (error !== undefined) {
       this.#refused(fromStatus(error));
@@ -169,15 +200,22 @@ export class Member implements SyncedMember {
     this.#isKnown = true;
     this.#trouble = undefined;
     const assigned = new Map(logs.map((log) => [log.logId, log]));
+    for (const id of former?.deletedLogs ?? []) this.#held.get(id)?.work.deleted?.();
+    this.#compareKept(former?.keptLogs ?? []);
     for (const [id, { work }] of this.#held) work.saved?.(assigned.get(id));
-    for (const [id, { isReleaseSent }] of this.#held) if (isReleaseSent) this.#held.delete(id);
+    for (const [id, { isReleaseSent }] of this.#held) {
+      if (isReleaseSent && this.#held.delete(id)) this.#replayIds.delete(id);
+    }
     for (const [id, holding] of this.#held) {
       const now = assigned.get(id);
       assigned.delete(id);
       this.#compare(holding, now, mayHaveLost);
     }
-    if (!this.#isLeaving) for (const log of assigned.values()) this.#begin(log);
-    this.#isGone = this.#isLeavingSent && this.#held.size === 0;
+    if (!this.#isLeaving) for (const log of assigned.values()) if (!this.#hasEndingSource(log)) this.#begin(log);
+    this.#endStrayReplays();
+    // An earlier answer may have counted on this member as the next owner.
+    if (former?.mayKeepJobs && this.#isLeavingSent === this.#isLeaving) this.#keepJobs();
+    this.#isGone = this.#isLeavingSent && this.#held.size === 0 && this.#keeping.size === 0;
     this.#changes.notify();
     this.#with.onSynced(state);
   }
@@ -205,7 +243,7 @@ export class Member implements SyncedMember {
     this.#watchLease();
     const { clock } = this.#with.world;
     const abandon = (): void => {
-      for (const { work } of this.#held.values()) work.abandon?.(0);
+      for (const { work } of this.#all) work.abandon?.(0);
     };
     const timeout = timeoutMs === undefined ? undefined : clock.after(timeoutMs, abandon);
     while (!this.#isIdle) await this.#changes.next();
@@ -217,7 +255,7 @@ export class Member implements SyncedMember {
   async #saveAndEnd(): Promise<void> {
     const { clock } = this.#with.world;
     const beganMs = clock.monotonicMs();
-    const leastMs = this.#held.size > 0 && this.#trouble === undefined ? lastSaveMs : 0;
+    const leastMs = this.#all.length > 0 && this.#trouble === undefined ? lastSaveMs : 0;
     this.#with.syncs.soon();
     while (!this.#isGone) {
       const isSlow = this.#trouble === undefined || this.#trouble.code === 'DEADLINE_EXCEEDED';
@@ -235,10 +273,15 @@ export class Member implements SyncedMember {
   }
 
   get #unsaved(): Holding[] {
-    return [...this.#held.values()].filter(
+    const held = [...this.#held.values()].filter(
       ({ work, savedCursor, next }) =>
         next === undefined && ((work.heldBack ?? work).cursor > savedCursor || work.hasUnsavedProgress),
     );
+    return [...new Set([...held, ...this.#keeping])];
+  }
+
+  get #all(): readonly Holding[] {
+    return [...this.#held.values(), ...this.#keeping];
   }
 
   #saveError(): CommitlogError | undefined {
@@ -252,7 +295,7 @@ export class Member implements SyncedMember {
 
   /** Whether no work is left. */
   get #isIdle(): boolean {
-    return [...this.#held.values()].every(({ phase }) => phase === 'released');
+    return this.#all.every(({ hasEnded }) => hasEnded);
   }
 
   #refused(error: ApiError): void {
@@ -271,15 +314,16 @@ export class Member implements SyncedMember {
       return;
     }
     const wasWorking = holding.phase === 'working';
-    holding.next = now;
+    // With kept jobs, the release comes first, and its answer has the log again.
+    holding.next = holding.kept === undefined ? now : undefined;
     // A log that is asked back stays this member's until it is released, unless the member had
     // expired or a reset has moved the cursor.
     if (now !== undefined || mayHaveLost) {
       holding.work.lost();
       holding.work.abandon?.(abandonMs);
     }
-    if (holding.phase === 'released') this.#ended(holding);
-    else this.#end(holding);
+    this.#end(holding);
+    this.#releaseIfDone(holding);
     if (mayHaveLost && wasWorking) this.#reportLost(log);
   }
 
@@ -292,10 +336,20 @@ export class Member implements SyncedMember {
   #begin(assigned: groupsV1.AssignedLog): void {
     const cursor = Number(assigned.cursor);
     const holding: Holding = {
-      ...{ assigned, work: this.#with.begin(assigned), phase: 'working', next: undefined },
-      ...{ savedCursor: cursor, sentCursor: cursor, isReleaseSent: false },
+      assigned,
+      work: this.#with.begin(assigned),
+      phase: 'working',
+      hasEnded: false,
+      isOverdue: false,
+      kept: undefined,
+      sentEnds: 0,
+      next: undefined,
+      savedCursor: cursor,
+      sentCursor: cursor,
+      isReleaseSent: false,
     };
     this.#held.set(assigned.logId, holding);
+    if (assigned.replay !== undefined) this.#replayIds.add(assigned.logId);
     // `begin` calls callbacks of the program, which may close the consumer.
     if (this.#isLeaving) this.#end(holding);
   }
@@ -303,14 +357,87 @@ export class Member implements SyncedMember {
   #end(holding: Holding): void {
     if (holding.phase !== 'working') return;
     holding.phase = 'ending';
-    void holding.work.end().then(() => this.#ended(holding));
+    const timer = this.#with.world.clock.after(handoverMs, () => {
+      holding.isOverdue = true;
+      this.#with.syncs.soon();
+    });
+    void holding.work.end().then(() => {
+      timer.cancel();
+      holding.hasEnded = true;
+      this.#releaseIfDone(holding);
+      this.#changes.notify();
+    });
   }
 
-  #ended(holding: Holding): void {
+  #releaseIfDone(holding: Holding): void {
+    const { assigned, hasEnded, kept, next } = holding;
+    if (this.#held.get(assigned.logId) !== holding || (!hasEnded && kept === undefined)) return;
+    // The next owner must know the keys that are busy in the log's replay.
+    const isRunningReplay = (other: Holding): boolean =>
+      other.phase !== 'released' && this.#sourceOf(other.assigned) === holding;
+    if (next === undefined && this.#replays.some(isRunningReplay)) return;
     holding.phase = 'released';
-    if (holding.next !== undefined && !this.#isLeaving) this.#begin(holding.next);
+    if (next !== undefined && !this.#isLeaving) this.#begin(next);
     else this.#with.syncs.soon();
-    this.#changes.notify();
+    const source = this.#sourceOf(assigned);
+    if (source?.phase === 'ending') this.#releaseIfDone(source);
+  }
+
+  get #replays(): readonly Holding[] {
+    return [...this.#replayIds].map((id) => this.#held.get(id)!);
+  }
+
+  #sourceOf({ replay }: groupsV1.AssignedLog): Holding | undefined {
+    return replay && this.#held.get(replay.sourceId);
+  }
+
+  #hasEndingSource(assigned: groupsV1.AssignedLog): boolean {
+    const source = this.#sourceOf(assigned);
+    return source !== undefined && source.phase !== 'working' && source.next === undefined;
+  }
+
+  /** A replay runs only where its keys are. The cluster asks it back one call after its source. */
+  #endStrayReplays(): void {
+    for (const replay of this.#replays) {
+      const { assigned } = replay;
+      const source = this.#sourceOf(assigned);
+      const hasKeys = source !== undefined && (source.next ?? source.assigned).slots === assigned.slots;
+      if (!hasKeys || this.#hasEndingSource(assigned)) this.#end(replay);
+    }
+  }
+
+  #keepJobs(): void {
+    for (const holding of this.#held.values()) {
+      if (!holding.isOverdue || holding.hasEnded || holding.kept !== undefined) continue;
+      holding.kept = holding.work.keepJobs?.();
+      if (holding.kept === undefined) continue;
+      this.#keeping.add(holding);
+      this.#releaseIfDone(holding);
+    }
+  }
+
+  #reportKept(): Pick<groupsV1.GroupMember, 'endedJobs' | 'keepsReplay'> | undefined {
+    if (this.#keeping.size === 0) return undefined;
+    const endedJobs: groupsV1.EndedJob[] = [];
+    for (const holding of this.#keeping) {
+      const ends = holding.isReleaseSent ? holding.kept!.unreported.slice(0, keptJobsMax - endedJobs.length) : [];
+      holding.sentEnds = ends.length;
+      endedJobs.push(...ends);
+    }
+    return { endedJobs, keepsReplay: [...this.#keeping].some(({ assigned }) => assigned.replay !== undefined) };
+  }
+
+  #compareKept(counted: readonly groupsV1.KeptLog[]): void {
+    for (const holding of this.#keeping) {
+      const { assigned, work, kept, sentEnds, isReleaseSent, hasEnded } = holding;
+      if (!isReleaseSent) continue;
+      kept!.unreported.splice(0, sentEnds);
+      if (hasEnded && kept!.unreported.length === 0) this.#keeping.delete(holding);
+      const isCounted = counted.some(({ logId, epoch }) => logId === assigned.logId && epoch === assigned.epoch);
+      if (isCounted || !kept!.isRunning) continue;
+      work.lost();
+      work.abandon?.(abandonMs);
+    }
   }
 
   #watchLease(): void {
@@ -332,7 +459,7 @@ export class Member implements SyncedMember {
    */
   #interruptIfLapsed(): void {
     if (this.#trouble === undefined || this.#with.world.clock.monotonicMs() < this.#leaseEndMs) return;
-    for (const { work } of this.#held.values()) {
+    for (const { work } of this.#all) {
       if (this.#isLeaving) work.lost();
       else work.lapsed();
     }

@@ -1,6 +1,5 @@
-import type { groupsV1, WaitReason } from '@commitlog/api/client';
+import type { groupsV1, Progress, WaitReason } from '@commitlog/api/client';
 import type { StoredBatch } from '../read/stream.js';
-import type { Progress } from './progress.js';
 
 /** Gives the records of one log to handlers. */
 export interface Processor {
@@ -33,6 +32,18 @@ export interface Processor {
   endSearch?(): boolean;
   /** A handler has thrown an error, and no verdict, in a record's first attempt. */
   firstAttemptFailed?(): void;
+  /**
+   * Freezes its progress, so that the log can move while handlers still run.
+   *
+   * @returns their jobs; `undefined` if it has other work than this number of handlers
+   */
+  keepJobs?(handlers: number): groupsV1.KeptJob[] | undefined;
+  /** Whether the first record of a lane is in process. */
+  isRunning?(lane: number): boolean;
+  /** Another worker no longer has a job in this lane. */
+  laneFreed?(lane: number): void;
+  /** A note has changed the worker's `retries`. */
+  retryChanged?(lane: number, offset: number): void;
   /** The member still has the log. */
   renewed?(): void;
   /** The next batch is from another offset. No handler is running. */

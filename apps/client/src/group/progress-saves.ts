@@ -1,11 +1,24 @@
 import { Buffer } from 'node:buffer';
 import type { groupsV1 } from '@commitlog/api/client';
+import {
+  decodeProgress,
+  encodeProgress,
+  frontOf,
+  type LaneKind,
+  laneHashOf,
+  laneKindOf,
+  type Progress,
+  slotOf,
+} from '@commitlog/api/client';
+import type { RecordView } from '@commitlog/record';
 import { CommitlogError } from '../errors.js';
-import { decodeProgress, encodeProgress, type Progress } from './progress.js';
 
 export type UnsavedReason = 'earlier release' | 'no room';
 
 export interface ProgressSavesComponents {
+  readonly by: LaneKind;
+  /** Whether the processor asks {@link ProgressSaves.wasFinished}. */
+  readonly inherits: boolean;
   /** Sends the next call to the cluster without delay. */
   readonly syncSoon: () => void;
   /** Progress is needed, but the cluster does not store it. */
@@ -24,13 +37,19 @@ export interface CallRoom {
 const unsavedMax = 10_000;
 const none = Buffer.alloc(0);
 
+/** What the former owner has left. */
+interface FormerProgress extends Progress {
+  readonly by: LaneKind;
+  /** The first unfinished offset of each lane. */
+  readonly offsets: ReadonlyMap<number, number>;
+}
+
 /** Keeps the cluster's copy of one log's progress up to date. */
 export class ProgressSaves {
-  /** What the former owner has left. */
-  readonly restored: Progress | undefined;
   /** Number of successive reports whose progress did not fit into their calls. */
   crowdedReports = 0;
   readonly #with: ProgressSavesComponents;
+  #former: FormerProgress | undefined;
   #isSupported: boolean;
   #isRefused = false;
   /** The newest progress. It is sent until the cluster names its sequence. */
@@ -44,14 +63,41 @@ export class ProgressSaves {
   #isUrgent = false;
 
   constructor(stored: groupsV1.StoredProgress | undefined, components: ProgressSavesComponents) {
-    const { sequence = 0, data } = stored ?? {};
+    const { sequence = 0, data, format, counts } = stored ?? {};
     this.#with = components;
     this.#isSupported = stored !== undefined;
-    this.restored = data && decodeProgress(data);
-    this.#newest = { sequence, data: data ?? none, front: 0n, waiting: 0 };
+    const by = format === undefined ? components.by : laneKindOf(format);
+    const former = data && decodeProgress(data, counts?.values);
+    if (former !== undefined && by !== undefined && (by === components.by || components.inherits)) {
+      this.#former = { ...former, by, offsets: new Map(former.lanes.map(({ hash, offset }) => [hash, offset])) };
+    }
+    this.#newest = { sequence, data: data ?? none, front: 0n, waiting: 0, counts: counts?.values ?? [] };
     this.#savedSequence = sequence;
     this.#reported.front = this.restored?.front ?? 0;
-    if (stored !== undefined && this.restored === undefined && data?.length !== 0) this.#discard();
+    if (stored !== undefined && this.#former === undefined && data?.length !== 0) this.#discard();
+  }
+
+  /** The former owner's progress, if it has the lanes of this one. */
+  get restored(): Progress | undefined {
+    return this.#former?.by === this.#with.by ? this.#former : undefined;
+  }
+
+  /** The former owner's lanes of any kind, whose retries still count. */
+  get formerLanes(): Progress['lanes'] {
+    return this.#former?.lanes ?? [];
+  }
+
+  /** Whether the former owner has left this record as the first one of its lane. */
+  wasNext(lane: number, offset: number): boolean {
+    return this.#former?.offsets.get(lane) === offset;
+  }
+
+  /** Whether a former owner with another `concurrency` has finished a record. */
+  wasFinished(view: RecordView): boolean {
+    const former = this.#former;
+    if (former === undefined || view.offset >= former.front || former.by === this.#with.by) return false;
+    const hash = laneHashOf(former.by, view);
+    return former.by !== 'log' && view.offset < (former.offsets.get(hash) ?? frontOf(former, slotOf(hash)));
   }
 
   /** Whether a next owner would get the progress that this one reports. */
@@ -93,6 +139,7 @@ export class ProgressSaves {
 
   /** Call this when finished records will run again. */
   discard(): void {
+    this.#former = undefined;
     this.#reported.front = 0;
     if (this.#newest.data.length > 0 || this.isBehind) this.#discard();
   }
@@ -108,15 +155,19 @@ export class ProgressSaves {
     room: CallRoom,
   ): groupsV1.Progress | undefined {
     const isWanted = (isNeeded || this.#isUrgent || cursor < this.#reported.front) && this.#isSupported;
-    const wanted = isWanted && !this.isDiscarding ? progress : undefined;
-    this.#change(wanted);
-    const { sequence, data } = this.#newest;
+    // Progress with other lanes stays true, and says more until this owner has reached its front.
+    const isFormerAhead = Math.max(cursor, progress?.front ?? 0) < (this.#former?.front ?? 0);
+    const keepsFormer = isFormerAhead && this.restored === undefined && this.#newest.sequence === 0 && !this.#isUrgent;
+    const wanted = isWanted && !this.isDiscarding && !keepsFormer ? progress : undefined;
+    if (!keepsFormer) this.#change(wanted);
+    const { sequence, data, counts = [] } = this.#newest;
+    const bytes = data.length + 4 * counts.length;
     const coversAll = progress === undefined || wanted !== undefined;
     const finished = coversAll ? this.#finished : this.#savedFinished;
     this.#reported = { finished, sequence, front: progress?.front ?? 0 };
-    this.crowdedReports = this.isBehind && data.length > room.bytes ? this.crowdedReports + 1 : 0;
+    this.crowdedReports = this.isBehind && bytes > room.bytes ? this.crowdedReports + 1 : 0;
     if (!this.isBehind || this.crowdedReports > 0) return undefined;
-    room.bytes -= data.length;
+    room.bytes -= bytes;
     return this.#newest;
   }
 
@@ -133,10 +184,9 @@ export class ProgressSaves {
   }
 
   #change(progress: Progress | undefined): void {
-    const data = progress === undefined ? none : encodeProgress(progress);
-    if (data.equals(this.#newest.data)) return;
-    const waiting = progress?.lanes.filter(({ retry }) => retry !== undefined).length ?? 0;
-    this.#newest = { sequence: this.#nextSequence, data, front: BigInt(progress?.front ?? 0), waiting };
+    const { data = none, front = 0, waiting = 0, counts = [] } = (progress && encodeProgress(progress)) ?? {};
+    if (data.equals(this.#newest.data) && counts.join() === (this.#newest.counts ?? []).join()) return;
+    this.#newest = { sequence: this.#nextSequence, data, front: BigInt(front), waiting, counts };
   }
 
   #discard(): void {

@@ -42,6 +42,12 @@ export function recordAttemptOf<R, V>(
     );
   return (view, place) => {
     if (worker.letters.has(view)) return 'dead letter';
+    const decision = worker.notes.decisionOn(view.offset);
+    if (decision?.error !== undefined) {
+      const { error, attempts: count } = decision;
+      return giveUp(worker, view, { log: worker.assigned.log, offset: view.offset, error, attempts: count });
+    }
+    if (decision !== undefined || worker.saves.wasFinished(view)) return 'handled';
     const { signal } = worker.contexts;
     let record: R | undefined;
     try {

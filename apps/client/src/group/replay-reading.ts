@@ -38,14 +38,21 @@ export class ReplayReading {
   #askAtMs = Number.NEGATIVE_INFINITY;
   #asked: { readonly offset: number; readonly response: Promise<groupsV1.ReadDeadLettersResponse> } | undefined;
   /** The offsets in the source, by those in the dead-letter log, in order. */
-  readonly #origins = new Map<number, number>();
+  readonly #origins: Map<number, number>;
 
   constructor(
     owner: Omit<groupsV1.ReadDeadLettersRequest, 'offset'>,
     world: Pick<GroupWorld, 'clock' | 'readDeadLetters'>,
+    origins: Map<number, number> = new Map(),
   ) {
+    this.#origins = origins;
     this.#owner = owner;
     this.#world = world;
+  }
+
+  /** For a read with a position of its own. */
+  fork(): ReplayReading {
+    return new ReplayReading(this.#owner, this.#world, this.#origins);
   }
 
   /** As `GroupWorld.read`. The letters of other groups are gaps, as in a compacted log. */

@@ -1,5 +1,5 @@
+import type { Progress, Retry } from '@commitlog/api/client';
 import type { Clock } from '@commitlog/runtime';
-import type { Progress, Retry } from './progress.js';
 
 /** Timers of Node.js fire at once after a longer delay. */
 const timerMsMax = 2 ** 31 - 1;
@@ -7,10 +7,13 @@ const timerMsMax = 2 ** 31 - 1;
 /** The attempts and delays of one log's unfinished records, by their offsets. */
 export class Retries {
   readonly #clock: Clock;
+  readonly #delayMsMax: number;
   /** `dueMs` follows the monotonic clock, so a wrong wall clock matters only in a handover. */
   readonly #all = new Map<number, Retry & { readonly dueMs: number }>();
 
-  constructor(clock: Clock) {
+  /** @param delayMsMax `retryMs.max`, which a deployment may have lowered */
+  constructor(clock: Clock, delayMsMax: number) {
+    this.#delayMsMax = delayMsMax;
     this.#clock = clock;
   }
 
@@ -32,10 +35,10 @@ export class Retries {
     this.#all.set(offset, { ...this.#all.get(offset)!, ...changes });
   }
 
-  /** @param delayMsMax `retryMs.max`, which a deployment may have lowered */
-  restore(offset: number, retry: Retry, delayMsMax: number): void {
-    const delayMs = retry.dueAtMs - this.#clock.wallMs();
-    this.set(offset, retry, retry.isPostponed ? delayMs : Math.min(delayMs, delayMsMax));
+  /** Takes a retry from another process. */
+  restore(offset: number, retry: Retry): void {
+    const delayMs = Math.max(0, retry.dueAtMs - this.#clock.wallMs());
+    this.set(offset, retry, retry.isPostponed ? delayMs : Math.min(delayMs, this.#delayMsMax));
   }
 
   /** How long to wait before asking again; 0 if the record is due. */

@@ -1,5 +1,5 @@
 import { inspect } from 'node:util';
-import { type groupsV1, isLogName, isNativeGroupName, logNameProblem } from '@commitlog/api/client';
+import { type groupsV1, isLogName, isNativeGroupName, lanesMax, logNameProblem } from '@commitlog/api/client';
 import { invalid } from '../failures.js';
 import { type Codec, requireCodec } from '../public/codec.js';
 import type {
@@ -14,7 +14,6 @@ import { requireSettings } from '../public/settings.js';
 import type { BatchSettings } from './batch-processor.js';
 import type { HandlerLimits } from './handler-calls.js';
 import type { LaneSettings } from './lanes/lanes.js';
-import { lanesMax } from './progress.js';
 
 /** The settings of a consumer, checked and complete. */
 export interface CheckedSettings<T> {
@@ -102,15 +101,16 @@ function lanesOf(concurrency: NonNullable<WorkerSettings<unknown>['concurrency']
   if (concurrency === 'key') return lanesOf({ by: 'key' });
   if (typeof concurrency !== 'object' || concurrency === null) {
     requireWithin('concurrency', concurrency, 1, lanesMax);
-    return concurrency === 1 ? undefined : lanesOf({ by: 'record', running: concurrency });
+    return concurrency === 1 ? undefined : { ...lanesOf({ by: 'record', running: concurrency })!, isImplied: true };
   }
-  const { by, unfinished, running = Math.min(runningDefault, unfinished ?? lanesMax) } = concurrency;
+  const { by, unfinished, shared = true, running = Math.min(runningDefault, unfinished ?? lanesMax) } = concurrency;
   if (by !== 'key' && by !== 'record') {
     throw invalid(`concurrency: expected { by: 'key' or 'record', running, unfinished }, got ${inspect(concurrency)}`);
   }
   if (unfinished !== undefined) requireWithin('concurrency.unfinished', unfinished, 1, lanesMax);
   requireWithin('concurrency.running', running, 1, unfinished ?? lanesMax);
-  return { by, running, unfinished };
+  if (typeof shared !== 'boolean') throw invalid(`concurrency.shared: expected true or false, got ${inspect(shared)}`);
+  return { by, running, unfinished, isShared: shared };
 }
 
 /** @throws CommitlogError `INVALID_ARGUMENT` */

@@ -106,6 +106,11 @@ export interface Concurrency {
    * Default 1,000.
    */
   readonly unfinished?: number;
+  /**
+   * Whether consumers that would be idle share the keys of a log, up to 16 of them. Default true.
+   * With false in any consumer, each log of the group has one consumer at a time.
+   */
+  readonly shared?: boolean;
 }
 
 /**
@@ -129,13 +134,13 @@ export type ConsumeFrom = 'start' | 'end' | { readonly time: number } | { readon
 
 /** Callbacks of a consumer. */
 export interface ConsumerCallbacks {
-  /** The consumer has a log, and begins to read it. */
+  /** The consumer has a log or a share of its keys, and begins to read it. */
   readonly assigned?: (log: string, logId: string) => void;
   /** The consumer has given up a log, which it has processed up to `cursor`. No handler runs. */
   readonly revoked?: (log: string, cursor: number) => void;
   /**
-   * Retention or a trim has removed unprocessed records. In a replay, `log` is the dead-letter log.
-   * Default: a process warning.
+   * Retention, a trim or the log's deletion has removed unprocessed records. In a replay, `log` is
+   * the dead-letter log. In a shared log, `count` is an estimate. Default: a process warning.
    */
   readonly skipped?: (log: string, count: number) => void;
   /** All logs of this consumer, about once a second. */
@@ -269,6 +274,8 @@ export interface Consumer<T> extends AsyncIterable<ConsumedRecord<T>> {
    * Continues at another offset of a log, once its running handlers have ended. Only this consumer
    * moves back: the saved cursor does not. To move a group back, use `commitlog group reset`. If
    * the consumer loses the log before it gets there, `on.error` or a process warning says so.
+   *
+   * A consumer that has called this takes only whole logs, as with `shared: false`.
    *
    * @throws CommitlogError `INVALID_ARGUMENT` if this consumer does not have the log
    */

@@ -156,7 +156,7 @@ const known: { readonly [Call in keyof OptionsOf]: Record<keyof NonNullable<Opti
   'groups.reset': { to: true, logs: true, dryRun: true },
   'groups.replay': { logs: true, toSource: true, onWaiting: true },
   retention: { maxAge: true, maxAgeMs: true, maxBytes: true },
-  concurrency: { by: true, running: true, unfinished: true },
+  concurrency: { by: true, running: true, unfinished: true, shared: true },
   retryMs: { first: true, max: true },
   on: { assigned: true, revoked: true, skipped: true, progress: true, retry: true, deadLetter: true, error: true },
   tls: { ca: true, cert: true, key: true },

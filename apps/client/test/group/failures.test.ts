@@ -88,7 +88,7 @@ describe('without a callback, a consumer', () => {
   test.each<[string, Settings, Handler, number]>([
     ['delayMs', { delayMs: 60_000 }, succeed, 1],
     ['delayMs', { delayMs: 1000 }, succeed, 0],
-    ['retryLater', { concurrency: 3 }, postpone, 1],
+    ['retryLater', { concurrency: 'key' }, postpone, 1],
   ])('warns once if %s exceeds the retention: %j', async (by, settings, handler, count) => {
     const { world, printed } = start(settings, handler);
     world.assigned[0]!.retentionMs = 30_000n;

@@ -1,6 +1,6 @@
+import { encodeProgress, laneHashOf } from '@commitlog/api/client';
 import { sleep } from '@commitlog/runtime';
 import { describe, expect, test } from 'vitest';
-import { encodeProgress, laneHashOf } from '../../src/group/progress.js';
 import { CommitlogError, type Consumer, giveUp, retryLater, type WorkerSettings } from '../../src/index.js';
 import { ModelWorld } from './model.js';
 
@@ -146,11 +146,14 @@ describe.each([1, 5, 'key'] as const)('with concurrency %s', (concurrency) => {
   });
 });
 
-test.each([5, 'key'] as const)('with concurrency %s, healthy records pass 90 that fail in a row', async (concurrency) => {
-  const { done, work } = backlog(200);
-  await work(100, { concurrency, retryMs: minute }, ({ offset }) => offset < 90 && Promise.reject(new Error('full')));
-  expect(done).toHaveLength(110);
-});
+test.each([5, 'key'] as const)(
+  'with concurrency %s, healthy records pass 90 that fail in a row',
+  async (concurrency) => {
+    const { done, work } = backlog(200);
+    await work(100, { concurrency, retryMs: minute }, ({ offset }) => offset < 90 && Promise.reject(new Error('full')));
+    expect(done).toHaveLength(110);
+  },
+);
 
 test('an outage slows new records down, and its end lets them all run', async () => {
   const { world, done, start } = backlog(2000, () => 'bad');
@@ -287,7 +290,7 @@ test("a lane that resumes at the record of another one does not take that record
     offset,
     retry: key === 'bad' ? { attempts: 1, dueAtMs: world.clock.wallMs() + 60_000, isPostponed: true } : undefined,
   }));
-  world.progress!.set('jobs', { sequence: 0, data: encodeProgress({ front: 3, lanes }) });
+  world.progress!.set('jobs', { sequence: 0, data: encodeProgress({ front: 3, lanes }).data });
   world.cursors.set('jobs', 1);
   await work(1000, { concurrency: 'key' }, () => {});
   expect(done).toEqual([2]);
@@ -375,7 +378,7 @@ test('logs whose progress does not fit into one call are released in later ones'
   const { world } = backlog(0);
   const retry = { attempts: 1, dueAtMs: 2 ** 45, isPostponed: false };
   const lanes = offsets(1000).map((offset) => ({ hash: offset, offset, retry }));
-  const data = encodeProgress({ front: 1000, lanes });
+  const { data } = encodeProgress({ front: 1000, lanes });
   world.read = () => ({ endOffset: 1000, [Symbol.asyncIterator]: () => ({ next: () => new Promise(() => {}) }) });
   for (const log of offsets(210).map(String)) {
     world.assign(log);

@@ -62,7 +62,8 @@ export class ModelWorld implements GroupWorld {
         const isOwn = this.assigned.some((log) => log.logId === logId && log.epoch === epoch);
         const isReleased = member.held.some((held) => held.logId === logId && held.isReleased);
         if (cursor !== undefined && (isOwn || isReleased)) this.cursors.set(logId, Number(cursor));
-        if (progress !== undefined) this.progress?.set(logId, progress);
+        if (progress !== undefined)
+          this.progress?.set(logId, { ...progress, counts: { values: progress.counts ?? [] } });
       }
       const owned = this.owner === undefined || this.owner === member.memberId ? this.assigned : [];
       const none = this.progress && { sequence: 0, data: Buffer.alloc(0) };

@@ -16,7 +16,7 @@ import { reportedResults } from '../restore/restored-cursors.js';
 import type { FindGroup, Rounds } from '../rounds/rounds.js';
 import { emptyRoster } from '../state/classic-members.js';
 import { reportedDeaths } from '../state/crashes.js';
-import type { From, Group } from '../state/group.js';
+import type { Group } from '../state/group.js';
 import {
   decodeGroup,
   decodeRoster,
@@ -29,6 +29,7 @@ import {
 import type { Roster } from '../state/kafka-protocol.js';
 import { cursorGrowth } from '../state/key-limits.js';
 import { leaseMs } from '../state/lease.js';
+import type { From } from '../state/member.js';
 import { supersededIn } from '../state/superseded-letters.js';
 import { isResetNeeded, requireUnchanged, within } from './conditions.js';
 import { describedKafkaMembers, kafkaOwnersOf } from './kafka-shares.js';

@@ -2,7 +2,7 @@ import { ownCopy } from '@commitlog/catalog/internal';
 import { pagesOf } from '@commitlog/cluster/internal';
 import type { ServedLog } from '@commitlog/replicated-log';
 import { CursorScan, decodeGroup, groupKeys, parseGroupKey, type StoredCursor } from '../state/group-records.js';
-import { shownProgress } from '../state/progress.js';
+import { shownProgress } from '../state/shares.js';
 import { type LocalLog, type ScannedGroup, type WaitingLogsComponents, waitingLogs } from './waiting-logs.js';
 
 /** How far a group is behind in a log. */

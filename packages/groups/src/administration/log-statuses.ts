@@ -1,7 +1,8 @@
 import type { groupsV1 } from '@commitlog/api';
 import type { LogIndex } from '../logs/log-index.js';
-import type { Group, HeldReport } from '../state/group.js';
-import { shownProgress } from '../state/progress.js';
+import type { Group } from '../state/group.js';
+import type { HeldReport } from '../state/member.js';
+import { shownProgress } from '../state/shares.js';
 
 /** What holds up a group in a log. */
 type LogStatus = Pick<

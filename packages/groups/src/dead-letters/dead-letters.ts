@@ -68,14 +68,14 @@ const countMsMax = 3000;
 const countingMax = 16;
 /** Maximum number of counts in the metrics of a node. */
 const reportedMax = 1000;
-/** Number of owners whose writers stay in memory. The others open their producers again. */
+/** Number of writers that stay in memory. The others open their producers again. */
 const writersMax = 1000;
 
 /** Writes, counts and replays dead letters. Errors are those of the service `log.v1.Groups`. */
 export class DeadLetters {
   readonly #with: DeadLettersComponents;
   readonly #counts: LetterCounts = new LetterCounts();
-  /** By their owners, oldest first. */
+  /** By group and log, oldest first. */
   readonly #writers: Map<string, LetterWriter> = new Map();
 
   constructor(components: DeadLettersComponents) {
@@ -93,7 +93,7 @@ export class DeadLetters {
       const offset = requireOffset(request.offset);
       const writer = await this.#writerOf(request, caller);
       const letter = onlyOneOf(requireOwnLetters(request.group, batch));
-      const found = await this.#inSession(caller, (session) => writer.append(offset, letter, session));
+      const found = await this.#inSession(caller, (session) => writer.append(request, offset, letter, session));
       return { log: writer.log.name, baseOffset: BigInt(found ?? 0) };
     }
     const { id: logId, name: log } = await this.#openLog(request, caller);
@@ -114,7 +114,7 @@ export class DeadLetters {
     if (source.isForDeadLetters) return { records: [] };
     const isMarked = lettersAhead(await ownedCursor(request, coordinator.parts.rounds)) !== undefined;
     const writer = isMarked ? await this.#writerOf(request, caller) : undefined;
-    const letters = (await this.#inSession(caller, async (session) => await writer?.find(session))) ?? [];
+    const letters = (await this.#inSession(caller, async (session) => await writer?.find(request, session))) ?? [];
     const records = letters.map(({ offset, checksum, letterOffset }) => ({
       ...{ offset: BigInt(offset), checksum },
       ...{ letterOffset: BigInt(letterOffset), othersBefore: 0n },
@@ -258,16 +258,15 @@ export class DeadLetters {
     return await withCatalog(() => catalog.openDeadLetters(source.id), source.name);
   }
 
-  async #writerOf({ group, memberId, logId, epoch }: Owner, caller: Caller): Promise<LetterWriter> {
+  async #writerOf(owner: Owner, caller: Caller): Promise<LetterWriter> {
     const { access, index, rounds } = this.#with.coordinator.parts;
-    access.requireOnGroup(caller.principal, ['join'], requireGroupName(group));
-    const owner = { group, memberId, logId, epoch };
-    const key = JSON.stringify(owner);
+    access.requireOnGroup(caller.principal, ['join'], requireGroupName(owner.group));
+    const key = `${owner.group} ${owner.logId}`;
     let writer = this.#writers.get(key);
     if (writer !== undefined && isSameLog(writer.log, index.get(writer.log.id))) return writer;
     const log = await this.#openLog(owner, caller);
     writer = this.#writers.get(key);
-    if (writer === undefined || !isSameLog(writer.log, log)) writer = new LetterWriter(owner, log, rounds);
+    if (writer === undefined || !isSameLog(writer.log, log)) writer = new LetterWriter(log, rounds);
     this.#writers.set(key, writer);
     if (this.#writers.size > writersMax) this.#writers.delete(this.#writers.keys().next().value!);
     return writer;

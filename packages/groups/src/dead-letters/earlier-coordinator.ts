@@ -1,7 +1,7 @@
 import { ApiError, fromStatus, groupsV1 } from '@commitlog/api';
 import type { IndexedLog } from '../logs/log-index.js';
-import type { MemberReport } from '../state/group.js';
 import type { StoredCursor } from '../state/group-records.js';
+import type { MemberReport } from '../state/member.js';
 
 /** Calls to the coordinator on another node, in the name of the client. */
 export interface CoordinatorCalls {

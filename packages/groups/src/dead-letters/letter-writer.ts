@@ -37,56 +37,67 @@ interface Producer {
 export const lettersMax = 20_000;
 
 /**
- * Writes the dead letters of one owner of a log, each exactly once.
+ * Writes the dead letters of a group in one log, each exactly once.
  *
  * A letter and a cursor are in different Raft groups, so a crash can leave a letter whose record
- * the cursor has not passed. Therefore a mark is stored with the cursor before each letter. The
- * next writer opens the same producer, which fences appends that are still on their way, and then
- * reads the dead-letter log from that mark. All methods throw ApiError or KvError.
+ * the cursor has not passed. Therefore a mark is stored with the cursor before each letter. For
+ * each new owner, the writer opens its producer again, which fences appends that are still on their
+ * way, and then reads the dead-letter log from that mark. The owners of a log's shares use one
+ * writer, or they would fence each other. All methods throw ApiError or KvError.
  */
 export class LetterWriter {
   readonly log: CountedLog;
-  readonly #owner: Owner;
   readonly #rounds: Pick<Rounds, 'run'>;
   readonly #turns: TaskLimit = new TaskLimit(1);
   /** The letters of records after the cursor, by their offsets, oldest first. */
   readonly #letters: Map<number, Letter> = new Map();
+  /** That of the newest owner. */
+  #epoch = 0;
   #cursor = 0;
   /** `#letters` is complete up to this offset of the dead-letter log. */
   #readOffset = 0;
   /** `undefined` while the outcome of an append is unknown. */
   #producer: Producer | undefined;
 
-  constructor(owner: Owner, log: CountedLog, rounds: Pick<Rounds, 'run'>) {
-    this.#owner = owner;
+  constructor(log: CountedLog, rounds: Pick<Rounds, 'run'>) {
     this.log = log;
     this.#rounds = rounds;
   }
 
   /** The letters of records after the cursor. Former owners cannot add any from now on. */
-  async find(session: LetterSession): Promise<readonly Letter[]> {
-    await this.#turns.run(() => this.#open(session));
-    return [...this.#letters.values()];
+  async find(owner: Owner, session: LetterSession): Promise<readonly Letter[]> {
+    return await this.#turns.run(async () => {
+      await this.#open(owner, session);
+      return [...this.#letters.values()];
+    });
   }
 
   /** @returns the offset of the letter; `undefined` if the cursor has passed its record */
-  async append(offset: number, letter: RecordInput, session: LetterSession): Promise<number | undefined> {
-    await this.#turns.run(() => this.#open(session));
-    const [oldest] = this.#letters.values();
-    const mark = { log: this.log.id, firstOffset: oldest?.letterOffset ?? this.#readOffset, untilOffset: offset + 1 };
+  async append(owner: Owner, offset: number, letter: RecordInput, session: LetterSession): Promise<number | undefined> {
+    const firstOffset = await this.#turns.run(async () => {
+      await this.#open(owner, session);
+      const [oldest] = this.#letters.values();
+      return oldest?.letterOffset ?? this.#readOffset;
+    });
+    const mark = { log: this.log.id, firstOffset, untilOffset: offset + 1 };
     // Outside a turn, so that the letters of concurrent handlers share a round.
-    this.#moveTo((await ownedCursor(this.#owner, this.#rounds, mark)).cursor);
-    return await this.#turns.run(() => this.#appendMarked(offset, letter, session));
+    this.#moveTo((await ownedCursor(owner, this.#rounds, mark)).cursor);
+    return await this.#turns.run(() => this.#appendMarked(owner, offset, letter, session));
   }
 
-  async #appendMarked(offset: number, letter: RecordInput, session: LetterSession): Promise<number | undefined> {
-    const producer = await this.#open(session);
+  async #appendMarked(
+    owner: Owner,
+    offset: number,
+    letter: RecordInput,
+    session: LetterSession,
+  ): Promise<number | undefined> {
+    const producer = await this.#open(owner, session);
     if (offset < this.#cursor) return undefined;
     const [known, checksum] = [this.#letters.get(offset), letterChecksumOf(letter)];
     if (known?.checksum === checksum) return known.letterOffset;
     const batch = encodeBatch([letter], { ...producer, batchBytesMax: batchBytesMaxLargest });
     this.#producer = undefined;
-    const { baseOffset } = await session.append(this.#call, batch, { group: this.#owner.group });
+    const { baseOffset } = await session.append(this.#call, batch, { group: owner.group });
     this.#producer = { ...producer, baseSequence: (producer.baseSequence + 1) >>> 0 };
     this.#note({ offset, checksum, letterOffset: baseOffset });
     this.#readOffset = baseOffset + 1;
@@ -94,15 +105,16 @@ export class LetterWriter {
   }
 
   /** Takes over from earlier writers. After a failure, the next call continues to read. */
-  async #open(session: LetterSession): Promise<Producer> {
-    if (this.#producer !== undefined) return this.#producer;
-    const { group, logId } = this.#owner;
+  async #open(owner: Owner, session: LetterSession): Promise<Producer> {
+    if (this.#producer !== undefined && owner.epoch <= this.#epoch) return this.#producer;
+    const { group, logId } = owner;
     // A former owner must not fence the present one.
-    await ownedCursor(this.#owner, this.#rounds);
+    await ownedCursor(owner, this.#rounds);
+    if (owner.epoch > this.#epoch) this.#restart(owner.epoch);
     const { producerId, producerEpoch } = await session.openProducer(this.#call, { name: `${logId}.letters`, group });
     const { endOffset: end } = await session.bounds(this.#call);
     // Last, so that the mark covers all letters before `end`, and the log has not moved meanwhile.
-    const stored = await ownedCursor(this.#owner, this.#rounds);
+    const stored = await ownedCursor(owner, this.#rounds);
     this.#moveTo(stored.cursor);
     const [mark, superseded] = [lettersAhead(stored), supersededIn(this.log, stored.superseded)];
     const markedOffset = mark?.log === this.log.id ? mark.firstOffset : end;
@@ -110,21 +122,29 @@ export class LetterWriter {
     while (this.#readOffset < end) {
       const { records, next } = await readLetters(session, this.log, { first: this.#readOffset, end });
       if (next === this.#readOffset) break;
-      for (const record of records) if (!isWithin(superseded, record.offset)) this.#noteIfOwn(record);
+      for (const record of records) if (!isWithin(superseded, record.offset)) this.#noteIfOwn(owner, record);
       this.#readOffset = next;
     }
     this.#producer = { producerId, producerEpoch, baseSequence: 0 };
     return this.#producer;
   }
 
+  /** A reset may have moved the cursor back, and another coordinator may have written letters. */
+  #restart(epoch: number): void {
+    this.#epoch = epoch;
+    this.#producer = undefined;
+    this.#letters.clear();
+    [this.#cursor, this.#readOffset] = [0, 0];
+  }
+
   get #call(): { readonly log: string; readonly logId: string } {
     return { log: this.log.name, logId: this.log.id };
   }
 
-  #noteIfOwn(record: RecordView): void {
+  #noteIfOwn(owner: Owner, record: RecordView): void {
     // The cursor of a replay counts the offsets of the dead-letter log.
-    const name = lettersIdOf(this.#owner.logId) === undefined ? deadLetterHeaders.offset : earlierLetterHeader;
-    const offset = offsetIn(record, this.#owner.group, name);
+    const name = lettersIdOf(owner.logId) === undefined ? deadLetterHeaders.offset : earlierLetterHeader;
+    const offset = offsetIn(record, owner.group, name);
     if (offset === undefined || offset < this.#cursor) return;
     this.#note({ offset, checksum: letterChecksumOf(record), letterOffset: record.offset });
   }

@@ -16,7 +16,7 @@ import {
 import { type Clock, type Random, sleep } from '@commitlog/runtime';
 import type { IndexedLog } from '../logs/log-index.js';
 import type { Rounds } from '../rounds/rounds.js';
-import type { MemberReport } from '../state/group.js';
+import type { MemberReport } from '../state/member.js';
 import { isWithin, type LetterRange } from '../state/superseded-letters.js';
 import type { Assignment, EarlierCoordinator } from './earlier-coordinator.js';
 import { type LetterPage, pageBytesMax, readLetters } from './letter-pages.js';

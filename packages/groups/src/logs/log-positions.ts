@@ -2,7 +2,7 @@ import { ApiError, type Principal } from '@commitlog/api';
 import type { Broker, LogBounds, Session, Slice } from '@commitlog/broker';
 import { appendTimeOf, baseOffsetOf } from '@commitlog/record';
 import { type Clock, TaskLimit } from '@commitlog/runtime';
-import type { From } from '../state/group.js';
+import type { From } from '../state/member.js';
 import type { IndexedLog } from './log-index.js';
 
 /** A position in a log, confirmed by the log's leader. */

@@ -1,6 +1,6 @@
 import type { Principal } from '@commitlog/api';
 import { formerSourceOf, subjectOf } from '@commitlog/auth/server';
-import type { Selection } from '../state/group.js';
+import type { Selection } from '../state/member.js';
 import type { GroupAccess } from './group-access.js';
 import type { IndexedLog, LogIndex } from './log-index.js';
 

@@ -1,5 +1,8 @@
 import type { Logger } from '@commitlog/runtime';
-import type { Group, HeldReport, MemberReport } from '../state/group.js';
+import type { Group } from '../state/group.js';
+import type { HeldReport, MemberReport } from '../state/member.js';
+import { storedBytesOf } from '../state/progress.js';
+import { shareOf } from '../state/shares.js';
 
 export interface ProgressRoomComponents {
   readonly rounds: { hasRoomForProgress(bytes: number): Promise<boolean> };
@@ -27,14 +30,16 @@ export class ProgressRoom {
   /** The report without the progress that does not fit. Progress that does not grow always fits. */
   admit(group: Group, report: MemberReport): MemberReport {
     if (report.held.every(({ progress }) => progress === undefined)) return report;
-    const held = report.held.map((each) => (this.#fits(group, each) ? each : { ...each, progress: undefined }));
+    const held = report.held.map((each) =>
+      this.#fits(group, report.id, each) ? each : { ...each, progress: undefined },
+    );
     return { ...report, held };
   }
 
-  #fits(group: Group, { log, epoch, progress }: HeldReport): boolean {
-    const stored = group.cursors.get(log);
+  #fits(group: Group, member: string, { log, epoch, progress }: HeldReport): boolean {
+    const stored = shareOf(group.cursors.get(log), member);
     if (progress === undefined || stored?.epoch !== epoch) return true;
-    const grownBytes = progress.data.length - (stored.progress?.data.length ?? 0);
+    const grownBytes = storedBytesOf(progress) - storedBytesOf(stored.progress);
     const fits = grownBytes <= 0 || !this.#isFull;
     if (fits) this.#unclaimedBytes = Math.max(0, this.#unclaimedBytes + grownBytes);
     if ((!fits || this.#unclaimedBytes > claimBytes) && !this.#isClaiming) void this.#claim();

@@ -1,7 +1,10 @@
+import { isDeepStrictEqual } from 'node:util';
 import { replayGroupOf } from '@commitlog/record';
 import type { LogIndex } from '../logs/log-index.js';
 import type { FindGroup, Rounds } from '../rounds/rounds.js';
-import type { Group, HeldReport, MemberReport, Selection } from '../state/group.js';
+import type { Group } from '../state/group.js';
+import type { HeldReport, MemberReport, Selection } from '../state/member.js';
+import type { ProgressRoom } from './progress-room.js';
 
 const suffix = '.replay';
 
@@ -18,11 +21,13 @@ export function lettersIdOf(id: string): string | undefined {
 interface ReplayMembersComponents {
   readonly rounds: Pick<Rounds, 'current'>;
   readonly index: Pick<LogIndex, 'get'>;
+  readonly room: ProgressRoom;
 }
 
 /**
- * Gives the replay of a log's dead letters to the owner of that log. For that time, the owner is
- * also a member of `<group>.replay`. So a replay has the lease, epoch and cursor of any other log.
+ * Gives the replay of a log's dead letters to the owners of that log, with the same slots. For that
+ * time, they are also members of `<group>.replay`. So a replay has the lease, epoch, cursor and
+ * progress of any other log.
  */
 export class ReplayMembers {
   readonly #with: ReplayMembersComponents;
@@ -32,11 +37,10 @@ export class ReplayMembers {
   }
 
   /** Whether a request concerns `<group>.replay`, too. */
-  isConcerned(name: string, { id, held, takesReplays }: MemberReport): boolean {
+  isConcerned(name: string, { id, held, takesReplays, keepsReplay }: MemberReport): boolean {
     if (!takesReplays) return false;
     const { rounds } = this.#with;
-    const cursors = rounds.current(name)?.cursors;
-    if (held.some(({ log }) => log.endsWith(suffix) || cursors?.get(log)?.replayEnds !== undefined)) return true;
+    if (keepsReplay || held.some(({ log }) => log.endsWith(suffix)) || rounds.current(name)?.hasReplay(id)) return true;
     return rounds.current(replayGroupOf(name))?.reportOf(id) !== undefined;
   }
 
@@ -46,7 +50,7 @@ export class ReplayMembers {
     const held = report.held.flatMap((each): HeldReport[] => {
       const log = lettersIdOf(each.log);
       // Members of earlier releases count the letters of other groups, which are no loss.
-      return log === undefined ? [] : [{ ...each, log, skipped: 0, progress: undefined }];
+      return log === undefined ? [] : [{ ...each, log, skipped: 0 }];
     });
     const bySource = new Map(held.map((each) => [this.#with.index.get(each.log)?.deadLettersOf, each]));
     const own = report.held
@@ -56,7 +60,19 @@ export class ReplayMembers {
     if (replay === undefined) return undefined;
     const selection = this.#selectionOf(group, report.id, replay.reportOf(report.id)?.selection);
     const isLeaving = report.isLeaving || selection.logs.size === 0;
-    replay.hear({ ...report, selection, held, isLeaving, from: 'start', subscription: undefined }, nowMs);
+    const endedJobs = report.endedJobs?.map((job) => ({ ...job, log: lettersIdOf(job.log) ?? '' }));
+    // Members of earlier releases cannot read the letters of a lane again.
+    const progressFormat = report.takesNotes ? report.progressFormat : undefined;
+    const changes = {
+      selection,
+      held,
+      endedJobs,
+      progressFormat,
+      isLeaving,
+      sharesKeys: false,
+      subscription: undefined,
+    };
+    replay.hear(this.#with.room.admit(replay, { ...report, ...changes, from: 'start' }), nowMs);
     for (const { log } of own) {
       for (const [letters, end] of Object.entries(group.cursors.get(log)?.replayEnds ?? {})) {
         if ((replay.cursors.get(letters)?.cursor ?? 0) >= end) group.setReplayEnd(log, letters, undefined);
@@ -67,12 +83,16 @@ export class ReplayMembers {
 
   /** @param last is returned if nothing has changed, so that the plan stays */
   #selectionOf(group: Group, member: string, last: Selection | undefined): Selection {
-    const logs = group
+    const replays = group
       .logsOf(member)
-      .flatMap(([, { replayEnds = {} }]) => Object.keys(replayEnds))
-      .filter((letters) => this.#with.index.get(letters) !== undefined);
-    const isSame = last?.logs.size === logs.length && logs.every((log) => last.logs.has(log));
-    return isSame ? last : { logs: new Set(logs), version: 1 };
+      .flatMap(([, { replayEnds = {}, slots }]) => Object.keys(replayEnds).map((log) => ({ log, slots })))
+      .filter(({ log }) => this.#with.index.get(log) !== undefined);
+    const selection = {
+      logs: new Set(replays.map(({ log }) => log)),
+      slots: new Map(replays.flatMap(({ log, slots }) => (slots === undefined ? [] : [[log, slots]]))),
+      version: 1,
+    };
+    return isDeepStrictEqual(selection, last) ? last! : selection;
   }
 }
 

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { groupsV1 } from '@commitlog/api';
 import type { Clock } from '@commitlog/runtime';
 import { invalid } from '../requests.js';
@@ -69,8 +70,10 @@ function isSame(state: groupsV1.MemberState, before: groupsV1.MemberState): bool
   if (state.error !== undefined || before.error !== undefined || state.logs.length !== before.logs.length) return false;
   if (state.ownsHeld !== before.ownsHeld || state.unreadAncestor !== before.unreadAncestor) return false;
   if (state.matchesNoLog !== before.matchesNoLog || state.missingPartition !== before.missingPartition) return false;
-  return state.logs.every(({ logId, epoch, log, progress }, at) => {
+  if (!isDeepStrictEqual(state.former, before.former)) return false;
+  return state.logs.every(({ logId, epoch, log, progress, jobs }, at) => {
     const other = before.logs[at]!;
+    if (!isDeepStrictEqual(jobs, other.jobs)) return false;
     if (progress?.sequence !== other.progress?.sequence) return false;
     if (progress?.data?.length !== other.progress?.data?.length) return false;
     return logId === other.logId && epoch === other.epoch && log === other.log;

@@ -1,5 +1,5 @@
 import type { groupsV1 } from '@commitlog/api';
-import type { StoredCrashes, StoredCursor } from './group-records.js';
+import type { StoredCrashes, StoredShare } from './group-records.js';
 
 /** What the owner of a log says while it looks for a record that ends its process. */
 export interface RecoveryReport {
@@ -14,13 +14,13 @@ export interface RecoveryReport {
 /** Members of earlier releases never report a recovery, so their losses add up. */
 const lossesMax = 100;
 
-/** The cursor after its owner has released the log. Its last attempt does not count. */
-export function released(stored: StoredCursor): StoredCursor {
+/** The share after its owner has released the log. Its last attempt does not count. */
+export function released(stored: StoredShare): StoredShare {
   return { ...stored, owner: '', crashes: stored.crashes && { ...stored.crashes, attempt: undefined } };
 }
 
-/** The cursor after the log was taken from an owner that has not released it, if it had one. */
-export function orphaned(stored: StoredCursor): StoredCursor {
+/** The share after the log was taken from an owner that has not released it, if it had one. */
+export function orphaned(stored: StoredShare): StoredShare {
   if (stored.owner === '') return stored;
   const losses = Math.min((stored.crashes?.losses ?? 0) + 1, lossesMax);
   const offset = attemptOf(stored)?.offset;
@@ -31,8 +31,8 @@ export function orphaned(stored: StoredCursor): StoredCursor {
   return { ...stored, owner: '', crashes: { losses, deaths } };
 }
 
-/** The cursor after a report of its owner: `stored` itself if the report says nothing new. */
-export function recovering(stored: StoredCursor, { sequence, aloneOffset, isOver }: RecoveryReport): StoredCursor {
+/** The share after a report of its owner: `stored` itself if the report says nothing new. */
+export function recovering(stored: StoredShare, { sequence, aloneOffset, isOver }: RecoveryReport): StoredShare {
   const { crashes, epoch } = stored;
   if (crashes === undefined) return stored;
   if (isOver) return { ...stored, crashes: undefined };
@@ -40,18 +40,18 @@ export function recovering(stored: StoredCursor, { sequence, aloneOffset, isOver
   return { ...stored, crashes: { ...crashes, attempt: { epoch, sequence, offset: aloneOffset } } };
 }
 
-/** The deaths of a cursor, for an answer. */
-export function reportedDeaths(stored: StoredCursor): groupsV1.Deaths | undefined {
+/** The deaths of a share, for an answer. */
+export function reportedDeaths(stored: StoredShare): groupsV1.Deaths | undefined {
   const deaths = deathsOf(stored);
   return deaths && { offset: BigInt(deaths.offset), count: deaths.count };
 }
 
 /** The deaths that count against a record which is still to be processed. */
-function deathsOf({ crashes, cursor }: StoredCursor): StoredCrashes['deaths'] {
+function deathsOf({ crashes, cursor }: StoredShare): StoredCrashes['deaths'] {
   return crashes?.deaths !== undefined && crashes.deaths.offset >= cursor ? crashes.deaths : undefined;
 }
 
 /** A coordinator of an earlier release keeps the attempt when it gives the log to another owner. */
-function attemptOf({ crashes, epoch }: StoredCursor): StoredCrashes['attempt'] {
+function attemptOf({ crashes, epoch }: StoredShare): StoredCrashes['attempt'] {
   return crashes?.attempt?.epoch === epoch ? crashes.attempt : undefined;
 }

@@ -55,10 +55,10 @@ export class Cursors {
     this.#changed.add(log);
   }
 
-  /** As {@link change}, if only the position has advanced. That is cheaper to store. */
+  /** As {@link change}, if only the position has advanced. That is cheaper without shares. */
   move(log: string, cursor: StoredCursor): void {
     this.#all.set(log, compact(cursor));
-    this.#moved.add(log);
+    (cursor.shares === undefined ? this.#moved : this.#changed).add(log);
   }
 
   reset(log: string, to: StoredCursor, revision: number): void {

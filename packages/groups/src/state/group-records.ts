@@ -50,8 +50,10 @@ export interface Subscription {
   readonly isFromStart: boolean;
 }
 
-/** How far a group has processed a log, and who continues. */
-export interface StoredCursor {
+/** Some or all keys of a log: how far a group has processed them, and who continues. */
+export interface StoredShare {
+  /** One bit for each of its slots. Default: all. */
+  readonly slots?: number | undefined;
   /** The member that has the log, as long as its lease lasts. Empty: it was released. */
   readonly owner: string;
   /** Rises with each new owner and each reset. */
@@ -60,7 +62,23 @@ export interface StoredCursor {
   readonly cursor: number;
   /** Records that retention removed before the group has processed them, in this epoch. */
   readonly skipped: number;
-  /** The same for all epochs before. */
+  /** Present from the loss of an owner until a later one has recovered: see `crashes.ts`. */
+  readonly crashes?: StoredCrashes | undefined;
+  /** Counts only in its epoch: see `progress.ts`. */
+  readonly progress?: StoredProgress | undefined;
+}
+
+/** A group's state in a log. It is its own only share, unless it has `shares`. */
+export interface StoredCursor extends StoredShare {
+  /** The cursor then has no owner, their lowest cursor and their highest epoch: see `shares.ts`. */
+  readonly shares?: readonly StoredShare[] | undefined;
+  /** The progress format of their owners, which decides the slot of a record. */
+  readonly sharedFormat?: string | undefined;
+  /** These three are described in `jobs.ts`. */
+  readonly kept?: readonly KeptJob[] | undefined;
+  readonly notes?: readonly JobNote[] | undefined;
+  readonly lastNoteId?: number | undefined;
+  /** As `skipped`, for all epochs before. */
   readonly skippedBefore: number;
   /** The epoch of the last reset, or the first one. */
   readonly resetEpoch: number;
@@ -82,10 +100,6 @@ export interface StoredCursor {
   /** Resets have moved the cursor back from this offset: use {@link isRepeating}. */
   readonly repeatsUntil?: number | undefined;
   readonly superseded?: SupersededLetters | undefined;
-  /** Present from the loss of an owner until a later one has recovered: see `crashes.ts`. */
-  readonly crashes?: StoredCrashes | undefined;
-  /** Counts only in its epoch: see `progress.ts`. */
-  readonly progress?: StoredProgress | undefined;
   /** What a Kafka client has committed together with this offset. */
   readonly metadata?: string | undefined;
 }
@@ -99,6 +113,34 @@ export interface StoredProgress {
   readonly data: string;
   readonly front: number;
   readonly waiting: number;
+  readonly counts?: number[] | undefined;
+}
+
+/** An unfinished record, and the hash of its lane. */
+export interface Job {
+  readonly offset: number;
+  readonly lane: number;
+}
+
+/** A job whose handler still runs in a member that has released its log. */
+export interface KeptJob extends Job {
+  readonly member: string;
+  readonly epoch: number;
+  /** The progress format of that member. */
+  readonly format: string;
+}
+
+/** As in `groups.proto`. */
+export interface JobOutcome {
+  readonly kind: string;
+  readonly attempts: number;
+  readonly dueAtMs?: number | undefined;
+  readonly isPostponed?: boolean | undefined;
+  readonly error?: string | undefined;
+}
+
+export interface JobNote extends Job, JobOutcome {
+  readonly id: number;
 }
 
 /** Where the dead letters of records after a cursor are: see `letter-writer.ts`. */
@@ -157,12 +199,14 @@ export function firstCursor({ createdMs, firstEpoch = 0 }: StoredGroup): StoredC
   return { owner: '', epoch, cursor: 0, skipped: 0, skippedBefore: 0, resetEpoch: epoch };
 }
 
-/** A cursor after a reset. It has a new epoch, so its owner starts again from there. */
+/** A cursor after a reset. It has a new epoch, so its owners start again from there. */
 export function resetCursor(stored: StoredCursor, cursor: number, letters?: LetterMark): StoredCursor {
   const epoch = stored.epoch + 1;
   const skippedBefore = stored.skippedBefore + stored.skipped;
   return {
     ...stored,
+    shares: stored.shares?.map(({ slots, owner }) => ({ slots, owner, epoch, cursor, skipped: 0 })),
+    notes: undefined,
     cursor,
     epoch,
     resetEpoch: epoch,
@@ -226,12 +270,32 @@ const progressRecord = z.looseObject({
   data: z.string(),
   front: z.number(),
   waiting: z.number(),
+  counts: z.array(z.number()).optional(),
 });
-const cursorRecord = z.looseObject({
+const jobRecord = z.looseObject({ offset: z.number(), lane: z.number() });
+const noteRecord = jobRecord.extend({
+  id: z.number(),
+  kind: z.string(),
+  attempts: z.number(),
+  dueAtMs: z.number().optional(),
+  isPostponed: z.boolean().optional(),
+  error: z.string().optional(),
+});
+const keysRecord = z.looseObject({
+  slots: z.number().optional(),
   owner: z.string().default(''),
   epoch: z.number(),
   cursor: z.number(),
   skipped: z.number().default(0),
+  crashes: crashesRecord.optional(),
+  progress: progressRecord.optional(),
+});
+const cursorRecord = keysRecord.extend({
+  shares: z.array(keysRecord).optional(),
+  sharedFormat: z.string().optional(),
+  kept: z.array(jobRecord.extend({ member: z.string(), epoch: z.number(), format: z.string() })).optional(),
+  notes: z.array(noteRecord).optional(),
+  lastNoteId: z.number().optional(),
   skippedBefore: z.number().default(0),
   resetEpoch: z.number().default(0),
   outputLog: z.string().optional(),
@@ -249,8 +313,6 @@ const cursorRecord = z.looseObject({
       droppedUntil: z.number().optional(),
     })
     .optional(),
-  crashes: crashesRecord.optional(),
-  progress: progressRecord.optional(),
   metadata: z.string().optional(),
 });
 export const profileRecord: z.ZodType<Profile> = z.looseObject({

@@ -1,6 +1,4 @@
-import type { groupsV1 } from '@commitlog/api';
-import { assign, type Candidate, memberLogsMax } from './assignment.js';
-import { orphaned, type RecoveryReport, recovering, released } from './crashes.js';
+import { orphaned, recovering, released } from './crashes.js';
 import { Cursors, type GroupChanges, type StoredCursors } from './cursors.js';
 import {
   firstCursor,
@@ -10,67 +8,35 @@ import {
   resultsAhead,
   type StoredCursor,
   type StoredGroup,
-  type Subscription,
+  type StoredShare,
 } from './group-records.js';
+import {
+  type EndedJob,
+  keptEpochsOf,
+  knowsKeptLanes,
+  withEnded,
+  withKept,
+  withoutKeptOf,
+  withoutNotes,
+} from './jobs.js';
 import type { Topics } from './kafka-holdings.js';
 import { KafkaMembers } from './kafka-members.js';
 import type { Commit, Roster } from './kafka-protocol.js';
-import { type Contact, expiryOf, leaseMs, type MemberConnection } from './lease.js';
-import { handedOver, type ProgressReport, withProgress } from './progress.js';
+import { expiryOf, leaseMs } from './lease.js';
+import type { From, HeldReport, Member, MemberReport } from './member.js';
+import { Plan, type Vacancy } from './plan.js';
+import { type ProgressReport, storedBytesOf, withProgress } from './progress.js';
+import { granted, shareOf, sharesOf, withShare, withShares } from './shares.js';
 import { type SupersededLetters, supersededBefore, withSuperseded } from './superseded-letters.js';
 
 /** After this time without a request, in ms, a member may be dead. */
 const silentMs = 1500;
 /** How long members that wait for a log send more requests than others, in ms. */
 const impatientMs = 5000;
-
-/** The logs that a member reads and may consume. They change with the catalog and the policy. */
-export interface Selection {
-  readonly logs: ReadonlySet<string>;
-  /** Changes whenever `logs` does. */
-  readonly version: number;
-}
-
-/** Where to begin to read a log. */
-export type From = 'start' | 'end' | { readonly time: number } | { readonly offset: number };
-
-/** What a member says in one request. */
-export interface MemberReport {
-  readonly id: string;
-  readonly selection: Selection;
-  /** For logs without a cursor. */
-  readonly from: From;
-  readonly held: readonly HeldReport[];
-  readonly connection?: MemberConnection | undefined;
-  /** The member stops: it gives its logs up, and gets no others. */
-  readonly isLeaving: boolean;
-  readonly outputLog?: string | undefined;
-  readonly takesReplays?: boolean | undefined;
-  readonly progressFormat?: string | undefined;
-  /** Absent for a replay, which the group need not remember. */
-  readonly subscription: Subscription | undefined;
-  /** Only for display. */
-  readonly host: string;
-}
-
-/** A log that a member has, or is giving up. */
-export interface HeldReport {
-  readonly log: string;
-  readonly epoch: number;
-  /** The next offset to process; `undefined` if it has not changed. */
-  readonly cursor: number | undefined;
-  readonly skipped: number;
-  readonly isReleased: boolean;
-  readonly unfinishedOffset?: number | undefined;
-  readonly recovery?: RecoveryReport | undefined;
-  readonly superseded?: SupersededLetters | undefined;
-  readonly progress?: ProgressReport | undefined;
-  readonly hasBegun?: boolean | undefined;
-  /** These three are only for display. */
-  readonly slowHandler?: groupsV1.SlowHandler | undefined;
-  readonly lastFailure?: groupsV1.RecordFailure | undefined;
-  readonly wait?: groupsV1.LogWait | undefined;
-}
+/** Size of the progress of all shares of a log, which must fit into one value of the store. */
+const progressBytesMax = 500_000;
+/** What the plan uses of a report. */
+const plannedFields = ['selection', 'isLeaving', 'progressFormat', 'takesNotes', 'sharesKeys'] as const;
 
 /** What the store has for a group, apart from its record. */
 export interface StoredParts extends StoredCursors {
@@ -103,29 +69,13 @@ export interface GroupLogs extends Topics {
   awaitedBy(log: string, cursorIn: (log: string) => number | undefined): readonly AwaitedLog[];
 }
 
-interface Member {
-  readonly id: string;
-  contact: Contact;
-  /** Its lease has ended. It keeps its logs because its connection is open, but gets no others. */
-  isLapsed: boolean;
-  /**
-   * The last request. Absent for an owner that this coordinator only knows from the store: it keeps
-   * its logs for one lease.
-   */
-  report: MemberReport | undefined;
-  /** The version of its selection that the plan considers. */
-  version: number;
-  /** The logs that it has, or is giving up. */
-  readonly logs: Set<string>;
-}
-
 /**
  * The members and cursors of one group. It has no clock and no store: it is told the time, and
  * {@link Cursors} notes what must be stored before its answers are sent.
  *
  * A log moves in two steps. The plan names its next owner, and the present one learns that it must
  * give up the log. The next owner gets it when it was released, or when the present owner has
- * expired (`lease.ts`).
+ * expired (`lease.ts`). The shares of a log move in the same way.
  */
 export class Group {
   readonly name: string;
@@ -140,17 +90,10 @@ export class Group {
   readonly #logs: GroupLogs;
   readonly #cursors: Cursors;
   readonly #members: Map<string, Member> = new Map();
-  /** The member that should have each log. */
-  #plan: ReadonlyMap<string, string> = new Map();
-  /** The logs that members read. */
-  #wanted: ReadonlySet<string> = new Set();
-  /** Those that wait for ancestors. They are no work yet, so the plan leaves them out. */
-  #deferred: readonly string[] = [];
+  readonly #plan: Plan;
   #unreadAncestors: ReadonlyMap<string, string> = new Map();
   #isPlanStale = true;
   #plannedMs = 0;
-  /** Logs without an owner, with the member that gets them. */
-  #free: Map<string, string> = new Map();
   /** Cursors that are known to lie within their logs. */
   readonly #checked: Set<string> = new Set();
   /** Where the next owners of free logs begin. */
@@ -174,8 +117,10 @@ export class Group {
     this.kafka = new KafkaMembers(roster, logs, nowMs);
     this.createRevision = createRevision;
     this.#cursors = new Cursors(stored);
-    for (const [log, { owner }] of stored.cursors) {
-      if (owner !== '') this.#member(owner, nowMs).logs.add(log);
+    this.#plan = new Plan({ members: this.#members, cursors: this.cursors, mustWait: (log) => this.#mustWait(log) });
+    for (const [log, cursor] of stored.cursors) {
+      for (const { owner } of sharesOf(cursor)) if (owner !== '') this.#member(owner, nowMs).logs.add(log);
+      for (const { member } of cursor.kept ?? []) this.#member(member, nowMs).keptLogs.add(log);
     }
   }
 
@@ -211,7 +156,7 @@ export class Group {
   }
 
   /** The SDK's members that have not expired, with their logs. */
-  members(nowMs: number): readonly Readonly<Omit<Member, 'version'>>[] {
+  members(nowMs: number): readonly Readonly<Omit<Member, 'version' | 'keptLogs'>>[] {
     return [...this.#members.values()].filter(({ contact }) => expiryOf(contact, this.#memberTimeoutMs) > nowMs);
   }
 
@@ -225,17 +170,18 @@ export class Group {
     this.#keep();
     const member = this.#member(report.id, nowMs);
     const { report: last, version } = member;
-    const isChanged = last?.selection !== report.selection || last.isLeaving !== report.isLeaving;
+    const isChanged = last === undefined || plannedFields.some((field) => last[field] !== report[field]);
     if (isChanged || version !== report.selection.version) this.#isPlanStale = true;
     member.report = report;
     member.version = report.selection.version;
     member.contact = { heardMs: nowMs, connection: report.connection };
     for (const held of report.held) this.#hearOf(held, member);
+    for (const ended of report.endedJobs ?? []) this.#hearOfEnd(ended, member);
     if (!report.isLeaving) return;
     // It never learned that it had got these, and does not begin to read them any more.
     const held = new Set(report.held.filter(({ isReleased }) => !isReleased).map(({ log }) => log));
     for (const log of member.logs) if (!held.has(log)) this.#release(log, member);
-    if (member.logs.size === 0) this.#members.delete(member.id);
+    if (member.logs.size === 0 && member.keptLogs.size === 0) this.#members.delete(member.id);
   }
 
   /** Ends leases, and gives free logs to members. Call this after {@link hear}. */
@@ -243,40 +189,15 @@ export class Group {
     this.kafka.settle(nowMs);
     this.#endingMs = Number.POSITIVE_INFINITY;
     for (const member of this.#members.values()) this.#checkLease(member, nowMs);
-    if (this.#isPlanStale || this.#deferred.some((log) => !this.#mustWait(log))) this.#makePlan(nowMs);
+    if (this.#isPlanStale || this.#plan.deferred.some((log) => !this.#mustWait(log))) this.#makePlan(nowMs);
     this.#unreadAncestors = this.#findUnreadAncestors();
-    for (const [log, to] of this.#free) {
-      const stored = this.cursors.get(log) ?? firstCursor(this.record);
-      const start = this.#checked.has(log) ? stored.cursor : this.#starts.get(log);
-      if (start === undefined) continue;
-      if (this.#mustWait(log)) {
-        this.#defer(log, start, this.reportOf(to)!);
-        continue;
-      }
-      const cursor = mustCheckGap(this.reportOf(to), stored) ? Math.min(start, stored.cursor) : start;
-      this.#cursors.change(log, {
-        ...orphaned(stored),
-        owner: to,
-        outputLog: this.#members.get(to)!.report?.outputLog,
-        restoredResults: resultsAhead(stored),
-        letters: lettersAhead(stored),
-        progress: handedOver(stored, this.reportOf(to)?.progressFormat, cursor),
-        metadata: undefined,
-        takesReplays: this.reportOf(to)?.takesReplays,
-        epoch: stored.epoch + 1,
-        cursor,
-        // Without a stored cursor, nothing was skipped: the group begins there.
-        skipped: this.cursors.has(log) ? Math.max(cursor - stored.cursor, 0) : 0,
-        skippedBefore: stored.skippedBefore + stored.skipped,
-      });
-      this.#members.get(to)!.logs.add(log);
-      this.#checked.add(log);
-      this.#starts.delete(log);
-      this.#free.delete(log);
-    }
+    for (const vacancy of this.#plan.vacancies) this.#fill(vacancy);
   }
 
-  /** The logs that a member has now. If it holds others, it must give them up. */
+  /**
+   * The logs that a member has now. If it holds others, it must give them up. The cursor of a shared
+   * log has the fields of the member's share.
+   */
   logsOf(id: string): readonly (readonly [log: string, cursor: StoredCursor])[] {
     const found: [string, StoredCursor][] = [];
     const { logs = [], report } = this.#members.get(id) ?? {};
@@ -287,7 +208,9 @@ export class Group {
       if (this.#mustWait(log)) continue;
       // A member must learn that it has a log before it can release it for the next owner. It must
       // also learn of a reset, to stop waiting for a handler that hangs.
-      if (this.#plan.get(log) === id || !isHeld(log)) found.push([log, this.cursors.get(log)!]);
+      if (!this.#plan.continues(log, id) && isHeld(log)) continue;
+      const stored = this.cursors.get(log)!;
+      found.push([log, stored.shares === undefined ? stored : { ...stored, ...shareOf(stored, id) }]);
     }
     return found;
   }
@@ -295,15 +218,31 @@ export class Group {
   /** Whether a member will get a log soon, and should ask for it. */
   isWaiting(id: string, nowMs: number): boolean {
     if (nowMs - this.#plannedMs > impatientMs) return false;
-    if (this.#deferred.length > 0) return true;
-    const { logs } = this.#members.get(id) ?? {};
-    for (const [log, to] of this.#plan) if (to === id && logs?.has(log) === false) return true;
+    return this.#plan.deferred.length > 0 || this.#plan.isWaiting(id);
+  }
+
+  /** @internal Whether the next owners of a member's logs can keep out of its running lanes. */
+  mayKeepJobs(id: string): boolean {
+    const { takesNotes = false, progressFormat } = this.reportOf(id) ?? {};
+    return takesNotes && progressFormat === this.#plan.commonFormat;
+  }
+
+  /** @internal The releases of a member whose kept jobs still count. */
+  keptLogsOf(id: string): readonly { readonly logId: string; readonly epoch: number }[] {
+    return [...(this.#members.get(id)?.keptLogs ?? [])].flatMap((logId) =>
+      keptEpochsOf(this.cursors.get(logId)!, id).map((epoch) => ({ logId, epoch })),
+    );
+  }
+
+  /** @internal Whether a member has a log whose dead letters are being replayed. */
+  hasReplay(id: string): boolean {
+    for (const log of this.#members.get(id)?.logs ?? []) if (this.cursors.get(log)!.replayEnds) return true;
     return false;
   }
 
   /** Whether a member has a log in this epoch. */
   owns(id: string, log: string, epoch: number): boolean {
-    return this.#members.get(id)?.logs.has(log) === true && this.cursors.get(log)?.epoch === epoch;
+    return this.#members.get(id)?.logs.has(log) === true && shareOf(this.cursors.get(log), id)?.epoch === epoch;
   }
 
   /** Whether a member has all logs that it held in its last request, apart from released ones. */
@@ -314,8 +253,8 @@ export class Group {
 
   /** The free logs whose next owner needs to know where to begin. */
   wantedStarts(): readonly WantedStart[] {
-    const unknown = [...this.#free].filter(([log]) => !this.#starts.has(log) && !this.#checked.has(log));
-    return unknown.map(([log, to]) => {
+    const unknown = [...this.#plan.vacancies].filter(({ log }) => !this.#starts.has(log) && !this.#checked.has(log));
+    return unknown.map(({ log, to }) => {
       const stored = this.cursors.get(log);
       const { from } = this.#members.get(to)!.report!;
       return { log, from, ...(stored && { cursor: stored.cursor }) };
@@ -353,7 +292,7 @@ export class Group {
   /** @internal Moves or creates the cursor of a log without an owner. Counts nothing as skipped. */
   advance(log: string, cursor: number): void {
     const stored = this.cursors.get(log);
-    if (stored !== undefined && (stored.owner !== '' || stored.cursor >= cursor)) return;
+    if (stored !== undefined && (hasOwner(stored) || stored.cursor >= cursor)) return;
     this.#cursors.change(log, { ...(stored ?? firstCursor(this.record)), cursor });
     this.#starts.delete(log);
   }
@@ -409,7 +348,10 @@ export class Group {
     this.#checked.delete(log);
     this.#starts.delete(log);
     if (!this.#cursors.delete(log)) return;
-    for (const { logs } of this.#members.values()) logs.delete(log);
+    for (const { logs, keptLogs } of this.#members.values()) {
+      logs.delete(log);
+      keptLogs.delete(log);
+    }
     this.#isPlanStale = true;
   }
 
@@ -418,7 +360,12 @@ export class Group {
    * from the store again. Call this only without members.
    */
   releaseAll(): void {
-    for (const [log, stored] of this.cursors) if (stored.owner !== '') this.#cursors.change(log, orphaned(stored));
+    for (const [log, stored] of this.cursors) {
+      if (!hasOwner(stored) && stored.kept === undefined) continue;
+      this.#cursors.change(log, { ...withShares(stored, sharesOf(stored).map(orphaned)), kept: undefined });
+    }
+    if (this.#members.size > 0) this.#isPlanStale = true;
+    this.#members.clear();
   }
 
   /** Deletes the group. Call this only without members. */
@@ -446,22 +393,52 @@ export class Group {
   }
 
   #awaitedBy(partition: string): readonly AwaitedLog[] {
+    if (this.#plan.isUnordered) return [];
     // A cursor counts also while no member reads its log: that member may only restart.
     const cursorIn = (log: string): number | undefined =>
-      this.cursors.get(log)?.cursor ?? (this.#wanted.has(log) ? 0 : undefined);
+      this.cursors.get(log)?.cursor ?? (this.#plan.wanted.has(log) ? 0 : undefined);
     return this.#logs.awaitedBy(partition, cursorIn);
   }
 
   #findUnreadAncestors(): ReadonlyMap<string, string> {
     // The plan leaves out the logs of silent members.
-    const isRead = (log: string): boolean => this.#wanted.has(log) || this.#members.has(this.cursors.get(log)!.owner);
+    const isRead = (log: string): boolean =>
+      this.#plan.wanted.has(log) || sharesOf(this.cursors.get(log)!).some(({ owner }) => this.#members.has(owner));
     const found = new Map<string, string>();
-    for (const partition of this.#deferred) {
+    for (const partition of this.#plan.deferred) {
       // Before its end is confirmed, the group may have finished an ancestor already.
       const unread = this.#awaitedBy(partition).find(({ log, endOffset }) => endOffset !== undefined && !isRead(log));
       if (unread !== undefined) found.set(partition, unread.log);
     }
     return found;
+  }
+
+  #fill(vacancy: Vacancy): void {
+    const { log, to, slots } = vacancy;
+    const known = this.cursors.get(log);
+    const next = this.reportOf(to)!;
+    const first = this.#checked.has(log) ? known?.cursor : this.#starts.get(log);
+    if (first === undefined || !this.#plan.isVacant(vacancy)) return;
+    if (this.#mustWait(log)) {
+      this.#defer(log, first, next);
+      return;
+    }
+    const stored = known ?? { ...firstCursor(this.record), cursor: first };
+    if (!knowsKeptLanes(stored, next)) return;
+    const start = mustCheckGap(next, stored) ? Math.min(first, stored.cursor) : first;
+    this.#cursors.change(log, {
+      ...granted(stored, { slots, start }, next),
+      outputLog: next.outputLog,
+      restoredResults: resultsAhead(stored),
+      letters: lettersAhead(stored),
+      notes: next.takesNotes ? stored.notes : undefined,
+      metadata: undefined,
+      takesReplays: next.takesReplays,
+    });
+    this.#members.get(to)!.logs.add(log);
+    this.#checked.add(log);
+    this.#starts.delete(log);
+    this.#plan.vacancies.delete(vacancy);
   }
 
   /** Stores where a waiting partition begins. A later coordinator would find a later end. */
@@ -474,7 +451,15 @@ export class Group {
   #member(id: string, nowMs: number): Member {
     let member = this.#members.get(id);
     if (member === undefined) {
-      member = { id, contact: { heardMs: nowMs }, isLapsed: false, report: undefined, version: 0, logs: new Set() };
+      member = {
+        id,
+        contact: { heardMs: nowMs },
+        isLapsed: false,
+        report: undefined,
+        version: 0,
+        logs: new Set(),
+        keptLogs: new Set(),
+      };
       this.#members.set(id, member);
     }
     return member;
@@ -485,54 +470,87 @@ export class Group {
     const isLapsed = member.contact.heardMs + leaseMs <= nowMs;
     if (expiryMs <= nowMs || isLapsed !== member.isLapsed) this.#isPlanStale = true;
     member.isLapsed = isLapsed;
-    if (expiryMs <= nowMs) this.#members.delete(member.id);
+    if (expiryMs <= nowMs) this.#expire(member);
     else if (member.contact.heardMs + silentMs < nowMs) this.#endingMs = Math.min(this.#endingMs, expiryMs);
   }
 
-  #hearOf(
-    { log, epoch, cursor = 0, skipped, isReleased, recovery, superseded, progress, unfinishedOffset = 0 }: HeldReport,
-    member: Member,
-  ): void {
+  #expire({ id, keptLogs }: Member): void {
+    this.#members.delete(id);
+    for (const log of keptLogs) this.#cursors.change(log, withoutKeptOf(this.cursors.get(log)!, id));
+  }
+
+  #hearOf(held: HeldReport, member: Member): void {
+    const { log, epoch, cursor = 0, skipped, superseded, recovery, unfinishedOffset = 0 } = held;
     const stored = this.cursors.get(log);
+    if (stored === undefined) return;
+    const share = shareOf(stored, member.id);
     // The group has left the memory while the member was silent. Its finished work still counts.
-    const isOrphan = stored?.owner === '' && stored.epoch === epoch && member.report!.selection.logs.has(log);
+    const isOrphan = !hasOwner(stored) && stored.epoch === epoch && member.report!.selection.logs.has(log);
     if (isOrphan && cursor > stored.cursor) {
       this.#cursors.change(log, { ...stored, cursor, skipped });
       this.#checked.add(log);
     }
     // A reset discards the owner's cursor, but the records that it has handled remain handled.
-    const wasReset = stored?.owner === member.id && epoch < stored.epoch;
+    const wasReset = share !== undefined && epoch < share.epoch;
     if (isOrphan || wasReset) this.#supersede(log, superseded);
     // After its lease has ended, a member keeps a log until another one gets it.
-    if (stored?.owner !== member.id || stored.epoch !== epoch) return;
+    if (share?.epoch !== epoch) return;
     if (!member.logs.has(log)) {
       member.logs.add(log);
       this.#isPlanStale = true;
     }
     this.#checked.add(log);
-    if (cursor > stored.cursor || skipped > stored.skipped) {
-      this.#cursors.move(log, {
-        ...stored,
-        cursor: Math.max(cursor, stored.cursor),
-        skipped: Math.max(skipped, stored.skipped),
-      });
+    if (cursor > share.cursor || skipped > share.skipped) {
+      const moved = { ...share, cursor: Math.max(cursor, share.cursor), skipped: Math.max(skipped, share.skipped) };
+      this.#cursors.move(log, withShare(stored, member.id, moved));
     }
     this.#supersede(log, superseded);
-    this.#saveProgress(log, progress, member.report!.progressFormat);
-    if (recovery !== undefined) {
-      const next = recovering(this.cursors.get(log)!, recovery);
-      if (next !== this.cursors.get(log)) this.#cursors.change(log, next);
-    }
-    if (unfinishedOffset > (stored.unfinishedOffset ?? 0)) {
-      this.#cursors.change(log, { ...this.cursors.get(log)!, unfinishedOffset });
-    }
-    if (isReleased) this.#release(log, member);
+    this.#saveProgress(log, held.progress, member.report!);
+    if (recovery !== undefined) this.#changeShare(log, member.id, (now) => recovering(now, recovery));
+    if (unfinishedOffset > (stored.unfinishedOffset ?? 0)) this.#change(log, (now) => ({ ...now, unfinishedOffset }));
+    if (stored.notes !== undefined) this.#change(log, (now) => withoutNotes(now, held.settledNotes ?? []));
+    if (!held.isReleased) return;
+    this.#keepJobs(held, member);
+    this.#release(log, member);
   }
 
-  #saveProgress(log: string, progress: ProgressReport | undefined, format: string | undefined): void {
+  #keepJobs({ log, epoch, keptJobs = [] }: HeldReport, member: Member): void {
+    const { takesNotes, progressFormat: format = '' } = member.report!;
+    const jobs = takesNotes ? keptJobs.map((job) => ({ ...job, member: member.id, epoch, format })) : [];
+    if (this.#change(log, (stored) => withKept(stored, jobs))) member.keptLogs.add(log);
+  }
+
+  #hearOfEnd(ended: EndedJob, { id, keptLogs }: Member): void {
+    const { log } = ended;
+    if (!keptLogs.has(log)) return;
+    this.#change(log, (stored) => withEnded(stored, id, ended));
+    if (!this.cursors.get(log)!.kept?.some(({ member }) => member === id)) keptLogs.delete(log);
+  }
+
+  #saveProgress(log: string, progress: ProgressReport | undefined, { id, progressFormat: format }: MemberReport): void {
     if (progress === undefined || format === undefined) return;
-    const next = withProgress(this.cursors.get(log)!, progress, format);
-    if (next !== undefined) this.#cursors.change(log, next);
+    const stored = this.cursors.get(log)!;
+    const all = sharesOf(stored).map((share) => storedBytesOf(share.owner === id ? progress : share.progress));
+    if (all.reduce((sum, bytes) => sum + bytes) > progressBytesMax) return;
+    // The log could not be shared while its progress had another format.
+    if ((stored.progress?.format ?? format) !== format) this.#isPlanStale = true;
+    this.#changeShare(log, id, (share) => withProgress(share, progress, format) ?? share);
+  }
+
+  /** @returns false if `change` returns its argument */
+  #change(log: string, change: (stored: StoredCursor) => StoredCursor): boolean {
+    const stored = this.cursors.get(log)!;
+    const next = change(stored);
+    if (next !== stored) this.#cursors.change(log, next);
+    return next !== stored;
+  }
+
+  #changeShare(log: string, id: string, change: (share: StoredShare) => StoredShare): void {
+    this.#change(log, (stored) => {
+      const share = shareOf(stored, id)!;
+      const next = change(share);
+      return next === share ? stored : withShare(stored, id, next);
+    });
   }
 
   #supersede(log: string, letters: SupersededLetters | undefined): void {
@@ -543,50 +561,24 @@ export class Group {
 
   #release(log: string, member: Member): void {
     member.logs.delete(log);
-    this.#cursors.change(log, released(this.cursors.get(log)!));
+    this.#changeShare(log, member.id, released);
     this.#isPlanStale = true;
   }
 
   /** @internal Number of logs that wait because all their readers have the maximum. */
   get unassignedCount(): number {
-    return this.#wanted.size - this.#deferred.length - this.#plan.size;
+    return this.#plan.unassignedCount;
   }
 
   #makePlan(nowMs: number): void {
-    const owners = new Map<string, Member>();
-    const candidates: Candidate[] = [];
-    const wanted = new Set<string>();
-    let isComplete = true;
-    for (const member of this.#members.values()) {
-      for (const log of member.logs) owners.set(log, member);
-      if (member.report === undefined || member.isLapsed) isComplete = false;
-      else if (!member.report.isLeaving) candidates.push({ id: member.id, logs: member.report.selection.logs });
-    }
-    for (const logs of new Set(candidates.map((candidate) => candidate.logs))) {
-      for (const log of logs) {
-        const owner = owners.get(log);
-        if (owner === undefined || (owner.report !== undefined && !owner.isLapsed)) wanted.add(log);
-      }
-    }
-    this.#wanted = wanted;
-    const deferred = new Set([...wanted].filter((log) => this.cursors.has(log) && this.#mustWait(log)));
-    this.#deferred = [...deferred];
-    this.#plan = assign({
-      logs: [...wanted].filter((log) => !deferred.has(log)),
-      candidates,
-      // A log that moves goes to its planned owner, although others have joined since.
-      ownerOf: (log) => {
-        const planned = this.#plan.get(log);
-        return planned !== undefined && this.#members.has(planned) ? planned : owners.get(log)?.id;
-      },
-      // Without all members, logs would move now and back later.
-      canMove: isComplete,
-      logsMax: memberLogsMax,
-    });
-    this.#free = new Map([...this.#plan].filter(([log]) => !owners.has(log)));
+    this.#plan.update();
     this.#isPlanStale = false;
     this.#plannedMs = nowMs;
   }
+}
+
+function hasOwner(stored: StoredCursor): boolean {
+  return sharesOf(stored).some(({ owner }) => owner !== '');
 }
 
 /**
@@ -595,6 +587,6 @@ export class Group {
  */
 function mustCheckGap(next: MemberReport | undefined, stored: StoredCursor): boolean {
   if (next?.outputLog === undefined || next.subscription === undefined) return false;
-  const { crashes, cursor, unfinishedOffset = 0 } = orphaned(stored);
-  return crashes !== undefined || cursor < unfinishedOffset || resultsAhead(stored) !== undefined;
+  const { cursor, unfinishedOffset = 0 } = stored;
+  return orphaned(stored).crashes !== undefined || cursor < unfinishedOffset || resultsAhead(stored) !== undefined;
 }

@@ -1,39 +1,55 @@
-import type { groupsV1 } from '@commitlog/api';
-import type { StoredCursor, StoredProgress } from './group-records.js';
+import {
+  allSlots,
+  decodeProgress,
+  frontOf,
+  type groupsV1,
+  type LaneProgress,
+  laneKindOf,
+  type Progress,
+  slotOf,
+  slotsIn,
+} from '@commitlog/api';
+import type { StoredProgress, StoredShare } from './group-records.js';
 
 /*
  * An owner's progress says which records after its cursor are finished, and when others are due
- * again. The coordinator stores it without decoding it. Losing it only repeats records, but an
- * outdated one would skip some, so it counts only in the epoch that it names.
+ * again. Losing it only repeats records, but an outdated one would skip some, so it counts only in
+ * the epoch that it names.
  */
 
 /** What the owner of a log reports. */
 export type ProgressReport = Omit<StoredProgress, 'epoch' | 'format'>;
 
+/** What a member can read. */
+export interface Reader {
+  readonly progressFormat?: string | undefined;
+  readonly takesNotes?: boolean | undefined;
+}
+
 /** The progress of a cursor's last owner, unless it is outdated. */
-function progressOf({ progress, epoch }: StoredCursor): StoredProgress | undefined {
+export function progressOf({ progress, epoch }: StoredShare): StoredProgress | undefined {
   return progress?.epoch === epoch ? progress : undefined;
 }
 
 /**
- * The progress for the next epoch. An owner with another format would repeat the first records of a
+ * The progress for the next epoch. An owner that cannot read it would repeat the first records of a
  * key, and its successor would skip the later ones.
  *
  * @param cursor where the next owner begins
  */
 export function handedOver(
-  stored: StoredCursor,
-  format: string | undefined,
+  stored: StoredShare,
+  { progressFormat: format, takesNotes }: Reader,
   cursor: number,
 ): StoredProgress | undefined {
   const progress = progressOf(stored);
-  if (progress === undefined || progress.format !== format) return undefined;
+  if (progress === undefined || (progress.format !== format && !takesNotes)) return undefined;
   const isUseful = cursor >= stored.cursor && cursor < progress.front;
   return isUseful ? { ...progress, epoch: stored.epoch + 1, sequence: 0 } : undefined;
 }
 
 /** The cursor after a report of its owner; `undefined` if the report is late or known. */
-export function withProgress(stored: StoredCursor, report: ProgressReport, format: string): StoredCursor | undefined {
+export function withProgress(stored: StoredShare, report: ProgressReport, format: string): StoredShare | undefined {
   if (report.sequence <= (progressOf(stored)?.sequence ?? 0)) return undefined;
   return { ...stored, progress: { ...report, epoch: stored.epoch, format } };
 }
@@ -43,17 +59,35 @@ export function withProgress(stored: StoredCursor, report: ProgressReport, forma
  *
  * @param room what the answer can still take; `undefined` if the owner needs no data
  */
-export function reportedProgress(stored: StoredCursor, room: { bytes: number } | undefined): groupsV1.StoredProgress {
-  const { sequence = 0, data = '' } = progressOf(stored) ?? {};
-  if (data.length > (room?.bytes ?? 0)) return { sequence };
-  if (room !== undefined) room.bytes -= data.length;
-  return { sequence, data: Buffer.from(data, 'base64') };
+export function reportedProgress(stored: StoredShare, room: { bytes: number } | undefined): groupsV1.StoredProgress {
+  const { sequence = 0, data = '', format, counts = [] } = progressOf(stored) ?? {};
+  const bytes = data.length + 4 * counts.length;
+  if (bytes > (room?.bytes ?? 0)) return { sequence };
+  if (room !== undefined) room.bytes -= bytes;
+  return { sequence, data: Buffer.from(data, 'base64'), ...(data !== '' && { format, counts: { values: counts } }) };
 }
 
-/** What descriptions and metrics show; `undefined` if the progress says no more than the cursor. */
-export function shownProgress(
-  stored: StoredCursor,
-): { readonly front: number; readonly waitingLanes: number } | undefined {
-  const { front = 0, waiting = 0 } = progressOf(stored) ?? {};
-  return front > stored.cursor ? { front, waitingLanes: waiting } : undefined;
+/** About the size of progress in the store. */
+export function storedBytesOf(progress: Pick<StoredProgress, 'data' | 'counts'> | undefined): number {
+  return progress === undefined ? 0 : progress.data.length + (progress.counts?.join().length ?? 0);
+}
+
+/**
+ * The fronts and lanes of a share, together with what its cursor says, which may be newer.
+ *
+ * @param format progress in any other one counts as absent
+ */
+export function decodedProgress(share: StoredShare, format: string | undefined = share.progress?.format): Progress {
+  const { cursor } = share;
+  const [stored, by] = [progressOf(share), laneKindOf(format)];
+  const isReadable = stored !== undefined && stored.format === format && by !== undefined;
+  const progress = isReadable ? decodeProgress(Buffer.from(stored.data, 'base64'), stored.counts) : undefined;
+  if (progress === undefined) return { front: cursor, lanes: [] };
+  const lanes = progress.lanes.flatMap((lane): LaneProgress[] => {
+    if (lane.offset >= cursor) return [lane];
+    const isFinished = by !== 'key' || frontOf(progress, slotOf(lane.hash)) <= cursor;
+    return isFinished ? [] : [{ ...lane, offset: cursor, retry: undefined }];
+  });
+  const fronts = slotsIn(allSlots).map((slot) => Math.max(cursor, frontOf(progress, slot)));
+  return { front: Math.max(...fronts), fronts, lanes };
 }

@@ -75,7 +75,7 @@ export class LaneMemory {
     if (dropped.length === 0) return;
     for (const record of dropped) this.#count(lane, record, -1);
     const nextOffset = lane.missing?.nextOffset ?? dropped.at(-1)!.offset + 1;
-    lane.missing = { firstOffset: dropped[0]!.offset, nextOffset };
+    lane.missing = { firstOffset: dropped[0]!.offset, nextOffset, count: dropped.length + (lane.missing?.count ?? 0) };
   }
 
   /** If the lagging lanes exceed their memory, cuts them to half of it. */

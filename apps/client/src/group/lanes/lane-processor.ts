@@ -1,11 +1,11 @@
-import type { WaitReason } from '@commitlog/api/client';
+import type { Progress } from '@commitlog/api/client';
+import { allSlots, type groupsV1, type WaitReason } from '@commitlog/api/client';
 import type { RecordView } from '@commitlog/record';
 import { wantedOf } from '../../read/log-reading.js';
 import type { StoredBatch } from '../../read/stream.js';
 import { Changes } from '../../waiting/changes.js';
 import type { LogWorker } from '../log-worker.js';
 import type { Processor } from '../processor.js';
-import type { Progress } from '../progress.js';
 import type { AttemptOutcome, RecordAttempt } from '../record-attempt.js';
 import type { Lane } from './lane.js';
 import { LaneSearch } from './lane-search.js';
@@ -72,7 +72,8 @@ export class LaneProcessor implements Processor {
     if (this.#running === this.#settings.running) return undefined;
     if (this.#outage.isPausing) return 'outage';
     if (this.#lanes.ready.length > 0) return this.#awaitsSave ? 'unsaved-progress' : undefined;
-    return this.#input?.next !== undefined && this.#lanes.isFull ? 'unfinished' : undefined;
+    if (this.#input?.next !== undefined && this.#lanes.isFull) return 'unfinished';
+    return this.#running === 0 && this.#lanes.all.some(({ isBlocked }) => isBlocked) ? 'handover' : undefined;
   }
 
   firstAttemptFailed(): void {
@@ -97,6 +98,25 @@ export class LaneProcessor implements Processor {
     while (this.#running > 0) await this.#changes.next();
   }
 
+  keepJobs(handlers: number): groupsV1.KeptJob[] | undefined {
+    if (handlers !== this.#running) return undefined;
+    this.#freeze();
+    return this.#runningLanes.map(({ offset, hash }) => ({ offset: BigInt(offset), lane: BigInt(hash) }));
+  }
+
+  isRunning(lane: number): boolean {
+    return !this.#worker.isOver && this.#lanes.isRunning(lane);
+  }
+
+  laneFreed(lane: number): void {
+    // At once, or a partner with many records of this key would take it again.
+    if (this.#lanes.unblock(lane)) this.#advance();
+  }
+
+  retryChanged(lane: number, offset: number): void {
+    this.#lanes.retryChanged(lane, offset);
+  }
+
   renewed(): void {
     this.#secondRead.confirmed();
   }
@@ -108,6 +128,27 @@ export class LaneProcessor implements Processor {
   }
 
   close(): void {
+    this.#freeze();
+    for (const abandoned of this.#runningLanes) this.#freeForPartners(abandoned);
+  }
+
+  get #runningLanes(): readonly Lane[] {
+    return this.#lanes.all.filter(({ state }) => state === 'running');
+  }
+
+  /** Whether the key of a lane is in process in a replay, in its source, or in a former share. */
+  #isBusyElsewhere({ hash }: Lane): boolean {
+    const { notes, partners } = this.#worker;
+    if (notes.isBusy(hash)) return true;
+    if (partners.workers.size === 1 || this.#settings.by !== 'key') return false;
+    return [...partners.workers].some(({ processor }) => processor.isRunning!(hash));
+  }
+
+  #freeForPartners({ hash }: Lane): void {
+    for (const { processor } of this.#worker.partners.workers) if (processor !== this) processor.laneFreed!(hash);
+  }
+
+  #freeze(): void {
     this.#secondRead.close();
     this.#lanes.close();
     this.#outage.end();
@@ -122,8 +163,8 @@ export class LaneProcessor implements Processor {
     const { clock, memories } = this.#with;
     const worker = this.#worker;
     const { retries, assigned } = worker;
-    const canReread = assigned.replay === undefined;
-    const lanes = new Lanes(this.#settings, { clock, retries, memories, canReread, onDue: this.#advance });
+    const { slots = allSlots } = assigned;
+    const lanes = new Lanes(this.#settings, { clock, retries, memories, slots, onDue: this.#advance });
     const secondRead = new SecondRead({
       clock,
       lanes,
@@ -151,6 +192,7 @@ export class LaneProcessor implements Processor {
     try {
       worker.processed(this.#lanes.cursor);
       while (!worker.isStopping && this.#step());
+      worker.processed(this.#lanes.cursor);
     } catch (error) {
       this.#with.onDefect(error);
     }
@@ -201,7 +243,12 @@ export class LaneProcessor implements Processor {
   }
 
   #start(lane: Lane): boolean {
-    if (!this.#mayStart(lane)) return false;
+    if (this.#isBusyElsewhere(lane)) {
+      this.#lanes.block(lane);
+      return true;
+    }
+    // After a join of shares, a lane may be too far ahead of the main read.
+    if (!this.#mayStart(lane)) return this.#awaitsSave && lane.offset >= this.#lanes.front && this.#takeInput();
     const { view, place } = lane.records[0]!;
     const { attempt } = this.#with;
     this.#lanes.started(lane);
@@ -214,6 +261,7 @@ export class LaneProcessor implements Processor {
     else {
       const ended = (late: AttemptOutcome): void => {
         this.#ended(lane, late);
+        this.#freeForPartners(lane);
         this.#advance();
       };
       const failed = (defect: unknown): void => {
@@ -248,9 +296,13 @@ export class LaneProcessor implements Processor {
     this.#running -= 1;
     if (lane.isFailing) this.#runningFailing -= 1;
     if (outcome === 'handled') this.#outage.end();
-    if (outcome === 'unfinished') worker.letters.unfinished(lane.offset);
+    if (worker.kept !== undefined) {
+      if (outcome === 'handled') worker.kept.handled(lane.offset);
+      else worker.kept.unfinished(lane.offset, worker.retries.get(lane.offset));
+    } else if (outcome === 'unfinished') worker.letters.unfinished(lane.offset);
     else if (!worker.isOver) {
       worker.letters.finished(lane.offset);
+      worker.notes.finished(lane.offset);
       worker.saves.finished();
     }
     this.#lanes.ended(lane, outcome);

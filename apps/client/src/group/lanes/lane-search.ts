@@ -48,8 +48,8 @@ export class LaneSearch {
 
   get isOver(): boolean {
     const { cursor, saves } = this.#worker;
-    const isPending = ({ offset, state }: Lane): boolean =>
-      this.#suspects(offset) && (state !== 'delayed' || !saves.isStored);
+    const isPending = ({ offset, state, isBlocked }: Lane): boolean =>
+      this.#suspects(offset) && (state !== 'delayed' || isBlocked || !saves.isStored);
     return !this.#isBusy && !this.#suspects(Math.max(cursor, this.#lanes.front)) && !this.#lanes.all.some(isPending);
   }
 

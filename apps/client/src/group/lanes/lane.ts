@@ -18,10 +18,12 @@ export class Lane {
   wasDelayed = false;
   /** Ends the state `delayed`. */
   timer: Timer | undefined;
+  /** Whether it is delayed until another worker's job in this lane has ended. */
+  isBlocked = false;
   /** Its first unfinished records. */
   readonly records: WaitingRecord[] = [];
-  /** The range of the log with its further records, which are not in memory. */
-  missing: { firstOffset: number; nextOffset: number } | undefined;
+  /** The range of the log with its further records, which are not in memory, and their number. */
+  missing: { firstOffset: number; nextOffset: number; count: number } | undefined;
   /** Whether it was held up. Then it drops records instead of making the other lanes wait. */
   isLagging = false;
 

@@ -1,9 +1,9 @@
+import { frontOf, hasSlot, laneHashOf, lanesMax, type Progress, type Retry, slotOf } from '@commitlog/api/client';
 import type { RecordView } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
 import type { BatchPlace } from '../../public/record.js';
 import { wantedOf } from '../../read/log-reading.js';
 import type { StoredBatch } from '../../read/stream.js';
-import { laneHashOf, lanesMax, type Progress, type Retry } from '../progress.js';
 import type { AttemptOutcome } from '../record-attempt.js';
 import type { Retries } from '../retries.js';
 import { Lane, SortedLanes } from './lane.js';
@@ -16,14 +16,17 @@ export interface LaneSettings {
   readonly running: number;
   /** `undefined`: {@link lanesMax}. */
   readonly unfinished: number | undefined;
+  readonly isShared: boolean;
+  /** Whether the program has given only a number, and so may not expect the loss of order. */
+  readonly isImplied?: boolean;
 }
 
 export interface LanesComponents {
   readonly clock: Clock;
   readonly retries: Retries;
   readonly memories: LaneMemories;
-  /** Whether records that were dropped can be read again. */
-  readonly canReread: boolean;
+  /** The member's share. The records of other slots are dropped. */
+  readonly slots: number;
   /** A delay has ended. */
   readonly onDue: () => void;
 }
@@ -43,6 +46,8 @@ export class Lanes {
   readonly #byHash = new Map<number, Lane>();
   readonly #sorted = new SortedLanes();
   readonly #ready = new SortedLanes();
+  /** After a join of shares: how far former owners have divided each slot. */
+  #formerFronts: readonly number[] = [];
   #isClosed = false;
 
   constructor(settings: LaneSettings, components: LanesComponents) {
@@ -62,7 +67,7 @@ export class Lanes {
 
   /** All records before this offset are finished. */
   get cursor(): number {
-    return this.all[0]?.offset ?? this.front;
+    return Math.min(this.all[0]?.offset ?? this.front, this.front);
   }
 
   get progress(): Progress | undefined {
@@ -70,8 +75,11 @@ export class Lanes {
       hash: lane.hash,
       offset: lane.offset,
       retry: this.#retryOf(lane),
+      count: Math.max(1, lane.records.length + (lane.missing?.count ?? 0)),
     }));
-    return lanes.length === 0 ? undefined : { front: this.front, lanes };
+    const fronts = this.#formerFronts.map((former) => Math.max(former, this.front));
+    const front = Math.max(this.front, ...fronts);
+    return lanes.length === 0 && front === this.front ? undefined : { front, fronts, lanes };
   }
 
   /** Whether lagging lanes can take records before they need them. */
@@ -92,15 +100,16 @@ export class Lanes {
   }
 
   /** Continues the work of a former owner. The cursor may be newer than its progress. */
-  restore({ front, lanes }: Progress, cursor: number): void {
-    this.front = front;
-    for (const { hash, offset, retry } of lanes) {
+  restore(progress: Progress, cursor: number): void {
+    this.#formerFronts = progress.fronts ?? [];
+    this.front = Math.max(cursor, Math.min(progress.front, ...this.#formerFronts));
+    for (const { hash, offset, retry, count = 1 } of progress.lanes) {
       const lane = this.#open(hash, offset);
-      const nextOffset = this.#settings.by === 'record' ? offset + 1 : front;
+      const nextOffset = this.#settings.by === 'record' ? offset + 1 : frontOf(progress, slotOf(hash));
       lane.isLagging = true;
       lane.hasRetry = retry !== undefined;
       lane.isFailing = lane.hasRetry;
-      lane.missing = { firstOffset: offset, nextOffset };
+      lane.missing = { firstOffset: offset, nextOffset, count };
       this.#searchedUntil(lane, Math.max(offset, cursor));
     }
   }
@@ -108,21 +117,57 @@ export class Lanes {
   /** Takes the next record of the main read. @returns false if that read must wait */
   add(view: RecordView, place: BatchPlace): boolean {
     const hash = laneHashOf(this.#settings.by, view);
+    const slot = slotOf(hash);
+    const isNew = hasSlot(this.#with.slots, slot) && view.offset >= (this.#formerFronts[slot] ?? 0);
+    if (isNew && !this.#addTo(hash, view, place)) return false;
+    this.front = view.offset + 1;
+    return true;
+  }
+
+  #addTo(hash: number, view: RecordView, place: BatchPlace): boolean {
     const lane = this.#byHash.get(hash);
     if (lane === undefined) {
-      if (!this.#mayOpenLane) return false;
+      if (this.isFull) return false;
       const opened = this.#open(hash, view.offset);
       this.#memory.push(opened, this.#recordOf(view, place));
       this.#schedule(opened);
     } else if (lane.missing !== undefined) {
       lane.missing.nextOffset = view.offset + 1;
+      lane.missing.count += 1;
     } else {
       if (!lane.isLagging && !this.#findMemory()) return false;
       this.#memory.push(lane, this.#recordOf(view, place).copy());
       this.makeRoom();
     }
-    this.front = view.offset + 1;
     return true;
+  }
+
+  isRunning(hash: number): boolean {
+    return this.#byHash.get(hash)?.state === 'running';
+  }
+
+  /** A ready lane waits for {@link unblock}. */
+  block(lane: Lane): void {
+    this.#memory.setLagging(lane);
+    this.#memory.copyFirst(lane);
+    this.#enter(lane, 'delayed');
+    lane.isBlocked = true;
+  }
+
+  /** @returns whether the lane has waited for this */
+  unblock(hash: number): boolean {
+    const lane = this.#byHash.get(hash);
+    if (!lane?.isBlocked || this.#isClosed) return false;
+    this.#schedule(lane);
+    return true;
+  }
+
+  /** @param hash may be that of another kind of lane, after a change of `by` */
+  retryChanged(hash: number, offset: number): void {
+    const lane = this.all.find((each) => each.offset === offset && (each.hash === hash || each.records.length > 0));
+    if (lane === undefined) return;
+    lane.hasRetry = true;
+    if (lane.state !== 'running') this.#schedule(lane);
   }
 
   /** The first record of a ready lane starts. */
@@ -131,10 +176,11 @@ export class Lanes {
   }
 
   ended(lane: Lane, outcome: AttemptOutcome): void {
+    lane.state = 'empty';
     if (this.#isClosed) return;
     lane.hasRetry ||= outcome === 'unfinished';
     lane.isFailing = outcome !== 'handled';
-    if (lane.isFailing && this.#with.canReread) this.#memory.setLagging(lane);
+    if (lane.isFailing) this.#memory.setLagging(lane);
     if (outcome === 'unfinished') this.#memory.copyFirst(lane);
     else this.#memory.shift(lane);
     this.#schedule(lane);
@@ -154,7 +200,9 @@ export class Lanes {
       for (const view of wantedOf(batch)) {
         const lane = lanes.get(laneHashOf(this.#settings.by, view));
         const isMissing = lane && view.offset >= lane.missing!.firstOffset && view.offset < lane.missing!.nextOffset;
-        if (isMissing) this.#memory.push(lane, this.#recordOf(view, batch).copy());
+        if (!isMissing) continue;
+        lane.missing!.count = Math.max(0, lane.missing!.count - 1);
+        this.#memory.push(lane, this.#recordOf(view, batch).copy());
       }
     }
     for (const lane of lanes.values()) this.#searchedUntil(lane, nextOffset);
@@ -192,17 +240,13 @@ export class Lanes {
     return this.all.length >= (this.#settings.unfinished ?? lanesMax);
   }
 
-  get #mayOpenLane(): boolean {
-    return !this.isFull && (this.#with.canReread || this.#hasMemory);
-  }
-
   get #hasMemory(): boolean {
     return this.#memory.flowingRecords < this.#settings.running || this.#memory.fillOf('flowing') < 1;
   }
 
   /** Quick lanes soon free their memory. Dropping their records would gain nothing. */
   #findMemory(): boolean {
-    if (this.#hasMemory || !this.#with.canReread) return this.#hasMemory;
+    if (this.#hasMemory) return true;
     const slowSinceMs = this.#with.clock.monotonicMs() - slowMs;
     for (const lane of this.all)
       if (!lane.isLagging && lane.records[0]!.sinceMs <= slowSinceMs) this.#memory.setLagging(lane);
@@ -246,6 +290,8 @@ export class Lanes {
       lane.offset = offset;
       this.#sorted.add(lane);
     }
+    // After a change of `by`, a retry has no lane until its record is read.
+    lane.hasRetry ||= lane.records.length > 0 && retries.get(offset) !== undefined;
     const waitMs = lane.hasRetry ? retries.waitMs(offset) : 0;
     if (waitMs > 0) this.#delay(lane, waitMs);
     else this.#enter(lane, lane.records.length > 0 ? 'ready' : 'empty');
@@ -278,5 +324,6 @@ export class Lanes {
     if (lane.state === 'ready') this.#ready.delete(lane);
     if (lane.state === 'empty') this.empty.delete(lane);
     if (lane.state === 'delayed') lane.timer?.cancel();
+    lane.isBlocked = false;
   }
 }

@@ -10,6 +10,11 @@ export interface SyncRequest {
   members: GroupMember[];
 }
 
+/** {@link SyncRequest} as it is received: with the fields that a sender may leave out. */
+export interface DecodedSyncRequest extends SyncRequest {
+  members: DecodedGroupMember[];
+}
+
 export interface GroupMember {
   /**
    * 1 to 128 letters, digits, `-`, `_` and `.`, beginning with a letter or a digit. `..` is not
@@ -65,10 +70,77 @@ export interface GroupMember {
     | boolean
     | undefined;
   /**
-   * Names the encoding of this member's `Progress`, in at most 128 characters. The member gets the
-   * progress of a log's former owner only if that had the same format. Otherwise it is discarded.
+   * Names the encoding of this member's `Progress`, in at most 128 characters. Without
+   * `takes_notes`, the member gets the progress of a former owner only if that had the same format.
    */
-  progressFormat?: string | undefined;
+  progressFormat?:
+    | string
+    | undefined;
+  /** The member understands `AssignedLog.jobs` and `StoredProgress.format`. */
+  takesNotes?:
+    | boolean
+    | undefined;
+  /** The member understands `AssignedLog.slots`. Needs `takes_notes`, and the SDK's format. */
+  sharesKeys?:
+    | boolean
+    | undefined;
+  /** Repeat these until a call succeeds. */
+  endedJobs?: EndedJob[] | undefined;
+  /** The member has kept jobs of a replay, or reports their end. */
+  keepsReplay?: boolean | undefined;
+}
+
+/** {@link GroupMember} as it is received: with the fields that a sender may leave out. */
+export interface DecodedGroupMember extends GroupMember {
+  held: DecodedHeldLog[];
+  endedJobs: EndedJob[];
+}
+
+/** A record whose handler still runs although its member has released the log. */
+export interface KeptJob {
+  offset: bigint;
+  /** The hash of its lane. */
+  lane: bigint;
+}
+
+/** A kept job whose handler has ended. */
+export interface EndedJob {
+  /** As in the HeldLog that was released. */
+  logId: string;
+  epoch: number;
+  offset: bigint;
+  /** Absent if the handler was abandoned. */
+  outcome?: JobOutcome | undefined;
+}
+
+/** What is to become of an unfinished record. */
+export interface JobOutcome {
+  /** `handled`, `retry` or `dead-letter`. */
+  kind: string;
+  /** Number of attempts that have failed. */
+  attempts: number;
+  /** With `retry`: when it is due, as the times in RecordFailure, and whether a handler chose that. */
+  dueAtMs?: bigint | undefined;
+  isPostponed?:
+    | boolean
+    | undefined;
+  /** With `dead-letter`: its error. */
+  error?: string | undefined;
+}
+
+/** Tells the owner of a record what a former owner or an operator has decided. */
+export interface JobNote {
+  id: number;
+  offset: bigint;
+  /** As in KeptJob. */
+  lane: bigint;
+  outcome: JobOutcome | undefined;
+}
+
+/** A release whose kept jobs still count. */
+export interface KeptLog {
+  logId: string;
+  epoch: number;
 }
 
 export interface HeldLog {
@@ -83,7 +155,7 @@ export interface HeldLog {
     | bigint
     | undefined;
   /**
-   * The member has given up the log: no handler runs any more, and `cursor` is final. Repeat this
+   * The member has given up the log: only `kept_jobs` still run, and `cursor` is final. Repeat this
    * until a call succeeds.
    */
   isReleased: boolean;
@@ -118,7 +190,25 @@ export interface HeldLog {
     | undefined;
   /** These two are shown by DescribeGroup, and are not stored. */
   lastFailure?: RecordFailure | undefined;
-  wait?: LogWait | undefined;
+  wait?:
+    | LogWait
+    | undefined;
+  /**
+   * With `is_released` and `may_keep_jobs`. Their lanes wait until the member reports them in
+   * `ended_jobs`, or expires.
+   */
+  keptJobs?: KeptJob[] | undefined;
+  /** The ids of the notes that the member no longer needs. */
+  settledNotes?: number[] | undefined;
+}
+
+/** {@link HeldLog} as it is received: with the fields that a sender may leave out. */
+export interface DecodedHeldLog extends HeldLog {
+  progress?:
+    | DecodedProgress
+    | undefined;
+  keptJobs: KeptJob[];
+  settledNotes: number[];
 }
 
 /**
@@ -146,7 +236,7 @@ export interface RecordFailure {
 export interface LogWait {
   /**
    * `retry`, `postponed`, `delay`, `paused`, `unfinished`, `unsaved-progress`, `max-handlers`,
-   * `dead-letter`, `letter-search`, `crash-search`, `last-attempts` or `ancestor`. Later releases
+   * `dead-letter`, `letter-search`, `crash-search`, `outage` or `ancestor`. Later releases
    * may add others.
    */
   reason: string;
@@ -169,12 +259,22 @@ export interface LogWait {
 export interface Progress {
   /** Counts the changes within an epoch, from 1, so that a late request has no effect. */
   sequence: number;
-  /** At most 32 KiB, which the cluster does not decode. Empty: discard the stored progress. */
+  /**
+   * At most 32 KiB, or 336 KiB with `takes_notes`. The cluster decodes only the SDK's formats.
+   * Empty: discard the stored progress.
+   */
   data: Uint8Array;
   /** The data says nothing about records from this offset on. */
   front: bigint;
   /** Number of records that wait for another attempt. Only for display. */
   waiting: number;
+  /** Number of unfinished records in each lane of the data. Empty: one each. Only for display. */
+  counts?: number[] | undefined;
+}
+
+/** {@link Progress} as it is received: with the fields that a sender may leave out. */
+export interface DecodedProgress extends Progress {
+  counts: number[];
 }
 
 /** The progress that the cluster has for a log. */
@@ -185,7 +285,16 @@ export interface StoredProgress {
    * May be absent with `has_begun`, and in a very large answer. A new owner that lacks it must
    * discard the stored progress before it processes a record.
    */
-  data?: Uint8Array | undefined;
+  data?:
+    | Uint8Array
+    | undefined;
+  /** With `data`: the `progress_format` of the owner that has reported it, and its `counts`. */
+  format?: string | undefined;
+  counts?: LaneCounts | undefined;
+}
+
+export interface LaneCounts {
+  values: number[];
 }
 
 /** Dead letters that are no longer pending, because their group has handled their records again. */
@@ -281,6 +390,17 @@ export interface MemberState {
    * log that is missing in `logs` has had no other owner, even if the lease had ended.
    */
   ownsHeld?: boolean | undefined;
+  former?: FormerLogs | undefined;
+}
+
+/** What a member must know about the logs that it gives up, or has released. */
+export interface FormerLogs {
+  /** Whether the next owners of this member's logs can take them while some handlers still run. */
+  mayKeepJobs: boolean;
+  /** The member must abort the kept jobs of all other releases. */
+  keptLogs: KeptLog[];
+  /** The ids in `held` whose logs were deleted. */
+  deletedLogs: string[];
 }
 
 export interface AssignedLog {
@@ -323,12 +443,29 @@ export interface AssignedLog {
   isRepeating?:
     | boolean
     | undefined;
-  /** Absent for a replay, without a `progress_format`, and until all nodes can store progress. */
+  /**
+   * Absent without a `progress_format`, until all nodes can store progress, and for a replay
+   * without `takes_notes`.
+   */
   progress?:
     | StoredProgress
     | undefined;
   /** Maximum age of the log's records. A stream sends no new answer if only this changes. */
-  retentionMs?: bigint | undefined;
+  retentionMs?:
+    | bigint
+    | undefined;
+  /**
+   * One bit for each of the log's 16 slots that this member has. The cursor counts only for these.
+   * Absent: it has all.
+   */
+  slots?: number | undefined;
+  jobs?: AssignedJobs | undefined;
+}
+
+export interface AssignedJobs {
+  /** No handler may start in these lanes, because a former owner has kept a job there. */
+  busyLanes: bigint[];
+  notes: JobNote[];
 }
 
 /** A restore keeps no producers, which would name the last result in each partition. */
@@ -375,6 +512,11 @@ export interface SyncStreamRequest {
   members: GroupMember[];
   /** Without `members`: the cursors that have moved since the last request. */
   cursors: MovedCursor[];
+}
+
+/** {@link SyncStreamRequest} as it is received: with the fields that a sender may leave out. */
+export interface DecodedSyncStreamRequest extends SyncStreamRequest {
+  members: DecodedGroupMember[];
 }
 
 export interface MovedCursor {
@@ -759,11 +901,11 @@ export interface DeleteGroupRequest {
 export interface DeleteGroupResponse {
 }
 
-function createBaseSyncRequest(): SyncRequest {
+function createBaseSyncRequest(): DecodedSyncRequest {
   return { members: [] };
 }
 
-export const SyncRequest: MessageFns<SyncRequest> = {
+export const SyncRequest: MessageFns<SyncRequest, DecodedSyncRequest> = {
   encode(message: SyncRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     for (const v of message.members) {
       GroupMember.encode(v!, writer.uint32(82).fork()).join();
@@ -771,7 +913,7 @@ export const SyncRequest: MessageFns<SyncRequest> = {
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): SyncRequest {
+  decode(input: BinaryReader | Uint8Array, length?: number): DecodedSyncRequest {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -804,17 +946,17 @@ export const SyncRequest: MessageFns<SyncRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<SyncRequest>, I>>(base?: I): SyncRequest {
+  create<I extends Exact<DeepPartial<SyncRequest>, I>>(base?: I): DecodedSyncRequest {
     return SyncRequest.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<SyncRequest>, I>>(object: I): SyncRequest {
+  fromPartial<I extends Exact<DeepPartial<SyncRequest>, I>>(object: I): DecodedSyncRequest {
     const message = createBaseSyncRequest();
     message.members = object.members?.map((e) => GroupMember.fromPartial(e)) || [];
     return message;
   },
 };
 
-function createBaseGroupMember(): GroupMember {
+function createBaseGroupMember(): DecodedGroupMember {
   return {
     group: "",
     memberId: "",
@@ -828,10 +970,14 @@ function createBaseGroupMember(): GroupMember {
     takesReplays: undefined,
     acceptsGaps: undefined,
     progressFormat: undefined,
+    takesNotes: undefined,
+    sharesKeys: undefined,
+    endedJobs: [],
+    keepsReplay: undefined,
   };
 }
 
-export const GroupMember: MessageFns<GroupMember> = {
+export const GroupMember: MessageFns<GroupMember, DecodedGroupMember> = {
   encode(message: GroupMember, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.group !== "") {
       writer.uint32(82).string(message.group);
@@ -886,10 +1032,22 @@ export const GroupMember: MessageFns<GroupMember> = {
     if (message.progressFormat !== undefined) {
       writer.uint32(402).string(message.progressFormat);
     }
+    if (message.takesNotes !== undefined) {
+      writer.uint32(480).bool(message.takesNotes);
+    }
+    if (message.sharesKeys !== undefined) {
+      writer.uint32(488).bool(message.sharesKeys);
+    }
+    for (const v of (message.endedJobs ?? [])) {
+      EndedJob.encode(v!, writer.uint32(498).fork()).join();
+    }
+    if (message.keepsReplay !== undefined) {
+      writer.uint32(504).bool(message.keepsReplay);
+    }
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): GroupMember {
+  decode(input: BinaryReader | Uint8Array, length?: number): DecodedGroupMember {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -1022,6 +1180,38 @@ export const GroupMember: MessageFns<GroupMember> = {
             message.progressFormat = reader.string();
             continue;
           }
+          case 60: {
+            if (tag !== 480) {
+              break;
+            }
+
+            message.takesNotes = reader.bool();
+            continue;
+          }
+          case 61: {
+            if (tag !== 488) {
+              break;
+            }
+
+            message.sharesKeys = reader.bool();
+            continue;
+          }
+          case 62: {
+            if (tag !== 498) {
+              break;
+            }
+
+            message.endedJobs.push(EndedJob.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 63: {
+            if (tag !== 504) {
+              break;
+            }
+
+            message.keepsReplay = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1034,10 +1224,10 @@ export const GroupMember: MessageFns<GroupMember> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<GroupMember>, I>>(base?: I): GroupMember {
+  create<I extends Exact<DeepPartial<GroupMember>, I>>(base?: I): DecodedGroupMember {
     return GroupMember.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<GroupMember>, I>>(object: I): GroupMember {
+  fromPartial<I extends Exact<DeepPartial<GroupMember>, I>>(object: I): DecodedGroupMember {
     const message = createBaseGroupMember();
     message.group = object.group ?? "";
     message.memberId = object.memberId ?? "";
@@ -1076,11 +1266,456 @@ export const GroupMember: MessageFns<GroupMember> = {
     message.takesReplays = object.takesReplays ?? undefined;
     message.acceptsGaps = object.acceptsGaps ?? undefined;
     message.progressFormat = object.progressFormat ?? undefined;
+    message.takesNotes = object.takesNotes ?? undefined;
+    message.sharesKeys = object.sharesKeys ?? undefined;
+    message.endedJobs = object.endedJobs?.map((e) => EndedJob.fromPartial(e)) || [];
+    message.keepsReplay = object.keepsReplay ?? undefined;
     return message;
   },
 };
 
-function createBaseHeldLog(): HeldLog {
+function createBaseKeptJob(): KeptJob {
+  return { offset: 0n, lane: 0n };
+}
+
+export const KeptJob: MessageFns<KeptJob> = {
+  encode(message: KeptJob, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.offset !== 0n) {
+      if (BigInt.asUintN(64, message.offset) !== message.offset) {
+        throw new globalThis.Error("value provided for field message.offset of type uint64 too large");
+      }
+      writer.uint32(80).uint64(message.offset);
+    }
+    if (message.lane !== 0n) {
+      if (BigInt.asUintN(64, message.lane) !== message.lane) {
+        throw new globalThis.Error("value provided for field message.lane of type uint64 too large");
+      }
+      writer.uint32(88).uint64(message.lane);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): KeptJob {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseKeptJob();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.offset = reader.uint64() as bigint;
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.lane = reader.uint64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<KeptJob>, I>>(base?: I): KeptJob {
+    return KeptJob.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<KeptJob>, I>>(object: I): KeptJob {
+    const message = createBaseKeptJob();
+    message.offset = (object.offset !== undefined && object.offset !== null) ? BigInt(object.offset) : 0n;
+    message.lane = (object.lane !== undefined && object.lane !== null) ? BigInt(object.lane) : 0n;
+    return message;
+  },
+};
+
+function createBaseEndedJob(): EndedJob {
+  return { logId: "", epoch: 0, offset: 0n, outcome: undefined };
+}
+
+export const EndedJob: MessageFns<EndedJob> = {
+  encode(message: EndedJob, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.logId !== "") {
+      writer.uint32(82).string(message.logId);
+    }
+    if (message.epoch !== 0) {
+      writer.uint32(88).uint32(message.epoch);
+    }
+    if (message.offset !== 0n) {
+      if (BigInt.asUintN(64, message.offset) !== message.offset) {
+        throw new globalThis.Error("value provided for field message.offset of type uint64 too large");
+      }
+      writer.uint32(96).uint64(message.offset);
+    }
+    if (message.outcome !== undefined) {
+      JobOutcome.encode(message.outcome, writer.uint32(106).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): EndedJob {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseEndedJob();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.logId = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.epoch = reader.uint32();
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.offset = reader.uint64() as bigint;
+            continue;
+          }
+          case 13: {
+            if (tag !== 106) {
+              break;
+            }
+
+            message.outcome = JobOutcome.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<EndedJob>, I>>(base?: I): EndedJob {
+    return EndedJob.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<EndedJob>, I>>(object: I): EndedJob {
+    const message = createBaseEndedJob();
+    message.logId = object.logId ?? "";
+    message.epoch = object.epoch ?? 0;
+    message.offset = (object.offset !== undefined && object.offset !== null) ? BigInt(object.offset) : 0n;
+    message.outcome = (object.outcome !== undefined && object.outcome !== null)
+      ? JobOutcome.fromPartial(object.outcome)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseJobOutcome(): JobOutcome {
+  return { kind: "", attempts: 0, dueAtMs: undefined, isPostponed: undefined, error: undefined };
+}
+
+export const JobOutcome: MessageFns<JobOutcome> = {
+  encode(message: JobOutcome, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.kind !== "") {
+      writer.uint32(82).string(message.kind);
+    }
+    if (message.attempts !== 0) {
+      writer.uint32(88).uint32(message.attempts);
+    }
+    if (message.dueAtMs !== undefined) {
+      if (BigInt.asUintN(64, message.dueAtMs) !== message.dueAtMs) {
+        throw new globalThis.Error("value provided for field message.dueAtMs of type uint64 too large");
+      }
+      writer.uint32(96).uint64(message.dueAtMs);
+    }
+    if (message.isPostponed !== undefined) {
+      writer.uint32(104).bool(message.isPostponed);
+    }
+    if (message.error !== undefined) {
+      writer.uint32(114).string(message.error);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): JobOutcome {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseJobOutcome();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.kind = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.attempts = reader.uint32();
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.dueAtMs = reader.uint64() as bigint;
+            continue;
+          }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.isPostponed = reader.bool();
+            continue;
+          }
+          case 14: {
+            if (tag !== 114) {
+              break;
+            }
+
+            message.error = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<JobOutcome>, I>>(base?: I): JobOutcome {
+    return JobOutcome.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<JobOutcome>, I>>(object: I): JobOutcome {
+    const message = createBaseJobOutcome();
+    message.kind = object.kind ?? "";
+    message.attempts = object.attempts ?? 0;
+    message.dueAtMs = (object.dueAtMs !== undefined && object.dueAtMs !== null) ? BigInt(object.dueAtMs) : undefined;
+    message.isPostponed = object.isPostponed ?? undefined;
+    message.error = object.error ?? undefined;
+    return message;
+  },
+};
+
+function createBaseJobNote(): JobNote {
+  return { id: 0, offset: 0n, lane: 0n, outcome: undefined };
+}
+
+export const JobNote: MessageFns<JobNote> = {
+  encode(message: JobNote, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.id !== 0) {
+      writer.uint32(80).uint32(message.id);
+    }
+    if (message.offset !== 0n) {
+      if (BigInt.asUintN(64, message.offset) !== message.offset) {
+        throw new globalThis.Error("value provided for field message.offset of type uint64 too large");
+      }
+      writer.uint32(88).uint64(message.offset);
+    }
+    if (message.lane !== 0n) {
+      if (BigInt.asUintN(64, message.lane) !== message.lane) {
+        throw new globalThis.Error("value provided for field message.lane of type uint64 too large");
+      }
+      writer.uint32(96).uint64(message.lane);
+    }
+    if (message.outcome !== undefined) {
+      JobOutcome.encode(message.outcome, writer.uint32(106).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): JobNote {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseJobNote();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.id = reader.uint32();
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.offset = reader.uint64() as bigint;
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.lane = reader.uint64() as bigint;
+            continue;
+          }
+          case 13: {
+            if (tag !== 106) {
+              break;
+            }
+
+            message.outcome = JobOutcome.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<JobNote>, I>>(base?: I): JobNote {
+    return JobNote.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<JobNote>, I>>(object: I): JobNote {
+    const message = createBaseJobNote();
+    message.id = object.id ?? 0;
+    message.offset = (object.offset !== undefined && object.offset !== null) ? BigInt(object.offset) : 0n;
+    message.lane = (object.lane !== undefined && object.lane !== null) ? BigInt(object.lane) : 0n;
+    message.outcome = (object.outcome !== undefined && object.outcome !== null)
+      ? JobOutcome.fromPartial(object.outcome)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseKeptLog(): KeptLog {
+  return { logId: "", epoch: 0 };
+}
+
+export const KeptLog: MessageFns<KeptLog> = {
+  encode(message: KeptLog, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.logId !== "") {
+      writer.uint32(82).string(message.logId);
+    }
+    if (message.epoch !== 0) {
+      writer.uint32(88).uint32(message.epoch);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): KeptLog {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseKeptLog();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.logId = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.epoch = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<KeptLog>, I>>(base?: I): KeptLog {
+    return KeptLog.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<KeptLog>, I>>(object: I): KeptLog {
+    const message = createBaseKeptLog();
+    message.logId = object.logId ?? "";
+    message.epoch = object.epoch ?? 0;
+    return message;
+  },
+};
+
+function createBaseHeldLog(): DecodedHeldLog {
   return {
     logId: "",
     epoch: 0,
@@ -1095,10 +1730,12 @@ function createBaseHeldLog(): HeldLog {
     hasBegun: undefined,
     lastFailure: undefined,
     wait: undefined,
+    keptJobs: [],
+    settledNotes: [],
   };
 }
 
-export const HeldLog: MessageFns<HeldLog> = {
+export const HeldLog: MessageFns<HeldLog, DecodedHeldLog> = {
   encode(message: HeldLog, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.logId !== "") {
       writer.uint32(82).string(message.logId);
@@ -1148,10 +1785,20 @@ export const HeldLog: MessageFns<HeldLog> = {
     if (message.wait !== undefined) {
       LogWait.encode(message.wait, writer.uint32(650).fork()).join();
     }
+    for (const v of (message.keptJobs ?? [])) {
+      KeptJob.encode(v!, writer.uint32(722).fork()).join();
+    }
+    if ((message.settledNotes ?? []).length !== 0) {
+      writer.uint32(730).fork();
+      for (const v of (message.settledNotes ?? [])) {
+        writer.uint32(v);
+      }
+      writer.join();
+    }
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): HeldLog {
+  decode(input: BinaryReader | Uint8Array, length?: number): DecodedHeldLog {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -1268,6 +1915,32 @@ export const HeldLog: MessageFns<HeldLog> = {
             message.wait = LogWait.decode(reader, reader.uint32());
             continue;
           }
+          case 90: {
+            if (tag !== 722) {
+              break;
+            }
+
+            message.keptJobs.push(KeptJob.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 91: {
+            if (tag === 728) {
+              message.settledNotes.push(reader.uint32());
+
+              continue;
+            }
+
+            if (tag === 730) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.settledNotes.push(reader.uint32());
+              }
+
+              continue;
+            }
+
+            break;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1280,10 +1953,10 @@ export const HeldLog: MessageFns<HeldLog> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<HeldLog>, I>>(base?: I): HeldLog {
+  create<I extends Exact<DeepPartial<HeldLog>, I>>(base?: I): DecodedHeldLog {
     return HeldLog.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<HeldLog>, I>>(object: I): HeldLog {
+  fromPartial<I extends Exact<DeepPartial<HeldLog>, I>>(object: I): DecodedHeldLog {
     const message = createBaseHeldLog();
     message.logId = object.logId ?? "";
     message.epoch = object.epoch ?? 0;
@@ -1310,6 +1983,8 @@ export const HeldLog: MessageFns<HeldLog> = {
       ? RecordFailure.fromPartial(object.lastFailure)
       : undefined;
     message.wait = (object.wait !== undefined && object.wait !== null) ? LogWait.fromPartial(object.wait) : undefined;
+    message.keptJobs = object.keptJobs?.map((e) => KeptJob.fromPartial(e)) || [];
+    message.settledNotes = object.settledNotes?.map((e) => e) || [];
     return message;
   },
 };
@@ -1534,11 +2209,11 @@ export const LogWait: MessageFns<LogWait> = {
   },
 };
 
-function createBaseProgress(): Progress {
-  return { sequence: 0, data: new Uint8Array(0), front: 0n, waiting: 0 };
+function createBaseProgress(): DecodedProgress {
+  return { sequence: 0, data: new Uint8Array(0), front: 0n, waiting: 0, counts: [] };
 }
 
-export const Progress: MessageFns<Progress> = {
+export const Progress: MessageFns<Progress, DecodedProgress> = {
   encode(message: Progress, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.sequence !== 0) {
       writer.uint32(80).uint32(message.sequence);
@@ -1555,10 +2230,17 @@ export const Progress: MessageFns<Progress> = {
     if (message.waiting !== 0) {
       writer.uint32(104).uint32(message.waiting);
     }
+    if ((message.counts ?? []).length !== 0) {
+      writer.uint32(162).fork();
+      for (const v of (message.counts ?? [])) {
+        writer.uint32(v);
+      }
+      writer.join();
+    }
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): Progress {
+  decode(input: BinaryReader | Uint8Array, length?: number): DecodedProgress {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -1603,6 +2285,24 @@ export const Progress: MessageFns<Progress> = {
             message.waiting = reader.uint32();
             continue;
           }
+          case 20: {
+            if (tag === 160) {
+              message.counts.push(reader.uint32());
+
+              continue;
+            }
+
+            if (tag === 162) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.counts.push(reader.uint32());
+              }
+
+              continue;
+            }
+
+            break;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1615,21 +2315,22 @@ export const Progress: MessageFns<Progress> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<Progress>, I>>(base?: I): Progress {
+  create<I extends Exact<DeepPartial<Progress>, I>>(base?: I): DecodedProgress {
     return Progress.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<Progress>, I>>(object: I): Progress {
+  fromPartial<I extends Exact<DeepPartial<Progress>, I>>(object: I): DecodedProgress {
     const message = createBaseProgress();
     message.sequence = object.sequence ?? 0;
     message.data = object.data ?? new Uint8Array(0);
     message.front = (object.front !== undefined && object.front !== null) ? BigInt(object.front) : 0n;
     message.waiting = object.waiting ?? 0;
+    message.counts = object.counts?.map((e) => e) || [];
     return message;
   },
 };
 
 function createBaseStoredProgress(): StoredProgress {
-  return { sequence: 0, data: undefined };
+  return { sequence: 0, data: undefined, format: undefined, counts: undefined };
 }
 
 export const StoredProgress: MessageFns<StoredProgress> = {
@@ -1639,6 +2340,12 @@ export const StoredProgress: MessageFns<StoredProgress> = {
     }
     if (message.data !== undefined) {
       writer.uint32(90).bytes(message.data);
+    }
+    if (message.format !== undefined) {
+      writer.uint32(162).string(message.format);
+    }
+    if (message.counts !== undefined) {
+      LaneCounts.encode(message.counts, writer.uint32(170).fork()).join();
     }
     return writer;
   },
@@ -1672,6 +2379,22 @@ export const StoredProgress: MessageFns<StoredProgress> = {
             message.data = reader.bytes();
             continue;
           }
+          case 20: {
+            if (tag !== 162) {
+              break;
+            }
+
+            message.format = reader.string();
+            continue;
+          }
+          case 21: {
+            if (tag !== 170) {
+              break;
+            }
+
+            message.counts = LaneCounts.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1691,6 +2414,79 @@ export const StoredProgress: MessageFns<StoredProgress> = {
     const message = createBaseStoredProgress();
     message.sequence = object.sequence ?? 0;
     message.data = object.data ?? undefined;
+    message.format = object.format ?? undefined;
+    message.counts = (object.counts !== undefined && object.counts !== null)
+      ? LaneCounts.fromPartial(object.counts)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseLaneCounts(): LaneCounts {
+  return { values: [] };
+}
+
+export const LaneCounts: MessageFns<LaneCounts> = {
+  encode(message: LaneCounts, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.values.length !== 0) {
+      writer.uint32(82).fork();
+      for (const v of message.values) {
+        writer.uint32(v);
+      }
+      writer.join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): LaneCounts {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseLaneCounts();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag === 80) {
+              message.values.push(reader.uint32());
+
+              continue;
+            }
+
+            if (tag === 82) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.values.push(reader.uint32());
+              }
+
+              continue;
+            }
+
+            break;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<LaneCounts>, I>>(base?: I): LaneCounts {
+    return LaneCounts.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<LaneCounts>, I>>(object: I): LaneCounts {
+    const message = createBaseLaneCounts();
+    message.values = object.values?.map((e) => e) || [];
     return message;
   },
 };
@@ -2155,6 +2951,7 @@ function createBaseMemberState(): MemberState {
     missingPartition: undefined,
     unreadAncestor: undefined,
     ownsHeld: undefined,
+    former: undefined,
   };
 }
 
@@ -2183,6 +2980,9 @@ export const MemberState: MessageFns<MemberState> = {
     }
     if (message.ownsHeld !== undefined) {
       writer.uint32(240).bool(message.ownsHeld);
+    }
+    if (message.former !== undefined) {
+      FormerLogs.encode(message.former, writer.uint32(482).fork()).join();
     }
     return writer;
   },
@@ -2264,6 +3064,14 @@ export const MemberState: MessageFns<MemberState> = {
             message.ownsHeld = reader.bool();
             continue;
           }
+          case 60: {
+            if (tag !== 482) {
+              break;
+            }
+
+            message.former = FormerLogs.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2291,6 +3099,88 @@ export const MemberState: MessageFns<MemberState> = {
     message.missingPartition = object.missingPartition ?? undefined;
     message.unreadAncestor = object.unreadAncestor ?? undefined;
     message.ownsHeld = object.ownsHeld ?? undefined;
+    message.former = (object.former !== undefined && object.former !== null)
+      ? FormerLogs.fromPartial(object.former)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseFormerLogs(): FormerLogs {
+  return { mayKeepJobs: false, keptLogs: [], deletedLogs: [] };
+}
+
+export const FormerLogs: MessageFns<FormerLogs> = {
+  encode(message: FormerLogs, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.mayKeepJobs !== false) {
+      writer.uint32(80).bool(message.mayKeepJobs);
+    }
+    for (const v of message.keptLogs) {
+      KeptLog.encode(v!, writer.uint32(90).fork()).join();
+    }
+    for (const v of message.deletedLogs) {
+      writer.uint32(98).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): FormerLogs {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFormerLogs();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.mayKeepJobs = reader.bool();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.keptLogs.push(KeptLog.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.deletedLogs.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<FormerLogs>, I>>(base?: I): FormerLogs {
+    return FormerLogs.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<FormerLogs>, I>>(object: I): FormerLogs {
+    const message = createBaseFormerLogs();
+    message.mayKeepJobs = object.mayKeepJobs ?? false;
+    message.keptLogs = object.keptLogs?.map((e) => KeptLog.fromPartial(e)) || [];
+    message.deletedLogs = object.deletedLogs?.map((e) => e) || [];
     return message;
   },
 };
@@ -2312,6 +3202,8 @@ function createBaseAssignedLog(): AssignedLog {
     isRepeating: undefined,
     progress: undefined,
     retentionMs: undefined,
+    slots: undefined,
+    jobs: undefined,
   };
 }
 
@@ -2370,6 +3262,12 @@ export const AssignedLog: MessageFns<AssignedLog> = {
         throw new globalThis.Error("value provided for field message.retentionMs of type uint64 too large");
       }
       writer.uint32(640).uint64(message.retentionMs);
+    }
+    if (message.slots !== undefined) {
+      writer.uint32(720).uint32(message.slots);
+    }
+    if (message.jobs !== undefined) {
+      AssignedJobs.encode(message.jobs, writer.uint32(730).fork()).join();
     }
     return writer;
   },
@@ -2507,6 +3405,22 @@ export const AssignedLog: MessageFns<AssignedLog> = {
             message.retentionMs = reader.uint64() as bigint;
             continue;
           }
+          case 90: {
+            if (tag !== 720) {
+              break;
+            }
+
+            message.slots = reader.uint32();
+            continue;
+          }
+          case 91: {
+            if (tag !== 730) {
+              break;
+            }
+
+            message.jobs = AssignedJobs.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2549,6 +3463,94 @@ export const AssignedLog: MessageFns<AssignedLog> = {
     message.retentionMs = (object.retentionMs !== undefined && object.retentionMs !== null)
       ? BigInt(object.retentionMs)
       : undefined;
+    message.slots = object.slots ?? undefined;
+    message.jobs = (object.jobs !== undefined && object.jobs !== null)
+      ? AssignedJobs.fromPartial(object.jobs)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseAssignedJobs(): AssignedJobs {
+  return { busyLanes: [], notes: [] };
+}
+
+export const AssignedJobs: MessageFns<AssignedJobs> = {
+  encode(message: AssignedJobs, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.busyLanes.length !== 0) {
+      writer.uint32(82).fork();
+      for (const v of message.busyLanes) {
+        if (BigInt.asUintN(64, v) !== v) {
+          throw new globalThis.Error("a value provided in array field busyLanes of type uint64 is too large");
+        }
+        writer.uint64(v);
+      }
+      writer.join();
+    }
+    for (const v of message.notes) {
+      JobNote.encode(v!, writer.uint32(90).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): AssignedJobs {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseAssignedJobs();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag === 80) {
+              message.busyLanes.push(reader.uint64() as bigint);
+
+              continue;
+            }
+
+            if (tag === 82) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.busyLanes.push(reader.uint64() as bigint);
+              }
+
+              continue;
+            }
+
+            break;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.notes.push(JobNote.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<AssignedJobs>, I>>(base?: I): AssignedJobs {
+    return AssignedJobs.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<AssignedJobs>, I>>(object: I): AssignedJobs {
+    const message = createBaseAssignedJobs();
+    message.busyLanes = object.busyLanes?.map((e) => BigInt(e)) || [];
+    message.notes = object.notes?.map((e) => JobNote.fromPartial(e)) || [];
     return message;
   },
 };
@@ -2857,11 +3859,11 @@ export const AssignedReplay: MessageFns<AssignedReplay> = {
   },
 };
 
-function createBaseSyncStreamRequest(): SyncStreamRequest {
+function createBaseSyncStreamRequest(): DecodedSyncStreamRequest {
   return { members: [], cursors: [] };
 }
 
-export const SyncStreamRequest: MessageFns<SyncStreamRequest> = {
+export const SyncStreamRequest: MessageFns<SyncStreamRequest, DecodedSyncStreamRequest> = {
   encode(message: SyncStreamRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     for (const v of message.members) {
       GroupMember.encode(v!, writer.uint32(82).fork()).join();
@@ -2872,7 +3874,7 @@ export const SyncStreamRequest: MessageFns<SyncStreamRequest> = {
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): SyncStreamRequest {
+  decode(input: BinaryReader | Uint8Array, length?: number): DecodedSyncStreamRequest {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -2913,10 +3915,10 @@ export const SyncStreamRequest: MessageFns<SyncStreamRequest> = {
     }
   },
 
-  create<I extends Exact<DeepPartial<SyncStreamRequest>, I>>(base?: I): SyncStreamRequest {
+  create<I extends Exact<DeepPartial<SyncStreamRequest>, I>>(base?: I): DecodedSyncStreamRequest {
     return SyncStreamRequest.fromPartial(base ?? ({} as any));
   },
-  fromPartial<I extends Exact<DeepPartial<SyncStreamRequest>, I>>(object: I): SyncStreamRequest {
+  fromPartial<I extends Exact<DeepPartial<SyncStreamRequest>, I>>(object: I): DecodedSyncStreamRequest {
     const message = createBaseSyncStreamRequest();
     message.members = object.members?.map((e) => GroupMember.fromPartial(e)) || [];
     message.cursors = object.cursors?.map((e) => MovedCursor.fromPartial(e)) || [];

@@ -1,0 +1,57 @@
+import type { LaneKind } from '@commitlog/api/client';
+import type { World } from '@commitlog/simulation/cluster';
+import type { HandlerContext } from '../../src/public/handler.js';
+import type { Plan } from '../plan.js';
+
+/** A handler of a log or of its replay. */
+export interface RunningJob {
+  readonly member: string;
+  readonly by: LaneKind;
+  readonly key: string;
+  /** `<log id>#<offset>`, and another text for a replayed letter. */
+  readonly record: string;
+  readonly context: HandlerContext;
+}
+
+/** Checks the limits on handlers, and that no key or record runs twice at once in a group. */
+export class RunningJobs {
+  /** When the lease of each member ends. After that, its handlers may overlap with others. */
+  readonly leasesMs: Map<string, number> = new Map();
+  /** The records that have started at least once. */
+  readonly started: Set<string> = new Set();
+  readonly #world: World<Plan>;
+  readonly #jobs: Set<RunningJob> = new Set();
+
+  constructor(world: World<Plan>) {
+    this.#world = world;
+  }
+
+  /** @returns a function to call at its end */
+  start(job: RunningJob, runningMax: number): () => void {
+    const { member, by, key, record, context } = job;
+    const world = this.#world;
+    if (!this.hasFreeSlot(member, context.logId, runningMax))
+      world.violated('handlers stay within their limits', `${record} starts in ${member}`);
+    for (const other of this.#running) {
+      const isSameKey = by === 'key' && other.by === by && other.key === key && other.context.logId === context.logId;
+      if (
+        (isSameKey || (other.record === record && record.startsWith(context.logId))) &&
+        world.nowMs < this.leasesMs.get(other.member)!
+      )
+        world.violated('no key runs twice at once', `${record} starts during ${other.record} in ${other.member}`);
+    }
+    this.started.add(record);
+    this.#jobs.add(job);
+    return () => void this.#jobs.delete(job);
+  }
+
+  hasFreeSlot(member: string, logId: string, runningMax: number): boolean {
+    const { maxHandlers = Number.POSITIVE_INFINITY } = this.#world.plan.limits;
+    const own = this.#running.filter((job) => job.member === member);
+    return own.length < maxHandlers && own.filter(({ context }) => context.logId === logId).length < runningMax;
+  }
+
+  get #running(): readonly RunningJob[] {
+    return [...this.#jobs].filter(({ context }) => !context.signal.aborted);
+  }
+}

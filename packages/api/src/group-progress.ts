@@ -1,0 +1,147 @@
+import { Buffer } from 'node:buffer';
+
+/** Which records share a lane, and so are processed in order. */
+export type LaneKind = 'log' | 'key' | 'record';
+
+/**
+ * How far an owner has come beyond its cursor. A record before the front is finished, unless its
+ * lane is listed with its offset or a lower one.
+ */
+export interface Progress {
+  readonly front: number;
+  /** The front of each slot, if they differ because shares were joined. `front` is the highest. */
+  readonly fronts?: readonly number[] | undefined;
+  readonly lanes: readonly LaneProgress[];
+}
+
+export interface LaneProgress {
+  /** Of the key, with 48 bits. */
+  readonly hash: number;
+  /** The lane has no unfinished record before this offset. */
+  readonly offset: number;
+  readonly retry: Retry | undefined;
+  /** Number of its unfinished records. Only for display. Default: 1. */
+  readonly count?: number | undefined;
+}
+
+/** What is known of a record whose handler has run without finishing it. */
+export interface Retry {
+  /** Number of failed attempts. */
+  readonly attempts: number;
+  /** When the next attempt may start, in ms since 1970. */
+  readonly dueAtMs: number;
+  /** Whether the handler has chosen that time. */
+  readonly isPostponed: boolean;
+  /** Whether `runBatches` gives this record to the handler alone. Default: false. */
+  readonly isSingle?: boolean | undefined;
+}
+
+/** An owner opens no further lane at this number. A join of shares may give it more. */
+export const lanesMax = 1000;
+/** The lanes of a log are divided into slots. A share is a set of them, with one bit for each. */
+export const slotCount = 16;
+export const allSlots: number = 2 ** slotCount - 1;
+/** Maximum number of jobs that the former owners of a log keep. */
+export const keptJobsMax = 2000;
+
+/*
+ * The bytes are little-endian: the front (f64), and for each lane its hash (u48), its distance from
+ * the front (u48), its due time (u48), and eight times its attempts plus the flags (u24). The
+ * distances of the slots' fronts (u48) may follow. Release 0.3.0 cannot decode that length, so it
+ * discards such progress, and begins at the cursor.
+ */
+const frontBytes = 8;
+const laneBytes = 21;
+const frontsBytes = 6 * slotCount;
+/** Release 0.3.0 also sets the flag 2, which is ignored. */
+const flags = { isPostponed: 1, isSingle: 4 } as const;
+
+export function progressFormatOf(by: LaneKind): string {
+  return `${by}/1`;
+}
+
+/** The reverse of {@link progressFormatOf}; `undefined` for the format of another client. */
+export function laneKindOf(format: string | undefined): LaneKind | undefined {
+  return (['log', 'key', 'record'] as const).find((by) => progressFormatOf(by) === format);
+}
+
+/** As `Progress` in `groups.proto`. */
+export interface EncodedProgress {
+  readonly data: Buffer;
+  readonly front: number;
+  readonly waiting: number;
+  readonly counts: number[];
+}
+
+export function encodeProgress({ front, fronts = [], lanes }: Progress): EncodedProgress {
+  const ahead = fronts.some((each) => each !== front) ? fronts : [];
+  const bytes = Buffer.alloc(frontBytes + lanes.length * laneBytes + (ahead.length > 0 ? frontsBytes : 0));
+  let at = bytes.writeDoubleLE(front);
+  for (const { hash, offset, retry } of lanes) {
+    const set = (retry?.isPostponed ? flags.isPostponed : 0) | (retry?.isSingle ? flags.isSingle : 0);
+    at = bytes.writeUIntLE(hash, at, 6);
+    at = bytes.writeUIntLE(front - offset, at, 6);
+    at = bytes.writeUIntLE(retry === undefined ? 0 : Math.max(1, retry.dueAtMs), at, 6);
+    at = bytes.writeUIntLE(8 * (retry?.attempts ?? 0) + set, at, 3);
+  }
+  for (const each of ahead) at = bytes.writeUIntLE(front - each, at, 6);
+  const counts = lanes.map(({ count = 1 }) => count);
+  const waiting = lanes.filter(({ retry }) => retry !== undefined).length;
+  return { data: bytes, front, waiting, counts: counts.some((count) => count > 1) ? counts : [] };
+}
+
+/** @returns `undefined` unless the bytes are from {@link encodeProgress} */
+export function decodeProgress(data: Uint8Array, counts: readonly number[] = []): Progress | undefined {
+  const bytes = Buffer.from(data);
+  const hasFronts = bytes.length % laneBytes !== frontBytes;
+  const lanesEnd = bytes.length - (hasFronts ? frontsBytes : 0);
+  if (lanesEnd % laneBytes !== frontBytes) return undefined;
+  const front = bytes.readDoubleLE();
+  const lanes: LaneProgress[] = [];
+  for (let at = frontBytes; at < lanesEnd; at += laneBytes) {
+    const dueAtMs = bytes.readUIntLE(at + 12, 6);
+    const last = bytes.readUIntLE(at + 18, 3);
+    const isPostponed = (last & flags.isPostponed) !== 0;
+    const isSingle = (last & flags.isSingle) !== 0;
+    lanes.push({
+      hash: bytes.readUIntLE(at, 6),
+      offset: front - bytes.readUIntLE(at + 6, 6),
+      retry: dueAtMs === 0 ? undefined : { attempts: last >>> 3, dueAtMs, isPostponed, isSingle },
+      count: counts[lanes.length],
+    });
+  }
+  const fronts = hasFronts
+    ? slotsIn(allSlots).map((slot) => front - bytes.readUIntLE(lanesEnd + 6 * slot, 6))
+    : undefined;
+  return Number.isSafeInteger(front) ? { front, fronts, lanes } : undefined;
+}
+
+/** The lowest bits of a key's hash are weak, and the highest bits of an offset never change. */
+export function slotOf(hash: number): number {
+  return (hash + Math.floor(hash / 2 ** 44)) % slotCount;
+}
+
+export function hasSlot(slots: number, slot: number): boolean {
+  return (slots & (1 << slot)) !== 0;
+}
+
+export function slotsIn(slots: number): number[] {
+  return [...Array(slotCount).keys()].filter((slot) => hasSlot(slots, slot));
+}
+
+export function frontOf({ front, fronts }: Progress, slot: number): number {
+  return fronts?.[slot] ?? front;
+}
+
+/** The lane of a record. Stored progress has these numbers, so they are part of its format. */
+export function laneHashOf(by: LaneKind, { offset, key }: { offset: number; key: Uint8Array | undefined }): number {
+  if (by === 'record') return offset % 2 ** 48;
+  if (by === 'log' || key === undefined) return 0;
+  // FNV-1a, and a second state with MurmurHash2's multiplier. A collision only joins two lanes.
+  let [low, high] = [0x811c9dc5, key.length];
+  for (let at = 0; at < key.length; at += 1) {
+    low = Math.imul(low ^ key[at]!, 0x01000193);
+    high = Math.imul(high ^ (high >>> 15) ^ key[at]!, 0x5bd1e995);
+  }
+  return (high >>> 16) * 2 ** 32 + (low >>> 0);
+}
