@@ -34,8 +34,13 @@ it.concurrent.each(['journey.ts', 'two-workers.ts'])('%s prints what the README 
   expect(readme).toContain(`\`\`\`\n${await run(name)}\`\`\``);
 });
 
-it.concurrent('webhooks.ts prints what the guide to workers shows', async () => {
-  expect(read('../../docs/workers.md')).toContain(`\`\`\`\n${await run('webhooks.ts')}\`\`\``);
+it.concurrent('webhooks.ts prints the events of each customer in order', async () => {
+  expect((await run('webhooks.ts')).trim().split('\n')).toEqual([
+    'ada: ordered 500, ordered 500, ordered 200, paid 200',
+    'bob: ordered 429, ordered 200, paid 200',
+    'cy: ordered 410, paid 200',
+    'dead letter: cy ordered',
+  ]);
 });
 
 it.concurrent('the test in the README at the top passes', async () => {

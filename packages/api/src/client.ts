@@ -19,6 +19,7 @@ export {
   allSlots,
   decodeProgress,
   encodeProgress,
+  finishedIn,
   frontOf,
   hasSlot,
   keptJobsMax,

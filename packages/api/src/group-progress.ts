@@ -41,7 +41,7 @@ export const lanesMax = 1000;
 /** The lanes of a log are divided into slots. A share is a set of them, with one bit for each. */
 export const slotCount = 16;
 export const allSlots: number = 2 ** slotCount - 1;
-/** Maximum number of jobs that the former owners of a log keep. */
+/** Maximum number of kept jobs and notes in a group. */
 export const keptJobsMax = 2000;
 
 /*
@@ -133,8 +133,24 @@ export function frontOf({ front, fronts }: Progress, slot: number): number {
   return fronts?.[slot] ?? front;
 }
 
+/** What decides the lane of a record. */
+interface KeyedRecord {
+  readonly offset: number;
+  readonly key: Uint8Array | undefined;
+}
+
+/** Tells which records after the cursor are finished. */
+export function finishedIn(progress: Progress, by: LaneKind): (record: KeyedRecord) => boolean {
+  const offsets = new Map(progress.lanes.map(({ hash, offset }) => [hash, offset]));
+  return (record) => {
+    if (by === 'log' || record.offset >= progress.front) return false;
+    const hash = laneHashOf(by, record);
+    return record.offset < (offsets.get(hash) ?? frontOf(progress, slotOf(hash)));
+  };
+}
+
 /** The lane of a record. Stored progress has these numbers, so they are part of its format. */
-export function laneHashOf(by: LaneKind, { offset, key }: { offset: number; key: Uint8Array | undefined }): number {
+export function laneHashOf(by: LaneKind, { offset, key }: KeyedRecord): number {
   if (by === 'record') return offset % 2 ** 48;
   if (by === 'log' || key === undefined) return 0;
   // FNV-1a, and a second state with MurmurHash2's multiplier. A collision only joins two lanes.

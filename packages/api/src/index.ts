@@ -41,6 +41,7 @@ export {
   allSlots,
   decodeProgress,
   encodeProgress,
+  finishedIn,
   frontOf,
   hasSlot,
   keptJobsMax,

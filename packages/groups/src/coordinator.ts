@@ -320,7 +320,7 @@ export class GroupCoordinator {
     return {
       error: undefined,
       logs: assignedLogs(heard, this.#index, room),
-      former: formerLogs(heard, this.#index),
+      former: formerLogs(heard, this.#index, this.#progressRoom.isFull),
       leaseMs,
       syncEveryMs,
       ownsHeld: group?.ownsHeld(id) && replay?.ownsHeld(id) !== false,

@@ -82,7 +82,8 @@ export class BatchFeed {
   next(): Promise<void> {
     const worker = this.#worker;
     const batch = worker.letters.isKnown ? this.ahead.take() : undefined;
-    this.#with.replay?.processed(worker.cursor);
+    // Lanes know the origins of their records, and their cursor may stay behind for long.
+    this.#with.replay?.processed(this.#init.hasLanes ? Number.POSITIVE_INFINITY : worker.cursor);
     return batch === undefined ? this.#idle() : this.#process(batch);
   }
 

@@ -1,4 +1,4 @@
-import { type groupsV1, keptJobsMax, type WaitReason } from '@commitlog/api/client';
+import type { groupsV1, WaitReason } from '@commitlog/api/client';
 import type { RecordView } from '@commitlog/record';
 import { sleep, type Timer } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
@@ -264,7 +264,8 @@ export class LogWorker implements LogWork {
 
   /** The offset that the program sees. A replay counts the offsets of the dead-letter log. */
   originOf(offset: number): number {
-    return this.#with.replay?.originOf(offset) ?? offset;
+    const { replay } = this.#with;
+    return replay === undefined ? offset : (this.processor.originOf?.(offset) ?? replay.originOf(offset));
   }
 
   /** Begins a read of the log, or of the dead letters that this worker replays. */
@@ -395,10 +396,10 @@ export class LogWorker implements LogWork {
     await this.#running;
   }
 
-  keepJobs(): KeptJobs | undefined {
+  keepJobs(countMax: number): KeptJobs | undefined {
     const { count } = this.#calls;
     const isBound = this.#isLost || this.#isDeleted || this.#soughtOffset !== undefined || this.recovery?.isAlone;
-    if (isBound || count === 0 || count > this.position.ownOf(keptJobsMax)) return undefined;
+    if (isBound || count === 0 || count > countMax) return undefined;
     const jobs = this.processor.keepJobs?.(count);
     this.kept = jobs && new KeptJobs(this.assigned, jobs, this.#with.syncSoon);
     return this.kept;

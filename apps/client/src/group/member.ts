@@ -26,7 +26,7 @@ export interface LogWork {
   /** Starts no more handlers. Resolves when none is running: the cursor is final. Never rejects. */
   end(): Promise<void>;
   /** After `end`: makes the cursor final while handlers still run, if that is possible now. */
-  keepJobs?(): KeptJobs | undefined;
+  keepJobs?(countMax: number): KeptJobs | undefined;
   /** The log was deleted. */
   deleted?(): void;
   /** The lease has ended, and the cluster does not answer: another member may have the log. */
@@ -214,7 +214,7 @@ export class Member implements SyncedMember {
     if (!this.#isLeaving) for (const log of assigned.values()) if (!this.#hasEndingSource(log)) this.#begin(log);
     this.#endStrayReplays();
     // An earlier answer may have counted on this member as the next owner.
-    if (former?.mayKeepJobs && this.#isLeavingSent === this.#isLeaving) this.#keepJobs();
+    if (this.#sharesKeys && this.#isLeavingSent === this.#isLeaving) this.#keepJobs(former?.roomForJobs ?? 0);
     this.#isGone = this.#isLeavingSent && this.#held.size === 0 && this.#keeping.size === 0;
     this.#changes.notify();
     this.#with.onSynced(state);
@@ -375,7 +375,10 @@ export class Member implements SyncedMember {
     // The next owner must know the keys that are busy in the log's replay.
     const isRunningReplay = (other: Holding): boolean =>
       other.phase !== 'released' && this.#sourceOf(other.assigned) === holding;
-    if (next === undefined && this.#replays.some(isRunningReplay)) return;
+    const replays = this.#replays.filter(isRunningReplay);
+    if (next === undefined && replays.length > 0) return;
+    // After a reset, a member that leaves waits for no handler of the log.
+    if (this.#isLeaving) for (const { work } of replays) work.abandon?.(abandonMs);
     holding.phase = 'released';
     if (next !== undefined && !this.#isLeaving) this.#begin(next);
     else this.#with.syncs.soon();
@@ -406,11 +409,13 @@ export class Member implements SyncedMember {
     }
   }
 
-  #keepJobs(): void {
+  #keepJobs(countMax: number): void {
+    let room = countMax;
     for (const holding of this.#held.values()) {
       if (!holding.isOverdue || holding.hasEnded || holding.kept !== undefined) continue;
-      holding.kept = holding.work.keepJobs?.();
+      holding.kept = holding.work.keepJobs?.(room);
       if (holding.kept === undefined) continue;
+      room -= holding.kept.all.length;
       this.#keeping.add(holding);
       this.#releaseIfDone(holding);
     }

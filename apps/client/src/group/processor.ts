@@ -38,6 +38,8 @@ export interface Processor {
    * @returns their jobs; `undefined` if it has other work than this number of handlers
    */
   keepJobs?(handlers: number): groupsV1.KeptJob[] | undefined;
+  /** Only with lanes: the offset that a replayed letter in process had in its source. */
+  originOf?(offset: number): number | undefined;
   /** Whether the first record of a lane is in process. */
   isRunning?(lane: number): boolean;
   /** Another worker no longer has a job in this lane. */

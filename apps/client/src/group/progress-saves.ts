@@ -3,12 +3,10 @@ import type { groupsV1 } from '@commitlog/api/client';
 import {
   decodeProgress,
   encodeProgress,
-  frontOf,
+  finishedIn,
   type LaneKind,
-  laneHashOf,
   laneKindOf,
   type Progress,
-  slotOf,
 } from '@commitlog/api/client';
 import type { RecordView } from '@commitlog/record';
 import { CommitlogError } from '../errors.js';
@@ -40,8 +38,7 @@ const none = Buffer.alloc(0);
 /** What the former owner has left. */
 interface FormerProgress extends Progress {
   readonly by: LaneKind;
-  /** The first unfinished offset of each lane. */
-  readonly offsets: ReadonlyMap<number, number>;
+  readonly isFinished: (view: RecordView) => boolean;
 }
 
 /** Keeps the cluster's copy of one log's progress up to date. */
@@ -69,7 +66,7 @@ export class ProgressSaves {
     const by = format === undefined ? components.by : laneKindOf(format);
     const former = data && decodeProgress(data, counts?.values);
     if (former !== undefined && by !== undefined && (by === components.by || components.inherits)) {
-      this.#former = { ...former, by, offsets: new Map(former.lanes.map(({ hash, offset }) => [hash, offset])) };
+      this.#former = { ...former, by, isFinished: finishedIn(former, by) };
     }
     this.#newest = { sequence, data: data ?? none, front: 0n, waiting: 0, counts: counts?.values ?? [] };
     this.#savedSequence = sequence;
@@ -89,15 +86,13 @@ export class ProgressSaves {
 
   /** Whether the former owner has left this record as the first one of its lane. */
   wasNext(lane: number, offset: number): boolean {
-    return this.#former?.offsets.get(lane) === offset;
+    return this.formerLanes.some((each) => each.hash === lane && each.offset === offset);
   }
 
   /** Whether a former owner with another `concurrency` has finished a record. */
   wasFinished(view: RecordView): boolean {
     const former = this.#former;
-    if (former === undefined || view.offset >= former.front || former.by === this.#with.by) return false;
-    const hash = laneHashOf(former.by, view);
-    return former.by !== 'log' && view.offset < (former.offsets.get(hash) ?? frontOf(former, slotOf(hash)));
+    return former !== undefined && former.by !== this.#with.by && former.isFinished(view);
   }
 
   /** Whether a next owner would get the progress that this one reports. */
@@ -156,7 +151,8 @@ export class ProgressSaves {
   ): groupsV1.Progress | undefined {
     const isWanted = (isNeeded || this.#isUrgent || cursor < this.#reported.front) && this.#isSupported;
     // Progress with other lanes stays true, and says more until this owner has reached its front.
-    const isFormerAhead = Math.max(cursor, progress?.front ?? 0) < (this.#former?.front ?? 0);
+    const reached = this.#with.by === 'log' ? cursor : Math.max(cursor, progress?.front ?? 0);
+    const isFormerAhead = reached < (this.#former?.front ?? 0);
     const keepsFormer = isFormerAhead && this.restored === undefined && this.#newest.sequence === 0 && !this.#isUrgent;
     const wanted = isWanted && !this.isDiscarding && !keepsFormer ? progress : undefined;
     if (!keepsFormer) this.#change(wanted);

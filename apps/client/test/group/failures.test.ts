@@ -105,6 +105,22 @@ test('callbacks replace the printing', async () => {
   expect([world.valuesOf('jobs.dead'), printed]).toEqual([['a', 'b', 'c'], []]);
 });
 
+test.each([
+  [3, 1],
+  [{ by: 'record' }, 0],
+] as const)('concurrency %j warns %i times that keys lose their order', async (concurrency, count) => {
+  const { world, printed } = start({ concurrency }, succeed);
+  await world.pass(100);
+  expect(printed).toEqual(Array(count).fill(expect.stringContaining("set { by: 'key', running: 3 }")));
+});
+
+test('an outage is printed although the program handles retries', async () => {
+  const { world, printed } = start({ retryMs, concurrency: { by: 'record' }, on: { retry() {} } }, refuse);
+  world.put('jobs', ...Array(200).fill('a'));
+  await world.pass(1000);
+  expect(printed).toEqual([expect.stringContaining('101 records of jobs have failed in a row')]);
+});
+
 test('retryLater is no failure', async () => {
   const { world, printed, held } = start({}, postpone);
   await world.pass(3000);

@@ -1,7 +1,15 @@
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { ConnectedWorld } from '../../src/group/connected-world.js';
-import { type Commitlog, type Consumer, connect, type LogRecord, type ReplayStep, text } from '../../src/index.js';
+import {
+  type Commitlog,
+  type Consumer,
+  connect,
+  type LogRecord,
+  type ReplayStep,
+  retryLater,
+  text,
+} from '../../src/index.js';
 
 let cluster: TestCluster;
 let client: Commitlog<string>;
@@ -39,9 +47,9 @@ async function fail(log: string, groups: readonly string[], ...values: readonly 
   }
 }
 
-async function replay(group: string): Promise<ReplayStep[]> {
+async function replay(group: string, toSource = false): Promise<ReplayStep[]> {
   const steps: ReplayStep[] = [];
-  for await (const step of client.groups.replay(group)) steps.push(step);
+  for await (const step of client.groups.replay(group, { toSource })) steps.push(step);
   return steps;
 }
 
@@ -139,6 +147,18 @@ test.concurrent('a letter that fails again keeps its origin, and waits for the n
   expect(failed).toEqual([1]);
   const { headers } = await client.log('debts.dead').get(1);
   expect(`${headers.find(({ key }) => key === 'commitlog-dead-offset')?.value}`).toBe('1');
+});
+
+test.concurrent('a replay to the source leaves out the letters that the group has finished', async () => {
+  await fail('half', ['half'], 'bad 1', 'bad 2');
+  await replay('half');
+  const seen: string[] = [];
+  const consumer = client.consumer({ group: 'half', logs: 'half', concurrency: 2 });
+  void consumer.run(({ value }) => (value === 'bad 1' ? retryLater({ afterMs: 600_000 }) : seen.push(value)));
+  await vi.waitUntil(() => seen.length > 0, patience);
+  await consumer.close();
+  await replay('half', true);
+  expect(await valuesOf('half')).toEqual(['bad 1', 'bad 2', 'bad 1']);
 });
 
 test.concurrent('a replay takes turns with the handlers of a busy log', async () => {

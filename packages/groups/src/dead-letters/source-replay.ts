@@ -1,4 +1,4 @@
-import { ApiError } from '@commitlog/api';
+import { ApiError, finishedIn, laneKindOf } from '@commitlog/api';
 import type { Session } from '@commitlog/broker';
 import type { Catalog } from '@commitlog/catalog';
 import { newId } from '@commitlog/cluster/internal';
@@ -17,6 +17,7 @@ import { type Clock, type Random, sleep } from '@commitlog/runtime';
 import type { IndexedLog } from '../logs/log-index.js';
 import type { Rounds } from '../rounds/rounds.js';
 import type { MemberReport } from '../state/member.js';
+import { decodedProgress } from '../state/progress.js';
 import { isWithin, type LetterRange } from '../state/superseded-letters.js';
 import type { Assignment, EarlierCoordinator } from './earlier-coordinator.js';
 import { type LetterPage, pageBytesMax, readLetters } from './letter-pages.js';
@@ -54,6 +55,8 @@ export class SourceReplay {
   /** The log as it was assigned. */
   #assigned: Assignment | undefined;
   #cursor = 0;
+  /** Tells the letters after the cursor that a replay to the group has finished. */
+  #isFinished: ReturnType<typeof finishedIn> | undefined;
 
   constructor(init: GroupLetters, components: SourceReplayComponents) {
     this.#init = init;
@@ -63,6 +66,8 @@ export class SourceReplay {
       ...{ id: newId(components.random), selection: { logs: new Set([init.letters.id]), version: 1 } },
       ...{ from: 'start', held: [], isLeaving: false, outputLog: init.source.name },
       ...{ host: 'replay', subscription: undefined },
+      // So it gets the progress of former owners.
+      takesNotes: true,
     };
   }
 
@@ -128,7 +133,12 @@ export class SourceReplay {
       change: (find, nowMs) => {
         const group = find(this.#group);
         group?.hear(report, nowMs);
-        return () => group?.logsOf(this.#report.id)[0]?.[1];
+        return () => {
+          const stored = group?.logsOf(this.#report.id)[0]?.[1];
+          const by = laneKindOf(stored?.progress?.format);
+          this.#isFinished = by && finishedIn(decodedProgress(stored!), by);
+          return stored;
+        };
       },
     });
   }
@@ -162,6 +172,7 @@ export class SourceReplay {
     let { next } = page;
     for (const { offset, value, key, time, headers } of page.records) {
       if (!isDeadLetterOf(group, headers) || isWithin(superseded, offset)) continue;
+      if (this.#isFinished?.({ offset, key })) continue;
       const record = { value, key, time, headers: replayedHeaders(headers) };
       if (!batch.add(record)) {
         next = offset;

@@ -1,4 +1,4 @@
-import { type groupsV1, laneKindOf } from '@commitlog/api';
+import { type groupsV1, keptJobsMax, laneKindOf } from '@commitlog/api';
 import type { IndexedLog, LogIndex } from '../logs/log-index.js';
 import { reportedResults } from '../restore/restored-cursors.js';
 import { reportedDeaths } from '../state/crashes.js';
@@ -30,7 +30,11 @@ export function assignedLogs(
   room: { bytes: number },
 ): groupsV1.AssignedLog[] {
   const { id, progressFormat, takesNotes, takesReplays } = report;
-  const heldLogs = new Map(progressFormat === undefined ? [] : report.held.map((held) => [held.log, held]));
+  const heldLogs = new Map(
+    progressFormat === undefined
+      ? []
+      : report.held.filter(({ isReleased }) => !isReleased).map((held) => [held.log, held]),
+  );
   // A log and its replay have the same keys, but different records.
   const hasKeyLanes = takesNotes && laneKindOf(progressFormat) === 'key';
   const keptIn = (of: Group | undefined, log: string): readonly KeptJob[] =>
@@ -68,11 +72,16 @@ export function assignedLogs(
   return logs;
 }
 
-export function formerLogs({ report: { id, held }, group, replay }: Heard, index: LogIndex): groupsV1.FormerLogs {
+export function formerLogs(
+  { report: { id, held }, group, replay }: Heard,
+  index: LogIndex,
+  isStoreFull: boolean,
+): groupsV1.FormerLogs {
   const keptReplays = replay?.keptLogsOf(id).map(({ logId, epoch }) => ({ logId: replayIdOf(logId), epoch }));
   const keptLogs = [...(group?.keptLogsOf(id) ?? []), ...(keptReplays ?? [])];
   const deletedLogs = held.map(({ log }) => log).filter((log) => index.get(lettersIdOf(log) ?? log) === undefined);
-  return { mayKeepJobs: group?.mayKeepJobs(id) === true, keptLogs, deletedLogs };
+  const roomForJobs = isStoreFull ? 0 : Math.min(group?.roomForJobsOf(id) ?? 0, replay?.roomForJobs ?? keptJobsMax);
+  return { roomForJobs, keptLogs, deletedLogs };
 }
 
 /** The log whose dead letters another one has. */

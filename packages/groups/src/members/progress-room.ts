@@ -11,6 +11,8 @@ export interface ProgressRoomComponents {
 
 /** Progress grows and shrinks all the time, so room is claimed in steps of this size. */
 const claimBytes = 256 * 1024;
+/** About the size of a kept job in the store, or of its note. */
+const jobBytes = 150;
 
 /**
  * Keeps the progress of members within the groups' share of the store. A claim may count all keys,
@@ -27,19 +29,24 @@ export class ProgressRoom {
     this.#with = components;
   }
 
-  /** The report without the progress that does not fit. Progress that does not grow always fits. */
+  get isFull(): boolean {
+    return this.#isFull;
+  }
+
+  /** The report without the progress and kept jobs that do not fit. Only growth is refused. */
   admit(group: Group, report: MemberReport): MemberReport {
-    if (report.held.every(({ progress }) => progress === undefined)) return report;
+    if (report.held.every(({ progress, keptJobs }) => progress === undefined && !keptJobs?.length)) return report;
     const held = report.held.map((each) =>
-      this.#fits(group, report.id, each) ? each : { ...each, progress: undefined },
+      this.#fits(group, report.id, each) ? each : { ...each, progress: undefined, keptJobs: [] },
     );
     return { ...report, held };
   }
 
-  #fits(group: Group, member: string, { log, epoch, progress }: HeldReport): boolean {
+  #fits(group: Group, member: string, { log, epoch, progress, keptJobs = [] }: HeldReport): boolean {
     const stored = shareOf(group.cursors.get(log), member);
-    if (progress === undefined || stored?.epoch !== epoch) return true;
-    const grownBytes = storedBytesOf(progress) - storedBytesOf(stored.progress);
+    if (stored?.epoch !== epoch) return true;
+    const grownBytes =
+      storedBytesOf(progress ?? stored.progress) - storedBytesOf(stored.progress) + jobBytes * keptJobs.length;
     const fits = grownBytes <= 0 || !this.#isFull;
     if (fits) this.#unclaimedBytes = Math.max(0, this.#unclaimedBytes + grownBytes);
     if ((!fits || this.#unclaimedBytes > claimBytes) && !this.#isClaiming) void this.#claim();

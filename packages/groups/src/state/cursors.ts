@@ -25,6 +25,8 @@ export interface GroupChanges {
 
 /** The cursors of one group, when they were reset, and which of them the store still lacks. */
 export class Cursors {
+  /** Number of kept jobs and notes in all logs. */
+  jobCount = 0;
   readonly #all: Map<string, StoredCursor> = new Map();
   /** Logs whose cursors must be written, because more than the position has changed. */
   readonly #changed: Set<string> = new Set();
@@ -42,6 +44,7 @@ export class Cursors {
     for (const [log, stored] of cursors) {
       const present = latestOf(stored, latest.get(log));
       this.#all.set(log, present);
+      this.jobCount += jobsIn(stored);
       if (present !== stored) this.#together.add(log);
     }
   }
@@ -51,6 +54,7 @@ export class Cursors {
   }
 
   change(log: string, cursor: StoredCursor): void {
+    this.jobCount += jobsIn(cursor) - jobsIn(this.#all.get(log));
     this.#all.set(log, compact(cursor));
     this.#changed.add(log);
   }
@@ -78,6 +82,7 @@ export class Cursors {
 
   /** @returns false if the log has no cursor */
   delete(log: string): boolean {
+    this.jobCount -= jobsIn(this.#all.get(log));
     if (!this.#all.delete(log)) return false;
     this.#otherResetsRevision = this.resetRevisionOf(log);
     this.#resets.delete(log);
@@ -104,6 +109,10 @@ export class Cursors {
     moved.clear();
     return { cursors };
   }
+}
+
+function jobsIn(stored: StoredCursor | undefined): number {
+  return (stored?.kept?.length ?? 0) + (stored?.notes?.length ?? 0);
 }
 
 /** V8 gives an object that a spread has extended a hidden class of its own, of about 400 bytes. */

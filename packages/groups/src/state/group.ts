@@ -1,3 +1,4 @@
+import { keptJobsMax } from '@commitlog/api';
 import { orphaned, recovering, released } from './crashes.js';
 import { Cursors, type GroupChanges, type StoredCursors } from './cursors.js';
 import {
@@ -26,7 +27,7 @@ import { expiryOf, leaseMs } from './lease.js';
 import type { From, HeldReport, Member, MemberReport } from './member.js';
 import { Plan, type Vacancy } from './plan.js';
 import { type ProgressReport, storedBytesOf, withProgress } from './progress.js';
-import { granted, shareOf, sharesOf, withShare, withShares } from './shares.js';
+import { granted, isSplittable, shareOf, sharesOf, withShare, withShares } from './shares.js';
 import { type SupersededLetters, supersededBefore, withSuperseded } from './superseded-letters.js';
 
 /** After this time without a request, in ms, a member may be dead. */
@@ -221,10 +222,16 @@ export class Group {
     return this.#plan.deferred.length > 0 || this.#plan.isWaiting(id);
   }
 
-  /** @internal Whether the next owners of a member's logs can keep out of its running lanes. */
-  mayKeepJobs(id: string): boolean {
-    const { takesNotes = false, progressFormat } = this.reportOf(id) ?? {};
-    return takesNotes && progressFormat === this.#plan.commonFormat;
+  /** @internal Number of further jobs that a member may keep. Others may release logs with it. */
+  roomForJobsOf(id: string): number {
+    const { takesNotes, progressFormat } = this.reportOf(id) ?? {};
+    if (!takesNotes || progressFormat !== this.#plan.commonFormat) return 0;
+    return Math.floor(this.roomForJobs / Math.max(1, this.#plan.releasingCount));
+  }
+
+  /** @internal Number of further kept jobs and notes that fit. */
+  get roomForJobs(): number {
+    return Math.max(0, keptJobsMax - this.#cursors.jobCount);
   }
 
   /** @internal The releases of a member whose kept jobs still count. */
@@ -438,7 +445,8 @@ export class Group {
     this.#members.get(to)!.logs.add(log);
     this.#checked.add(log);
     this.#starts.delete(log);
-    this.#plan.vacancies.delete(vacancy);
+    this.#plan.filled(vacancy);
+    if (!isSplittable(stored, next.progressFormat)) this.#isPlanStale = true;
   }
 
   /** Stores where a waiting partition begins. A later coordinator would find a later end. */
@@ -516,8 +524,11 @@ export class Group {
 
   #keepJobs({ log, epoch, keptJobs = [] }: HeldReport, member: Member): void {
     const { takesNotes, progressFormat: format = '' } = member.report!;
-    const jobs = takesNotes ? keptJobs.map((job) => ({ ...job, member: member.id, epoch, format })) : [];
-    if (this.#change(log, (stored) => withKept(stored, jobs))) member.keptLogs.add(log);
+    // Without room, the member learns that its jobs do not count, and aborts them.
+    if (!takesNotes || keptJobs.length === 0 || keptJobs.length > this.roomForJobs) return;
+    const jobs = keptJobs.map((job) => ({ ...job, member: member.id, epoch, format }));
+    this.#change(log, (stored) => withKept(stored, jobs));
+    member.keptLogs.add(log);
   }
 
   #hearOfEnd(ended: EndedJob, { id, keptLogs }: Member): void {
@@ -537,12 +548,11 @@ export class Group {
     this.#changeShare(log, id, (share) => withProgress(share, progress, format) ?? share);
   }
 
-  /** @returns false if `change` returns its argument */
-  #change(log: string, change: (stored: StoredCursor) => StoredCursor): boolean {
+  /** Stores nothing if `change` returns its argument. */
+  #change(log: string, change: (stored: StoredCursor) => StoredCursor): void {
     const stored = this.cursors.get(log)!;
     const next = change(stored);
     if (next !== stored) this.#cursors.change(log, next);
-    return next !== stored;
   }
 
   #changeShare(log: string, id: string, change: (share: StoredShare) => StoredShare): void {

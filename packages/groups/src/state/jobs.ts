@@ -24,9 +24,7 @@ export function hasRoomForJobs({ kept = [], notes = [] }: StoredCursor, count: n
   return kept.length + notes.length + count <= keptJobsMax;
 }
 
-/** Without room, the member learns that the jobs do not count, and aborts them. */
 export function withKept(stored: StoredCursor, jobs: readonly KeptJob[]): StoredCursor {
-  if (jobs.length === 0 || !hasRoomForJobs(stored, jobs.length)) return stored;
   return { ...stored, kept: [...(stored.kept ?? []), ...jobs] };
 }
 

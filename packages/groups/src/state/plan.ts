@@ -30,9 +30,13 @@ export class Plan {
   isUnordered = false;
   /** The progress format of all members, if each of them takes notes. */
   commonFormat: string | undefined;
+  /** Number of members that must release a log. */
+  releasingCount = 0;
   readonly #with: PlanComponents;
   /** One member for each log. It has the whole log, unless that has a team. */
   #firstMembers: ReadonlyMap<string, string> = new Map();
+  /** The logs in which each member lacks slots. */
+  #awaited: Map<string, Set<string>> = new Map();
   #teams: ReadonlyMap<string, Team> = new Map();
 
   constructor(components: PlanComponents) {
@@ -46,11 +50,12 @@ export class Plan {
 
   /** Whether a member is about to get a log, or further slots. */
   isWaiting(id: string): boolean {
-    for (const log of this.#firstMembers.keys()) {
-      const slots = this.#slotsFor(log, id);
-      if (slots !== 0 && (slots & ~this.#heldBy(log, id)) !== 0) return true;
-    }
-    return false;
+    return (this.#awaited.get(id)?.size ?? 0) > 0;
+  }
+
+  filled(vacancy: Vacancy): void {
+    this.vacancies.delete(vacancy);
+    this.#awaited.get(vacancy.to)!.delete(vacancy.log);
   }
 
   /** Whether a member goes on with its share. To get a larger one, it must release it first. */
@@ -73,8 +78,11 @@ export class Plan {
     const isUniform = reports.every(({ progressFormat }) => progressFormat === format);
     this.isUnordered = isUniform && laneKindOf(format) === 'record';
     this.commonFormat = isUniform && reports.every(({ takesNotes }) => takesNotes) ? format : undefined;
-    const read = [...new Set(reports.map(({ selection }) => selection.logs))].flatMap((logs) => [...logs]);
-    this.wanted = new Set(read.filter((log) => this.#heldIn(log, isSilent) !== allSlots));
+    this.wanted = new Set(
+      [...logsOfAll(reports.map(({ selection }) => selection))].filter(
+        (log) => this.#heldIn(log, isSilent) !== allSlots,
+      ),
+    );
     const deferred = new Set([...this.wanted].filter((log) => cursors.has(log) && mustWait(log)));
     this.deferred = [...deferred];
     // Without all members, logs would move now and back later.
@@ -93,16 +101,22 @@ export class Plan {
     const planned = [...firstMembers].flatMap(([log, first]) =>
       [...(this.#teams.get(log) ?? [[first, allSlots] as const])].map(([to, slots]) => ({ log, to, slots })),
     );
-    this.vacancies = new Set(planned.filter((each) => this.isVacant(each)));
+    const lacking = planned.filter(({ log, to, slots }) => (slots & ~this.#heldBy(log, to)) !== 0);
+    this.vacancies = new Set(lacking.filter((each) => this.isVacant(each)));
+    this.#awaited = new Map();
+    for (const { log, to } of lacking) this.#awaited.set(to, (this.#awaited.get(to) ?? new Set()).add(log));
+    const isReleasing = ({ id, logs }: Member): boolean => [...logs].some((log) => !this.continues(log, id));
+    this.releasingCount = [...members.values()].filter(isReleasing).length;
   }
 
   #formTeams(all: ReadonlyMap<string, string>, candidates: readonly Candidate[], canMove: boolean): Map<string, Team> {
     const { cursors } = this.#with;
     const busy = new Set(all.values());
     const idle = candidates.filter(({ id }) => !busy.has(id));
+    const readByIdle = logsOfAll(idle);
     const mayHaveTeam = (log: string): boolean =>
-      (cursors.get(log)?.shares !== undefined || idle.some(({ logs }) => logs.has(log))) &&
-      isSplittable(cursors.get(log), this.commonFormat!);
+      (cursors.get(log)?.shares !== undefined || readByIdle.has(log)) &&
+      isSplittable(cursors.get(log), this.commonFormat);
     return formTeams({
       firstMembers: new Map([...all].filter(([log]) => mayHaveTeam(log))),
       idle,
@@ -149,6 +163,11 @@ export class Plan {
     const owners = stored === undefined ? [] : sharesOf(stored).flatMap(({ owner }) => members.get(owner) ?? []);
     return owners.filter(({ logs }) => logs.has(log));
   }
+}
+
+/** Members with the same patterns have the same set. */
+function logsOfAll(readers: readonly Pick<Candidate, 'logs'>[]): ReadonlySet<string> {
+  return new Set([...new Set(readers.map(({ logs }) => logs))].flatMap((logs) => [...logs]));
 }
 
 function isSilent({ report, isLapsed }: Member): boolean {

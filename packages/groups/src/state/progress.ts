@@ -1,10 +1,12 @@
 import {
   allSlots,
   decodeProgress,
+  encodeProgress,
   frontOf,
   type groupsV1,
   type LaneProgress,
   laneKindOf,
+  lanesMax,
   type Progress,
   slotOf,
   slotsIn,
@@ -16,6 +18,9 @@ import type { StoredProgress, StoredShare } from './group-records.js';
  * again. Losing it only repeats records, but an outdated one would skip some, so it counts only in
  * the epoch that it names.
  */
+
+/** Progress cannot say that a record is further from its front. */
+const distanceMax = 2 ** 48 - 1;
 
 /** What the owner of a log reports. */
 export type ProgressReport = Omit<StoredProgress, 'epoch' | 'format'>;
@@ -44,8 +49,28 @@ export function handedOver(
 ): StoredProgress | undefined {
   const progress = progressOf(stored);
   if (progress === undefined || (progress.format !== format && !takesNotes)) return undefined;
-  const isUseful = cursor >= stored.cursor && cursor < progress.front;
-  return isUseful ? { ...progress, epoch: stored.epoch + 1, sequence: 0 } : undefined;
+  if (cursor < stored.cursor || cursor >= progress.front) return undefined;
+  const renewed = { ...progress, epoch: stored.epoch + 1, sequence: 0 };
+  if (takesNotes) return renewed;
+  // Release 0.3.0 knows one front and a limited number of lanes. It repeats what lies beyond them.
+  const { front: highest, fronts = [], lanes } = decodedProgress(stored);
+  const sorted = lanes.toSorted((one, other) => one.offset - other.offset);
+  const front = Math.min(...fronts, sorted[lanesMax]?.offset ?? highest);
+  if (front === highest) return renewed;
+  return encodedProgress(
+    { front, lanes: sorted.filter(({ offset }) => offset < front) },
+    { ...renewed, cursor: stored.cursor },
+  );
+}
+
+/** Progress for the start of an epoch; `undefined` if it says no more than the cursor. */
+export function encodedProgress(
+  progress: Progress,
+  { cursor, epoch, format }: Pick<StoredProgress, 'epoch' | 'format'> & Pick<StoredShare, 'cursor'>,
+): StoredProgress | undefined {
+  if (progress.front <= cursor || progress.front - cursor > distanceMax) return undefined;
+  const { data, ...encoded } = encodeProgress(progress);
+  return { ...encoded, data: data.toString('base64'), epoch, format, sequence: 0 };
 }
 
 /** The cursor after a report of its owner; `undefined` if the report is late or known. */

@@ -1,16 +1,13 @@
-import { allSlots, encodeProgress, frontOf, hasSlot, slotOf, slotsIn } from '@commitlog/api';
+import { allSlots, frontOf, hasSlot, slotOf, slotsIn } from '@commitlog/api';
 import { orphaned } from './crashes.js';
 import type { StoredCursor, StoredShare } from './group-records.js';
-import { decodedProgress, handedOver, progressOf, type Reader } from './progress.js';
+import { decodedProgress, encodedProgress, handedOver, progressOf, type Reader } from './progress.js';
 
 /*
  * Several members can share the keys of one log. Each has one share, with its own epoch, cursor and
  * progress. Shares are split and joined only while they have no owner, and all are stored in one
  * value. So each slot is in exactly one share at any time.
  */
-
-/** Progress cannot say that a record is further from its front. */
-const distanceMax = 2 ** 48 - 1;
 
 export function sharesOf(stored: StoredCursor): readonly StoredShare[] {
   return stored.shares ?? [stored];
@@ -56,7 +53,7 @@ export function slotsNeeded(stored: StoredCursor | undefined, slots: number, nex
 }
 
 /** Whether a log can be split without losing progress. */
-export function isSplittable(stored: StoredCursor | undefined, format: string): boolean {
+export function isSplittable(stored: StoredCursor | undefined, format: string | undefined): boolean {
   if (stored === undefined) return true;
   const progress = progressOf(stored);
   const isAhead = progress !== undefined && progress.front > stored.cursor;
@@ -126,13 +123,18 @@ function partOf(
     )
     .sort((one, other) => one.offset - other.offset);
   const cursor = Math.min(lowest, lanes[0]?.offset ?? lowest);
-  // A record that ends processes is where most owners were lost.
-  const [crashes] = sources.flatMap((source) => source.crashes ?? []).sort((one, other) => other.losses - one.losses);
-  const part = { slots, owner: '', epoch, cursor, skipped: 0, crashes };
-  if (cursor === front || front - cursor > distanceMax) return part;
+  const losses = Math.max(...sources.map((source) => source.crashes?.losses ?? 0));
+  // Deaths stay with the share that may still have their record.
+  const [deaths] = sources
+    .flatMap(({ crashes, front }) => {
+      const { offset = -1 } = crashes?.deaths ?? {};
+      return offset >= front || lanes.some((lane) => lane.offset === offset) ? crashes!.deaths! : [];
+    })
+    .sort((one, other) => other.count - one.count);
+  const crashes = losses > 0 ? { losses, deaths } : undefined;
   const fronts = slotsIn(allSlots).map((slot) => own.get(slot) ?? lowest);
-  const { data, ...encoded } = encodeProgress({ front, fronts, lanes });
-  return { ...part, progress: { ...encoded, data: data.toString('base64'), epoch, format, sequence: 0 } };
+  const progress = encodedProgress({ front, fronts, lanes }, { cursor, epoch, format });
+  return { slots, owner: '', epoch, cursor, skipped: 0, crashes, progress };
 }
 
 function skippedIn(shares: readonly StoredShare[]): number {

@@ -13,7 +13,7 @@ export interface TeamsInit {
   readonly slotsOf: (log: string, member: string) => number;
   /** The slots of a log that no silent member has. */
   readonly availableIn: (log: string) => number;
-  /** Whether members may begin to share a log. Otherwise they only stay where they are. */
+  /** Whether slots may move from one member to another. Otherwise only free ones are given out. */
   readonly canMove: boolean;
 }
 
@@ -40,26 +40,31 @@ export function formTeams({ firstMembers, idle, slotsOf, availableIn, canMove }:
     smallest.members.add(member.id);
   }
   return new Map(
-    teams.map(({ log, members }) => [log, divide(availableIn(log), [...members], (id) => slotsOf(log, id))]),
+    teams.map(({ log, members }) => [log, divide(availableIn(log), [...members], (id) => slotsOf(log, id), canMove)]),
   );
 }
 
 /** Gives each member an equal part of the slots. It keeps as many of its present ones as it can. */
-function divide(available: number, members: readonly string[], presentOf: (member: string) => number): Team {
+function divide(
+  available: number,
+  members: readonly string[],
+  presentOf: (member: string) => number,
+  canMove: boolean,
+): Team {
   const count = slotsIn(available).length;
   const parts = members
     .map((id) => ({ id, present: slotsIn(presentOf(id) & available) }))
     .sort((one, other) => other.present.length - one.present.length)
     .map((part, at) => ({ ...part, slots: 0, lacking: Math.ceil((count - at) / members.length) }));
   const free = new Set(slotsIn(available));
-  const fill = (part: (typeof parts)[number], slots: Iterable<number>): void => {
+  const fill = (part: (typeof parts)[number], slots: Iterable<number>, isLimited: boolean): void => {
     for (const slot of slots) {
-      if (part.lacking === 0 || !free.delete(slot)) continue;
+      if ((isLimited && part.lacking <= 0) || !free.delete(slot)) continue;
       part.slots |= 1 << slot;
       part.lacking -= 1;
     }
   };
-  for (const part of parts) fill(part, part.present);
-  for (const part of parts) fill(part, free);
-  return new Map(parts.map(({ id, slots }) => [id, slots]));
+  for (const part of parts) fill(part, part.present, canMove);
+  for (const part of parts) fill(part, free, true);
+  return new Map(parts.filter(({ slots }) => slots !== 0).map(({ id, slots }) => [id, slots]));
 }

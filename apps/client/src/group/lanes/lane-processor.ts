@@ -104,6 +104,10 @@ export class LaneProcessor implements Processor {
     return this.#runningLanes.map(({ offset, hash }) => ({ offset: BigInt(offset), lane: BigInt(hash) }));
   }
 
+  originOf(offset: number): number | undefined {
+    return this.#runningLanes.find((lane) => lane.offset === offset)?.originOffset;
+  }
+
   isRunning(lane: number): boolean {
     return !this.#worker.isOver && this.#lanes.isRunning(lane);
   }

@@ -59,7 +59,7 @@ export class LaneSearch {
     if (all.length === 0 || !this.#suspects(offset)) return false;
     // Without stored progress, the next owner searches from the cursor.
     if (!this.#worker.saves.isStored) return offset - cursor >= this.#recovery.stage.step;
-    return this.isNarrow && [...empty].some(({ wasDelayed }) => !wasDelayed);
+    return this.isNarrow && [...empty].some((lane) => this.#suspects(lane.offset));
   }
 
   /** Saves the progress if a step is complete. @returns whether the next record must wait */

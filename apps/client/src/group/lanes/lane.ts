@@ -14,8 +14,8 @@ export class Lane {
   state: 'ready' | 'running' | 'delayed' | 'empty' = 'empty';
   /** When it has entered that state, by the monotonic clock. */
   sinceMs = 0;
-  /** Whether a delay has led to that state. */
-  wasDelayed = false;
+  /** In a replay: the offset that its running record had in the source. */
+  originOffset: number | undefined;
   /** Ends the state `delayed`. */
   timer: Timer | undefined;
   /** Whether it is delayed until another worker's job in this lane has ended. */

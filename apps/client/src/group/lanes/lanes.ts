@@ -96,7 +96,7 @@ export class Lanes {
 
   /** Whether this many lanes are ready. Retries do not count, because they may never run out. */
   hasReady(count: number): boolean {
-    return this.ready.filter(({ wasDelayed }) => !wasDelayed).length >= count;
+    return this.ready.filter(({ hasRetry }) => !hasRetry).length >= count;
   }
 
   /** Continues the work of a former owner. The cursor may be newer than its progress. */
@@ -172,6 +172,7 @@ export class Lanes {
 
   /** The first record of a ready lane starts. */
   started(lane: Lane): void {
+    lane.originOffset = lane.records[0]!.place.originOffset;
     this.#enter(lane, 'running');
   }
 
@@ -313,7 +314,6 @@ export class Lanes {
 
   #enter(lane: Lane, state: Lane['state']): void {
     this.#leaveState(lane);
-    lane.wasDelayed = lane.state === 'delayed';
     lane.state = state;
     lane.sinceMs = this.#with.clock.monotonicMs();
     if (state === 'ready') this.#ready.add(lane);

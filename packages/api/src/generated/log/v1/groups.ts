@@ -194,7 +194,7 @@ export interface HeldLog {
     | LogWait
     | undefined;
   /**
-   * With `is_released` and `may_keep_jobs`. Their lanes wait until the member reports them in
+   * With `is_released`, within `room_for_jobs`. Their lanes wait until the member reports them in
    * `ended_jobs`, or expires.
    */
   keptJobs?: KeptJob[] | undefined;
@@ -395,8 +395,8 @@ export interface MemberState {
 
 /** What a member must know about the logs that it gives up, or has released. */
 export interface FormerLogs {
-  /** Whether the next owners of this member's logs can take them while some handlers still run. */
-  mayKeepJobs: boolean;
+  /** Number of further jobs that the member may keep. 0 if the next owners cannot tell their lanes. */
+  roomForJobs: number;
   /** The member must abort the kept jobs of all other releases. */
   keptLogs: KeptLog[];
   /** The ids in `held` whose logs were deleted. */
@@ -3107,13 +3107,13 @@ export const MemberState: MessageFns<MemberState> = {
 };
 
 function createBaseFormerLogs(): FormerLogs {
-  return { mayKeepJobs: false, keptLogs: [], deletedLogs: [] };
+  return { roomForJobs: 0, keptLogs: [], deletedLogs: [] };
 }
 
 export const FormerLogs: MessageFns<FormerLogs> = {
   encode(message: FormerLogs, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    if (message.mayKeepJobs !== false) {
-      writer.uint32(80).bool(message.mayKeepJobs);
+    if (message.roomForJobs !== 0) {
+      writer.uint32(80).uint32(message.roomForJobs);
     }
     for (const v of message.keptLogs) {
       KeptLog.encode(v!, writer.uint32(90).fork()).join();
@@ -3142,7 +3142,7 @@ export const FormerLogs: MessageFns<FormerLogs> = {
               break;
             }
 
-            message.mayKeepJobs = reader.bool();
+            message.roomForJobs = reader.uint32();
             continue;
           }
           case 11: {
@@ -3178,7 +3178,7 @@ export const FormerLogs: MessageFns<FormerLogs> = {
   },
   fromPartial<I extends Exact<DeepPartial<FormerLogs>, I>>(object: I): FormerLogs {
     const message = createBaseFormerLogs();
-    message.mayKeepJobs = object.mayKeepJobs ?? false;
+    message.roomForJobs = object.roomForJobs ?? 0;
     message.keptLogs = object.keptLogs?.map((e) => KeptLog.fromPartial(e)) || [];
     message.deletedLogs = object.deletedLogs?.map((e) => e) || [];
     return message;

@@ -1,0 +1,189 @@
+import { sleep } from '@commitlog/runtime';
+import { expect, test } from 'vitest';
+import { type Consumer, giveUp, retryLater, type WorkerSettings } from '../../src/index.js';
+import { clusterWith } from './virtual-cluster.js';
+
+type Handler = Parameters<Consumer<string>['run']>[0];
+
+const keysOf = (length: number, distinct = length): string[] => Array.from({ length }, (_, at) => `k${at % distinct}`);
+const ascending = (offsets: readonly number[]): number[] => offsets.toSorted((one, other) => one - other);
+
+/** Workers on one log, which begins with these keys. */
+function queue(keys: readonly string[]) {
+  const cluster = clusterWith(1, 0);
+  const add = (more: readonly string[]): void => cluster.logs.write(cluster.logs.get('in/0'), more);
+  add(keys);
+  const done: number[] = [];
+  const join = (handler: Handler = () => {}, settings: Partial<WorkerSettings<string>> = {}) => {
+    const worker = { ...cluster.worker({ concurrency: { by: 'key', running: 4 }, ...settings }), count: 0 };
+    void worker.consumer.run(async (record, context) => {
+      await handler(record, context);
+      worker.count += 1;
+      done.push(record.offset);
+    });
+    return worker;
+  };
+  const replay = (): void => {
+    const request = { group: 'g', log: 'in/0', isToSource: false, after: '' };
+    void cluster.coordinators.letters('operator', (letters, from) => letters.replay(request, from));
+  };
+  return { ...cluster, add, done, join, replay, work: (ms: number) => sleep(ms, cluster.world.clock) };
+}
+
+test('workers divide a backlog as they come and go, and each key stays in order', async () => {
+  const { world, done, join, work } = queue(keysOf(600, 100));
+  const workers = [join(() => work(100))];
+  await world.pass(1000);
+  workers.push(
+    join(() => work(100)),
+    join(() => work(300)),
+  );
+  await world.pass(4000);
+  void workers[2]!.consumer.close();
+  await world.pass(8000);
+  expect(ascending(done)).toEqual([...Array(600).keys()]);
+  expect(done.filter((offset, at) => done.indexOf(offset - 100) > at)).toEqual([]);
+  expect(Math.min(...workers.map(({ count }) => count))).toBeGreaterThan(30);
+});
+
+test.each([1, 4, { by: 'key', shared: false }] as const)('a worker with %j ends the sharing', async (concurrency) => {
+  const { world, add, join } = queue(['first']);
+  const workers = [join(), join()];
+  await world.pass(2000);
+  workers.push(join(undefined, { concurrency }));
+  await world.pass(4000);
+  add(keysOf(100));
+  await world.pass(1000);
+  expect(workers.filter(({ count }) => count > 1)).toHaveLength(1);
+});
+
+test.each([
+  ['succeeds', undefined, [0, 1], []],
+  ['fails', new Error('refused'), [0, 1], []],
+  ['gives up', giveUp('gone'), [1], ['id1#0']],
+])('only its key waits for a long job that %s in a closing worker', async (name, error, finished, buried) => {
+  const { world, add, done, letters, join, work } = queue(['long', 'long']);
+  const attempts: number[] = [];
+  const handler: Handler = async ({ offset }, { attempt, signal }) => {
+    if (offset > 0 || attempts.push(attempt) > 1) return;
+    await work(10_000);
+    signal.throwIfAborted();
+    if (error !== undefined) throw error;
+  };
+  const events: string[] = [];
+  const first = join(handler, {
+    on: { assigned: () => events.push('assigned'), revoked: () => events.push('revoked') },
+  });
+  await world.pass(1000);
+  join(handler);
+  await world.pass(2000);
+  void first.consumer.close().then(() => events.push('closed'));
+  add(keysOf(50));
+  await world.pass(2000);
+  expect([done.length, events]).toEqual([50, ['assigned']]);
+  await world.pass(8000);
+  expect([done.slice(50), letters, attempts]).toEqual([finished, buried, name === 'fails' ? [1, 2] : [1]]);
+  expect(events).toEqual(['assigned', 'revoked', 'closed']);
+});
+
+test('workers share a log again after a crash and a change of `by`', async () => {
+  const { world, add, join } = queue(['first']);
+  const former = [join(), join()];
+  await world.pass(3000);
+  for (const { process } of former) process.kill();
+  const workers = former.map(() => join(undefined, { concurrency: 4 }));
+  await world.pass(8000);
+  add(keysOf(32));
+  await world.pass(1000);
+  expect(workers.map(({ count }) => count)).toEqual([16, 16]);
+});
+
+test('a handover waits if the group has no room for more kept jobs', async () => {
+  const { world, join, work } = queue(keysOf(4000));
+  const started: number[] = [];
+  for (let workers = 0; workers < 4; workers += 1) {
+    join(({ offset }) => started.push(offset) && work(60_000), { concurrency: { by: 'key', running: 900 } });
+    await world.pass(3000);
+  }
+  expect(started.length).toBeGreaterThan(2000);
+  expect(new Set(started).size).toBe(started.length);
+});
+
+test('a reset aborts a kept job, whose outcome does not count', async () => {
+  const { world, coordinators, join, work } = queue(['long']);
+  const signals: AbortSignal[] = [];
+  const handler: Handler = (_, { signal }) => signals.push(signal) === 1 && work(6000);
+  join(handler);
+  await world.pass(1000);
+  join(handler);
+  await world.pass(2000);
+  void coordinators.reset({ group: 'g', logs: [], to: { $case: 'start', value: true }, isDryRun: false });
+  await world.pass(2000);
+  expect(signals.map(({ aborted }) => aborted)).toEqual([true]);
+  await world.pass(3000);
+  expect(signals).toHaveLength(2);
+});
+
+test('each worker writes and replays the dead letters of its keys', async () => {
+  const { world, done, letters, errors, join, replay } = queue(keysOf(40));
+  const handler: Handler = () => letters.length < 40 && Promise.reject(giveUp('gone'));
+  const workers = [join(handler), join(handler)];
+  await world.pass(4000);
+  replay();
+  await world.pass(4000);
+  expect([letters.length, ascending(done), errors]).toEqual([40, [...Array(40).keys()], []]);
+  expect(Math.min(...workers.map(({ count }) => count))).toBeGreaterThan(9);
+});
+
+test('a join keeps more delays than one worker may begin', async () => {
+  const { world, join } = queue(keysOf(1600));
+  let calls = 0;
+  const postpone = (): never => {
+    calls += 1;
+    throw retryLater({ afterMs: 20_000 });
+  };
+  const [first] = [join(postpone), join(postpone)];
+  await world.pass(2000);
+  void first.consumer.close();
+  await world.pass(10_000);
+  expect(calls).toBe(1600);
+  await world.pass(10_000);
+  expect(calls).toBe(3200);
+});
+
+test.each([0, 1])('a seek by worker %i repeats the records of all keys', async (at) => {
+  const { world, done, errors, join } = queue(keysOf(40));
+  const workers = [join(), join()];
+  await world.pass(2000);
+  workers[at]!.consumer.seek('in/0', 10);
+  await world.pass(4000);
+  expect([ascending(done.slice(40)), errors]).toEqual([[...Array(40).keys()].slice(10), []]);
+});
+
+test.each([
+  [50, 1],
+  ['key', 1],
+  [50, 'key'],
+  ['key', 50],
+] as const)('finished jobs stay finished when concurrency changes from %s to %s', async (before, after) => {
+  const { world, done, join } = queue(keysOf(100));
+  const dueMs = world.clock.wallMs() + 10_000;
+  const handler: Handler = ({ offset }) =>
+    offset % 99 === 0 && world.clock.wallMs() < dueMs && Promise.reject(retryLater({ atMs: dueMs }));
+  for (const concurrency of [before, after, after]) {
+    const { consumer } = join(handler, { concurrency });
+    await world.pass(4000);
+    void consumer.close();
+  }
+  expect(ascending(done)).toEqual([...Array(100).keys()]);
+});
+
+test.each([1, 'key'] as const)('a worker with concurrency %s hears what a deletion removes', async (concurrency) => {
+  const { world, logs, done, join, work } = queue(keysOf(100, 2));
+  const skipped: number[] = [];
+  join(() => work(250), { concurrency, on: { skipped: (_, count) => skipped.push(count) } });
+  await world.pass(2000);
+  logs.delete(logs.get('in/0'));
+  await world.pass(3000);
+  expect(skipped).toEqual([100 - done.length]);
+});
