@@ -29,8 +29,8 @@ export interface OpenPartitions extends PartitionLayout {
 const requirePartitionedSettings = optionsCheck<PartitionedLogSettings>('hash', 'contentType');
 
 /**
- * Succeeds if the log exists with these settings. Next to a plain log with this name, and during
- * an upgrade, the partitions are ordinary logs. With `refusesOrdinaryLogs`, the call fails then.
+ * Succeeds if the log exists with these settings. Partitions that were created before the end of an
+ * upgrade are ordinary logs. With `refusesOrdinaryLogs`, the call fails then.
  */
 export async function createPartitioned(
   scope: LogScope,

@@ -145,7 +145,7 @@ export interface Commitlog<T = Uint8Array> {
    *
    * @param partitions 1 to 1,024. Default: the log must exist
    * @param settings of each partition. Default: as for `logs.create`
-   * @throws CommitlogError `LOG_EXISTS` if there is another number of partitions, or if they have
+   * @throws CommitlogError `LOG_EXISTS` if the log has no partitions, another number of them, or
    * other settings; `LOG_NOT_FOUND` without a number, if the log or a partition is missing
    */
   partitioned(name: string, partitions?: number, settings?: PartitionedLogSettings): Promise<PartitionedLog<T>>;

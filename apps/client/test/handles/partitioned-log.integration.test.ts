@@ -193,11 +193,13 @@ test('a token for its name is for its partitions', async () => {
   expect(logs).toEqual(['sales/*', 'default']);
 });
 
-test('logs.create fails next to a plain log with the name, and creates nothing', async () => {
+test('its creation fails next to a plain log with the name, and creates nothing', async () => {
   await client.logs.create('plain');
   await expect(client.logs.create('plain', { partitions: 2 })).rejects.toMatchObject({ code: 'LOG_EXISTS' });
+  await expect(client.partitioned('plain', 2)).rejects.toMatchObject({ code: 'LOG_EXISTS' });
   expect(await all(client.logs.list({ prefix: 'plain/' }))).toEqual([]);
-  // Programs of earlier releases rely on this.
+  // Earlier releases have created such logs.
+  for (const log of ['plain/0', 'plain/1']) await client.logs.create(log);
   expect((await client.partitioned('plain', 2)).partitions).toHaveLength(2);
   await expect(client.logs.create('plain', { partitions: 2 })).rejects.toThrow('ordinary logs');
 });

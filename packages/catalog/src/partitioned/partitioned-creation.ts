@@ -189,7 +189,8 @@ export class PartitionedCreation {
     const isUpgraded = isPartitioning?.() !== false;
     if (refusesOrdinaryLogs && !isUpgraded) throw needsUpgrade('to create a partitioned log');
     const isOfEarlierRelease = hash === 'crc32' && count <= ordinaryMax && contentType === undefined;
-    if (isOfEarlierRelease && !refusesOrdinaryLogs && (!isUpgraded || (await this.#isTaken(name)))) {
+    if (isOfEarlierRelease && !isUpgraded) {
+      await this.#requireNoPlainLog(name);
       const { transaction } = await creation.plan(
         partitionNames(name, count).map((each) => ({ name: each, settings })),
         options,
@@ -212,12 +213,7 @@ export class PartitionedCreation {
   /** Plans to reserve the names of a log, and to begin its task. */
   async #naming(before: StoredPartitioned | undefined, log: PartitionedLog, task: Omit<Task, 'next'>): Promise<Part> {
     const { store, names, tasks } = this.#with;
-    if (await this.#isTaken(log.name)) {
-      throw new CatalogError(
-        'exists',
-        `there is a log "${log.name}" without partitions, which keeps its name: delete it, or use another name`,
-      );
-    }
+    await this.#requireNoPlainLog(log.name);
     return joined([
       await unreserved(store, log),
       await names.vacancy(log, task),
@@ -225,8 +221,11 @@ export class PartitionedCreation {
     ]);
   }
 
-  async #isTaken(name: string): Promise<boolean> {
-    return name === defaultLog || (await this.#with.names.ownerOf(name, { isCurrent: false })) !== undefined;
+  /** The readers of a plain log would never get the records of partitions with its name. */
+  async #requireNoPlainLog(name: string): Promise<void> {
+    if (name !== defaultLog && (await this.#with.names.ownerOf(name, { isCurrent: false })) === undefined) return;
+    const message = `there is a log "${name}" without partitions, which keeps its name: use it as it is (in the SDK: client.log), delete it, or use another name`;
+    throw new CatalogError('exists', message);
   }
 
   #newLog(name: string, { count, hash = 'crc32', settings, contentType }: WantedPartitions): PartitionedLog {

@@ -215,9 +215,14 @@ test('stores no record before all nodes know it, and none for existing logs unle
     await expect(partitioned.open('orders', { count, hash: 'crc32' })).rejects.toThrow('by the hash murmur2');
   }));
 
-test('leaves its name to an ordinary log, and creates 256 partitions as earlier releases do', () =>
-  run(async (catalog) => {
-    await catalog.create('orders', {});
+test('creates no partitions next to a plain log, but opens those of an earlier release', () =>
+  run(async (catalog, { store, clock, random, nodes }) => {
+    const mixed = new SystemCatalog({ store, clock, random, nodes: () => nodes, isPartitioning: () => false });
+    await mixed.partitioned.open('orders', { count: 256 });
+    for (const name of ['orders', 'emails']) await catalog.create(name, {});
+    for (const { partitioned } of [catalog, mixed]) {
+      await expect(partitioned.open('emails', { count: 4 })).rejects.toThrow('keeps its name');
+    }
     expect(await catalog.partitioned.open('orders', { count: 256 })).not.toHaveProperty('partitioned');
     await expect(catalog.partitioned.adopt('orders', { count: 256 })).rejects.toThrow('keeps its name');
   }));

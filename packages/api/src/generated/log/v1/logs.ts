@@ -550,8 +550,8 @@ export interface CreatePartitionedLogRequest {
 
 export interface CreatePartitionedLogResponse {
   /**
-   * Absent if the partitions are ordinary logs, with the hash `crc32`: they existed before, a log
-   * has the name, or some nodes run an earlier release. See AdoptPartitions.
+   * Absent if the partitions are ordinary logs, with the hash `crc32`: they existed before, or
+   * some nodes run an earlier release. See AdoptPartitions.
    */
   partitioned:
     | PartitionedLogDescription
