@@ -255,11 +255,12 @@ export class SystemCatalog implements Catalog {
       const changed = { ...log, settings: changedSettings(log, settings, options, this.#with) };
       if (becomesCompacted(log, settings)) await requireCompactable(log, this.#store);
       if (startsArchiving(settings, log.settings)) await this.#with.requireBucket?.();
+      const ofLetters = await this.#deadLetterLogs.retentionChange(log, changed.settings.retention);
       return {
         result: changed,
         transaction: {
-          if: [{ key: keys.log(log.id), modRevision: revision }],
-          do: [putLog(changed)],
+          if: [{ key: keys.log(log.id), modRevision: revision }, ...ofLetters.conditions],
+          do: [putLog(changed), ...ofLetters.operations],
         },
       };
     });

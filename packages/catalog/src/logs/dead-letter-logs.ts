@@ -11,10 +11,10 @@ import {
   readEntry,
   type StoredEntry,
 } from '../records/catalog-records.js';
-import type { CatalogLog } from '../records/catalog-types.js';
-import { type Part, type Plan, transact } from '../records/transact.js';
+import type { CatalogLog, LogSettings } from '../records/catalog-types.js';
+import { joined, nothing, type Part, type Plan, transact } from '../records/transact.js';
 import type { Creation } from './creation.js';
-import { isLive } from './deletion.js';
+import { isLive, rewriting } from './deletion.js';
 import type { LogCount } from './log-count.js';
 import type { LogNames } from './log-names.js';
 import type { LookupComponents } from './lookup.js';
@@ -30,7 +30,9 @@ const namesMax = 10;
 /** Maximum number of dead-letter logs of one source, including deleted ones. */
 const linksMax = 50;
 
-/** Creates the dead-letter log of a source, and brings it back with its source. */
+type Retention = LogSettings['retention'];
+
+/** Creates the dead-letter log of a source, and lets it follow changes of that source. */
 export class DeadLetterLogs {
   readonly #with: DeadLetterLogsComponents;
 
@@ -100,6 +102,34 @@ export class DeadLetterLogs {
     return { conditions, operations };
   }
 
+  /**
+   * Plans to raise the limits of a source's dead-letter logs together with its own. A lower limit
+   * is not passed on, because it would remove letters that still wait for a replay.
+   *
+   * @param source before the change. The same transaction must check its revision, so that it does
+   * not miss a dead-letter log that is created meanwhile
+   */
+  async retentionChange(source: CatalogLog, after: Retention): Promise<Part> {
+    const before = source.settings.retention;
+    const raised = (['maxAgeMs', 'maxBytes'] as const).filter((limit) => isBelow(before[limit], after[limit]));
+    if (raised.length === 0) return nothing;
+    const parts: Part[] = [];
+    for (const stored of await readDeadLetterLogs(this.#with.store, source)) {
+      const { log } = stored;
+      const retention = { ...log.settings.retention };
+      const tooLow = raised.filter((limit) => isBelow(retention[limit], after[limit]));
+      if (!isLive(log) || tooLow.length === 0) continue;
+      for (const limit of tooLow) {
+        if (after[limit] === undefined) delete retention[limit];
+        else retention[limit] = after[limit];
+      }
+      parts.push(rewriting(stored, { ...log, settings: { ...log.settings, retention } }));
+      // A group that reads dead letters has dead letters, too.
+      parts.push(await this.retentionChange(log, retention));
+    }
+    return joined(parts);
+  }
+
   /** The source's record is written too, so that a concurrent deletion sees the new log. */
   async #opening({ log: source, revision }: StoredEntry): Promise<Plan<CatalogLog>> {
     const known = await readDeadLetterLogs(this.#with.store, source);
@@ -133,6 +163,11 @@ export class DeadLetterLogs {
       return { result: result[0]!.log, transaction };
     });
   }
+}
+
+/** Compares two limits, where `undefined` means unlimited. */
+function isBelow(one: number | undefined, other: number | undefined): boolean {
+  return one !== undefined && (other === undefined || one < other);
 }
 
 function typeOf({ stream }: CatalogLog): Pick<CatalogLog, 'stream'> {

@@ -102,7 +102,7 @@ export class PartitionChanges {
 
   /** Plans a task for one partition. Only a purge concerns one that was deleted by its own name. */
   async plan(all: PartitionedLog, task: Task, index: number): Promise<PartitionChange> {
-    const { store, names, creation } = this.#with;
+    const { store, names, creation, deadLetterLogs } = this.#with;
     switch (isCreatedBy(task, all, index) ? 'create' : task.kind) {
       case 'create': {
         const log = creation.newLog(wantedPartition(all, index));
@@ -115,7 +115,9 @@ export class PartitionChanges {
       case 'change': {
         const found = await this.live(all, index);
         if (found === undefined) return nothing;
-        return rewriting(found, { ...found.log, settings: mergedSettings(found.log.settings, changeOf(all, task)) });
+        const settings = mergedSettings(found.log.settings, changeOf(all, task));
+        const ofLetters = await deadLetterLogs.retentionChange(found.log, settings.retention);
+        return joined([rewriting(found, { ...found.log, settings }), ofLetters]);
       }
       case 'grow': {
         const found = await this.live(all, index);

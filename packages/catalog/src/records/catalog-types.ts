@@ -383,7 +383,7 @@ export interface Catalog {
   showStream(id: string): Promise<void>;
   /** The current revision, for {@link ChangeOptions}. */
   revision(): Promise<number>;
-  /** Replaces the given settings, each as a whole. */
+  /** Replaces the given settings, each as a whole. Dead letters follow a raised retention. */
   change(name: string, settings: Partial<LogSettings>, options?: ChangeOptions): Promise<CatalogLog>;
   /** Records the deletion, and then waits a few seconds for the seal. */
   delete(name: string, options?: ChangeOptions): Promise<DeletedLog>;

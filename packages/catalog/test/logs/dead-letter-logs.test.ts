@@ -11,6 +11,10 @@ async function namesIn(catalog: SystemCatalog, isDeleted = false): Promise<strin
   return (await catalog.list({ prefix: 'o', isDeleted })).logs.map(({ name }) => name);
 }
 
+async function retentionOf(catalog: SystemCatalog, name: string): Promise<object | undefined> {
+  return (await catalog.find(name))?.log.settings.retention;
+}
+
 it('creates one log with the settings and type of its source, but no time to live', () =>
   inCatalog(async (catalog) => {
     const { id } = await catalog.create('orders', { replicas: 1 }, { contentType: 'application/json', ttlSeconds: 9 });
@@ -81,3 +85,37 @@ it('follows the expiry of its source', async () => {
   await system.result(catalog.create('orders', {}));
   expect(await system.result(namesIn(catalog, true))).toEqual(['orders', 'orders.dead']);
 });
+
+const limits = (maxAgeMs: number, maxBytes: number) => ({ maxAgeMs, maxBytes });
+
+it.each([
+  ['follows raised limits', limits(5, 5), limits(8, 9), limits(8, 9)],
+  ['does not follow a lowered limit', limits(5, 5), limits(1, 9), limits(5, 9)],
+  ['follows a removed limit', limits(5, 5), { maxBytes: 1 }, { maxBytes: 5 }],
+  ['keeps its own higher limits', { maxAgeMs: 20 }, limits(9, 9), { maxAgeMs: 20 }],
+  ['keeps its own lower limits while those of the source do not rise', limits(2, 2), limits(5, 4), limits(2, 2)],
+])('%s', (_, own, ofSource, expected) =>
+  inCatalog(async (catalog) => {
+    await catalog.openDeadLetters((await catalog.create('orders', { retention: limits(5, 5) })).id);
+    await catalog.openDeadLetters((await catalog.change('orders.dead', { retention: own })).id);
+    await catalog.change('orders', { retention: ofSource });
+    expect(await retentionOf(catalog, 'orders.dead')).toEqual(expected);
+    expect(await retentionOf(catalog, 'orders.dead.dead')).toEqual(expected);
+  }),
+);
+
+it('follows a raised limit of a partitioned log', () =>
+  inCatalog(async (catalog) => {
+    const settings = { retention: limits(5, 5) };
+    const { partitioned, logs } = await catalog.partitioned.open('orders', { count: 20, settings });
+    for (const log of logs) await catalog.openDeadLetters(log!.id);
+    await catalog.partitioned.change(partitioned!.id, { retention: limits(9, 1) });
+    for (const log of logs) expect(await retentionOf(catalog, `${log!.name}.dead`)).toEqual(limits(9, 5));
+  }));
+
+it('follows a limit that is raised during the creation', () =>
+  inCatalog(async (catalog) => {
+    const { id } = await catalog.create('orders', { retention: limits(5, 5) });
+    await Promise.all([catalog.openDeadLetters(id), catalog.change('orders', { retention: {} })]);
+    expect(await retentionOf(catalog, 'orders.dead')).toEqual({});
+  }));
