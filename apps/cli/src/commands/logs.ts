@@ -52,6 +52,7 @@ interface CreateOptions extends SettingsOptions, NameOptions {
   readonly ttl?: number;
   readonly partitions?: number;
   readonly hash?: PartitionHash;
+  readonly ifMissing?: boolean;
 }
 
 interface ListOptions extends ConnectionOptions {
@@ -105,6 +106,7 @@ export function logsCommands(parent: Command, invocation: Invocation): void {
         .conflicts('ttl'),
     )
     .addOption(hashOption())
+    .option('--if-missing', 'if the log exists, succeed and leave it unchanged, even with other settings')
     .option('--force', forceHelp)
     .addHelpText(
       'after',
@@ -128,14 +130,19 @@ Examples:
           throw new CommandError('usage', '--min-age and --tombstone-age need --compact');
         }
         warnOfShortRetention(settings, invocation);
-        if (partitions !== undefined)
+        const { ifMissing = false } = options;
+        if (partitions !== undefined && !ifMissing)
           return await createPartitions(client, name, { ...settings, partitions }, invocation);
-        if (hash !== undefined) throw new CommandError('usage', '--hash needs --partitions');
+        if (hash !== undefined && partitions === undefined)
+          throw new CommandError('usage', '--hash needs --partitions');
         const log = await client.logs.create(name, {
           ...settings,
+          ifMissing,
+          ...(partitions !== undefined && { partitions }),
           ...(ttl !== undefined && ({ ttl: `${ttl}ms` } as const)),
         });
-        const text = `created the log "${name}". To append to it: commitlog produce --log ${name}${log.compaction ? ' --key KEY' : ''}\n`;
+        const outcome = ifMissing ? `the log "${name}" exists` : `created the log "${name}"`;
+        const text = `${outcome}. To append to it: commitlog produce --log ${name}${log.compaction ? ' --key KEY' : ''}\n`;
         print({ json: shown(log), text });
       }),
     );

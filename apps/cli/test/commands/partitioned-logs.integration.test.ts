@@ -57,6 +57,11 @@ it('uses a partitioned log by its name, from creation to purge', async () => {
   expect(await outOf('log list --deleted')).toBe('no logs\n');
 });
 
+it('creates a log with --if-missing only once', async () => {
+  expect(await outOf('log create once --if-missing --partitions 2')).toContain('the log "once" exists');
+  expect(await jsonOf('log create once --if-missing --retention 7d')).toMatchObject({ partitions: 2 });
+});
+
 it('adopts existing logs, and measures them', async () => {
   for (const name of ['old/0', 'old/1']) await outOf(`log create ${name}`);
   expect(await outOf('log create old --partitions 2')).toContain('commitlog log adopt old --partitions 2');

@@ -1,5 +1,6 @@
 import { inspect } from 'node:util';
 import type { logsV1 } from '@commitlog/api/client';
+import { hasErrorCode } from '@commitlog/runtime';
 import { type AnyServerOptions, askAnyServer, type CallTimeout, type Condition } from '../connection/any-server.js';
 import type { LogScope } from '../connection/log-scope.js';
 import { settingsIgnored } from '../earlier-releases.js';
@@ -63,6 +64,20 @@ export class LogsClient implements Logs {
   async create(name: string, settings: NewLogSettings = {}): Promise<LogDescription> {
     requireNewLogSettings(settings);
     this.#scope.components.unknownOptions?.check('logs.create', settings);
+    const { ifMissing = false } = settings;
+    if (typeof ifMissing !== 'boolean') throw invalid(`ifMissing: expected true or false, got ${inspect(ifMissing)}`);
+    try {
+      return await this.#create(name, settings);
+    } catch (refusal) {
+      if (!ifMissing || !hasErrorCode(refusal, 'LOG_EXISTS')) throw refusal;
+      // A name can be taken without a log, for example by a deleted one that forks still read.
+      return await this.describe(name).catch((error: unknown) => {
+        throw hasErrorCode(error, 'LOG_NOT_FOUND') ? refusal : error;
+      });
+    }
+  }
+
+  async #create(name: string, settings: NewLogSettings): Promise<LogDescription> {
     const { contentType, ttl, partitions, hash } = settings;
     if (partitions !== undefined) return await this.#createPartitioned(name, partitions, settings);
     if (hash !== undefined) throw invalid('hash: expected it only together with `partitions`');

@@ -118,10 +118,15 @@ export interface NewLogSettings extends LogSettings, NameOptions {
   readonly partitions?: number;
   /** Only for a partitioned log. Default: that of the existing log, or `crc32`. */
   readonly hash?: PartitionHash;
+  /**
+   * Uses the settings only if the log is missing. An existing log is returned unchanged, even with
+   * other settings or partitions. Default: false.
+   */
+  readonly ifMissing?: boolean;
 }
 
 /** Settings of a partitioned log. Retention limits apply to each partition. */
-export type PartitionedLogSettings = Omit<NewLogSettings, 'ttl' | 'partitions'>;
+export type PartitionedLogSettings = Omit<NewLogSettings, 'ttl' | 'partitions' | 'ifMissing'>;
 
 /** How the producers of existing logs divide their records. */
 export interface AdoptOptions {
@@ -269,7 +274,7 @@ export interface ListOptions {
  */
 export interface Logs {
   /**
-   * Creates a log. Succeeds if there is one with the same settings.
+   * Creates a log. Succeeds if there is one with the same settings, or with `ifMissing` any.
    *
    * @throws CommitlogError `LOG_EXISTS` if there is one with other settings; `DELETION_PENDING`
    */

@@ -131,6 +131,7 @@ const known: { readonly [Call in keyof OptionsOf]: Record<keyof NonNullable<Opti
     archive: true,
     contentType: true,
     ttl: true,
+    ifMissing: true,
     partitions: true,
     hash: true,
     force: true,

@@ -204,6 +204,19 @@ test('its creation fails next to a plain log with the name, and creates nothing'
   await expect(client.logs.create('plain', { partitions: 2 })).rejects.toThrow('ordinary logs');
 });
 
+test('ifMissing creates a missing log, and leaves one of either kind unchanged', async () => {
+  const { logs } = client;
+  const wanted = { ifMissing: true, retention: { maxAgeMs: 60_000 } };
+  expect(await logs.create('tuned', wanted)).toMatchObject({ retention: wanted.retention });
+  const changed = await logs.change('tuned', { retention: { maxAgeMs: 120_000 } });
+  for (const settings of [wanted, { ...wanted, partitions: 2 }]) {
+    expect(await logs.create('tuned', settings)).toMatchObject(changed);
+    expect(await logs.create('sales', settings)).toMatchObject({ partitions: 3 });
+  }
+  await expect(logs.create('sales/7', wanted)).rejects.toMatchObject({ code: 'LOG_EXISTS' });
+  await expect(logs.create('tuned', { ifMissing: 'no' as never })).rejects.toThrow('expected true or false');
+});
+
 /** Handles of other clients, from before the log grew. The key `a` has moved to partition 1. */
 async function staleHandles(name: string) {
   const other = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: 120_000 });
