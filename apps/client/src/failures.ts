@@ -169,6 +169,14 @@ export function invalidCall(message: string, cause?: unknown): CommitlogError {
   return new CommitlogError('INVALID_ARGUMENT', message, { outcome: 'not-applied', cause });
 }
 
+/** Refuses a call that needs one total order. @param other a call that needs none */
+export function needsOnePartition(what: string, name: string, count: number, other?: string): CommitlogError {
+  const alternative = other === undefined ? '' : `, or ${other}`;
+  return invalidCall(
+    `${what}: expected one partition, but "${name}" has ${count}, each with its own offsets. Use one of them, such as client.log('${name}/0')${alternative}`,
+  );
+}
+
 export function aborted(signal: AbortSignal | undefined, values: CommitlogErrorValues = {}): CommitlogError {
   const fate = values.outcome === 'unknown' ? ' while the append was in flight: it may or may not be in the log' : '';
   return new CommitlogError('ABORTED', `the signal was aborted${fate}`, { ...values, cause: signal?.reason });

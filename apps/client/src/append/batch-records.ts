@@ -43,8 +43,17 @@ export function requireKey(key: unknown, field = 'key'): Uint8Array | string {
   throw invalidCall(`${field}: expected text or bytes, which select the partition, got ${String(key)}`);
 }
 
-export function requireKeys(records: readonly RecordInput[]): void {
-  const at = records.findIndex(({ key }) => !(key instanceof Uint8Array));
+/** As {@link requireKey}, for a record that may have none. */
+export function optionalKey(key: unknown): Uint8Array | string | undefined {
+  return key === undefined ? undefined : requireKey(key);
+}
+
+export function hasInvalidKey({ key }: RecordInput): boolean {
+  return key !== undefined && !(key instanceof Uint8Array);
+}
+
+export function requireValidKeys(records: readonly RecordInput[]): void {
+  const at = records.findIndex(hasInvalidKey);
   if (at !== -1) requireKey(records[at]!.key, `records[${at}]: key`);
 }
 
@@ -58,9 +67,9 @@ export function sizeOf({ value, key, headers }: RecordInput): number {
   return (value?.length ?? 0) + (key?.length ?? 0) + (headerBytes ?? 0) + 48;
 }
 
-export function isDeletion({ value, headers }: RecordInput): boolean {
+export function isDeletion({ key, value, headers }: RecordInput): boolean {
   // A program without types may omit the value. The producer refuses such a record.
-  return value?.length === 0 && headers?.some(({ key }) => key === nullHeader) === true;
+  return value?.length === 0 && key !== undefined && headers?.some((header) => header.key === nullHeader) === true;
 }
 
 /** Refuses unknown fields: they are a misplaced option, or data that belongs in the value. */

@@ -4,25 +4,35 @@ import { CommitlogError } from '../errors.js';
 import { rejected } from '../failures.js';
 import type { InPartition } from '../public/reading.js';
 import type { Appended } from '../public/record.js';
+import { sizeOf } from './batch-records.js';
 import type { PendingAppend } from './pending-batch.js';
 import type { Sender, SenderRouter } from './sender.js';
 import type { NewAppend } from './unsent.js';
 
 export type Placed = Appended & InPartition;
 
+/** A burst of records without a key moves on after this size, so that it reaches all workers. */
+const keylessBytesMax = 16 * 1024;
+
 /**
  * Gives each record to the sender of its key's partition, and keeps each key in order while the log
  * grows. After a growth, a sender keeps getting its former keys until its batches in flight are
  * settled. Then its waiting records are routed again, oldest first.
+ *
+ * Records without a key go to one partition per batch, and stay there for all retries.
  */
 export class KeyRouter implements SenderRouter {
   onFailed: ((error: CommitlogError) => void) | undefined;
+  /** Chooses the partition for the next batch of records without a key. Default: the first. */
+  nextPartition: (() => number) | undefined;
   readonly #open: (partition: number, partitioning: Partitioning) => Sender;
   readonly #senders: Map<number, Sender> = new Map();
   /** The senders that still have records of an earlier count, with that count. */
   readonly #behind: Map<number, number> = new Map();
   #partitioning: Partitioning;
   #end: CommitlogError | undefined;
+  /** The newest batch of records without a key. */
+  #keyless: { readonly partition: number; bytes: number } | undefined;
 
   /** @param open is called at the first use of a partition, and again after {@link forget} */
   constructor(partitioning: Partitioning, open: (partition: number, partitioning: Partitioning) => Sender) {
@@ -60,19 +70,19 @@ export class KeyRouter implements SenderRouter {
 
   /** @param key that of the record. Short text is faster to hash than its bytes */
   append(
-    key: Uint8Array | string,
+    key: Uint8Array | string | undefined,
     record: RecordInput,
     expectedOffset?: number,
     signal?: AbortSignal,
   ): Promise<Placed> {
     if (this.#end !== undefined) return rejected(this.#end);
-    const partition = this.#partitionOf(key);
+    const partition = key === undefined ? this.#keylessPartition(record) : this.#partitionOf(key);
     return this.senderOf(partition).append(record, expectedOffset, signal, partition) as Promise<Placed>;
   }
 
-  /** See {@link Sender.enqueue}. The record must have a key, and the router no {@link end}. */
+  /** See {@link Sender.enqueue}. The router must have no {@link end}. */
   enqueue(method: 'append' | 'write', record: RecordInput): PendingAppend {
-    const partition = this.#partitionOf(record.key!);
+    const partition = record.key === undefined ? this.#keylessPartition(record) : this.#partitionOf(record.key);
     return this.senderOf(partition).enqueue(method, record, partition);
   }
 
@@ -124,10 +134,23 @@ export class KeyRouter implements SenderRouter {
     return partitionOf(key, this.#partitioning);
   }
 
-  #appendParts(records: readonly RecordInput[], signal: AbortSignal | undefined): Promise<readonly Placed[]> {
+  /** A batch ends with its turn, sent or not. Otherwise a stalled partition would get most. */
+  #keylessPartition(record: RecordInput): number {
+    let batch = this.#keyless;
+    if (batch === undefined || batch.bytes >= keylessBytesMax || !this.#senders.get(batch.partition)?.isGathering) {
+      batch = { partition: this.nextPartition?.() ?? 0, bytes: 0 };
+      this.#keyless = batch;
+    }
+    batch.bytes += sizeOf(record);
+    return batch.partition;
+  }
+
+  /** @param chosen the partition of the records without a key, if they have one already */
+  #appendParts(records: readonly RecordInput[], signal?: AbortSignal, chosen?: number): Promise<readonly Placed[]> {
+    const keyless = chosen ?? (records.some(({ key }) => key === undefined) ? this.nextPartition?.() : undefined);
     const parts = new Map<number, number[]>();
     for (const [at, { key }] of records.entries()) {
-      const partition = this.#partitionOf(key!);
+      const partition = key === undefined ? (keyless ?? 0) : this.#partitionOf(key);
       if (parts.get(partition)?.push(at) === undefined) parts.set(partition, [at]);
     }
     const places = new Array<Placed>(records.length);
@@ -158,8 +181,8 @@ export class KeyRouter implements SenderRouter {
         ? former.appendBatch(records, expectedOffset, signal)
         : former.append(record, expectedOffset, signal));
     }
-    if (isBatch) return await this.#appendParts(records, signal);
-    const partition = this.#partitionOf(record.key!);
+    if (isBatch) return await this.#appendParts(records, signal, entry.partition);
+    const partition = record.key === undefined ? entry.partition : this.#partitionOf(record.key);
     if (expectedOffset !== undefined && partition !== entry.partition) {
       const message = `expectedOffset is for partition ${entry.partition}, but the log has grown, and the key has moved to partition ${partition}: read that one, and try again`;
       throw new CommitlogError('LOG_NOT_FOUND', message, { outcome: 'not-applied', partition });

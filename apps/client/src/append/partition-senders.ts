@@ -1,7 +1,7 @@
 import type { RecordInput } from '@commitlog/record';
 import type { CommitlogError } from '../errors.js';
 import { closed, rejected } from '../failures.js';
-import { isDeletion, requireKey, requireKeys, sizeOf } from './batch-records.js';
+import { isDeletion, optionalKey, requireValidKeys, sizeOf } from './batch-records.js';
 import type { KeyRouter, Placed } from './key-router.js';
 import type { ProducerSender } from './log-producer.js';
 import { entriesMax, producerFailed } from './pending-appends.js';
@@ -64,14 +64,14 @@ export class PartitionSenders implements ProducerSender<Placed, readonly Placed[
   }
 
   append(record: RecordInput): Promise<Placed> {
-    const key = requireKey(record.key);
+    const key = optionalKey(record.key);
     if (this.end !== undefined || isDeletion(record))
       return this.#counted([record], (router) => router.append(key, record));
     return this.#enqueue('append', record).nextPromise() as Promise<Placed>;
   }
 
   write(record: RecordInput, onFailed: (error: CommitlogError) => void): Promise<Placed> {
-    requireKey(record.key);
+    optionalKey(record.key);
     // A deletion has further steps, so it needs a promise of its own.
     const entry = isDeletion(record) ? undefined : this.#enqueue('write', record);
     const acknowledged = entry?.acknowledged ?? this.append(record);
@@ -84,7 +84,7 @@ export class PartitionSenders implements ProducerSender<Placed, readonly Placed[
   }
 
   appendBatch(records: readonly RecordInput[]): Promise<readonly Placed[]> {
-    requireKeys(records);
+    requireValidKeys(records);
     return this.#counted(records, (router) => router.appendBatch(records));
   }
 

@@ -174,6 +174,11 @@ export class Sender {
     return this.#appends.hasRoom;
   }
 
+  /** Whether it has records that wait for the end of this turn, which others can still join. */
+  get isGathering(): boolean {
+    return this.#isPumpDue;
+  }
+
   /** The open producer; `undefined` before it is open. */
   get identity(): ProducerIdentity | undefined {
     return this.#identity;

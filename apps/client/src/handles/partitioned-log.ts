@@ -1,12 +1,12 @@
 import { inspect } from 'node:util';
 import { countsOf, type PartitionHash, partitionName, partitionOf } from '@commitlog/api/client';
 import type { RecordInput } from '@commitlog/record';
-import { isDeletion, recordsOf, requireKey, requireKeys } from '../append/batch-records.js';
+import { isDeletion, optionalKey, recordsOf, requireKey, requireValidKeys } from '../append/batch-records.js';
 import { allWritten, KeyRouter, type Placed } from '../append/key-router.js';
 import { LogProducer } from '../append/log-producer.js';
 import { PartitionSenders, type PartitionSendersComponents } from '../append/partition-senders.js';
 import type { LogScope } from '../connection/log-scope.js';
-import { closed, invalidCall, rejected, writesFailed } from '../failures.js';
+import { closed, invalidCall, needsOnePartition, rejected, writesFailed } from '../failures.js';
 import { withNullWarning } from '../logs/null-values.js';
 import { PartitionWatch } from '../logs/partition-watch.js';
 import type { OpenPartitions } from '../logs/partitions-client.js';
@@ -22,11 +22,12 @@ import type {
   PartitionedLog,
 } from '../public/commitlog.js';
 import { optionsCheck } from '../public/options.js';
-import type { KeyedRecord, PartitionedProducer, ProducerSettings } from '../public/producer.js';
+import type { PartitionedProducer, ProducerSettings } from '../public/producer.js';
 import type { PartitionedReading, PartitionedReadOptions, Reading, ReadOptions } from '../public/reading.js';
-import { type AppendBatchOptions, copyOfRecord, recordOf, tombstoneOf } from '../public/record.js';
+import { type AppendBatchOptions, type AppendOptions, copyOfRecord, type NewRecord, recordOf, type Tombstone, tombstoneOf } from '../public/record.js';
 import { requireAppendOptions, requireBatchOptions, senderSettingsOf } from './call-options.js';
 import { PartitionsReading } from './partitions-reading.js';
+import { roundRobin } from './round-robin.js';
 
 const requireReadOptions = optionsCheck<PartitionedReadOptions>('offsets');
 
@@ -75,6 +76,7 @@ export class Partitions<T> implements PartitionedLog<T> {
       return;
     }
     this.#router = client.routers.sharedBy(name, partitioned?.id, partitioning);
+    this.#router.nextPartition = this.#roundRobinOf(this.#router);
     this.#strays = partitioning.earlierCounts === undefined ? new StrayDeletions(name, opened, client) : undefined;
     this.#addHandles();
   }
@@ -96,10 +98,11 @@ export class Partitions<T> implements PartitionedLog<T> {
     );
   }
 
-  append(value: T, options: KeyedAppendOptions): Promise<Placed> {
+  append(value: T, options: AppendOptions = {}): Promise<Placed> {
     try {
-      const key = requireKey(options?.key);
       requireAppendOptions(options);
+      const key = optionalKey(options.key);
+      if (key === undefined && options.expectedOffset !== undefined) this.#requireOneOrder();
       this.#client.components.unknownOptions?.check('append', options);
       return this.#append(key, recordOf(this.#encoder, value, options, this.#nowMs), options);
     } catch (error) {
@@ -107,7 +110,7 @@ export class Partitions<T> implements PartitionedLog<T> {
     }
   }
 
-  appendBatch(given: readonly KeyedRecord<T>[], options: AppendBatchOptions = {}): Promise<readonly Placed[]> {
+  appendBatch(given: readonly (NewRecord<T> | Tombstone)[], options: AppendBatchOptions = {}): Promise<readonly Placed[]> {
     try {
       requireBatchOptions(options);
       this.#client.components.unknownOptions?.check('appendBatch', options);
@@ -115,13 +118,13 @@ export class Partitions<T> implements PartitionedLog<T> {
         throw invalidCall('expectedOffset belongs to one partition: use `partitionOf(key).appendBatch`');
       }
       const records = recordsOf(given, this.#encoder, this.#nowMs);
-      requireKeys(records);
+      requireValidKeys(records);
       const isAlone = (record: RecordInput): boolean =>
-        (isDeletion(record) && this.#strays?.isCompacted) || this.#client.keyOrder.mustWait(this.name, record.key!);
+        (isDeletion(record) && this.#strays?.isCompacted) || this.#mustWait(record.key);
       if (!records.some(isAlone))
         return this.#thenDeleteStrays(this.#router.appendBatch(records, options.signal), records, options.signal);
       const writes = records.map((record) =>
-        isDeletion(record) ? this.#delete(record, options) : this.#append(record.key!, record, options),
+        isDeletion(record) ? this.#delete(record, options) : this.#append(record.key, record, options),
       );
       return allWritten(writes, (places) => places);
     } catch (error) {
@@ -162,6 +165,7 @@ export class Partitions<T> implements PartitionedLog<T> {
       releases.push(release);
       return sender;
     });
+    router.nextPartition = this.#roundRobinOf(router);
     client.routers.add(router);
     const onOver = (): void => {
       client.routers.delete(router);
@@ -225,8 +229,22 @@ export class Partitions<T> implements PartitionedLog<T> {
     this.#partitions = Array.from({ length: partitioning.count }, (_, at) => this.#partitions[at] ?? handleOf(at));
   }
 
-  #append(key: Uint8Array | string, record: RecordInput, options: AppendBatchOptions): Promise<Placed> {
-    if (this.#client.keyOrder.mustWait(this.name, key)) return this.#inOrder(record, options, false);
+  #roundRobinOf(router: KeyRouter): () => number {
+    const { clock, random } = this.#client.components;
+    return roundRobin({ router, watch: new PartitionWatch(this.name, this.#opened, this.#client), clock, random });
+  }
+
+  #requireOneOrder(): void {
+    const { count } = this.#router.partitioning;
+    if (count > 1) throw needsOnePartition('expectedOffset', this.name, count);
+  }
+
+  #mustWait(key: Uint8Array | string | undefined): boolean {
+    return key !== undefined && this.#client.keyOrder.mustWait(this.name, key);
+  }
+
+  #append(key: Uint8Array | string | undefined, record: RecordInput, options: AppendBatchOptions): Promise<Placed> {
+    if (this.#mustWait(key)) return this.#inOrder(record, options, false);
     return this.#router.append(key, record, options.expectedOffset, options.signal);
   }
 

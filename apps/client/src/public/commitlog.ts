@@ -4,7 +4,7 @@ import type { Codec } from './codec.js';
 import type { Consumer, WorkerSettings } from './consumer.js';
 import type { Groups } from './groups.js';
 import type { Logs, PartitionedLogSettings, PartitionHash } from './logs.js';
-import type { KeyedRecord, PartitionedProducer, Producer, ProducerSettings } from './producer.js';
+import type { PartitionedProducer, Producer, ProducerSettings } from './producer.js';
 import type { InPartition, PartitionedReading, PartitionedReadOptions, Reading, ReadOptions } from './reading.js';
 import type {
   AppendBatchOptions,
@@ -206,7 +206,7 @@ export interface Commitlog<T = Uint8Array> {
   [Symbol.asyncDispose](): Promise<void>;
 }
 
-/** Options of an append to a partitioned log. */
+/** Options of an append with a key. */
 export interface KeyedAppendOptions extends AppendOptions {
   /** Selects the partition. Text is encoded as UTF-8. */
   readonly key: Uint8Array | string;
@@ -214,7 +214,7 @@ export interface KeyedAppendOptions extends AppendOptions {
 
 /**
  * Several logs that share records by key. All records with the same key are in one of them, in
- * order.
+ * order. Records without a key go to one partition per batch, in turn, and so have no order.
  */
 export interface PartitionedLog<T> {
   /** For example `orders`, with the partitions `orders/0`, `orders/1` and so on. */
@@ -234,7 +234,7 @@ export interface PartitionedLog<T> {
    *
    * @throws CommitlogError (rejected) as {@link Commitlog.append} does
    */
-  append(value: T, options: KeyedAppendOptions): Promise<Appended & InPartition>;
+  append(value: T, options?: AppendOptions): Promise<Appended & InPartition>;
 
   /**
    * Appends each record to the partition of its key. The records of a key keep their order. It is
@@ -243,7 +243,7 @@ export interface PartitionedLog<T> {
    * @returns the position of each record
    */
   appendBatch(
-    records: readonly KeyedRecord<T>[],
+    records: readonly (NewRecord<T> | Tombstone)[],
     options?: Pick<AppendOptions, 'signal'>,
   ): Promise<readonly (Appended & InPartition)[]>;
 

@@ -99,7 +99,7 @@ export interface Producer<T> {
   abort(reason: unknown): void;
 }
 
-/** A record for a partitioned log. */
+/** A record with a key. */
 export type KeyedRecord<T> = (NewRecord<T> & { readonly key: Uint8Array | string }) | Tombstone;
 
 /**
@@ -109,9 +109,9 @@ export type KeyedRecord<T> = (NewRecord<T> & { readonly key: Uint8Array | string
  */
 export interface PartitionedProducer<T>
   extends Omit<Producer<T>, 'append' | 'write' | 'appendBatch' | 'flush' | 'writable'> {
-  append(value: T, options: RecordOptions & { readonly key: Uint8Array | string }): Promise<Appended & InPartition>;
-  write(value: T, options: RecordOptions & { readonly key: Uint8Array | string }): boolean;
+  append(value: T, options?: RecordOptions): Promise<Appended & InPartition>;
+  write(value: T, options?: RecordOptions): boolean;
   /** As `PartitionedLog.appendBatch`. */
-  appendBatch(records: readonly KeyedRecord<T>[]): Promise<readonly (Appended & InPartition)[]>;
+  appendBatch(records: readonly (NewRecord<T> | Tombstone)[]): Promise<readonly (Appended & InPartition)[]>;
   flush(): Promise<(Appended & InPartition) | undefined>;
 }

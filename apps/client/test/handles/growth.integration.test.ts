@@ -210,7 +210,7 @@ test('a producer limits the memory of all partitions together, and stops at its 
   }
   await producer.flush();
   expect(producer.pendingBytes).toBe(0);
-  await expect(producer.append('tea', {} as never)).rejects.toThrow('key: expected');
+  await expect(producer.append('tea', { key: 7 as never })).rejects.toThrow('key: expected');
   await expect(producer.append('tea', { key: 'a' })).rejects.toMatchObject({ code: 'PRODUCER_FAILED' });
   await expect(producer.close()).rejects.toThrow('key: expected');
 });
@@ -218,7 +218,7 @@ test('a producer limits the memory of all partitions together, and stops at its 
 test('appendBatch says whether a part of it may be appended', async () => {
   const log = await admin.partitioned('parts', 2, { contentType: 'application/json' });
   const valid = { key: staying, value: '1' };
-  await expect(log.appendBatch([valid, { value: '2' } as never])).rejects.toThrow('records[1]: key');
+  await expect(log.appendBatch([valid, { key: 7 as never, value: '2' }])).rejects.toThrow('records[1]: key');
   await expect(log.appendBatch([{ key: moving, value: 'tea' }])).rejects.toMatchObject({ outcome: 'not-applied' });
   await expect(log.appendBatch([valid, { key: moving, value: 'tea' }])).rejects.toMatchObject({ outcome: 'unknown' });
   expect(await all(log.read())).toMatchObject([{ value: '1' }]);

@@ -113,7 +113,7 @@ describe('logs of a cluster', () => {
     // The CRC-32 of this text is 3,421,780,262. All clients must choose the same partition.
     expect(sales.partitionOf('123456789').name).toBe('sales/2');
     await expect(client.partitioned('sales', 4)).rejects.toMatchObject({ code: 'LOG_EXISTS' });
-    await expect(sales.append('beer', {} as never)).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
+    await expect(sales.append('beer', { key: 7 as never })).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
     await expect(client.partitioned('sales', 0)).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
   });
 
