@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 import { partitioningOf } from '@commitlog/api/client';
 import { type RecordInput, replayGroupOf } from '@commitlog/record';
-import { isDeletion } from '../append/batch-records.js';
+import { hasInvalidKey, isDeletion } from '../append/batch-records.js';
 import { CommitlogError } from '../errors.js';
 import { GroupOutput } from './group-output.js';
 import type { LogWorker } from './log-worker.js';
@@ -9,7 +9,7 @@ import { callOutput, type OutputComponents } from './output-calls.js';
 import type { OutputFinder, WantedCount } from './output-finder.js';
 import { checksumOf, type HandledRange, type InputRange, StepHistory } from './step-history.js';
 import type { OutputLogs } from './world.js';
-import { type Result, type Route, sharesOf } from './written-results.js';
+import { keylessPartitionOf, type Result, type Route, sharesOf } from './written-results.js';
 
 export interface StepWriterInit {
   readonly group: string;
@@ -158,9 +158,8 @@ export class StepWriter {
 
   /** From now on, results are written even if the output has them. */
   forgetHistory(): void {
-    const { partitioning } = this.#history.written;
     this.#history = new StepHistory([]);
-    this.#history.written.partitioning = partitioning;
+    this.#setTarget(this.#target);
     this.#hasSought = true;
   }
 
@@ -172,18 +171,25 @@ export class StepWriter {
     const find = (): Promise<OutputLogs> => this.#with.finder.find(wanted);
     const target = await callOutput({ log: this.#init.to, kind: 'open' }, this.#worker, this.#with, find);
     if (target === undefined) return false;
-    const { logs, hash, earlierCounts = [] } = target;
-    this.#target = target;
-    this.#history.written.partitioning = hash && partitioningOf([...earlierCounts, logs.length], hash);
+    this.#setTarget(target);
     return true;
+  }
+
+  #setTarget(target: OutputLogs): void {
+    const { logs, hash, earlierCounts = [] } = target;
+    const { written } = this.#history;
+    this.#target = target;
+    if (hash === undefined) return;
+    written.partitioning = partitioningOf([...earlierCounts, logs.length], hash);
+    written.keylessPartition = keylessPartitionOf(this.#worker.assigned.log, written.partitioning);
   }
 
   /** @returns false if the consumer must stop */
   #checkKeys({ results }: Step): boolean {
-    const keyless = this.#target.hash && results.find(({ record }) => !(record.key instanceof Uint8Array));
-    if (keyless === undefined) return true;
-    const offset = this.#worker.originOf(keyless.offset);
-    const message = `result for offset ${offset} of ${this.#worker.assigned.log}: expected a key, which selects a partition of ${this.#init.to}, got ${inspect(keyless.record.key)}. Return { value, key }`;
+    const invalid = this.#target.hash && results.find(({ record }) => hasInvalidKey(record));
+    if (invalid === undefined) return true;
+    const offset = this.#worker.originOf(invalid.offset);
+    const message = `result for offset ${offset} of ${this.#worker.assigned.log}: expected text or bytes as the key, which selects a partition of ${this.#init.to}, got ${inspect(invalid.record.key)}. Convert the key, or leave it out`;
     this.#with.fail(new CommitlogError('INVALID_ARGUMENT', message, { offset }));
     return false;
   }

@@ -27,10 +27,24 @@ export function sharesOf(restored: groupsV1.RestoredResults | undefined): readon
   return shares?.map((share) => ({ ...share, nextOffset: Number(share.nextOffset) })) ?? [];
 }
 
+/**
+ * The partition for the results of an input log that have no key. All owners must agree on it, so
+ * it must not change: it depends on the name, which a restore keeps, and on the output's first
+ * count, because no partition refuses such results after a growth.
+ */
+export function keylessPartitionOf(input: string, output: Partitioning): number {
+  const count = countsOf(output)[0]!;
+  // The partitions of one input get consecutive ones, which is more even than their hashes.
+  const [, name = input, index = 0] = /^(.+)\/(\d{1,4})$/.exec(input) ?? [];
+  return (partitionOf(name, { count, hash: output.hash }) + Number(index)) % count;
+}
+
 /** Which results the output has. After a growth, they may be in a former partition of their key. */
 export class WrittenResults {
   /** That of the output; `undefined` for a plain log. */
   partitioning: Partitioning | undefined;
+  /** The partition of the results without a key, at every count. */
+  keylessPartition = 0;
   /** No result is known from this input offset on. */
   endOffset = 0;
   /** By count, and then by partition. */
@@ -79,6 +93,9 @@ export class WrittenResults {
   }
 
   #partitionOf({ record }: Result, count: number): number {
-    return this.partitioning === undefined ? 0 : partitionOf(record.key!, { count, hash: this.partitioning.hash });
+    if (this.partitioning === undefined) return 0;
+    return record.key === undefined
+      ? this.keylessPartition
+      : partitionOf(record.key, { count, hash: this.partitioning.hash });
   }
 }

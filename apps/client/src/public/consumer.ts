@@ -244,8 +244,8 @@ export interface Consumer<T> extends AsyncIterable<ConsumedRecord<T>> {
    *
    * **In a partitioned log,** each result goes to the partition of its key. Each run of the handler
    * for a record must return the same keys, because a later run completes the partitions that an
-   * interrupted one has not reached. Values may differ. A result without a key stops the consumer
-   * with `INVALID_ARGUMENT`, and a detected change of keys with `HANDLER_FAILED`.
+   * interrupted one has not reached. Values may differ. A detected change of keys stops the
+   * consumer with `HANDLER_FAILED`. Results without a key go to one partition for each input log.
    */
   transform<U>(
     target: TransformTarget<U>,

@@ -1,6 +1,7 @@
 import { partitionOf } from '@commitlog/api/client';
 import { expect, test } from 'vitest';
 import type { OutputLogs } from '../../src/group/world.js';
+import { keylessPartitionOf } from '../../src/group/written-results.js';
 import { text } from '../../src/index.js';
 import { ModelWorld } from './model.js';
 
@@ -20,8 +21,8 @@ class World extends ModelWorld {
   }
 
   /**
-   * A new owner writes the record `a03` as `a0` and `a3`, with these keys. An earlier SDK knows
-   * only the last count.
+   * A new owner writes the record `a03` as `a0` and `a3`, with these keys. `-` is no key. An
+   * earlier SDK knows only the last count.
    *
    * @returns the results in each partition
    */
@@ -71,4 +72,19 @@ test('leaves out the restored results of each count', async () => {
   ];
   const restoredResults = { nextOffsets: [2n], grown: { shares } };
   expect(await world.own([2, 4], [], { restoredResults })).toEqual(['c0', '', 'b2 c2', '']);
+});
+
+test.each([0, 1])('writes results without a key once if partition %i stalls before a growth', async (stalled) => {
+  const world = new World();
+  world.put('in', 'a-01');
+  await world.own([2], [stalled]);
+  world.put('in', 'b-');
+  const results = await world.own([2, 6]);
+  expect(results.join(' ').match(/\S+/g)!.sort()).toEqual(['a-', 'a0', 'a1', 'b-']);
+  expect(results[partitionOf('in', { count: 2, hash: 'crc32' })]).toMatch(/a-.*b-/);
+});
+
+test('gives the partitions of an input different ones for results without a key', () => {
+  const output = { count: 8, earlierCounts: [4], hash: 'crc32' } as const;
+  expect(new Set([0, 1, 2, 3].map((at) => keylessPartitionOf(`in/${at}`, output)))).toEqual(new Set([0, 1, 2, 3]));
 });

@@ -215,10 +215,10 @@ test('opens only the partitions that get results', async () => {
   expect([...world.producers.keys()]).toEqual(['out/1 in']);
 });
 
-test('refuses a result without a key, and partitions that the consumer reads', async () => {
+test('refuses an invalid key, and partitions that the consumer reads', async () => {
   const world = new World();
   world.put('in', 'a1');
-  expect((await world.own({}, (value) => ({ value }))).failure?.message).toContain('expected a key');
+  expect((await world.own({}, (value) => ({ value, key: 7 as never }))).failure?.message).toContain('text or bytes');
   expect((await world.own({}, byDigits, { logs: ['in', 'out/*'] })).failure?.message).toContain('does not read');
   expect(world.results).toEqual(['', '', '']);
 });
