@@ -85,8 +85,7 @@ async function grow(
   if (plain) {
     const whole = partitionedNameOf(plain.log);
     const flags = `${plain.log.settings.compaction ? '--compact ' : ''}--partitions ${count}`;
-    const advice =
-      whole === undefined ? `if its records have keys, ${copyAdvice(name, flags)}` : `change "${whole}" instead`;
+    const advice = whole === undefined ? copyAdvice(name, flags) : `change "${whole}" instead`;
     const message = `"${name}" is not a partitioned log, so it cannot get partitions: ${advice}`;
     throw new ApiError('INVALID_REQUEST', message, { metadata: { field: 'partitions' } });
   }

@@ -24,6 +24,6 @@ async function destinationOf(request: ConsoleRequest): Promise<Call> {
   const { key } = request.parameters;
   const log = await namedLog(request, 'produce');
   if (log.partitioned === undefined) return await partitionCall(log, 0, request);
-  if (key === undefined) throw invalid('key', `expected a key, which chooses one of the partitions of "${log.name}"`);
-  return await partitionCall(log, partitionOf(key, log.partitioned), request);
+  // The hash of the time spreads records without a key.
+  return await partitionCall(log, partitionOf(key ?? `${request.clock.wallMs()}`, log.partitioned), request);
 }

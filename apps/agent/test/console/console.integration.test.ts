@@ -169,7 +169,9 @@ it('the name of a partitioned log works in each query and action', async () => {
   const partition = partitionOf('ada', { count: 60, hash: 'murmur2' });
   const record = { key: 'ada', value: '"Tea"' };
   expect(await act('append-log?log=orders', json(record))).toEqual({ log: `orders/${partition}`, offset: 0 });
-  expect(await act('append-log?log=orders', json({ value: '1' }))).toMatch('400 key: expected a key');
+  await act('create-log?log=jobs&partitions=1');
+  expect(await act('append-log?log=jobs', json({ value: '1' }))).toEqual({ log: 'jobs/0', offset: 0 });
+  await act('delete-log?log=jobs');
   expect(await act('append-log?log=orders', json({ ...record, value: 'tea' }))).toMatch(/^400 .*takes only JSON/);
   expect(await act('append-log?log=orders', json({ value: 1 }))).toMatch('400 body: expected');
   expect(await act('append-log?log=orders&log-id=old', json(record))).toMatch('it was created again');

@@ -102,13 +102,10 @@ Examples:
       const file = named ?? options.file ?? '-';
       const input = options.tombstone ? tombstoneInput(named, options) : await openInput(file, invocation);
       if (input.isTerminal) world.err.write('Type one record per line. Ctrl-D ends the input.\n');
-      const keylessLine = await check(input, options, invocation);
-      await withTarget(options, invocation, async (target, signal) => {
-        if (target.partitioned && options.key === undefined && options.keyField === undefined) {
-          if (options.format === 'value' || keylessLine !== undefined) throw missingKey(target, keylessLine);
-        }
-        await produce(target, { ...options, input }, signal, invocation);
-      });
+      await check(input, options, invocation);
+      await withTarget(options, invocation, (target, signal) =>
+        produce(target, { ...options, input }, signal, invocation),
+      );
     });
 }
 
@@ -131,19 +128,16 @@ function tombstoneInput(file: string | undefined, { key, delimiter }: ProduceOpt
 /**
  * Reads a regular file to its end, so that nothing is appended of one with a mistake.
  *
- * @returns the first line without a key
  * @throws CommandError for the first wrong record
  */
-async function check(input: Input, options: ProduceOptions, { world }: Invocation): Promise<number | undefined> {
+async function check(input: Input, options: ProduceOptions, { world }: Invocation): Promise<void> {
   const chunks = input.preview?.();
-  if (chunks === undefined) return undefined;
-  let keylessLine: number | undefined;
+  if (chunks === undefined) return;
   const progress = new Progress(world.err, world.clock);
   const signal = world.interruption();
   try {
     let records = 0;
     for await (const group of recordsIn(until(chunks, signal), options)) {
-      keylessLine ??= group.find((record) => record.options.key === undefined)?.line;
       records += group.length;
       progress.show(() => `checked ${some(records, 'record')}`);
     }
@@ -151,7 +145,6 @@ async function check(input: Input, options: ProduceOptions, { world }: Invocatio
     progress.end();
   }
   requireGoing(signal);
-  return keylessLine;
 }
 
 async function produce(
@@ -166,8 +159,9 @@ async function produce(
   const progress = new Progress(world.err, world.clock);
   const producer = new InputProducer({ settleMs, ...(name !== undefined && { name }) }, target);
   const { partitioned } = producer;
+  let hasKeyless = false;
   const appended: InputReport = partitioned
-    ? new PartitionedInput(options.delimiter, partitioned.hasGrown)
+    ? new PartitionedInput(options.delimiter, () => hasKeyless || partitioned.hasGrown())
     : new AppendedInput(options.delimiter);
   const failure = new AbortController();
   const ended = AbortSignal.any([signal, failure.signal]);
@@ -199,7 +193,7 @@ async function produce(
     let record = 0;
     for await (const { value, options: own, line, isTombstone = tombstone } of records) {
       const ownKey = key ?? own.key;
-      if (partitioned && ownKey === undefined) throw missingKey(target, line);
+      hasKeyless ||= ownKey === undefined;
       await producer.ready();
       if (failure.signal.aborted) break;
       record += 1;
@@ -208,7 +202,7 @@ async function produce(
       const mark = isTombstone && (tombstone || headers.length > 0) && { headers: [...headers, { key: nullHeader }] };
       producer.append(value, { ...own, ...shared, ...mark }).then(
         (place) => acknowledged(place, at),
-        (error: unknown) => failed(error, { ...at, log: (target.partitioned?.partitionOf(ownKey!) ?? target).name }),
+        (error: unknown) => failed(error, { ...at, log: logOf(target, ownKey) }),
       );
       // Wait for a slow reader of the acknowledgements, so that they do not fill the memory.
       if (format === 'ndjson') await world.out.drained();
@@ -269,10 +263,9 @@ async function closed(producer: InputProducer, appended: InputReport, { world }:
   }
 }
 
-function missingKey({ name }: Target, line: number | undefined): CommandError {
-  const message = `"${name}" is a partitioned log, so each record needs a key: add --key or --key-field`;
-  if (line === undefined) return new CommandError('usage', message);
-  return new CommandError('wrong-input', `line ${line} has no key. ${message}`);
+/** The partition of a key, or else the whole log. */
+function logOf({ name, partitioned }: Target, key: Uint8Array | string | undefined): string {
+  return partitioned === undefined || key === undefined ? name : partitioned.partitionOf(key).name;
 }
 
 function placeOf({ offset, term, timeMs }: Appended, { log, line }: Partial<InputPosition>): object {

@@ -8,21 +8,24 @@ const rowsMax = 8;
 
 /**
  * Which part of an input is in a partitioned log. Each partition gets its records without gaps, but
- * a failure may stop the partitions at different lines. After a growth, the lines of a key are in
- * two partitions, so the report says nothing about single ones.
+ * a failure may stop the partitions at different lines.
  */
 export class PartitionedInput implements InputReport {
   readonly unit: InputReport['unit'];
   readonly #delimiter: Buffer;
-  readonly #hasGrown: () => boolean;
+  readonly #isScattered: () => boolean;
   readonly #partitions: Map<string, AppendedInput> = new Map();
   /** This record and all before it are acknowledged. */
   readonly #complete: { record: number; line: number } = { record: 0, line: 0 };
   /** The lines of later acknowledged records, by their numbers. */
   readonly #ahead: Map<number, number> = new Map();
 
-  constructor(delimiter: Buffer, hasGrown: () => boolean = () => false) {
-    this.#hasGrown = hasGrown;
+  /**
+   * @param isScattered whether the user cannot tell the partition of a line, because it has no key
+   * or the log has grown. The report then says nothing about single partitions
+   */
+  constructor(delimiter: Buffer, isScattered: () => boolean = () => false) {
+    this.#isScattered = isScattered;
     this.unit = unitOf(delimiter);
     this.#delimiter = delimiter;
   }
@@ -45,7 +48,7 @@ export class PartitionedInput implements InputReport {
   get lines(): InputReport['lines'] & { readonly partitions?: readonly object[] } {
     const partitions = this.#sorted.map(([log, { lines }]) => ({ log, ...lines }));
     const possibleLines = Math.max(0, ...partitions.map((each) => each.possibleLines));
-    return { appendedLines: this.#complete.line, possibleLines, ...(!this.#hasGrown() && { partitions }) };
+    return { appendedLines: this.#complete.line, possibleLines, ...(!this.#isScattered() && { partitions }) };
   }
 
   get result(): object {
@@ -68,7 +71,7 @@ export class PartitionedInput implements InputReport {
     if (possibleLines === appendedLines) return certain;
     const doubtful = `${unit}s ${range(appendedLines + 1, possibleLines)}`;
     const doubt = `${certain}The log may have some of ${doubtful}. If you repeat them, it gets these twice`;
-    if (this.#hasGrown()) return `${doubt}.\n`;
+    if (this.#isScattered()) return `${doubt}.\n`;
     const rows = this.#sorted
       .slice(0, rowsMax)
       .map(([log, { lines }]) => [log, count(lines.appendedLines), count(lines.possibleLines)]);

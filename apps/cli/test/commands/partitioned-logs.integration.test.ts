@@ -33,7 +33,7 @@ it('uses a partitioned log by its name, from creation to purge', async () => {
   expect(await jsonOf('log info orders')).toMatchObject({ records: 6 });
   expect((await outOf('log list')).match(/orders\S*/g)).toEqual(['orders']);
   expect((await outOf('log list orders/')).match(/orders\S*/g)).toHaveLength(3);
-  expect(await run('produce --log orders', '{}')).toMatchObject({ status: 2, err: expect.stringContaining('--key') });
+  expect(await outOf('produce --log orders', '{}\n'.repeat(1000))).toBe('appended 1,000 records to 3 partitions\n');
   for (const command of [
     'consume --log orders --from 1',
     'log trim orders --before 1',

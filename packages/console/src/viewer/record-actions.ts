@@ -14,13 +14,13 @@ const downloadBytesMax = 256 * 1024 * 1024;
 export function appendRecord({ name: log, partitions, logId, isCompacted = false }: LogAnswer): Action {
   const text = element('textarea', { rows: 5, required: true, spellcheck: 'false' });
   const isKeyed = partitions !== undefined || isCompacted;
-  const keyHint = isCompacted ? 'replaces the value of this key' : 'chooses the partition';
+  const keyHint = isCompacted ? 'replaces the value of this key' : 'optional; chooses the partition';
   return {
     name: 'append-log',
     title: `Append a record to ${log}`,
     subject: log,
     fields: [
-      textField('key', 'Key', { required: isKeyed, placeholder: isKeyed ? keyHint : 'none' }),
+      textField('key', 'Key', { required: isCompacted, placeholder: isKeyed ? keyHint : 'none' }),
       { option: 'value', label: 'Value', controls: [text], value: () => text.value },
     ],
     label: 'Append',
