@@ -1,3 +1,4 @@
+import { Buffer } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import { StreamError } from './errors.js';
 import { HttpError } from './http-error.js';
@@ -6,10 +7,35 @@ import type { Append, AppendResult, Partitions } from './stream-store.js';
 /** A key rarely moves more than once during a request. */
 const movesMax = 4;
 
-/** Appends to the partition of a key, also if the key moves meanwhile. */
-export async function appendByKey(
+/** Where a POST to a partitioned log goes. */
+export interface Route {
+  readonly partition: string;
+  /** The streams that have had its key before. */
+  readonly former: readonly string[];
+}
+
+export interface RoutedPost {
+  readonly key: Uint8Array | undefined;
+  readonly producerId: string | undefined;
+  /** Counts the requests. Its hash spreads those with neither a key nor a producer. */
+  readonly number: number;
+}
+
+/**
+ * Without a key, a producer stays in the partition that it had before any growth. Only that one
+ * recognizes its retries, and no fence would stop a node that knows an earlier count.
+ */
+export function routeOf(partitions: Partitions, { key, producerId, number }: RoutedPost): Route {
+  if (key !== undefined) return { partition: partitions.of(key), former: partitions.formerOf?.(key) ?? [] };
+  if (producerId === undefined) return { partition: partitions.of(Buffer.from(`${number}`)), former: [] };
+  const id = Buffer.from(routedIdOf(producerId, undefined));
+  return { partition: partitions.formerOf?.(id)[0] ?? partitions.of(id), former: [] };
+}
+
+/** Appends to the partition of a route, also if its key moves meanwhile. */
+export async function appendByRoute(
   given: Append,
-  { former, partition }: { readonly former: readonly string[]; readonly partition: string },
+  { former, partition }: Route,
   appendTo: (partition: string, append: Append) => Promise<AppendResult>,
 ): Promise<AppendResult> {
   let append = routedAppend(given, partition);
@@ -56,9 +82,13 @@ function routedAppend(append: Append, partition: string): Append {
     throw new HttpError(400, `${header} applies to a whole partition: send it to one, such as "${partition}"`);
   }
   if (producer === undefined) return { ...append, isRouted: true };
+  return { ...append, isRouted: true, producer: { ...producer, id: routedIdOf(producer.id, key) } };
+}
+
+function routedIdOf(producerId: string, key: Uint8Array | undefined): string {
+  const hash = createHash('sha256').update(producerId);
   // The id comes from a header, so it contains no line feed.
-  const id = createHash('sha256').update(`${producer.id}\n`).update(key!).digest('base64url');
-  return { ...append, isRouted: true, producer: { ...producer, id } };
+  return (key === undefined ? hash : hash.update('\n').update(key)).digest('base64url');
 }
 
 /** For a request that names a partitioned log, but needs one stream. */
@@ -66,6 +96,6 @@ export function needsPartition(name: string, { first, last }: Partitions): HttpE
   const names = first === last ? `"${first}"` : `"${first}" to "${last}"`;
   return new HttpError(
     400,
-    `"${name}" is a partitioned log: POST to it with the header Record-Key, follow it at /events/${name}, or use one of its partitions, ${names}`,
+    `"${name}" is a partitioned log: POST to it, follow it at /events/${name}, or use one of its partitions, ${names}`,
   );
 }

@@ -12,7 +12,7 @@ import { HttpError } from './http-error.js';
 import { LiveReads } from './live-reads.js';
 import { nextPage } from './long-poll.js';
 import { nextCursor } from './offset.js';
-import { appendByKey, needsPartition } from './partition-routing.js';
+import { appendByRoute, needsPartition, type Route, routeOf } from './partition-routing.js';
 import { publicUrlOf } from './proxy-headers.js';
 import {
   appendOf,
@@ -31,13 +31,13 @@ import { Tails } from './tails.js';
 /** A request with the client that sent it. */
 interface Call extends Admitted {
   readonly name: string;
-  /** For a POST with a key to a partitioned log: the stream that gets it. */
-  readonly partition: string | undefined;
-  /** The streams that have had its key before. */
-  readonly former: readonly string[];
+  /** For a POST to a log that is known to be partitioned. */
+  route?: Route | undefined;
   readonly request: FastifyRequest;
   readonly reply: FastifyReply;
 }
+
+const partitionedNamesMax = 10_000;
 
 /** Answers the requests of the protocol. */
 export class StreamRoutes {
@@ -47,6 +47,9 @@ export class StreamRoutes {
   readonly #settings: Required<Pick<GatewaySettings, 'bodyBytesMax' | 'readBytesMax' | 'longPollMs' | 'eventsMs'>>;
   readonly #bodyMemory: BodyMemory;
   readonly #liveReads: LiveReads;
+  /** The names that had partitions at their last POST. */
+  readonly #partitionedNames = new Set<string>();
+  #routedPosts = 0;
   readonly #tails: Tails;
   /** By connection. */
   readonly #ofWrites: WeakMap<object, AbortController> = new WeakMap();
@@ -88,8 +91,7 @@ export class StreamRoutes {
     try {
       response = await this.#respond(call);
     } catch (error) {
-      const isMissing = error instanceof StreamError && error.code === 'not-found' && call.partition === undefined;
-      const partitions = isMissing ? await this.#knownPartitions(call) : undefined;
+      const partitions = isMissing(error) && call.route === undefined ? await this.#knownPartitions(call) : undefined;
       if (partitions !== undefined) throw needsPartition(call.name, partitions);
       // A store may wrap the reason for which its work was cancelled.
       throw isError(error) && error.cause === clientGone ? clientGone : error;
@@ -106,21 +108,42 @@ export class StreamRoutes {
     const { visitor, caller, atEnd } = await admit(reply, headers, this.#goneOf(request), this.#with);
     const { '*': name } = request.params as { '*': string };
     if (name === '') throw new HttpError(404, `the name of the stream is missing: use ${streamPaths[0]}<name>`);
-    const key = method === 'POST' ? keyOf(headers) : undefined;
-    const partitions = key && (await this.#store.partitionsOf?.(name, { isCurrent: true }, caller));
-    const [partition, former = []] = [partitions?.of(key!), partitions?.formerOf?.(key!)];
-    const call = { name, partition, former, request, reply, visitor, caller, atEnd };
-    if (!maySend(visitor, method, partition ?? name)) throw await this.#denial(call, key !== undefined);
+    const call: Call = { name, request, reply, visitor, caller, atEnd };
+    const hasKey = method === 'POST' && keyOf(headers) !== undefined;
+    // Any other POST tries a plain stream first, which then needs no further lookup.
+    if (hasKey || (method === 'POST' && this.#partitionedNames.has(name))) call.route = await this.#routeOf(call);
+    if (!maySend(visitor, method, call.route?.partition ?? name)) await this.#admitToPartition(call, hasKey);
     if (name.startsWith('__ds/')) throw new HttpError(501, 'this server has no subscriptions: read the stream instead');
     return call;
   }
 
+  /** The permission for a POST without a key may be that of the partitions. @throws HttpError */
+  async #admitToPartition(call: Call, hasKey: boolean): Promise<void> {
+    // A visitor without a permission gets its denial also while the catalog is unavailable.
+    if (call.request.method === 'POST' && !hasKey) call.route ??= await this.#routeOf(call).catch(() => undefined);
+    if (call.route === undefined || !call.visitor.may('produce', call.route.partition)) throw await this.#denial(call);
+  }
+
+  /** @returns `undefined` unless a partitioned log has the name */
+  async #routeOf({ name, request: { headers }, caller }: Call): Promise<Route | undefined> {
+    const partitions = await this.#store.partitionsOf?.(name, { isCurrent: true }, caller);
+    if (partitions === undefined) {
+      this.#partitionedNames.delete(name);
+      return undefined;
+    }
+    if (this.#partitionedNames.size === partitionedNamesMax) this.#partitionedNames.clear();
+    this.#partitionedNames.add(name);
+    this.#routedPosts += 1;
+    const producerId = headers['producer-id']?.toString();
+    return routeOf(partitions, { key: keyOf(headers), producerId, number: this.#routedPosts });
+  }
+
   /** Only a visitor that may use a partition learns that the log exists. */
-  async #denial(call: Call, hasKey: boolean): Promise<HttpError> {
+  async #denial(call: Call): Promise<HttpError> {
     const { name, request, visitor } = call;
     const action = actions[request.method]!;
     const denial = unauthorized(action, name, visitor.subject);
-    if (hasKey)
+    if (request.method === 'POST')
       return new HttpError(401, `${denial.message}. A partitioned log needs it for "${name}/*"`, denial.headers);
     const partitions = await this.#knownPartitions(call);
     return partitions && maySend(visitor, request.method, partitions.first) ? needsPartition(name, partitions) : denial;
@@ -184,7 +207,7 @@ export class StreamRoutes {
   }
 
   async #append(call: Call): Promise<Response> {
-    const { name, partition, former, request, reply, visitor, caller } = call;
+    const { name, request, reply, visitor, caller } = call;
     const append = appendOf(request.headers, await this.#body(call));
     const appendTo = (stream: string, routed: Append): Promise<AppendResult> => {
       // The policy may have changed during the upload, and a denial by the store would be a 403.
@@ -192,9 +215,16 @@ export class StreamRoutes {
       if (stream !== name) reply.header('record-partition', stream);
       return this.#store.append(stream, routed, caller);
     };
-    const result =
-      partition === undefined ? appendTo(name, append) : appendByKey(append, { former, partition }, appendTo);
-    return appendResponse(append, await result);
+    if (call.route === undefined) {
+      try {
+        return appendResponse(append, await appendTo(name, append));
+      } catch (error) {
+        if (isMissing(error)) call.route = await this.#routeOf(call);
+        if (call.route === undefined) throw error;
+        if (!visitor.may('produce', call.route.partition)) throw await this.#denial(call);
+      }
+    }
+    return appendResponse(append, await appendByRoute(append, call.route, appendTo));
   }
 
   async #body({ request: { body, headers, raw }, reply, caller, atEnd }: Call): Promise<Buffer> {
@@ -313,6 +343,10 @@ function unauthorized(action?: StreamAction, name?: string, subject?: string): H
       ? 'the token has expired: request a new one'
       : `${subject} has no permission to ${action} "${name}": send a token that has it`;
   return new HttpError(401, message, { 'www-authenticate': 'Bearer' });
+}
+
+function isMissing(error: unknown): boolean {
+  return error instanceof StreamError && error.code === 'not-found';
 }
 
 function isEmptyEnd({ values, isAtEnd, isClosed }: Page): boolean {

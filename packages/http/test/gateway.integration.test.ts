@@ -365,6 +365,24 @@ describe('access', () => {
     await vi.waitFor(() => expect(done).toBe(3), { timeout: 120_000 });
   });
 
+  it('to the partitions is enough for a POST without a key', async () => {
+    const partitionsOf = vi.fn<NonNullable<StreamStore['partitionsOf']>>(async (name) => {
+      const only = `${name}/0`;
+      return { first: only, last: only, of: () => only };
+    });
+    const store = Object.assign(new MemoryStreamStore(clock), { partitionsOf });
+    const may = (_: string, stream: string) => ['plain', 'jobs/0', 'named'].includes(stream);
+    const { put, post } = await open({}, { store, authorize: () => ({ subject: 'ann', may, done: () => {} }) });
+    for (const name of ['plain', 'jobs/0']) await put(name, 'text/plain');
+    expect((await post('plain', 'text/plain', 'tea')).status).toBe(204);
+    expect(partitionsOf).not.toHaveBeenCalled();
+    expect((await post('jobs', 'text/plain', 'tea')).status).toBe(204);
+    for (const name of ['named', 'secret']) {
+      const refused = await post(name, 'text/plain', 'tea');
+      expect([refused.status, await refused.text()]).toEqual([401, expect.stringContaining(`"${name}/*"`)]);
+    }
+  });
+
   it('lets pages of trusted origins in, and no others', async () => {
     const { send } = await open({}, { isTrustedOrigin: (origin) => origin === 'https://app.example.com' });
     const preflight = (origin: string) =>

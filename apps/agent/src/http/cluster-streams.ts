@@ -1,3 +1,4 @@
+import { Buffer } from 'node:buffer';
 import { type ApiError, growthIn, homesOf, isLogName, partitionName, partitionOf } from '@commitlog/api';
 import type { Features } from '@commitlog/api/peer';
 import type { CatalogLog } from '@commitlog/broker';
@@ -76,7 +77,7 @@ export class ClusterStreams implements StreamStore {
       isContinued,
       streamSequence,
       contentType,
-      routedBy: isRouted ? key : undefined,
+      routedBy: isRouted ? (key ?? (producer && Buffer.from(producer.id))) : undefined,
     };
     return withStreamErrors(async () => {
       try {

@@ -165,6 +165,23 @@ it('continues the producer of a POST in the next partitions of its key', async (
   expect([await post(3), await post(4), await post(5)]).toEqual(['204 clicks/3', '200 clicks/1', '200 clicks/1']);
 });
 
+it('spreads POSTs without a key, and keeps each producer in one partition', async () => {
+  await outOf('log create jobs --partitions 2 --content-type text/plain');
+  const post = async (headers: Record<string, string>) => {
+    const answer = await fetch(`${node.url()}/streams/jobs`, { method: 'POST', body: 'job', headers });
+    return `${answer.status} ${answer.headers.get('record-partition')}`;
+  };
+  const ids = 'abcdefgh'.split('');
+  const postAll = (sequence: number) =>
+    Promise.all(ids.map((id) => post({ 'producer-id': id, 'producer-epoch': '0', 'producer-seq': `${sequence}` })));
+  const first = await postAll(0);
+  expect(new Set(first)).toEqual(new Set(['200 jobs/0', '200 jobs/1']));
+  expect(new Set(await Promise.all(ids.map(() => post({}))))).toEqual(new Set(['204 jobs/0', '204 jobs/1']));
+  await outOf('log change jobs --partitions 4 --yes');
+  expect(await postAll(0)).toEqual(first.map((answer) => answer.replace('200', '204')));
+  expect(await postAll(1)).toEqual(first);
+});
+
 it('routes a POST by its key, with a producer for each key', async () => {
   await outOf('log create web --partitions 2 --content-type application/json');
   const url = `${node.url()}/streams/web`;
@@ -183,7 +200,7 @@ it('routes a POST by its key, with a producer for each key', async () => {
     ]);
   }
   for (const headers of [
-    {},
+    { 'stream-closed': 'true' },
     { 'record-key': 'Zoë' },
     { 'record-key': '5%' },
     { 'record-key': 'b', 'stream-closed': 'true' },

@@ -30,7 +30,7 @@ export interface StreamsComponents extends Pick<LogReaderComponents, 'security'>
 export interface StreamRequest extends LogRequest {
   /** The type of the records. The front end has checked that they are of this type. */
   readonly contentType?: string | undefined;
-  /** The key by which the front end has chosen this partition. */
+  /** The key or producer id by which the front end has chosen this partition. */
   readonly routedBy?: Uint8Array | undefined;
 }
 
