@@ -25,6 +25,18 @@ it('a deletion warns if its key may stay in a partition that it may not consume'
   expect(err).toMatch(/warning: .*may stay.*consume for all partitions/);
 });
 
+it('client.log needs the permissions of the partitions, and names a missing rule', async () => {
+  const { root, team } = await nodeWith('in/*, consume', 'out/*, produce', 'named, produce');
+  for (const name of ['in', 'out', 'named']) await root.logs.create(name, { partitions: 1 });
+  const firstOf = (name: string) => team.log(name).read()[Symbol.asyncIterator]().next();
+  expect(await team.log('out').append('tea')).toMatchObject({ partition: 0 });
+  expect(await firstOf('in')).toMatchObject({ done: true });
+  await expect(firstOf('out')).rejects.toThrow('a rule must name "out/*"');
+  for (const name of ['in', 'named']) {
+    await expect(team.log(name).append('tea')).rejects.toThrow(`a rule must name "${name}/*"`);
+  }
+});
+
 it('log info and log trim need admin only for their log', async () => {
   const { root, create, runAsTeam } = await nodeWith('orders, admin', 'default, admin');
   await create('orders', 'secret');

@@ -1,5 +1,5 @@
 import { inspect } from 'node:util';
-import type { ApiError, ApiErrorCode } from '@commitlog/api/client';
+import { ApiError, type ApiErrorCode } from '@commitlog/api/client';
 import { BatchError, batchBytesMaxLargest, encodeBatch, type RecordInput } from '@commitlog/record';
 import { type AppendOutcome, CommitlogError, type CommitlogErrorCode, type CommitlogErrorValues } from './errors.js';
 
@@ -52,6 +52,17 @@ export function isPassing({ code, retry }: ApiError): boolean {
  */
 export function isWorthWaiting(error: ApiError): boolean {
   return isPassing(error) && error.code !== 'NO_SPACE';
+}
+
+/** Whether a server has refused a call for one log, because its name has partitions. */
+export function namesPartitions(error: unknown): boolean {
+  const refusal = error instanceof CommitlogError ? error.cause : error;
+  return refusal instanceof ApiError && refusal.code === 'LOG_NOT_FOUND' && 'partitions' in refusal.metadata;
+}
+
+/** Ends a denial for a partition. A server must not reveal that the log is one. */
+export function missingRuleText(name: string): string {
+  return `: for the partitions of "${name}", a rule must name "${name}/*"`;
 }
 
 /** Errors that stay until a program, its settings or its permissions change. */

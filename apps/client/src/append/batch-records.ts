@@ -1,3 +1,4 @@
+import { Buffer } from 'node:buffer';
 import { inspect } from 'node:util';
 import { nullHeader, type RecordInput } from '@commitlog/record';
 import { invalidCall } from '../failures.js';
@@ -55,6 +56,12 @@ export function hasInvalidKey({ key }: RecordInput): boolean {
 export function requireValidKeys(records: readonly RecordInput[]): void {
   const at = records.findIndex(hasInvalidKey);
   if (at !== -1) requireKey(records[at]!.key, `records[${at}]: key`);
+}
+
+/** Whether all records have the same key, or all have none. */
+export function haveOneKey(records: readonly RecordInput[]): boolean {
+  const first = records[0]!.key;
+  return records.every(({ key }) => (key && first ? Buffer.compare(key, first) === 0 : key === first));
 }
 
 /** An upper limit for the size of an encoded record, in bytes. */

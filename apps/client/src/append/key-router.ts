@@ -1,10 +1,10 @@
 import { countsOf, type Partitioning, partitioningOf, partitionOf } from '@commitlog/api/client';
 import type { RecordInput } from '@commitlog/record';
 import { CommitlogError } from '../errors.js';
-import { rejected } from '../failures.js';
+import { invalidCall, rejected } from '../failures.js';
 import type { InPartition } from '../public/reading.js';
-import type { Appended } from '../public/record.js';
-import { sizeOf } from './batch-records.js';
+import type { Appended, AppendedBatch } from '../public/record.js';
+import { haveOneKey, sizeOf } from './batch-records.js';
 import type { PendingAppend } from './pending-batch.js';
 import type { Sender, SenderRouter } from './sender.js';
 import type { NewAppend } from './unsent.js';
@@ -89,6 +89,37 @@ export class KeyRouter implements SenderRouter {
   /** Appends one batch to each partition that has any of the keys. @returns each record's place */
   appendBatch(records: readonly RecordInput[], signal?: AbortSignal): Promise<readonly Placed[]> {
     return this.#end === undefined ? this.#appendParts(records, signal) : rejected(this.#end);
+  }
+
+  /**
+   * Appends all records to one partition, or none. Different keys are refused even if they share
+   * one of several partitions, so that a program does not work only by chance.
+   *
+   * @param expectedOffset only for a log with one partition
+   * @throws CommitlogError `INVALID_ARGUMENT`
+   */
+  appendAtomically(
+    records: readonly RecordInput[],
+    expectedOffset?: number,
+    signal?: AbortSignal,
+  ): Promise<AppendedBatch> {
+    if (this.#end !== undefined) return rejected(this.#end);
+    if (expectedOffset === undefined && haveOneKey(records)) {
+      return this.#appendParts(records, signal).then((places) => ({
+        ...places.at(-1)!,
+        firstOffset: places[0]!.offset,
+      }));
+    }
+    const { count } = this.#partitioning;
+    if (count > 1) {
+      throw invalidCall(
+        `appendBatch is atomic, and the log has ${count} partitions: expected the same key in all records, or none, got different keys. Call append for each record, or use appendBatch of client.partitioned(name), which is not atomic`,
+      );
+    }
+    // Without the number of its partition, a growth fails the batch instead of dividing it.
+    return this.senderOf(0)
+      .appendBatch(records, expectedOffset, signal)
+      .then((batch) => ({ ...batch, partition: 0 }));
   }
 
   grown(found: Partitioning): void {

@@ -26,7 +26,7 @@ export interface ProducerSender<One, Many>
   write(record: RecordInput, onFailed: (error: CommitlogError) => void): Promise<One>;
   appendBatch(records: readonly RecordInput[]): Promise<Many>;
   /** Resolves when the appends so far are settled. Absent if the last one settles last. */
-  flushed?(): Promise<void>;
+  flushed?(last: Promise<unknown>): Promise<void>;
 }
 
 export interface LogProducerComponents<T, One, Many> {
@@ -117,7 +117,7 @@ export class LogProducer<T, One extends Appended = Appended, Many extends One | 
     const last = this.#last;
     this.#with.sender.seal();
     try {
-      await this.#with.sender.flushed?.();
+      await this.#with.sender.flushed?.(last);
       const appended = await last;
       if (this.#failure === undefined) return [appended].flat().at(-1) as One | undefined;
     } catch (error) {

@@ -1,6 +1,7 @@
 import type { RecordInput } from '@commitlog/record';
 import type { CommitlogError } from '../errors.js';
 import { closed, rejected } from '../failures.js';
+import type { AppendedBatch } from '../public/record.js';
 import { isDeletion, optionalKey, requireValidKeys, sizeOf } from './batch-records.js';
 import type { KeyRouter, Placed } from './key-router.js';
 import type { ProducerSender } from './log-producer.js';
@@ -86,6 +87,17 @@ export class PartitionSenders implements ProducerSender<Placed, readonly Placed[
   appendBatch(records: readonly RecordInput[]): Promise<readonly Placed[]> {
     requireValidKeys(records);
     return this.#counted(records, (router) => router.appendBatch(records));
+  }
+
+  /** See {@link KeyRouter.appendAtomically}. A refusal ends the producer. */
+  appendAtomically(records: readonly RecordInput[]): Promise<AppendedBatch> {
+    try {
+      requireValidKeys(records);
+      return this.#counted(records, (router) => router.appendAtomically(records));
+    } catch (error) {
+      this.failed(error as CommitlogError);
+      return rejected(error);
+    }
   }
 
   appendTo(partition: number, record: RecordInput): Promise<unknown> {

@@ -28,6 +28,8 @@ export interface SenderObserver {
   activeTrace?(): Context | undefined;
   /** Returns the record of such a caller, to which it may add headers. */
   traced?(record: RecordInput, trace: Context): RecordInput;
+  /** Repeats an append in the context of its caller. */
+  inTrace?(trace: Context | undefined, append: () => void): void;
   /** A batch is sent, for the first time or again. */
   sent?(batch: PendingBatch): void;
   /** The outcome of a batch is known. Without an error, the batch is in the log. */

@@ -2,10 +2,11 @@ import { ApiError, growthIn, type Partitioning } from '@commitlog/api/client';
 import type { RecordInput } from '@commitlog/record';
 import type { Clock, Random, Timer } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
-import { closed, isWorthWaiting, refused, tooLarge, tooLate, unencodable } from '../failures.js';
+import { closed, isWorthWaiting, namesPartitions, refused, tooLarge, tooLate, unencodable } from '../failures.js';
 import type { Appended, AppendedBatch } from '../public/record.js';
 import { Backoff } from '../waiting/backoff.js';
 import { Deadlines, fixedTimeouts, type Timeouts } from './deadlines.js';
+import { type Handover, repeatAppends } from './handover.js';
 import { InFlight, type ProducerIdentity, type Transport } from './in-flight.js';
 import { PendingAppends, type SenderSettings } from './pending-appends.js';
 import {
@@ -94,6 +95,8 @@ type Phase = 'closed' | 'opening' | 'ready' | 'draining' | 'waiting' | 'over';
 export class Sender {
   /** Set if the log is a partition, and gets records by their keys. */
   router: SenderRouter | undefined;
+  /** Set if the name may have partitions. Called once a server has said so. */
+  findPartitions: (() => Promise<Handover>) | undefined;
   readonly #settings: SenderSettings;
   readonly #with: SenderComponents;
   /** Appends without a sequence. */
@@ -358,14 +361,13 @@ export class Sender {
   openFailed(error: ApiError): void {
     if (this.#phase !== 'opening') return;
     this.#retryTimer?.cancel();
+    if (this.findPartitions !== undefined && namesPartitions(error)) {
+      void this.#handOver(this.findPartitions());
+      return;
+    }
     this.#trouble = error;
     if (isWorthWaiting(error)) this.#retryLater();
-    else {
-      this.#phase = 'closed';
-      const refusal = refused(error, 'not-applied');
-      if (this.#settings.mode === 'stream') this.#fail(refusal);
-      else this.#refusals.rejectUnopened(refusal, this.#openingSinceMs);
-    }
+    else this.#refuseUnopened(refused(error, 'not-applied'));
     this.#afterSettling();
   }
 
@@ -428,6 +430,38 @@ export class Sender {
     // Appends that began during the election do not wait for another round trip. But if a batch
     // may be in the log, small batches still wait, so that they can fail as `not-applied`.
     if (wasRefused) this.#pump(true);
+  }
+
+  #refuseUnopened(refusal: CommitlogError): void {
+    this.#phase = 'closed';
+    if (this.#settings.mode === 'stream') this.#fail(refusal);
+    else this.#refusals.rejectUnopened(refusal, this.#openingSinceMs);
+  }
+
+  /** Until the partitions are found, appends wait as they do for a producer. Never throws. */
+  async #handOver(found: Promise<Handover>): Promise<void> {
+    try {
+      const handover = await found;
+      if (this.#phase !== 'opening') return;
+      this.#reset();
+      handover((successor) => repeatAppends(this.#giveUpUnsent(), successor, this.#with.observer));
+      this.#phase = 'closed';
+      this.#deadlines.settleOpeners();
+    } catch (error) {
+      if (this.#phase !== 'opening') return;
+      this.#reset();
+      const { code, message, partition, cause } = error as CommitlogError;
+      if (cause instanceof ApiError && isWorthWaiting(cause)) this.openFailed(cause);
+      else this.#refuseUnopened(new CommitlogError(code, message, { outcome: 'not-applied', partition, cause }));
+    }
+    this.#afterSettling();
+  }
+
+  /** Takes the waiting appends, whose outcome another sender will report. */
+  #giveUpUnsent(): readonly NewAppend[] {
+    const appends = this.#unsent.takeAppends();
+    for (const { entry } of appends) this.#appends.passOn(entry);
+    return appends;
   }
 
   /** Discards the current stream. The next request opens a new one. */
@@ -706,9 +740,7 @@ export class Sender {
     const onRecalled = this.#inFlight.isEmpty ? this.#onRecalled : undefined;
     if (onRecalled !== undefined) {
       this.#onRecalled = undefined;
-      const appends = this.#unsent.takeAppends();
-      for (const { entry } of appends) this.#appends.passOn(entry);
-      onRecalled(appends);
+      onRecalled(this.#giveUpUnsent());
     }
     this.#unsent.fill();
     this.#schedulePump();

@@ -2,6 +2,7 @@ import { ApiError, fromStatus, type logV1, type Partitioning } from '@commitlog/
 import { compressBatch } from '@commitlog/record';
 import type { Clock, Timer } from '@commitlog/runtime';
 import type { Directory } from '../cluster/directory.js';
+import { missingRuleText } from '../failures.js';
 import type { Compression } from '../public/settings.js';
 import { type AppendStream, unknownResult } from '../shared/append-streams.js';
 import type { LogCalls } from '../shared/shared-calls.js';
@@ -178,7 +179,7 @@ export class ProducerTransport implements Transport {
         await known;
         if (this.#opening !== opening) return;
         this.reset();
-        const failure = asApiError(directory.refusal ?? error);
+        const failure = this.#explained(asApiError(directory.refusal ?? error));
         this.#sender!.openFailed(failure);
         // The error says nothing about a leader that became known after the request.
         if (this.#hasLeaderChanged) this.#sender!.leaderChanged();
@@ -226,6 +227,13 @@ export class ProducerTransport implements Transport {
 
   get #sink(): Sink {
     return this.#with.sinks.of(this.#with.directory.leader);
+  }
+
+  #explained(error: ApiError): ApiError {
+    const { code, message, metadata } = error;
+    if (code !== 'PERMISSION_DENIED' || this.#sender?.router === undefined) return error;
+    const { log } = this.#init;
+    return new ApiError(code, message + missingRuleText(log.slice(0, log.lastIndexOf('/'))), { metadata });
   }
 
   #withdraw(): void {

@@ -1,4 +1,5 @@
 import type { groupsV1, logsV1, Partitioning, ServiceClient } from '@commitlog/api/client';
+import type { Appender } from '../append/handover.js';
 import { KeyOrder } from '../append/key-order.js';
 import { hasGrownFrom } from '../append/key-router.js';
 import { KeyRouters } from '../append/key-routers.js';
@@ -76,6 +77,8 @@ interface Awake {
   readonly unfinished: Set<Promise<unknown>>;
   /** See {@link LogScope.finishBeforeClose}. */
   readonly begun: Set<Promise<unknown>>;
+  /** See {@link LogScope.addDrain}. */
+  drains?: Set<() => Promise<void>>;
   appends?: Sender | undefined;
   strayAppends?: Sender;
 }
@@ -107,9 +110,12 @@ export class LogScope {
   /** Shared by all scopes of a client. */
   readonly keyOrder: KeyOrder;
   readonly routers: KeyRouters;
+  /** Takes the place of {@link appends} for handles, once the name has shown partitions. */
+  routedAppends: Appender | undefined;
   readonly #table: ScopeTable<LogScope>;
   #state: Awake | Asleep;
   #isClosed = false;
+  #awaitsHandovers = false;
   #closing: Promise<void> | undefined;
 
   constructor(init: LogScopeInit, components: LogScopeComponents, first?: LogScope) {
@@ -164,6 +170,12 @@ export class LogScope {
     return { term, servers };
   }
 
+  /** False once the name is known to be that of one log. */
+  get mayHavePartitions(): boolean {
+    const { term, partitioning } = this.#state.isAwake ? this.#state.directory : this.#state;
+    return term === 0 && partitioning === undefined && this.init.log !== 'default';
+  }
+
   /** The management of all logs. */
   get logs(): ServiceClient<typeof logsV1.LogsDefinition> {
     return this.connections.logs;
@@ -182,6 +194,18 @@ export class LogScope {
   /** Runs `work` when the scope is closed, while its connections are still open. */
   onClosing(work: () => Promise<void>): void {
     this.#awake().closings.push(work);
+  }
+
+  /**
+   * Makes `close` wait for appends that went to the partitions of this name.
+   *
+   * @returns a function that undoes this
+   */
+  addDrain(drain: () => Promise<void>): () => void {
+    const state = this.#awake();
+    state.drains ??= new Set();
+    state.drains.add(drain);
+    return () => void state.drains!.delete(drain);
   }
 
   /** Lets work that has begun make further calls and appends during `close`, for one deadline. */
@@ -290,6 +314,11 @@ export class LogScope {
     return this.#isClosed;
   }
 
+  /** Whether handles refuse new calls. Earlier appends may still look for their partitions. */
+  get isClosedToHandles(): boolean {
+    return this.#isClosed || this.first.#awaitsHandovers;
+  }
+
   /** Never throws. Waits until all appends are settled, which their deadlines limit. */
   close(): Promise<void> {
     this.#closing ??= this.#close();
@@ -368,9 +397,12 @@ export class LogScope {
     this.components.onClosed?.();
   }
 
-  async #closeAwake({ directory, senders, readings, closings, unfinished, begun }: Awake): Promise<void> {
+  async #closeAwake(state: Awake): Promise<void> {
+    const { directory, senders, readings, closings, unfinished, begun } = state;
     // Handlers that are running may still append and read.
     if (closings.length > 0) await Promise.all(closings.map((close) => close()));
+    const unlocated = this.first === this ? this.#scopes.flatMap((scope) => scope.#unlocatedSenders) : [];
+    if (unlocated.length > 0) await this.#awaitHandovers(unlocated);
     if (begun.size > 0) await this.#waitFor(begun, this.init.deadlineMs);
     const routing = this.first === this ? this.routers.close() : [];
     if (routing.length > 0) await this.#waitFor(routing, this.init.deadlineMs);
@@ -384,9 +416,34 @@ export class LogScope {
       sender.abandon(closed('the log'));
       transport.close();
     }
+    if (state.drains !== undefined) await Promise.all([...state.drains].map((drain) => drain()));
     if (unfinished.size > 0) await this.#waitFor(unfinished, keepOpenMsMax);
     // Only now: pending appends may need a new leader.
     this.connections.closeDirectory(directory);
+  }
+
+  get #scopes(): readonly LogScope[] {
+    return [this.first, ...this.#table.all];
+  }
+
+  /** The senders whose appends may still go to partitions. */
+  get #unlocatedSenders(): readonly Sender[] {
+    if (!this.#state.isAwake || !this.mayHavePartitions) return [];
+    return [...this.#state.senders.keys()].filter(({ findPartitions, pending }) => findPartitions && pending > 0);
+  }
+
+  /** Closes the client for the program's handles. It stays open for the scopes of partitions. */
+  async #awaitHandovers(unlocated: readonly Sender[]): Promise<void> {
+    this.#awaitsHandovers = true;
+    for (const scope of this.#scopes) {
+      const state = scope.#state;
+      if (!state.isAwake) continue;
+      if (scope !== this) for (const reading of [...state.readings]) reading.end('disconnected');
+      // These are the producers of handles. A router may need `appends`.
+      for (const sender of state.senders.keys())
+        if (sender.findPartitions && sender !== state.appends) sender.close('the log');
+    }
+    await Promise.all(unlocated.map((sender) => sender.idle()));
   }
 
   #waitFor(work: Iterable<Promise<unknown>>, timeoutMs: number): Promise<void> {
@@ -402,8 +459,8 @@ export class LogScope {
   }
 }
 
-function isIdle({ senders, readings, closings, unfinished, begun }: Awake): boolean {
-  if (readings.size + closings.length + unfinished.size + begun.size > 0) return false;
+function isIdle({ senders, readings, closings, unfinished, begun, drains }: Awake): boolean {
+  if (readings.size + closings.length + unfinished.size + begun.size + (drains?.size ?? 0) > 0) return false;
   return [...senders].every(([sender, transport]) => sender.isReplaceable && transport.isIdle);
 }
 

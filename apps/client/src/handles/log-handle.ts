@@ -1,17 +1,18 @@
 import { isLogName, logNameProblem } from '@commitlog/api/client';
 import { recordsOf } from '../append/batch-records.js';
+import type { Appender } from '../append/handover.js';
 import { LogProducer } from '../append/log-producer.js';
 import type { Cluster } from '../cluster/directory.js';
 import type { LogScope } from '../connection/log-scope.js';
 import { CommitlogError } from '../errors.js';
-import { closed, invalidCall, rejected, writesFailed } from '../failures.js';
+import { closed, invalidCall, namesPartitions, rejected, writesFailed } from '../failures.js';
 import { consumersOf } from '../group/consumers.js';
 import { GroupsClient } from '../group/groups-client.js';
 import { requireGroupName, wireFrom } from '../group/settings.js';
 import { named } from '../logs/log-messages.js';
 import { LogsClient } from '../logs/logs-client.js';
 import { withNullWarning } from '../logs/null-values.js';
-import { createPartitioned, openPartitioned } from '../logs/partitions-client.js';
+import { createPartitioned, type OpenPartitions, openPartitioned } from '../logs/partitions-client.js';
 import { type Codec, requireCodec } from '../public/codec.js';
 import type {
   Commitlog,
@@ -26,7 +27,7 @@ import type { Groups } from '../public/groups.js';
 import type { Logs, PartitionedLogSettings } from '../public/logs.js';
 import { optionsCheck, requireSignal } from '../public/options.js';
 import type { Producer, ProducerSettings } from '../public/producer.js';
-import type { Reading, ReadOptions } from '../public/reading.js';
+import type { InPartition, Reading, ReadOptions } from '../public/reading.js';
 import {
   type AppendBatchOptions,
   type Appended,
@@ -49,10 +50,12 @@ import {
   requireBatchOptions,
   requireFrom,
   requireOffset,
-  senderSettingsOf,
 } from './call-options.js';
 import { lookUpKey } from './key-lookup.js';
 import { Partitions } from './partitioned-log.js';
+import { routeAppends } from './routed-appends.js';
+import { RoutedReading } from './routed-reading.js';
+import { RoutedSender } from './routed-sender.js';
 
 const requireReadOptions = optionsCheck<ReadOptions>('from', 'cursor', 'consistency', 'atLeast', 'logId');
 const requireGetOptions = optionsCheck<GetOptions>('logId');
@@ -86,7 +89,7 @@ export class LogHandle<T> implements Commitlog<T> {
     try {
       requireAppendOptions(options);
       const { expectedOffset, signal } = options;
-      const { components, appends } = this.#scope;
+      const { components } = this.#scope;
       components.unknownOptions?.check('append', options);
       const record = recordOf(
         this.#encoder,
@@ -94,7 +97,7 @@ export class LogHandle<T> implements Commitlog<T> {
         hasRecordOptions(options) ? options : undefined,
         components.clock.wallMs(),
       );
-      return appends.append(record, expectedOffset, signal);
+      return this.#appender.append(record, expectedOffset, signal);
     } catch (error) {
       return rejected(error);
     }
@@ -106,10 +109,10 @@ export class LogHandle<T> implements Commitlog<T> {
   ): Promise<AppendedBatch> {
     try {
       requireBatchOptions(options);
-      const { components, appends } = this.#scope;
+      const { components } = this.#scope;
       components.unknownOptions?.check('appendBatch', options);
       const encoded = recordsOf(records, this.#encoder, components.clock.wallMs());
-      return appends.appendBatch(encoded, options.expectedOffset, options.signal);
+      return this.#appender.appendBatch(encoded, options.expectedOffset, options.signal);
     } catch (error) {
       return rejected(error);
     }
@@ -118,41 +121,58 @@ export class LogHandle<T> implements Commitlog<T> {
   delete(key: Uint8Array | string, options: DeleteOptions = {}): Promise<Appended> {
     try {
       requireAppendOptions(options);
-      const { components, appends } = this.#scope;
+      const { components } = this.#scope;
       components.unknownOptions?.check('delete', options);
       const { headers, producerTimeMs, expectedOffset, signal } = options;
       const record = tombstoneOf({ key, headers, producerTimeMs }, components.clock.wallMs());
-      return appends.append(record, expectedOffset, signal);
+      return this.#appender.append(record, expectedOffset, signal);
     } catch (error) {
       return rejected(error);
     }
   }
 
   producer(settings: ProducerSettings = {}): Producer<T> {
-    const how = senderSettingsOf(settings, this.#scope);
-    const { name } = settings;
-    const { sender, release } = this.#scope.openSender(name, how);
+    const sender = new RoutedSender(settings, { scope: this.#scope, findPartitions: () => this.#findPartitions() });
     const { clock, unknownOptions, warnAlways } = this.#scope.components;
-    return new LogProducer(name, {
+    return new LogProducer(settings.name, {
       sender,
       codec: this.#encoder,
       clock,
       unknownOptions,
       onWriteFailed: (error) => warnAlways?.(writesFailed(this.name, error)),
-      onOver: release,
+      onOver: () => sender.release(),
     });
   }
 
   read(options: ReadOptions = {}): Reading<T> {
     requireReadOptions(options);
     this.#scope.components.unknownOptions?.check('read', options);
-    return options.cursor === undefined ? this.#read(options) : this.#readWithCursor(options.cursor, options);
+    const plain = options.cursor === undefined ? this.#read(options) : this.#readWithCursor(options.cursor, options);
+    return new RoutedReading(options, { scope: this.#scope, plain, findPartitions: () => this.#findPartitions() });
   }
 
   consumer<U = T>(settings: WorkerSettings<U>): Consumer<U> {
     this.#scope.components.unknownOptions?.check('consumer', settings);
     // Without a codec of its own, the consumer has values of this log's type.
     return consumersOf(this.#scope).open(settings, this.#codec as unknown as Codec<U>);
+  }
+
+  get #appender(): Appender {
+    const scope = this.#scope;
+    if (scope.isClosedToHandles) throw closed('the log', { outcome: 'not-applied' });
+    if (scope.routedAppends !== undefined) return scope.routedAppends;
+    const { appends } = scope;
+    appends.findPartitions ??= () => routeAppends(scope, this.#findPartitions());
+    return appends;
+  }
+
+  async #findPartitions(): Promise<Partitions<T>> {
+    return this.#partitionsOf(this.name, await openPartitioned(this.#scope.first, this.name));
+  }
+
+  #partitionsOf(name: string, opened: OpenPartitions): Partitions<T> {
+    const handleOf = <U>(partition: LogScope, codec: Codec<U>): Commitlog<U> => new LogHandle(partition, codec);
+    return new Partitions({ name, opened, codec: this.#codec }, { client: this.#scope.first, handleOf });
   }
 
   #readWithCursor(cursor: string, { from = 'start', onSkipped, ...options }: ReadOptions): Reading<T> {
@@ -185,7 +205,7 @@ export class LogHandle<T> implements Commitlog<T> {
       throw invalidCall(`consistency: expected 'committed' or 'linearizable', got ${JSON.stringify(consistency)}`);
     }
     const scope = this.#scope;
-    if (scope.isClosed) throw closed('the log');
+    if (scope.isClosedToHandles) throw closed('the log');
     const { readComponents, init } = scope;
     // An acknowledged record is committed, and a linearizable read includes all committed records.
     const isLinearizable = consistency === 'linearizable' || atLeast !== undefined;
@@ -213,7 +233,7 @@ export class LogHandle<T> implements Commitlog<T> {
     return reading;
   }
 
-  async get(at: number | Position, given: GetOptions = {}): Promise<LogRecord<T>> {
+  async get(at: number | (Position & Partial<InPartition>), given: GetOptions = {}): Promise<LogRecord<T>> {
     requireGetOptions(given);
     this.#scope.components.unknownOptions?.check('get', given);
     const { signal, logId, forkSource = false } = given;
@@ -228,10 +248,11 @@ export class LogHandle<T> implements Commitlog<T> {
       logId,
       ...(signal && { signal }),
     } as const;
-    const reading = this.read(options);
+    const reading = this.#read(options);
     try {
       for await (const record of reading) if (record.offset === offset) return record;
     } catch (error) {
+      if (namesPartitions(error)) return await (await this.#findPartitions()).get(at, given);
       // The read has continued at a later record, which the codec need not know.
       if (reading.nextOffset === undefined || reading.nextOffset <= offset) throw error;
     }
@@ -267,8 +288,7 @@ export class LogHandle<T> implements Commitlog<T> {
     const opened = await (partitions === undefined
       ? openPartitioned(this.#scope, name)
       : createPartitioned(this.#scope, name, partitions, settings));
-    const handleOf = <U>(partition: LogScope, codec: Codec<U>): Commitlog<U> => new LogHandle(partition, codec);
-    return new Partitions({ name, opened, codec: this.#codec }, { client: this.#scope.first, handleOf });
+    return this.#partitionsOf(name, opened);
   }
 
   async table<U = T>(name: string, options: TableOptions<U> = {}): Promise<Table<U>> {

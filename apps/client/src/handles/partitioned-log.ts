@@ -6,6 +6,7 @@ import { allWritten, KeyRouter, type Placed } from '../append/key-router.js';
 import { LogProducer } from '../append/log-producer.js';
 import { PartitionSenders, type PartitionSendersComponents } from '../append/partition-senders.js';
 import type { LogScope } from '../connection/log-scope.js';
+import { CommitlogError } from '../errors.js';
 import { closed, invalidCall, needsOnePartition, rejected, writesFailed } from '../failures.js';
 import { withNullWarning } from '../logs/null-values.js';
 import { PartitionWatch } from '../logs/partition-watch.js';
@@ -18,13 +19,25 @@ import type {
   Commitlog,
   DeletedStrays,
   DeleteOptions,
+  GetOptions,
   KeyedAppendOptions,
   PartitionedLog,
 } from '../public/commitlog.js';
 import { optionsCheck } from '../public/options.js';
 import type { PartitionedProducer, ProducerSettings } from '../public/producer.js';
-import type { PartitionedReading, PartitionedReadOptions, Reading, ReadOptions } from '../public/reading.js';
-import { type AppendBatchOptions, type AppendOptions, copyOfRecord, type NewRecord, recordOf, type Tombstone, tombstoneOf } from '../public/record.js';
+import type { InPartition, PartitionedReadOptions, Reading, ReadOptions } from '../public/reading.js';
+import {
+  type AppendBatchOptions,
+  type AppendedBatch,
+  type AppendOptions,
+  copyOfRecord,
+  type LogRecord,
+  type NewRecord,
+  type Position,
+  recordOf,
+  type Tombstone,
+  tombstoneOf,
+} from '../public/record.js';
 import { requireAppendOptions, requireBatchOptions, senderSettingsOf } from './call-options.js';
 import { PartitionsReading } from './partitions-reading.js';
 import { roundRobin } from './round-robin.js';
@@ -44,6 +57,13 @@ export interface PartitionsComponents {
   readonly original?: Partitions<unknown>;
 }
 
+/** The senders of one producer, and a function that closes their connections. */
+export interface OpenSenders {
+  readonly sender: PartitionSenders;
+  readonly router: KeyRouter;
+  readonly release: () => void;
+}
+
 /** Appends to the partition of a key, and reads all partitions. */
 export class Partitions<T> implements PartitionedLog<T> {
   readonly name: string;
@@ -53,7 +73,7 @@ export class Partitions<T> implements PartitionedLog<T> {
   readonly #codec: Codec<T>;
   readonly #encoder: Codec<T>;
   readonly #router: KeyRouter;
-  /** Absent if the log had grown, because it then cannot become compacted. */
+  /** Absent with one partition, and if the log had grown: it then cannot become compacted. */
   readonly #strays: StrayDeletions | undefined;
   /** The newest description that a read has found. */
   #opened: OpenPartitions;
@@ -77,7 +97,8 @@ export class Partitions<T> implements PartitionedLog<T> {
     }
     this.#router = client.routers.sharedBy(name, partitioned?.id, partitioning);
     this.#router.nextPartition = this.#roundRobinOf(this.#router);
-    this.#strays = partitioning.earlierCounts === undefined ? new StrayDeletions(name, opened, client) : undefined;
+    const mayHaveStrays = partitioning.count > 1 && partitioning.earlierCounts === undefined;
+    this.#strays = mayHaveStrays ? new StrayDeletions(name, opened, client) : undefined;
     this.#addHandles();
   }
 
@@ -110,7 +131,10 @@ export class Partitions<T> implements PartitionedLog<T> {
     }
   }
 
-  appendBatch(given: readonly (NewRecord<T> | Tombstone)[], options: AppendBatchOptions = {}): Promise<readonly Placed[]> {
+  appendBatch(
+    given: readonly (NewRecord<T> | Tombstone)[],
+    options: AppendBatchOptions = {},
+  ): Promise<readonly Placed[]> {
     try {
       requireBatchOptions(options);
       this.#client.components.unknownOptions?.check('appendBatch', options);
@@ -144,17 +168,57 @@ export class Partitions<T> implements PartitionedLog<T> {
     }
   }
 
+  /** `append` and `delete` of `client.log`. @throws CommitlogError `INVALID_ARGUMENT` */
+  appendRecord(record: RecordInput, options: AppendBatchOptions): Promise<Placed> {
+    const key = optionalKey(record.key);
+    if (options.expectedOffset !== undefined) this.#requireOneOrder();
+    return isDeletion(record) ? this.#delete(record, options) : this.#append(key, record, options);
+  }
+
+  /** `appendBatch` of `client.log`. See {@link KeyRouter.appendAtomically}. */
+  appendAtomically(
+    given: readonly RecordInput[],
+    { expectedOffset, signal }: AppendBatchOptions,
+  ): Promise<AppendedBatch> {
+    requireValidKeys(given);
+    if (expectedOffset !== undefined) this.#requireOneOrder();
+    const write = (records: readonly RecordInput[]): Promise<AppendedBatch> =>
+      this.#thenDeleteStrays(this.#router.appendAtomically(records, expectedOffset, signal), records, signal);
+    const { key } = given[0]!;
+    const deletes = this.#strays?.isCompacted === true && given.some(isDeletion);
+    if (key === undefined || !(deletes || this.#mustWait(key))) return write(given);
+    // The program may change the bytes meanwhile.
+    const copies = given.map(copyOfRecord);
+    return this.#finishBeforeClose(
+      this.#client.keyOrder.run({ log: this.name, key, signal, isDeletion: deletes }, () => write(copies)),
+    );
+  }
+
   async deleteStray(options: KeyedAppendOptions, append?: AppendStray): Promise<DeletedStrays> {
     return (await this.#strays?.delete(options, this.#numberOf(options.key), append)) ?? { tombstones: 0 };
   }
 
   producer(settings: ProducerSettings = {}): PartitionedProducer<T> {
-    const deleteStrays = (records: readonly RecordInput[]): Promise<unknown> =>
-      Promise.all(records.filter(isDeletion).map((tombstone) => this.#deleteStrays(tombstone)));
-    return this.bareProducer(settings, this.#strays && deleteStrays).producer;
+    return this.#producerOf(this.openSenders(settings), settings);
   }
 
-  bareProducer(settings: ProducerSettings, deleteStrays?: PartitionSendersComponents['deleteStrays']): BareProducer<T> {
+  bareProducer(settings: ProducerSettings): BareProducer<T> {
+    const opened = this.#openSenders(settings);
+    const { count } = opened.router.partitioning;
+    return {
+      producer: this.#producerOf(opened, settings),
+      appendStray: (partition, options) => opened.sender.appendTo(partition, tombstoneOf(options, this.#nowMs)),
+      hasGrown: () => opened.router.partitioning.count > count,
+    };
+  }
+
+  openSenders(settings: ProducerSettings): OpenSenders {
+    const deleteStrays = (records: readonly RecordInput[]): Promise<unknown> =>
+      Promise.all(records.filter(isDeletion).map((tombstone) => this.#deleteStrays(tombstone)));
+    return this.#openSenders(settings, this.#strays && deleteStrays);
+  }
+
+  #openSenders(settings: ProducerSettings, deleteStrays?: PartitionSendersComponents['deleteStrays']): OpenSenders {
     const client = this.#client;
     const how = senderSettingsOf(settings, client);
     if (client.isClosed) throw closed('the log', { outcome: 'not-applied' });
@@ -175,22 +239,50 @@ export class Partitions<T> implements PartitionedLog<T> {
       { pendingBytesMax: client.init.pendingBytesMax, isNamed: how.isNamed },
       { router, deleteStrays },
     );
-    const { clock, unknownOptions, warnAlways } = client.components;
-    return {
-      producer: new LogProducer(settings.name, {
-        sender,
-        codec: this.#encoder,
-        clock,
-        unknownOptions,
-        onWriteFailed: (error) => warnAlways?.(writesFailed(this.name, error)),
-        onOver,
-      }),
-      appendStray: (partition, options) => sender.appendTo(partition, tombstoneOf(options, this.#nowMs)),
-      hasGrown: () => router.partitioning.count > partitioning.count,
-    };
+    return { sender, router, release: onOver };
   }
 
-  read(options: PartitionedReadOptions = {}): PartitionedReading<T> {
+  #producerOf({ sender, release }: OpenSenders, { name }: ProducerSettings): PartitionedProducer<T> {
+    const { clock, unknownOptions, warnAlways } = this.#client.components;
+    return new LogProducer(name, {
+      sender,
+      codec: this.#encoder,
+      clock,
+      unknownOptions,
+      onWriteFailed: (error) => warnAlways?.(writesFailed(this.name, error)),
+      onOver: release,
+    });
+  }
+
+  /** `get` of `client.log`. @throws CommitlogError `INVALID_ARGUMENT`, `LOG_NOT_FOUND` */
+  get(at: number | (Position & Partial<InPartition>), { logId, signal }: GetOptions): Promise<LogRecord<T>> {
+    this.#requireId(logId);
+    const { logs } = this.#opened;
+    const partition = (typeof at === 'number' ? undefined : at.partition) ?? (logs.length === 1 ? 0 : undefined);
+    if (partition === undefined) throw needsOnePartition('get', this.name, logs.length, 'pass { partition, offset }');
+    if (!Number.isInteger(partition) || logs[partition] === undefined) {
+      throw invalidCall(`partition: expected a number from 0 to ${logs.length - 1}, got ${inspect(partition)}`);
+    }
+    const found = this.partitions[partition]!.get(at, { logId: logs[partition].id, signal });
+    return found.then((record) => Object.assign(record, { partition }));
+  }
+
+  /** `read` of `client.log`. @throws CommitlogError `INVALID_ARGUMENT`, `LOG_NOT_FOUND` */
+  readAsOne({ from = 'start', atLeast, logId, ...others }: ReadOptions): PartitionsReading<T> {
+    this.#requireId(logId);
+    const options = { ...others, ...(atLeast && ({ consistency: 'linearizable' } as const)) };
+    if (typeof from === 'string' || !('offset' in from)) return this.read({ ...options, from });
+    const { length } = this.partitions;
+    if (length === 1) return this.read({ ...options, offsets: [from.offset], lineages: [from.lineage] });
+    throw needsOnePartition(
+      'from.offset',
+      this.name,
+      length,
+      `read({ offsets }) of client.partitioned('${this.name}')`,
+    );
+  }
+
+  read(options: PartitionedReadOptions = {}): PartitionsReading<T> {
     this.#requireForAll(options);
     const { offsets = [], lineages, limit, signal, follow = false, consistency } = options;
     const watch = new PartitionWatch(this.name, this.#opened, this.#client);
@@ -232,6 +324,13 @@ export class Partitions<T> implements PartitionedLog<T> {
   #roundRobinOf(router: KeyRouter): () => number {
     const { clock, random } = this.#client.components;
     return roundRobin({ router, watch: new PartitionWatch(this.name, this.#opened, this.#client), clock, random });
+  }
+
+  #requireId(expected: string | undefined): void {
+    const id = this.#opened.partitioned?.id;
+    if (expected === undefined || expected === id) return;
+    const message = `expected the log with the id ${expected}, but "${this.name}" has the id ${id}: read it without logId`;
+    throw new CommitlogError('LOG_NOT_FOUND', message);
   }
 
   #requireOneOrder(): void {

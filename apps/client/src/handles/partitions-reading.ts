@@ -1,6 +1,6 @@
 import { type Clock, sleep, untilAborted } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
-import { aborted, invalid } from '../failures.js';
+import { aborted, invalid, missingRuleText } from '../failures.js';
 import type { PartitionWatch } from '../logs/partition-watch.js';
 import type { InPartition, PartitionedReading, Reading } from '../public/reading.js';
 import type { LogRecord, RecordBatch } from '../public/record.js';
@@ -43,6 +43,8 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
   readonly #changes = new Changes();
   readonly #stop = new AbortController();
   #failure: CommitlogError | undefined;
+  /** Number of records that have left their reads, and wait for their turn. */
+  #heldRecords = 0;
   #isTaken = false;
   #isChecking = false;
   #closing: Promise<unknown> | undefined;
@@ -57,6 +59,25 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
     return this.#readings.map(({ lineage }) => lineage);
   }
 
+  /** The read of the only partition, if there is just one. */
+  get only(): Reading<T> | undefined {
+    return this.#readings.length === 1 ? this.#readings[0] : undefined;
+  }
+
+  /** Of all partitions together, once each has reported its own. */
+  get lag(): number | undefined {
+    if (this.#readings.some(({ lag }) => lag === undefined)) return undefined;
+    return this.#readings.reduce((sum, { lag }) => sum + lag!, this.#heldRecords);
+  }
+
+  get logId(): string | undefined {
+    return this.#with.watch.current.partitioned?.id;
+  }
+
+  get logClosed(): boolean {
+    return this.#readings.every(({ logClosed }) => logClosed);
+  }
+
   get saveError(): CommitlogError | undefined {
     return this.#readings.find(({ saveError }) => saveError !== undefined)?.saveError;
   }
@@ -66,7 +87,7 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
   }
 
   batches(): AsyncIterable<RecordBatch<T> & InPartition> {
-    if (this.#init.limit !== undefined) {
+    if (this.#init.limit !== undefined && this.only === undefined) {
       throw invalid('limit: expected none for the batches of a partitioned log. Leave the loop instead');
     }
     return { [Symbol.asyncIterator]: () => this.#iterate((reading) => reading.batches()) };
@@ -124,7 +145,10 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
         answers.push({ partition, next });
         this.#changes.notify();
       };
-      next.then(arrived, arrived);
+      next.then(({ done, value }) => {
+        if (!done) this.#heldRecords += recordsIn(value);
+        arrived();
+      }, arrived);
     };
     try {
       let isConfirmed = await this.#unlessAborted(this.#begin());
@@ -154,8 +178,9 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
           this.#addPartitions(true);
           continue;
         }
-        yield Object.assign(value, { partition });
-        count += 1;
+        this.#heldRecords -= recordsIn(value);
+        count += recordsIn(value);
+        yield inPartition(value, partition);
         // Only now, because a cursor moves past an item when the next one is asked for.
         ask(partition);
       }
@@ -219,8 +244,22 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
   #failed(partition: number, cause: CommitlogError): never {
     const { code, message, retryable, offset, start, end, logWentBack } = cause;
     const values = { retryable, offset, start, end, logWentBack, partition, cause };
-    throw new CommitlogError(code, `partition ${partition} of "${this.#init.name}": ${message}`, values);
+    const { name } = this.#init;
+    const isDenied = code === 'PERMISSION_DENIED' && message.includes(`"${name}/${partition}"`);
+    const advice = isDenied ? missingRuleText(name) : '';
+    throw new CommitlogError(code, `partition ${partition} of "${name}": ${message}${advice}`, values);
   }
+}
+
+/** @param item a record or a batch */
+function recordsIn(item: Partial<RecordBatch<unknown>>): number {
+  return item.records?.length ?? 1;
+}
+
+function inPartition<I extends Partial<RecordBatch<unknown>>>(item: I, partition: number): I & InPartition {
+  if (item.records !== undefined)
+    for (const record of item.records) (record as { partition?: number }).partition = partition;
+  return Object.assign(item, { partition });
 }
 
 function endedEarly(name: string): CommitlogError {

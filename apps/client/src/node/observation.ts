@@ -1,5 +1,5 @@
 import { channel } from 'node:diagnostics_channel';
-import { type Context, ROOT_CONTEXT, type Span, SpanKind, SpanStatusCode } from '@opentelemetry/api';
+import { type Context, context, ROOT_CONTEXT, type Span, SpanKind, SpanStatusCode } from '@opentelemetry/api';
 import type { PendingBatch, SenderObserver } from '../append/pending-batch.js';
 import type { Directory } from '../cluster/directory.js';
 import type { ReadObserver } from '../read/stream.js';
@@ -31,6 +31,7 @@ export function observeAppends(log: string, hasTraceHeaders: boolean): SenderObs
     traced(record, active) {
       return hasTraceHeaders ? { ...record, headers: withTraceHeaders(record.headers ?? [], active) } : record;
     },
+    inTrace: (active, append) => context.with(active ?? ROOT_CONTEXT, append),
     sent(batch) {
       const known = underWay.get(batch);
       if (known !== undefined) {

@@ -110,7 +110,7 @@ export interface Commitlog<T = Uint8Array> {
    * @throws CommitlogError `OFFSET_OUT_OF_RANGE`, with the bounds, if there is no such record;
    * `RECORD_COMPACTED` if compaction has removed it
    */
-  get(at: number | Position, options?: GetOptions): Promise<LogRecord<T>>;
+  get(at: number | (Position & Partial<InPartition>), options?: GetOptions): Promise<LogRecord<T>>;
 
   /**
    * Returns the same log with values of another type. Both share their connections: closing one
@@ -122,6 +122,11 @@ export interface Commitlog<T = Uint8Array> {
    * Returns another log of the cluster, with values of the same type, over the same connections. It
    * is used with the first call, which fails with `LOG_NOT_FOUND` if it does not exist. Closing it
    * ends its appends and reads. Closing the log from {@link connect} closes all logs.
+   *
+   * If the log has partitions, appends go to that of their key, reads return all of them, and
+   * results have `partition`. With several, only records with the same key keep their order. Calls
+   * that need one total order then fail with `INVALID_ARGUMENT`: `expectedOffset`, an offset
+   * without its partition, and `appendBatch` with different keys.
    *
    * The results for one name share their state, so closing one closes the others. The log from
    * {@link connect} is separate even with this name: concurrent appends to the two have no order.

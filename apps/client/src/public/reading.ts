@@ -90,7 +90,10 @@ export interface Reading<T> extends AsyncIterable<LogRecord<T>> {
   /** Iterates over batches, which is faster. */
   batches(): AsyncIterable<RecordBatch<T>>;
 
-  /** Offset of the next record; `undefined` until the server has reported the start of the read. */
+  /**
+   * Offset of the next record; `undefined` until the server has reported the start of the read, and
+   * in a log with several partitions.
+   */
   readonly nextOffset: number | undefined;
 
   /**

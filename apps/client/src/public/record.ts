@@ -22,6 +22,8 @@ export interface Position {
 
 /** Acknowledgement: a quorum has the record on disk. */
 export interface Appended extends Position {
+  /** Only in a partitioned log: number of the partition, from 0. Each has its own offsets. */
+  readonly partition?: number;
   /** Term of the leader that appended the record. */
   readonly term: number;
   /** Append time by the leader's clock, in ms since 1970. Never decreases within a log. */
@@ -94,6 +96,8 @@ export interface BatchPlace {
  */
 export class LogRecord<T> implements Appended {
   readonly offset: number;
+  /** Set by `read` and `get` of a partitioned log: number of the partition, from 0. */
+  declare readonly partition?: number;
   /** Decoded by the log's codec. */
   readonly value: T;
   readonly key: Buffer | undefined;
@@ -135,6 +139,8 @@ export class LogRecord<T> implements Appended {
 /** Records of one batch. The first and the last batch of a read may be incomplete. */
 export interface RecordBatch<T> extends BatchPlace {
   readonly records: readonly LogRecord<T>[];
+  /** As in {@link LogRecord}. */
+  readonly partition?: number;
   /** Offset of the first record. */
   readonly firstOffset: number;
   /** Offset after the last record. */

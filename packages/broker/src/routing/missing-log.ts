@@ -110,7 +110,7 @@ export async function refusePartitioned(
 
 function needsOneLog(log: PartitionedLog): ApiError {
   const { name, count } = log;
-  const message = `${partitionsText(log)}, and this call needs one log: name a partition. Records with a key belong to its partition, which client.partitioned('${name}') selects`;
+  const message = `${partitionsText(log)}, and this call needs one log: name a partition. Records with a key belong to its partition, which client.log('${name}') selects`;
   return new ApiError('LOG_NOT_FOUND', message, { metadata: { log: name, partitioned: name, partitions: count } });
 }
 

@@ -1,0 +1,186 @@
+import type { CompactionView } from '@commitlog/record';
+import { untilAborted } from '@commitlog/runtime';
+import type { LogScope } from '../connection/log-scope.js';
+import type { CommitlogError } from '../errors.js';
+import { aborted, closed, namesPartitions } from '../failures.js';
+import type { Reading, ReadOptions } from '../public/reading.js';
+import type { LogRecord, RecordBatch } from '../public/record.js';
+import type { Partitions } from './partitioned-log.js';
+import type { PartitionsReading } from './partitions-reading.js';
+
+export interface RoutedReadingComponents<T> {
+  readonly scope: LogScope;
+  /** Has not started. */
+  readonly plain: Reading<T>;
+  readonly findPartitions: () => Promise<Pick<Partitions<T>, 'readAsOne'>>;
+}
+
+type ItemsOf<T, I> = (reading: Reading<T> | PartitionsReading<T>) => AsyncIterable<I>;
+
+/** The read of a handle: that of a plain log, unless the first answer shows partitions. */
+export class RoutedReading<T> implements Reading<T> {
+  readonly #options: ReadOptions;
+  readonly #with: RoutedReadingComponents<T>;
+  #partitions: PartitionsReading<T> | undefined;
+  /** Why the read was ended from outside. */
+  #ending: 'left' | 'disconnected' | undefined;
+  #stopLookup: (() => void) | undefined;
+
+  constructor(options: ReadOptions, components: RoutedReadingComponents<T>) {
+    this.#options = { ...options };
+    this.#with = components;
+  }
+
+  get nextOffset(): number | undefined {
+    return this.#only?.nextOffset;
+  }
+
+  get passedOffset(): number | undefined {
+    return this.#only?.passedOffset;
+  }
+
+  get lineage(): string | undefined {
+    return this.#only?.lineage;
+  }
+
+  get compaction(): CompactionView | undefined {
+    return this.#only?.compaction;
+  }
+
+  get lag(): number | undefined {
+    return this.#current.lag;
+  }
+
+  get caughtUp(): boolean {
+    return this.lag === 0;
+  }
+
+  get logId(): string | undefined {
+    return this.#current.logId;
+  }
+
+  get logClosed(): boolean {
+    return this.#current.logClosed;
+  }
+
+  get saveError(): CommitlogError | undefined {
+    return this.#current.saveError;
+  }
+
+  [Symbol.asyncIterator](): AsyncIterator<LogRecord<T>> {
+    return this.#iterate<LogRecord<T>>((reading) => reading);
+  }
+
+  batches(): AsyncIterable<RecordBatch<T>> {
+    return this.#iterate<RecordBatch<T>>((reading) => reading.batches());
+  }
+
+  close(): Promise<void> {
+    this.end('left');
+    return this.#current.close();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  /** Ends all but the plain read, which has its own place in the scope. */
+  end(ending: 'left' | 'disconnected'): void {
+    this.#ending ??= ending;
+    this.#stopLookup?.();
+    this.#with.scope.removeReading(this);
+    void this.#partitions?.close();
+  }
+
+  get #current(): Reading<T> | PartitionsReading<T> {
+    return this.#partitions ?? this.#with.plain;
+  }
+
+  /** The read whose offsets are those of the whole log. */
+  get #only(): Reading<T> | undefined {
+    return this.#partitions === undefined ? this.#with.plain : this.#partitions.only;
+  }
+
+  /** After its first item, a plain log costs one more function call, and no further promise. */
+  #iterate<I>(itemsOf: ItemsOf<T, I>): AsyncIterableIterator<I> {
+    let source = itemsOf(this.#with.plain)[Symbol.asyncIterator]();
+    let first: Promise<IteratorResult<I>> | undefined;
+    let chosen: Promise<void> | undefined;
+    let isPlain = false;
+    const choose = async (): Promise<void> => {
+      if (!(await this.#isCursorOfPartitions())) first = source.next();
+      if (first !== undefined && !(await this.#showsPartitions(first))) return;
+      source = this.#ofPartitions(itemsOf);
+      first = undefined;
+    };
+    // The calls that have waited for the choice run in their order, before any caller continues.
+    const take = (): Promise<IteratorResult<I>> => {
+      const next = first ?? source.next();
+      isPlain ||= first !== undefined;
+      first = undefined;
+      return next;
+    };
+    const iterator: AsyncIterableIterator<I> = {
+      next: () => {
+        if (isPlain) return source.next();
+        chosen ??= choose();
+        const next = chosen.then(take);
+        // Avoid an unhandled rejection when the caller does not await this promise yet.
+        next.catch(() => {});
+        return next;
+      },
+      return: async () => {
+        this.end('left');
+        return await source.return!();
+      },
+      [Symbol.asyncIterator]: () => iterator,
+    };
+    return iterator;
+  }
+
+  /** A cursor must know this in advance, because it joins its group before it reads. */
+  async #isCursorOfPartitions(): Promise<boolean> {
+    const { scope, plain } = this.#with;
+    if (this.#options.cursor === undefined || !scope.mayHavePartitions || scope.isClosed) return false;
+    const { directory } = scope;
+    // The read itself reports an aborted signal.
+    await this.#lookUp(directory.refresh()).catch(() => {});
+    if (!namesPartitions(directory.refusal)) return false;
+    await plain.close();
+    return true;
+  }
+
+  /** A read that has already seen a plain log must not continue in another one with its name. */
+  #showsPartitions(first: Promise<unknown>): Promise<boolean> {
+    return first.then(
+      () => false,
+      (error: unknown) => namesPartitions(error) && this.#with.plain.lag === undefined,
+    );
+  }
+
+  async *#ofPartitions<I>(itemsOf: ItemsOf<T, I>): AsyncGenerator<I, undefined, undefined> {
+    const { scope, findPartitions } = this.#with;
+    try {
+      if (scope.isClosed) this.end('disconnected');
+      else scope.addReading(this);
+      const found = this.#ending === undefined ? await this.#lookUp(findPartitions()) : undefined;
+      if (found !== undefined && this.#ending === undefined) {
+        this.#partitions = found.readAsOne(this.#options);
+        yield* itemsOf(this.#partitions);
+      }
+      if (this.#ending === 'disconnected') throw closed('the log');
+    } finally {
+      await this.close();
+    }
+    return undefined;
+  }
+
+  /** @returns `undefined` if the read is ended first */
+  #lookUp<R>(lookup: Promise<R>): Promise<R | undefined> {
+    const { signal } = this.#options;
+    return new Promise((resolve, reject) => {
+      this.#stopLookup = () => resolve(undefined);
+      untilAborted(lookup, signal).then(resolve, (error: Error) => reject(signal?.aborted ? aborted(signal) : error));
+    });
+  }
+}

@@ -1,0 +1,184 @@
+import { createTestCluster, type TestCluster } from '@commitlog/agent';
+import { partitionOf } from '@commitlog/api/client';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { type Commitlog, connect, text } from '../../src/index.js';
+
+let cluster: TestCluster;
+let client: Commitlog<string>;
+let logs = 0;
+const keys = ['a', 'b', 'c', 'd', 'e', 'f'];
+const mixed = keys.map((key) => ({ key, value: key }));
+const open = () => connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: 120_000 });
+
+async function all<I>(items: AsyncIterable<I>): Promise<I[]> {
+  const found: I[] = [];
+  for await (const item of items) found.push(item);
+  return found;
+}
+
+async function newLog(partitions: number | undefined, compact = false): Promise<Commitlog<string>> {
+  const { name } = await client.logs.create(`log-${logs++}`, { compact, ...(partitions && { partitions }) });
+  return client.log(name);
+}
+
+beforeAll(async () => {
+  cluster = await createTestCluster({ nodes: 1 });
+  client = await open();
+});
+afterAll(async () => {
+  await client.close();
+  await cluster.stop();
+});
+
+describe.each([undefined, 1, 3])('with %s partitions', (count) => {
+  test.each(['handle', 'producer'])('a %s keeps each key in order from its first append', async (kind) => {
+    const log = await newLog(count);
+    const writer = kind === 'handle' ? log : log.producer();
+    const appends = [writer.append('0', { key: 'a', headers: { by: 'ada' }, producerTimeMs: 7 })];
+    // Appends in every turn, so that some come before, during and after the lookup.
+    while (!(await Promise.race([appends[0]!, new Promise((resolve) => setImmediate(resolve))]))) {
+      appends.push(writer.append(`${appends.length}`, { key: keys[appends.length % 7] }));
+    }
+    const places = await Promise.all(appends);
+    const records = await all(log.read());
+    expect(records.toSorted((one, other) => Number(one.value) - Number(other.value))).toMatchObject(places);
+    for (const key of keys) {
+      const values = records.filter((record) => record.key?.toString() === key).map(({ value }) => Number(value));
+      expect(values).toEqual(values.toSorted((one, other) => one - other));
+    }
+    const first = await log.get(places[0]!);
+    const partition = count && partitionOf('a', { count, hash: 'crc32' });
+    expect([first.partition, first.producerTimeMs, first.header('by')?.toString()]).toEqual([partition, 7, 'ada']);
+  });
+
+  test.each(['client', 'handle'])('closing the %s stores the first appends, and ends reads', async (kind) => {
+    const { name } = await newLog(count);
+    await using other = await open();
+    const log = other.log(name);
+    const following = all(log.read({ follow: true })).catch((error: unknown) => error);
+    const producer = log.producer();
+    let acknowledged = 0;
+    for (const key of keys) {
+      for (const writer of [log, producer]) void writer.append(key, { key }).then(() => acknowledged++);
+    }
+    const closing = (kind === 'client' ? other : log).close();
+    for (const writer of [log, producer]) await expect(writer.append('late')).rejects.toMatchObject({ code: 'CLOSED' });
+    await closing;
+    expect(await all(client.log(name).read())).toHaveLength(12);
+    expect([acknowledged, await following]).toMatchObject([12, { code: 'CLOSED' }]);
+  });
+
+  test('closing the client ends a read with a cursor that has just begun', async () => {
+    const { name } = await newLog(count);
+    const other = await open();
+    const read = all(other.log(name).read({ cursor: name }));
+    await Promise.all([other.close(), expect(read).rejects.toMatchObject({ code: 'CLOSED' })]);
+  });
+
+  test('a read continues at its cursor, and tells when it has caught up', async () => {
+    const log = await newLog(count);
+    const producer = log.producer();
+    for (const key of keys) producer.write(key, { key });
+    await producer.close();
+    expect(await all(log.read({ cursor: log.name, limit: 2 }))).toHaveLength(2);
+    expect(await all(log.read({ cursor: log.name }))).toHaveLength(4);
+    const reading = log.read({ follow: true });
+    const items = reading[Symbol.asyncIterator]();
+    await Promise.all(keys.slice(1).map(() => items.next()));
+    expect(reading.caughtUp).toBe(false);
+    await items.next();
+    const last = items.next();
+    await expect.poll(() => reading.caughtUp, { timeout: 60_000 }).toBe(true);
+    await reading.close();
+    expect(await last).toMatchObject({ done: true });
+  });
+});
+
+test('calls that need one order work with one partition', async () => {
+  const log = await newLog(1);
+  expect(await log.appendBatch(mixed, { expectedOffset: 0 })).toMatchObject({
+    firstOffset: 0,
+    offset: 5,
+    partition: 0,
+  });
+  await expect(log.append('g', { expectedOffset: 0 })).rejects.toMatchObject({ code: 'OFFSET_MISMATCH' });
+  expect(await log.get(1)).toMatchObject({ value: 'b' });
+  const reading = log.read({ from: { offset: 4 }, limit: 1 });
+  expect(await all(reading.batches())).toMatchObject([{ records: [{ value: 'e', partition: 0 }] }]);
+  expect(await all(log.read({ from: { offset: reading.nextOffset! }, logId: reading.logId }))).toHaveLength(1);
+});
+
+test('with several partitions, they append nothing and name the call to use', async () => {
+  const log = await newLog(2);
+  const producer = log.producer();
+  const calls = [
+    log.append('a', { key: 'a', expectedOffset: 0 }),
+    log.appendBatch(mixed),
+    producer.appendBatch(mixed),
+    log.get(0),
+    all(log.read({ from: { offset: 0 } })),
+  ];
+  const later = producer.append('after the gap');
+  const reason = { code: 'INVALID_ARGUMENT', message: expect.stringMatching(/client\.(log|partitioned)\(/) };
+  expect(await Promise.allSettled(calls)).toMatchObject(calls.map(() => ({ reason })));
+  await expect(later).rejects.toMatchObject({ code: 'PRODUCER_FAILED' });
+  expect(await all(log.read())).toEqual([]);
+});
+
+test('a growth does not divide a batch', async () => {
+  const log = await newLog(1);
+  await log.append('first');
+  await client.logs.change(log.name, { partitions: 2 });
+  await using other = await open();
+  await other.log(log.name).append('moved', { key: 'a' });
+  await expect(log.appendBatch(mixed)).rejects.toMatchObject({ outcome: 'not-applied' });
+  expect(await log.appendBatch([mixed[0]!, mixed[0]!])).toMatchObject({ partition: 1, firstOffset: 1, offset: 2 });
+});
+
+test('batches without keys go to the partitions in turn', async () => {
+  const log = await newLog(3);
+  const places = await Promise.all([1, 2, 3].map(() => log.appendBatch([{ value: 'a' }, { value: 'b' }])));
+  expect(places.map(({ offset }) => offset)).toEqual([1, 1, 1]);
+  expect(await (await client.partitioned(log.name)).append('c')).toMatchObject({ offset: 2 });
+});
+
+test('a named producer fences its predecessor, and an aborted append is not handed over', async () => {
+  const log = await newLog(2);
+  const abort = new AbortController();
+  const [aborted, kept] = [log.append('a', { signal: abort.signal }), log.append('b')];
+  abort.abort();
+  await expect(aborted).rejects.toMatchObject({ code: 'ABORTED', outcome: 'not-applied' });
+  const former = log.producer({ name: 'shop' });
+  await former.open();
+  await log.producer({ name: 'shop' }).open();
+  await expect(former.append('c')).rejects.toMatchObject({ code: 'PRODUCER_FENCED' });
+  expect(await all(log.read({ atLeast: await kept }))).toMatchObject([{ value: 'b' }]);
+});
+
+test('a deletion reaches every partition with the key before its next value', async () => {
+  const log = await newLog(2, true);
+  const stray = client.log(`${log.name}/0`);
+  await stray.append('stray', { key: 'a' });
+  void log.delete('a');
+  expect(await log.appendBatch([{ key: 'a', value: 'new' }])).toMatchObject({ partition: 1, offset: 1 });
+  expect((await stray.get(1)).isTombstone).toBe(true);
+});
+
+test('a handle follows its name to logs of other kinds', async () => {
+  const log = await newLog(undefined);
+  await log.append('a');
+  for (const partitions of [2, 3, undefined]) {
+    await client.logs.delete(log.name);
+    await client.logs.create(log.name, { ...(partitions && { partitions }) });
+    await log.append('a').catch(() => log.append('a'));
+    expect(await all(log.read())).toHaveLength(1);
+  }
+});
+
+test('a missing partition stops only its own keys', async () => {
+  const log = await newLog(2);
+  await log.append('a', { key: 'a' });
+  await client.logs.delete(`${log.name}/1`);
+  await expect(log.append('a', { key: 'a' })).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
+  expect(await log.append('d', { key: 'd' })).toMatchObject({ partition: 0 });
+});
