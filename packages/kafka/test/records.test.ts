@@ -12,6 +12,7 @@ import {
   readHeader,
   stampBatch,
 } from '@commitlog/record';
+import { selfChosenIdMin } from '@commitlog/record/format';
 import { SeededRandom } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
 import { fromKafkaBatch, toKafkaBatches, useCrc32c } from '../src/index.js';
@@ -84,6 +85,22 @@ it('reports the append time for all records with LogAppendTime', () => {
   const [kafka] = toKafkaBatches(stamped(encodeBatch(sample()), 0), { usesLogAppendTime: true }).records;
   expect([kafka!.readInt16BE(21), Number(kafka!.readBigInt64BE(35))]).toEqual([8, time + 99]);
   expect(fromKafkaBatch(kafka!)).toEqual(encodeBatch(sample().map((record) => ({ ...record, time: time + 99 }))));
+});
+
+it.each([[[0, 0]], [[0, time]], [[time, 0]], [[0, 1, 2, 3]], [[-1, 0, 0, 0]]])(
+  'reports the append time for the records without a time among %j',
+  (times) => {
+    const batchOf = (all: number[]) => encodeBatch(all.map((each) => ({ time: each, value: Buffer.alloc(55, 1) })));
+    const [kafka] = toKafkaBatches(stamped(batchOf(times), 0)).records;
+    expect(Number(kafka!.readBigInt64BE(fieldAt.maxTime))).toBe(time + 99);
+    expect(fromKafkaBatch(kafka!)).toEqual(batchOf(times.map((each) => each || time + 99)));
+  },
+);
+
+it('keeps the time 0 of an idempotent Kafka producer', () => {
+  const records = [{ time: 0, value: empty }];
+  const batch = stamped(encodeBatch(records, { ...producer, producerId: selfChosenIdMin }), 0);
+  expect(fromKafkaBatch(toKafkaBatches(batch).records[0]!)).toEqual(encodeBatch(records));
 });
 
 it('returns whole batches from the offset on, and limits their plain size', () => {

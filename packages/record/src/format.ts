@@ -6,6 +6,7 @@
  */
 export { batchWithin, type RecordPlace, stretchOf, stubOf } from './compacted.js';
 export { plainOf } from './compression.js';
+export { defaultTimeOf, isSelfChosen, selfChosenIdMin } from './default-time.js';
 export {
   finishBatch,
   /** @deprecated Use `finishBatch`. */

@@ -16,6 +16,7 @@
  * @packageDocumentation
  */
 export { isNoSpace } from '@commitlog/log';
+export { isSelfChosen } from '@commitlog/record/format';
 export { AppendChain } from './append/append-chain.js';
 // oxlint-disable-next-line typescript/no-deprecated -- released programs use it
 export { AppendTurns } from './append/append-turns.js';
@@ -76,7 +77,7 @@ export { archivedBatches } from './objects/stored-archive.js';
 export { encodeRequest, type LogRequest, type RequestChange, type RequestProducer } from './producers/log-request.js';
 export { producersMaxDefault } from './producers/producer-table.js';
 export { batchesMax as producerBatchesMax } from './producers/producer-window.js';
-export { isSelfChosen, randomProducerId } from './producers/self-registration.js';
+export { randomProducerId } from './producers/self-registration.js';
 export type {
   /** @deprecated use `DataSlice` */
   DataSlice as Batches,

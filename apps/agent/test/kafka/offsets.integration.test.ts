@@ -51,12 +51,12 @@ it('finds records by their own times, through every node', async () => {
   }
 });
 
-it('takes the time of the append only for a batch without any time', async () => {
-  const [, appended] = await create('mixed', [[0, 10], [0]]);
+it('takes the time of the append only for the records without a time', async () => {
+  const [appended] = await create('mixed', [[10, 0]]);
   const wire = await wireTo(cluster.kafkaBrokers[0]!);
   expect([await wire.offsetAt('mixed', 5), await wire.offsetAt('mixed', 11)]).toMatchObject([
-    { offset: 1, time: 10 },
-    { offset: 2, time: appended!.appendTime },
+    { offset: 0, time: 10 },
+    { offset: 1, time: appended!.appendTime },
   ]);
 });
 

@@ -1,7 +1,7 @@
 import type { Features } from '@commitlog/api/peer';
-import { appendTimeOf, batchBytesMaxLargest, batches, producerIdOf } from '@commitlog/record';
-import { plainOf, RecordWalk } from '@commitlog/record/format';
-import { isSelfChosen, type ServedLog, type TimeRange, TimeRanges } from '@commitlog/replicated-log';
+import { batchBytesMaxLargest, batches } from '@commitlog/record';
+import { defaultTimeOf, plainOf, RecordWalk } from '@commitlog/record/format';
+import { type ServedLog, type TimeRange, TimeRanges } from '@commitlog/replicated-log';
 import { type Clock, hasErrorCode, sleep, untilAborted } from '@commitlog/runtime';
 import type { Call, Caller } from '../calls/call.js';
 import type { Slice, TimedOffset, WantedTime } from '../calls/read-types.js';
@@ -207,10 +207,10 @@ export class TimeSearches {
       for (const batch of batches(slice.bytes, { isChecked: true, batchBytesMax: batchBytesMaxLargest })) {
         const plain = plainOf(batch);
         const walk = new RecordWalk(plain);
-        const appendTime = hasOwnTimes(plain) ? undefined : appendTimeOf(plain);
+        const defaultTime = defaultTimeOf(plain);
         bytes += plain.length;
         while (highestTime < time && walk.next() && walk.offset < nextOffset) {
-          const found = appendTime ?? walk.time;
+          const found = walk.time || defaultTime;
           if (walk.offset < firstOffset || found <= highestTime) continue;
           highestTime = found;
           highestOffset = walk.offset;
@@ -241,11 +241,4 @@ function addIndexed(ranges: TimeRanges, replica: ServedLog, endOffset: number): 
     const share = (nextOffset - firstOffset) / (indexed.nextOffset - indexed.firstOffset);
     ranges.add({ firstOffset, nextOffset, bytes: share * indexed.bytes, highestTime: indexed.highestTime });
   }
-}
-
-/** Records from HTTP and their copies have the time 0. Kafka's producers always give a time. */
-function hasOwnTimes(plain: Buffer): boolean {
-  if (isSelfChosen(producerIdOf(plain))) return true;
-  for (const walk = new RecordWalk(plain); walk.next(); ) if (walk.time !== 0) return true;
-  return false;
 }

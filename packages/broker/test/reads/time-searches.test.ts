@@ -1,5 +1,6 @@
 import { featuresOf, protocolNumbers } from '@commitlog/api/peer';
 import { compressBatch, encodeBatch, stampBatch } from '@commitlog/record';
+import { selfChosenIdMin } from '@commitlog/record/format';
 import { ReplicatedLogError } from '@commitlog/replicated-log';
 import { untilAborted } from '@commitlog/runtime';
 import { SimulatedClock } from '@commitlog/simulation';
@@ -12,10 +13,10 @@ import { caller } from '../test-broker.js';
 const value = Buffer.alloc(270_000);
 const appendTime = 7000;
 
-/** A replica with a batch for each two of these times. */
+/** A replica with a batch for each two of these times, by default from a Kafka producer. */
 function logOf(
   times: number[],
-  { isOnOlderNode = false, indexedFrom = Number.POSITIVE_INFINITY, producerId = 0 } = {},
+  { isOnOlderNode = false, indexedFrom = Number.POSITIVE_INFINITY, producerId = selfChosenIdMin } = {},
 ) {
   const replica = {
     firstOffset: 0,
@@ -121,7 +122,7 @@ it('reads only one range in its first search, and what the replica has not index
 });
 
 it("takes the time 0 for that of the append, unless it is from Kafka's producer", async () => {
-  const found = (producerId: number) => logOf([0, 0, 5, 6], { producerId }).find(5);
+  const found = (producerId: number) => logOf([0, 1, 5, 6], { producerId }).find(5);
   expect([await found(7), await found(2 ** 51)]).toEqual([
     { offset: 0, time: appendTime },
     { offset: 2, time: 5 },

@@ -11,6 +11,7 @@ import {
   plainLengthOf,
 } from '@commitlog/record';
 import {
+  defaultTimeOf,
   none,
   nullHeader,
   plainOf,
@@ -43,7 +44,8 @@ export interface KafkaBatches {
 
 /**
  * Converts batches of a log into uncompressed batches of Kafka, in new memory. Omits control
- * batches, producers and HTTP requests. Every leader epoch is −1.
+ * batches, producers and HTTP requests. Every leader epoch is −1. Records without a time get the
+ * append time.
  *
  * @param bytes consecutive stamped batches, whose checksums the caller has checked
  * @throws BatchError if their structure is invalid
@@ -83,22 +85,26 @@ export function gapMarkerAt(offset: number): Buffer {
   return kafka;
 }
 
-/** A record gains attributes and an offset delta, and its length may take another byte. */
+/**
+ * A record gains attributes and an offset delta, and its length may take another byte. If a record
+ * gets the append time, the time deltas of its batch may grow from one byte to eight.
+ */
 function growthMaxOf(batch: Buffer): number {
-  return countOf(batch) * (2 + varintBytes(countOf(batch)));
+  return countOf(batch) * (2 + varintBytes(countOf(batch)) + 7);
 }
 
 function convert(batch: Buffer, usesLogAppendTime: boolean): Buffer {
   const shift = growthMaxOf(batch);
   const space = Buffer.allocUnsafe(shift + batch.length);
   space.set(batch, shift);
-  const baseTime = usesLogAppendTime ? appendTimeOf(batch) : baseTimeOf(batch);
+  const defaultTime = defaultTimeOf(batch);
+  const baseTime = usesLogAppendTime ? appendTimeOf(batch) : baseTimeOf(batch) || defaultTime;
   const isMarked = hasRequest(batch);
   const walk = new RecordWalk(batch);
   let maxTime = -Infinity;
   let at: number = fieldAt.records;
   for (let offsetDelta = 0; walk.next(); offsetDelta += 1) {
-    const time = usesLogAppendTime ? baseTime : walk.time;
+    const time = usesLogAppendTime ? baseTime : walk.time || defaultTime;
     maxTime = Math.max(maxTime, time);
     const start = walk.keyAt - varintBytes(walk.keyLength);
     const mayHaveOwnHeaders = walk.headerCount > 0 && (isMarked || walk.valueLength === 0);

@@ -10,6 +10,7 @@ import {
   stampBatch,
   termOf,
 } from '@commitlog/record';
+import { isSelfChosen } from '@commitlog/record/format';
 import { ReplicatedLogError } from '../errors.js';
 import { changeOf } from '../producers/log-request.js';
 import {
@@ -23,7 +24,7 @@ import {
 } from '../producers/producer.js';
 import { batchesMax, ProducerWindow } from '../producers/producer-window.js';
 import type { RequestTable, RequestVerdict } from '../producers/request-table.js';
-import { isSelfChosen, widenedSequence } from '../producers/self-registration.js';
+import { widenedSequence } from '../producers/self-registration.js';
 import type { LogState } from '../state/log-state.js';
 import { type BatchPosition, Flight, type InFlight } from './in-flight.js';
 import { ProducerView } from './producer-view.js';

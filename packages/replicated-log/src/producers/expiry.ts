@@ -1,6 +1,6 @@
+import { isSelfChosen } from '@commitlog/record/format';
 import type { LastSequences } from './last-sequences.js';
 import { isShared, type Producer } from './producer.js';
-import { isSelfChosen } from './self-registration.js';
 
 /**
  * Decides how long a log remembers a producer.

@@ -1,3 +1,4 @@
+import { selfChosenIdMin } from '@commitlog/record/format';
 import type { Random } from '@commitlog/runtime';
 
 /*
@@ -5,23 +6,12 @@ import type { Random } from '@commitlog/runtime';
  * opened: each log registers them with their first batch.
  */
 
-/**
- * Their ids are from 2^51 to below 2^52: above every index, and below every random id of an opened
- * producer. So they cannot take the place of a producer that a log has opened, or will open.
- */
-const idMin = 2 ** 51;
-
 /** Kafka's sequences begin again after 2^31 − 1. */
 export const sequenceBitsDefault = 31;
 
 /** One of 2^51 ids for a producer that appends with `registersProducer`. */
 export function randomProducerId(random: Pick<Random, 'uint32'>): number {
-  return idMin + (random.uint32() % 2 ** 19) * 2 ** 32 + random.uint32();
-}
-
-/** Whether {@link randomProducerId} may have returned this id. */
-export function isSelfChosen(id: number): boolean {
-  return id >= idMin && id < 2 * idMin;
+  return selfChosenIdMin + (random.uint32() % 2 ** 19) * 2 ** 32 + random.uint32();
 }
 
 /**
