@@ -2,11 +2,12 @@ import { randomUUID } from 'node:crypto';
 import { type FileHandle, link, open, readdir, readFile, unlink } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { hasErrorCode, type Lock, LockedError } from '../files.js';
+import { bindLivenessPort, isPortFree } from './liveness-port.js';
 
 /*
  * Node has no flock(2), so the lock is a file that names its holder: the boot id of the machine,
- * the process id, and the start time of the process. A process that has ended holds no lock, even
- * if its process id was reused.
+ * the process id, and the start time of the process. Without /proc, a port that the process keeps
+ * bound replaces the start time. A process that has ended holds no lock, even if its id was reused.
  *
  * The file is called LOCK-<generation>, and the highest generation counts. A contender takes over
  * by creating the next generation with link(2), which only one of several contenders can do. The
@@ -18,14 +19,18 @@ import { hasErrorCode, type Lock, LockedError } from '../files.js';
  */
 
 interface Holder {
+  /** Empty without /proc. */
   readonly boot: string;
   readonly pid: number;
-  /** In clock ticks since boot, from /proc. */
+  /** In clock ticks since boot. Empty without /proc. */
   readonly started: string;
+  /** Only without /proc, and not from releases up to 0.3.0. */
+  readonly port: number | undefined;
 }
 
 /** This process as a holder. It may lock thousands of directories. */
 let thisProcess: Holder | undefined;
+let livenessPort: Promise<number | undefined> | undefined;
 
 const released = 'released\n';
 const tookItJustNow = 'another owner that has just locked it';
@@ -37,7 +42,7 @@ export async function lockDirectory(directory: string): Promise<Lock> {
   if (newest > 0) await refuseIfHeld(wanted, newest);
   const generation = newest + 1;
   const path = lockPath(wanted, generation);
-  thisProcess ??= { boot: await bootId(), pid: process.pid, started: (await startOf(process.pid)) ?? '' };
+  thisProcess ??= await describeThisProcess();
   const draft = `${path}.${randomUUID()}.new`;
   const file = await open(draft, 'wx');
   try {
@@ -169,30 +174,40 @@ async function refuseIfHeld(directory: string, generation: number): Promise<void
       `an unknown process (${path} is damaged; if nothing uses the directory, remove that file)`,
     );
   }
-  if (await isAlive(holder)) throw new LockedError(directory, `process ${holder.pid}`);
+  const state = await stateOf(holder);
+  if (state === 'ended') return;
+  const advice = state === 'alive' ? '' : ` (if another program has that id now, remove ${path})`;
+  throw new LockedError(directory, `process ${holder.pid}${advice}`);
+}
+
+async function describeThisProcess(): Promise<Holder> {
+  const started = (await startOf(process.pid)) ?? '';
+  if (started === '') livenessPort ??= bindLivenessPort();
+  return { boot: await bootId(), pid: process.pid, started, port: await livenessPort };
 }
 
 function parseHolder(text: string): Holder | undefined {
   try {
-    const { boot, pid, started } = JSON.parse(text) as Record<string, unknown>;
+    const { boot, pid, started, port } = JSON.parse(text) as Record<string, unknown>;
     const isHolder = typeof boot === 'string' && typeof started === 'string' && Number.isInteger(pid);
-    return isHolder ? { boot, pid: pid as number, started } : undefined;
+    const isPort = typeof port === 'number' && Number.isInteger(port) && port > 0 && port < 2 ** 16;
+    return isHolder ? { boot, pid: pid as number, started, port: isPort ? port : undefined } : undefined;
   } catch {
     return undefined;
   }
 }
 
-async function isAlive(holder: Holder): Promise<boolean> {
+/** A holder has ended only if there is proof. Either process may lack /proc, or a part of it. */
+async function stateOf(holder: Holder): Promise<'alive' | 'probably alive' | 'ended'> {
   const boot = await bootId();
-  if (holder.boot !== boot) return false;
+  if (boot !== '' && holder.boot !== '' && boot !== holder.boot) return 'ended';
   const started = await startOf(holder.pid);
-  return started === undefined ? answersSignals(holder.pid) : started === holder.started;
+  if (started !== undefined && holder.started !== '') return started === holder.started ? 'alive' : 'ended';
+  if (!answersSignals(holder.pid)) return 'ended';
+  return holder.port !== undefined && (await isPortFree(holder.port)) ? 'ended' : 'probably alive';
 }
 
-/**
- * For systems without /proc, or with processes of other users hidden. A reused process id cannot be
- * told from the holder there, so the lock counts as held.
- */
+/** Whether a process has this id, even one that /proc does not show. */
 function answersSignals(pid: number): boolean {
   try {
     process.kill(pid, 0);

@@ -1,9 +1,12 @@
 /**
  * A process that locks a directory. It prints `ready` and reads commands: `take` locks and prints
  * `taken` or the error; `release` releases; `starve` opens files until one descriptor is left
- * (`starve wholly`: none); `feed` closes them. It ends with its standard input.
+ * (`starve wholly`: none); `feed` closes them. It ends with its standard input. With the second
+ * argument `without /proc`, it cannot read files there.
  */
 import { closeSync, openSync } from 'node:fs';
+import fs from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
 import { createInterface } from 'node:readline';
 import type { Lock } from '../../src/index.js';
 import { nodeFiles } from '../../src/node/index.js';
@@ -11,6 +14,13 @@ import { nodeFiles } from '../../src/node/index.js';
 const directory = process.argv[2]!;
 let lock: Lock | undefined;
 const hoarded: number[] = [];
+
+if (process.argv[3] === 'without /proc') {
+  const { readFile } = fs;
+  fs.readFile = ((path: string, encoding: 'utf8') =>
+    readFile(path.startsWith('/proc/') ? '/no/such/file' : path, encoding)) as typeof readFile;
+  syncBuiltinESMExports();
+}
 
 function starve(left: number): void {
   try {

@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { type Lock, LockedError } from '../../src/index.js';
 import { nodeFiles } from '../../src/node/index.js';
+import { requireUnlocked } from '../../src/node/lock.js';
 
 let directory: string;
 const children: ChildProcess[] = [];
@@ -23,9 +24,11 @@ afterEach(async () => {
 type Command = 'take' | 'release' | 'starve' | 'starve wholly' | 'feed';
 
 /** Another process with a limit of 256 descriptors, and its answers to commands. */
-async function startOwner(): Promise<{ child: ChildProcess; tell(command: Command): Promise<string> }> {
+async function startOwner(
+  system?: 'without /proc',
+): Promise<{ child: ChildProcess; tell(command: Command): Promise<string> }> {
   const script = fileURLToPath(new URL('./lock-owner.ts', import.meta.url));
-  const args = ['--conditions=@commitlog/source', '--import', 'tsx', script, directory];
+  const args = ['--conditions=@commitlog/source', '--import', 'tsx', script, directory, system ?? ''];
   const limited = ['-c', 'ulimit -n 256 && exec "$0" "$@"', process.execPath, ...args];
   const child = spawn('sh', limited, { stdio: ['pipe', 'pipe', 'inherit'] });
   children.push(child);
@@ -134,6 +137,32 @@ describe('an owner in another process', () => {
   });
 });
 
+describe('an owner without /proc', () => {
+  test('keeps others out while it is suspended, but not once its id is reused', async () => {
+    const [owner, next] = await Promise.all([startOwner('without /proc'), startOwner('without /proc')]);
+    expect(await owner.tell('take')).toBe('taken');
+    expect(await owner.tell('take')).toContain(`process ${owner.child.pid}`);
+    owner.child.kill('SIGSTOP');
+    expect(await next.tell('take')).toContain(`process ${owner.child.pid}`);
+    await kill(owner.child);
+    await editHolder((holder) => ({ ...holder, pid: process.pid }));
+    // A node opens many logs at once, whose locks all name the same port.
+    await Promise.all(Array.from({ length: 20 }, () => requireUnlocked(directory)));
+    expect(await next.tell('take')).toBe('taken');
+  });
+
+  test('never shares a directory with an owner that has /proc, or that names no port', async () => {
+    const owner = await startOwner('without /proc');
+    const lock = await nodeFiles.lock(directory);
+    expect(await owner.tell('take')).toContain(`process ${process.pid}`);
+    await lock.release();
+    expect(await owner.tell('take')).toBe('taken');
+    await expect(nodeFiles.lock(directory)).rejects.toThrow(LockedError);
+    await editHolder(({ boot, pid, started }) => ({ boot, pid, started }));
+    await expect(nodeFiles.lock(directory)).rejects.toThrow(`remove ${await lockFile()}`);
+  });
+});
+
 // A process without descriptors used to keep the lock until it ended.
 describe('a process without descriptors', () => {
   test('can release its lock', async () => {
@@ -188,7 +217,7 @@ describe('an owner that has ended', () => {
   });
 
   test('of several contending processes, one gets the lock and the others are refused', async () => {
-    const owners = await Promise.all(Array.from({ length: 6 }, startOwner));
+    const owners = await Promise.all(Array.from({ length: 6 }, () => startOwner()));
     await nodeFiles.lock(directory);
     await editHolder((holder) => ({ ...holder, started: '1' }));
     const answers = await Promise.all(owners.map((owner) => owner.tell('take')));
