@@ -1,3 +1,4 @@
+import { byteUnits, parseQuantity, timeUnits, type Units } from '@commitlog/runtime';
 import { InvalidArgumentError } from 'commander';
 
 /*
@@ -5,17 +6,7 @@ import { InvalidArgumentError } from 'commander';
  * throws what it had expected.
  */
 
-const timeUnits = { ms: 1, s: 1000, min: 60_000, m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 };
-/** Other spellings of the units, in lower case. */
-const spellings: ReadonlyMap<string, string> = new Map(
-  Object.entries({
-    ...{ sec: 's', secs: 's', second: 's', seconds: 's', mins: 'min', minute: 'min', minutes: 'min' },
-    ...{ hr: 'h', hrs: 'h', hour: 'h', hours: 'h', day: 'd', days: 'd', week: 'w', weeks: 'w' },
-  }),
-);
-const byteUnits = { B: 1, kB: 1e3, MB: 1e6, GB: 1e9, KiB: 2 ** 10, MiB: 2 ** 20, GiB: 2 ** 30 };
-
-/** A duration in ms, at least 1: `10s`, `"500 ms"`, `2min`. A number without a unit is in ms. */
+/** A duration in ms, at least 1: `10s`, `"500 ms"`, `1h30m`. A number without a unit is in ms. */
 export function duration(text: string): number {
   return quantity(text, { units: timeUnits, min: 1, example: '10s' });
 }
@@ -78,25 +69,15 @@ export function addresses(text: string): string[] {
 }
 
 interface Quantity {
-  readonly units: Readonly<Record<string, number>>;
+  readonly units: Units;
   readonly min: number;
   readonly example: string;
 }
 
 function quantity(text: string, { units, min, example }: Quantity): number {
-  const [, digits, unit] = /^(\d+(?:\.\d+)?)\s*([A-Za-z]*)$/.exec(text.trim()) ?? [];
-  const factor = unit === undefined ? Number.NaN : unit === '' ? 1 : factorOf(unit, units);
-  const value = Math.round(Number(digits) * factor);
+  const value = Math.round(parseQuantity(text, units) ?? Number.NaN);
   if (Number.isSafeInteger(value) && value >= min) return value;
   throw new InvalidArgumentError(
-    `Expected a number and a unit, such as "${example}". Units: ${Object.keys(units).join(', ')}.`,
+    `Expected a number and a unit, such as "${example}". Units: ${Object.keys(units.named).join(', ')}.`,
   );
-}
-
-/** The value of a unit, in any case and spelling. `M` has none: it may mean MB or minutes. */
-function factorOf(unit: string, units: Quantity['units']): number {
-  const lower = unit.toLowerCase();
-  const meant = unit === 'M' ? undefined : (spellings.get(lower) ?? lower);
-  const known = Object.entries(units).find(([name]) => name === unit || name.toLowerCase() === meant);
-  return known?.[1] ?? Number.NaN;
 }

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { addresses, bytes, duration, integer } from '../src/kinds.js';
+import { place } from '../src/records/place.js';
 
 it.each([
   ['10s', 10_000],
@@ -8,8 +9,13 @@ it.each([
   ['2min', 120_000],
   ['1m', 60_000],
   ['3 Hours', 10_800_000],
+  ['1h30m', 5_400_000],
   ['1w', 604_800_000],
 ])('%s is %d ms', (text, ms) => expect(duration(text)).toBe(ms));
+
+it.each(['90min', '-1h30m', '1 h 30 min ago'])('%s is a place before now', (text) =>
+  expect(place(text)).toEqual({ agoMs: 5_400_000 }),
+);
 
 it.each([
   ['256', 256],

@@ -6,7 +6,7 @@ export interface Units {
   readonly base: string;
   /** The units that messages name, from the smallest up, each with its value in the base unit. */
   readonly named: Readonly<Record<string, number>>;
-  /** Other spellings, in lower case, each with the unit that it stands for. */
+  /** Other spellings, in lower case, each with the unit or the quantity that it stands for. */
   readonly spellings: Readonly<Record<string, string>>;
 }
 
@@ -16,7 +16,7 @@ export const timeUnits: Units = {
   spellings: {
     ...{ msec: 'ms', millisecond: 'ms', milliseconds: 'ms', sec: 's', secs: 's', second: 's', seconds: 's' },
     ...{ m: 'min', mins: 'min', minute: 'min', minutes: 'min', hr: 'h', hrs: 'h', hour: 'h', hours: 'h' },
-    ...{ day: 'd', days: 'd' },
+    ...{ day: 'd', days: 'd', w: '7d', week: '7d', weeks: '7d' },
   },
 };
 
@@ -62,10 +62,11 @@ export function exactText(value: number, { base, named }: Units): string {
   return `${value / unit}${name}`;
 }
 
-function unitValue(unit: string, { named, spellings }: Units): number | undefined {
+function unitValue(unit: string, units: Units): number | undefined {
+  const { named, spellings } = units;
   const lower = unit.toLowerCase();
   // "M" is a month or a mega-something, never a minute.
   const spelled = unit === 'M' ? undefined : Object.hasOwn(spellings, lower) ? spellings[lower] : undefined;
   const name = spelled ?? Object.keys(named).find((each) => each.toLowerCase() === lower);
-  return name === undefined ? undefined : named[name];
+  return name === undefined ? undefined : (named[name] ?? parseQuantity(name, units));
 }

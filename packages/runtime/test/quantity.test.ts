@@ -11,6 +11,7 @@ it.each([
   ['1 d 12 h', 36 * hour],
   ['90 minutes', 1.5 * hour],
   ['7 days', 7 * 24 * hour],
+  ['2w', 14 * 24 * hour],
   [' 10 S ', 10_000],
 ])('reads the duration %j', (text, ms) => {
   expect(parseQuantity(text, timeUnits)).toBe(ms);

@@ -22,7 +22,7 @@ export function place(text: string): Place {
   if (time !== undefined) return { time };
   try {
     // Also `-15min` and `15min ago`.
-    const [, ago] = /^-?([\d.]+ *[a-z]+)( ago)?$/i.exec(trimmed) ?? [];
+    const [, ago] = /^-?(\d.*?[a-z])( ago)?$/i.exec(trimmed) ?? [];
     if (ago !== undefined) return { agoMs: duration(ago) };
   } catch (error) {
     if (!(error instanceof InvalidArgumentError)) throw error;

@@ -9,6 +9,7 @@ import type {
   TransformTarget,
   WorkerSettings,
 } from '../public/consumer.js';
+import { durationSetting, msWithin } from '../public/duration.js';
 import { optionsCheck, requireWithin } from '../public/options.js';
 import { requireSettings } from '../public/settings.js';
 import type { BatchSettings } from './batch-processor.js';
@@ -61,25 +62,22 @@ export function checkedSettings<T>(settings: WorkerSettings<T>, defaultCodec: Co
   requireSettings(settings, "{ group: 'billing', logs: 'orders/*' }");
   requireConsumerSettings(settings);
   const { group, from = 'start', concurrency = 1, deadLetterLog, on = {}, codec = defaultCodec } = settings;
-  const { maxAttempts = 10, prefetchBytes = 16 * mebibyte, retryMs = { first: 100, max: 10_000 } } = settings;
+  const { maxAttempts = 10, prefetchBytes = 16 * mebibyte } = settings;
   requireGroupName('group', group);
   const logs = listOf(settings.logs ?? []);
   if (logs.length === 0 || logs.length > logsMax) {
     throw invalid(`logs: expected 1 to ${logsMax} names or patterns such as 'orders/*', got ${logs.length}`);
   }
   for (const log of logs) requirePattern(log);
-  const { delayMs = 0, maxHandlers } = settings;
-  requireWithin('delayMs', delayMs, 0, 2 ** 46);
+  const { maxHandlers } = settings;
+  const delayMs = durationSetting(settings, 'delay', 0, 2 ** 46) ?? 0;
   if (maxHandlers !== undefined) requireWithin('maxHandlers', maxHandlers, 1, 1_000_000);
   requireWithin('prefetchBytes', prefetchBytes, 1, 2 ** 40);
   requireWithin('maxAttempts', maxAttempts, 1, 1_000_000);
-  const { slowHandlerMs = 30_000, handlerTimeoutMs, closeTimeoutMs } = settings;
-  requireWithin('slowHandlerMs', slowHandlerMs, 1, 2 ** 31 - 1);
-  if (handlerTimeoutMs !== undefined) requireWithin('handlerTimeoutMs', handlerTimeoutMs, 1, 2 ** 31 - 1);
-  if (closeTimeoutMs !== undefined) requireWithin('closeTimeoutMs', closeTimeoutMs, 0, 2 ** 31 - 1);
-  if (retryMs === null) throw invalid('retryMs: expected { first, max }, got null');
-  requireWithin('retryMs.first', retryMs.first, 1, 2 ** 31 - 1);
-  requireWithin('retryMs.max', retryMs.max, retryMs.first, 2 ** 31 - 1);
+  const slowHandlerMs = durationSetting(settings, 'slowHandler', 1) ?? 30_000;
+  const handlerTimeoutMs = durationSetting(settings, 'handlerTimeout', 1);
+  const closeTimeoutMs = durationSetting(settings, 'closeTimeout', 0);
+  const retryMs = retryMsOf(settings);
   if (deadLetterLog !== undefined && deadLetterLog !== false && !isLogName(deadLetterLog)) {
     throw invalid(`deadLetterLog: ${logNameProblem(String(deadLetterLog))}`);
   }
@@ -113,6 +111,19 @@ function lanesOf(concurrency: NonNullable<WorkerSettings<unknown>['concurrency']
   return { by, running, unfinished, isShared: shared };
 }
 
+/** Chooses between the two forms as {@link durationSetting} does. */
+function retryMsOf<T>({ retry, retryMs }: WorkerSettings<T>): CheckedSettings<T>['retryMs'] {
+  if (retryMs === undefined) {
+    if (typeof retry?.first !== 'string' && typeof retry?.max !== 'string') return { first: 100, max: 10_000 };
+    const first = msWithin('retry.first', retry.first, 1);
+    return { first, max: msWithin('retry.max', retry.max, first) };
+  }
+  if (retryMs === null) throw invalid('retryMs: expected { first, max }, got null');
+  requireWithin('retryMs.first', retryMs.first, 1, 2 ** 31 - 1);
+  requireWithin('retryMs.max', retryMs.max, retryMs.first, 2 ** 31 - 1);
+  return retryMs;
+}
+
 /** @throws CommitlogError `INVALID_ARGUMENT` */
 export function batchSettingsOf(options: BatchOptions, limits: HandlerLimits): BatchSettings {
   if (typeof options !== 'object' || options === null) {
@@ -120,10 +131,10 @@ export function batchSettingsOf(options: BatchOptions, limits: HandlerLimits): B
   }
   const splitsStored = options.maxRecords !== undefined || options.maxBytes !== undefined;
   const defaults = splitsStored ? limitsDefault : mergedDefault;
-  const { maxRecords = defaults.maxRecords, maxBytes = defaults.maxBytes, maxWaitMs = 0 } = options;
+  const { maxRecords = defaults.maxRecords, maxBytes = defaults.maxBytes } = options;
   requireWithin('maxRecords', maxRecords, 1, 1_000_000);
   requireWithin('maxBytes', maxBytes, 1, 1024 * mebibyte);
-  requireWithin('maxWaitMs', maxWaitMs, 0, 2 ** 31 - 1);
+  const maxWaitMs = durationSetting(options, 'maxWait', 0) ?? 0;
   const { slowHandlerMs, handlerTimeoutMs = slowHandlerMs } = limits;
   const quickMs = splitsStored || maxWaitMs > 0 ? undefined : Math.min(slowHandlerMs, handlerTimeoutMs) / 4;
   return { maxRecords, maxBytes, splitsStored, maxWaitMs, quickMs };

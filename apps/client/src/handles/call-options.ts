@@ -4,6 +4,7 @@ import { inspect } from 'node:util';
 import type { SenderSettings } from '../append/pending-appends.js';
 import type { LogScope } from '../connection/log-scope.js';
 import { invalidCall } from '../failures.js';
+import { durationSetting } from '../public/duration.js';
 import { optionsCheck, requireSignal } from '../public/options.js';
 import type { ProducerSettings } from '../public/producer.js';
 import type { ReadFrom } from '../public/reading.js';
@@ -25,9 +26,10 @@ export function senderSettingsOf(
 ): Pick<SenderSettings, 'mode' | 'isNamed' | 'settleMs'> {
   requireProducerSettings(settings);
   components.unknownOptions?.check('producer', settings);
-  const { name, settleMs = 0 } = settings;
+  const { name } = settings;
   if (name !== undefined) requireName(name);
-  requireOffset('settleMs', settleMs);
+  if (settings.settleMs !== undefined) requireOffset('settleMs', settings.settleMs);
+  const settleMs = durationSetting(settings, 'settle', 0, Number.MAX_SAFE_INTEGER) ?? 0;
   return { mode: 'stream', isNamed: name !== undefined, settleMs };
 }
 

@@ -5,6 +5,7 @@ import { isLogName, logNameProblem, logsV1, type PartitionHash } from '@commitlo
 import { settingsIgnored } from '../earlier-releases.js';
 import { CommitlogError } from '../errors.js';
 import { invalid } from '../failures.js';
+import { msOf } from '../public/duration.js';
 import type {
   CompactionRun,
   CompactionStatus,
@@ -19,7 +20,6 @@ import type {
 } from '../public/logs.js';
 import { optionsCheck } from '../public/options.js';
 
-const durationMs = { ms: 1, s: 1000, min: 60_000, h: 3_600_000, d: 86_400_000 };
 const requireLogSettings = optionsCheck<LogSettings>('replicas', 'retention', 'compact', 'archive');
 const requireRetention = optionsCheck<NonNullable<LogSettings['retention']>>('maxAge', 'maxAgeMs', 'maxBytes');
 
@@ -156,12 +156,6 @@ function runOf(run: logsV1.CompactionRun): CompactionRun {
     heldBack: Number(run.heldBack),
     tombstones: Number(run.tombstones),
   };
-}
-
-export function msOf(name: string, text: string): number {
-  const [, digits, unit] = /^(\d+(?:\.\d+)?)(ms|s|min|h|d)$/.exec(text) ?? [];
-  if (unit !== undefined) return Math.round(Number(digits) * durationMs[unit as keyof typeof durationMs]);
-  throw invalid(`${name}: expected a duration such as '30d' or '12h', got ${JSON.stringify(text)}`);
 }
 
 const states: Readonly<Partial<Record<logsV1.LogState, LogState>>> = {

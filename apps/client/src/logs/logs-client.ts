@@ -6,6 +6,7 @@ import type { LogScope } from '../connection/log-scope.js';
 import { settingsIgnored } from '../earlier-releases.js';
 import { CommitlogError } from '../errors.js';
 import { invalid } from '../failures.js';
+import { msOf } from '../public/duration.js';
 import type {
   AdoptOptions,
   CompactedLog,
@@ -30,7 +31,6 @@ import {
   described,
   describedPartitioned,
   forceOf,
-  msOf,
   named,
   requireCreated,
   returnedSettings,

@@ -14,6 +14,7 @@ import { invalid } from '../failures.js';
 import { LogHandle } from '../handles/log-handle.js';
 import { bytes, type Codec, requireCodec } from '../public/codec.js';
 import type { Commitlog } from '../public/commitlog.js';
+import { durationSetting } from '../public/duration.js';
 import { optionsCheck, requireWithin } from '../public/options.js';
 import { type ConnectSettings, requireSettings, serversOf, type TlsSettings } from '../public/settings.js';
 import { UnknownOptions } from '../public/unknown-options.js';
@@ -45,12 +46,12 @@ export async function connect<T = Uint8Array>(settings: ConnectSettings<T>): Pro
   requireSettings(settings, "{ servers: 'n1.example:7654', tls }");
   requireConnectSettings(settings);
   unknownOptions.check('connect', settings);
-  const { log = 'default', deadlineMs = 10_000, pendingBytesMax = 16 * mebibyte, lazy = false } = settings;
+  const { log = 'default', pendingBytesMax = 16 * mebibyte, lazy = false } = settings;
   const { compression = 'none', traceHeaders = false } = settings;
   const servers = serversOf(settings.servers);
   if (typeof log !== 'string') throw invalid(`log: expected a name as text, got ${String(log)}`);
   if (!isLogName(log)) throw invalid(`log: ${logNameProblem(log)}`);
-  requireWithin('deadlineMs', deadlineMs, 1, 2 ** 31 - 1);
+  const deadlineMs = durationSetting(settings, 'deadline', 1);
   requireWithin('pendingBytesMax', pendingBytesMax, 2 * mebibyte, 2 ** 40);
   if (compression !== 'none' && compression !== 'lz4') {
     const message = `compression: expected "none" or "lz4", got ${JSON.stringify(compression)}`;
@@ -63,7 +64,14 @@ export async function connect<T = Uint8Array>(settings: ConnectSettings<T>): Pro
   requireCodec(codec, 'encode', 'decode');
   const { credentials, close } = await credentialsOf(settings);
   const scope = new LogScope(
-    { log, servers, deadlineMs, isPatient: settings.deadlineMs === undefined, pendingBytesMax, compression },
+    {
+      log,
+      servers,
+      deadlineMs: deadlineMs ?? 10_000,
+      isPatient: deadlineMs === undefined,
+      pendingBytesMax,
+      compression,
+    },
     {
       credentials,
       clock: callerClock,

@@ -1,6 +1,7 @@
 import type { RecordView } from '@commitlog/record';
 import type { CommitlogError } from '../errors.js';
 import type { Codec } from './codec.js';
+import type { Duration } from './duration.js';
 import type { HandlerContext, TransformOutput } from './handler.js';
 import { type BatchPlace, LogRecord, type RecordBatch } from './record.js';
 
@@ -37,6 +38,8 @@ export interface ConsumerSettings<T> {
    * process. Default 0.
    */
   readonly delayMs?: number;
+  /** `delayMs` with a unit, such as `'1d'`. */
+  readonly delay?: Duration;
   /**
    * Maximum size of records that were read and wait for a handler, in bytes, for all logs together.
    * Each log may have one batch in any case. Default 16 MiB.
@@ -53,21 +56,29 @@ export interface ConsumerSettings<T> {
    * 30,000.
    */
   readonly slowHandlerMs?: number;
+  /** `slowHandlerMs` with a unit, such as `'5min'`. */
+  readonly slowHandler?: Duration;
   /**
    * Time after which a handler counts as failed, in ms. Its `signal` is aborted, and the next
    * attempt does not wait for it. Not for `for await`. Default: no limit.
    */
   readonly handlerTimeoutMs?: number;
+  /** `handlerTimeoutMs` with a unit, such as `'30s'`. */
+  readonly handlerTimeout?: Duration;
   /**
    * How long {@link Consumer.close} waits for running handlers, in ms. Then their `signal` is
    * aborted, and the next owner gets their records. Default: no limit.
    */
   readonly closeTimeoutMs?: number;
+  /** `closeTimeoutMs` with a unit, such as `'20s'`. */
+  readonly closeTimeout?: Duration;
   /**
    * Delay before the second attempt, and the longest delay, in ms. It doubles each time. Jitter
    * takes off up to half, but never goes below `first`. Default 100 and 10,000.
    */
   readonly retryMs?: { readonly first: number; readonly max: number };
+  /** `retryMs` with units, such as `{ first: '1s', max: '1h' }`. */
+  readonly retry?: { readonly first: Duration; readonly max: Duration };
   /**
    * Log for records that cannot be processed. Default: `<log>.dead`, which the cluster creates.
    * Another log needs the permission `produce`. `false`: the consumer stops with `HANDLER_FAILED`.
@@ -127,6 +138,8 @@ export interface BatchOptions {
   readonly maxBytes?: number;
   /** How long a call that is not full waits for more records, in ms. Default 0. */
   readonly maxWaitMs?: number;
+  /** `maxWaitMs` with a unit, such as `'2s'`. */
+  readonly maxWait?: Duration;
 }
 
 /** See {@link ConsumerSettings.from}. */

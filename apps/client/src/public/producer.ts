@@ -1,3 +1,4 @@
+import type { Duration } from './duration.js';
 import type { InPartition } from './reading.js';
 import type { Appended, AppendedBatch, NewRecord, RecordOptions, Tombstone } from './record.js';
 
@@ -14,6 +15,8 @@ export interface ProducerSettings {
    * after a failure.
    */
   readonly settleMs?: number;
+  /** `settleMs` with a unit, such as `'1min'`. */
+  readonly settle?: Duration;
 }
 
 /**

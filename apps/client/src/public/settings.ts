@@ -2,6 +2,7 @@ import type { Buffer } from 'node:buffer';
 import { inspect } from 'node:util';
 import { invalid } from '../failures.js';
 import type { Codec } from './codec.js';
+import type { Duration } from './duration.js';
 
 /** How appended records are compressed. */
 export type Compression = 'none' | 'lz4';
@@ -25,6 +26,8 @@ export interface ConnectSettings<T = Uint8Array> {
    * acknowledged, so that a busy cluster only slows it down.
    */
   readonly deadlineMs?: number;
+  /** `deadlineMs` with a unit, such as `'30s'`. */
+  readonly deadline?: Duration;
   /** Connect with the first call. Default false: {@link connect} waits for a server, or throws. */
   readonly lazy?: boolean;
   /**

@@ -52,6 +52,7 @@ interface OptionsOf {
   readonly retention: LogSettings['retention'];
   readonly concurrency: Extract<WorkerSettings<unknown>['concurrency'], object>;
   readonly retryMs: ConsumerSettings<unknown>['retryMs'];
+  readonly retry: ConsumerSettings<unknown>['retry'];
   readonly on: ConsumerCallbacks;
   readonly tls: ConnectSettings['tls'];
 }
@@ -64,6 +65,7 @@ const known: { readonly [Call in keyof OptionsOf]: Record<keyof NonNullable<Opti
     insecure: true,
     log: true,
     deadlineMs: true,
+    deadline: true,
     lazy: true,
     pendingBytesMax: true,
     compression: true,
@@ -73,7 +75,7 @@ const known: { readonly [Call in keyof OptionsOf]: Record<keyof NonNullable<Opti
   append: { key: true, headers: true, producerTimeMs: true, expectedOffset: true, signal: true },
   appendBatch: { expectedOffset: true, signal: true },
   delete: { headers: true, producerTimeMs: true, expectedOffset: true, signal: true },
-  producer: { name: true, settleMs: true },
+  producer: { name: true, settleMs: true, settle: true },
   'producer.append': { key: true, headers: true, producerTimeMs: true },
   'producer.write': { key: true, headers: true, producerTimeMs: true },
   read: {
@@ -101,17 +103,22 @@ const known: { readonly [Call in keyof OptionsOf]: Record<keyof NonNullable<Opti
     concurrency: true,
     maxHandlers: true,
     delayMs: true,
+    delay: true,
     prefetchBytes: true,
     maxAttempts: true,
     slowHandlerMs: true,
+    slowHandler: true,
     handlerTimeoutMs: true,
+    handlerTimeout: true,
     closeTimeoutMs: true,
+    closeTimeout: true,
     retryMs: true,
+    retry: true,
     deadLetterLog: true,
     readsDeadLetters: true,
     on: true,
   },
-  runBatches: { maxRecords: true, maxBytes: true, maxWaitMs: true },
+  runBatches: { maxRecords: true, maxBytes: true, maxWaitMs: true, maxWait: true },
   transform: { to: true, toId: true, codec: true },
   partitioned: {
     replicas: true,
@@ -159,6 +166,7 @@ const known: { readonly [Call in keyof OptionsOf]: Record<keyof NonNullable<Opti
   retention: { maxAge: true, maxAgeMs: true, maxBytes: true },
   concurrency: { by: true, running: true, unfinished: true, shared: true },
   retryMs: { first: true, max: true },
+  retry: { first: true, max: true },
   on: { assigned: true, revoked: true, skipped: true, progress: true, retry: true, deadLetter: true, error: true },
   tls: { ca: true, cert: true, key: true },
 };
@@ -181,17 +189,46 @@ export class UnknownOptions {
       const value = (options as Record<string, unknown>)[name];
       // `withStubs` is internal, so the warning does not offer it.
       if (value === undefined || name === 'withStubs') continue;
-      if (!Object.hasOwn(known[call], name)) this.#report(call, name.slice(0, 64));
+      if (!Object.hasOwn(known[call], name)) this.#reportUnknown(call, name.slice(0, 64));
       else if (hasNestedOptions(name)) this.check(name, value);
+      else if (hasDurations(call)) this.#checkDuration(call, name, options as Record<string, unknown>);
     }
   }
 
-  #report(call: keyof OptionsOf, name: string): void {
+  /** Reports the values that `durationSetting` ignores. */
+  #checkDuration(call: keyof OptionsOf, name: string, options: Record<string, unknown>): void {
+    if (!Object.hasOwn(known[call], `${name}Ms`)) return;
+    const value = options[name];
+    const text = name === 'retry' ? (value as ConsumerSettings<unknown>['retry'])?.first : value;
+    if (options[`${name}Ms`] !== undefined) {
+      this.#report(call, name, () => `ignores ${name}, because ${name}Ms is set too: remove one of them`);
+    } else if (typeof text !== 'string') {
+      const expected = name === 'retry' ? "{ first: '1s', max: '1min' }" : "'30s'";
+      const problem = `expected a value such as ${expected}, got ${inspect(value, { depth: 0 })}`;
+      this.#report(call, name, () => `ignores ${name}: ${problem}. Use ${name}Ms for numbers`);
+    } else if (name === 'retry') {
+      this.check(name, value);
+    }
+  }
+
+  #reportUnknown(call: keyof OptionsOf, name: string): void {
+    this.#report(
+      call,
+      name,
+      () => `has no option ${inspect(name)}: expected one of ${Object.keys(known[call]).join(', ')}`,
+    );
+  }
+
+  #report(call: keyof OptionsOf, name: string, problem: () => string): void {
     const key = `${call} ${name}`;
     if (this.#reported.has(key) || this.#reported.size === warningsMax) return;
     this.#reported.add(key);
-    this.#warn(`${call} has no option ${inspect(name)}: expected one of ${Object.keys(known[call]).join(', ')}`);
+    this.#warn(`${call} ${problem()}`);
   }
+}
+
+function hasDurations(call: keyof OptionsOf): boolean {
+  return call === 'connect' || call === 'producer' || call === 'consumer' || call === 'runBatches';
 }
 
 function hasNestedOptions(name: string): name is 'retention' | 'concurrency' | 'retryMs' | 'on' | 'tls' {

@@ -1,5 +1,6 @@
 import { inspect } from 'node:util';
 import { invalid } from '../failures.js';
+import { type Duration, msOf } from './duration.js';
 
 /** When a record is due again: after a delay, or at a time since 1970. Both are in ms. */
 export type RetryTime = { readonly afterMs: number } | { readonly atMs: number };
@@ -16,13 +17,16 @@ const timeMsMax = 2 ** 46;
  * Throw the result in a handler to get its record again later. This uses no attempt. Records that
  * must stay in order with it wait, too.
  *
+ * @param time such as `{ after: '5min' }`
  * @throws CommitlogError `INVALID_ARGUMENT` for an invalid time
  */
-export function retryLater(time: RetryTime): Error {
-  const { afterMs, atMs } = (time ?? {}) as { readonly afterMs?: number; readonly atMs?: number };
+export function retryLater(time: RetryTime | { readonly after: Duration }): Error {
+  const given = (time ?? {}) as { readonly after?: Duration; readonly afterMs?: number; readonly atMs?: number };
+  const { after, atMs, afterMs = typeof after === 'string' ? msOf('retryLater: after', after) : undefined } = given;
   const ms = afterMs ?? atMs;
   if (typeof ms !== 'number' || !(ms <= timeMsMax) || (afterMs !== undefined && atMs !== undefined)) {
-    throw invalid(`retryLater: expected { afterMs } or { atMs } with a number of ms, got ${inspect(time)}`);
+    const expected = "{ afterMs } or { atMs } with a number of ms, or a duration such as { after: '5min' }";
+    throw invalid(`retryLater: expected ${expected}, got ${inspect(time)}`);
   }
   const when: RetryTime = afterMs === undefined ? { atMs: ms } : { afterMs };
   return marked(new Error('the handler has postponed the record'), 'RetryLater', when);
