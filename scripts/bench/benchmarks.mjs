@@ -84,8 +84,8 @@ export const benchmarks = {
     builds: ['prepare'],
   },
   workers: {
-    measures: 'a worker compared with BullMQ, and its speed and memory while keys fail',
-    minutes: 3,
+    measures: 'a worker compared with BullMQ, while keys fail, and with three others on its log',
+    minutes: 4,
     main: 'harness/bench/workers/main.ts',
     builds: ['prepare'],
   },

@@ -1,7 +1,7 @@
 /** Commitlog's worker. Arguments: the URL of the SDK, and the node's host and port. */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { customers, handlers, jobOf, measureSlice, serve } from './workload.mjs';
+import { customers, handlers, jobOf, measureRate, measureSlice, serve } from './workload.mjs';
 
 const [sdk, host, port] = process.argv.slice(2);
 const { connect, json } = await import(sdk);
@@ -12,6 +12,10 @@ const isFailing = (customer) => customer % 20 === 0;
 const healthyShare = 19 / 20;
 /** Each batch of the log `behind` has 1,000 jobs of one failing customer, and then these. */
 const bystanders = everyCustomer.filter((customer) => !isFailing(customer)).slice(0, 50);
+/** Few handlers, so that their waiting limits a process, and not the shared CPUs. */
+const sharing = { running: 20, handlerMs: 10 };
+/** This process as one of several in a group. */
+const member = { consumer: undefined, done: 0 };
 
 await serve({
   fill: () => fill('jobs', backlog / customers, everyCustomer),
@@ -28,6 +32,16 @@ await serve({
     while (left > 0) await sleep(50);
     await worker.close();
   },
+  join(group) {
+    const concurrency = { by: 'key', running: sharing.running };
+    member.consumer = client.consumer({ group: `sharing-${group}`, logs: 'jobs', concurrency });
+    void member.consumer.run(async () => {
+      await sleep(sharing.handlerMs);
+      member.done += 1;
+    });
+  },
+  measureMember: () => measureRate(() => member.done),
+  leave: () => member.consumer.close(),
 });
 
 async function fill(log, batches, customersOfBatch) {

@@ -4,14 +4,17 @@
  *     pnpm bench workers [--rounds N] [--behind N] [--json]
  *
  * With --json the last line of standard output is `{ "commitlog": { "jobsPerSecond",
- * "withFailingKey", "peakRssMb" }, "bullmq": { "jobsPerSecond" } }`. The rates are medians, in jobs
- * per second. `peakRssMb` is the worker's memory with --behind records behind a failing key.
+ * "withFailingKey", "peakRssMb" }, "bullmq": { "jobsPerSecond" }, "sharing": { "one", "four" } }`.
+ * The rates are medians, in jobs per second. `peakRssMb` is the worker's memory with --behind
+ * records behind a failing key. `sharing` has the rates of one and of four processes on one plain
+ * log, each with 20 handlers that wait 10 ms.
  */
 import { mkdir } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { integer, readFlags } from '../../../scripts/kit/flags.js';
 import { printResult, stepPrinter } from '../../../scripts/kit/output.js';
-import { median } from '../../../scripts/kit/statistics.js';
+import { median, sum } from '../../../scripts/kit/statistics.js';
 import { exitOnInterrupt } from '../../cluster/interrupt.js';
 import { ProcessCluster } from '../../cluster/process-cluster.js';
 import { peakRssMbOf } from '../../cluster/process-use.js';
@@ -22,6 +25,10 @@ import { Driver } from '../comparison/driver.js';
 import { settle } from '../comparison/meter.js';
 
 const commandMsMax = 120_000;
+/** Time for new workers to divide a log among them, which is not measured. */
+const rebalanceMs = 8000;
+/** Four workers would finish the backlog in about 40 slices. */
+const sharingSlicesMax = 20;
 
 const flags = readFlags('pnpm bench workers', {
   rounds: integer({ min: 1, max: 100, default: 5 }),
@@ -51,6 +58,7 @@ printResult(flags, {
     peakRssMb: await measureMemory(),
   },
   bullmq: { jobsPerSecond: medianOf('bullmq') },
+  sharing: { one: await measureSharing(1), four: await measureSharing(4) },
 });
 await redis.stop();
 await cluster.stop();
@@ -78,6 +86,23 @@ async function measureMemory(): Promise<number> {
   const worker = startDriver('commitlog.mjs', installedSdk, cluster);
   await worker.ask(`workBehind ${flags.behind}`, commandMsMax);
   return (await peakRssMbOf([worker]))[0]!;
+}
+
+/** Returns the jobs per second of a new group with this number of processes. */
+async function measureSharing(processes: number): Promise<number> {
+  const workers = Array.from({ length: processes }, () => startDriver('commitlog.mjs', installedSdk, cluster));
+  const askAll = <T>(command: string) => Promise.all(workers.map((worker) => worker.ask<T>(command, commandMsMax)));
+  await settle(cluster);
+  await askAll(`join ${processes}`);
+  await sleep(rebalanceMs);
+  const totals: number[] = [];
+  while (totals.length < Math.min(flags.rounds, sharingSlicesMax)) {
+    const rates = (await askAll<{ jobsPerSecond: number }>('measureMember')).map((rate) => rate.jobsPerSecond);
+    totals.push(sum(rates));
+    say(`sharing, round ${totals.length}: ${rates.join(' + ')} jobs per second`);
+  }
+  await askAll('leave');
+  return median(totals);
 }
 
 /** Without the loader of TypeScript, which would add to the worker's memory. */

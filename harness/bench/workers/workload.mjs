@@ -26,12 +26,17 @@ export async function measureSlice(backlog, start) {
   });
   while (done === 0) await sleep(10);
   await sleep(leadInMs);
-  const [doneBefore, beganMs] = [done, performance.now()];
-  await sleep(sliceMs);
-  const jobsPerSecond = Math.round((1000 * (done - doneBefore)) / (performance.now() - beganMs));
+  const rate = await measureRate(() => done);
   await worker.close();
   if (done >= backlog) throw new Error(`expected ${backlog} jobs to last for a slice: raise the backlog`);
-  return { jobsPerSecond };
+  return rate;
+}
+
+/** @param countDone returns the number of jobs that a running worker has finished */
+export async function measureRate(countDone) {
+  const [doneBefore, beganMs] = [countDone(), performance.now()];
+  await sleep(sliceMs);
+  return { jobsPerSecond: Math.round((1000 * (countDone() - doneBefore)) / (performance.now() - beganMs)) };
 }
 
 /** Answers the commands of a `Driver`. Each may have a number as its argument. */
