@@ -14,3 +14,11 @@ export function leaderOf(cluster: ProcessCluster, log: string): Promise<NodeProc
     return leader;
   });
 }
+
+/** Waits until a running node leads the catalog. It also coordinates the groups. */
+export function catalogLeaderOf(cluster: ProcessCluster): Promise<NodeProcess> {
+  return eventually(async () => {
+    for (const node of cluster.running) if ((await cluster.gauges(node)).commitlog_store_is_leader === 1) return node;
+    throw new Error('the catalog has no leader');
+  });
+}

@@ -16,7 +16,8 @@
  * `overload` lasts for --seconds, by default 120. Instead of `"cycles"` and `"recoveryMs"` it has
  * `"reordered"`, `"refused"`, `"elections"` and `"peakRssMb"`. `growing` has `"reordered"` and
  * `"longestPauseMs"` instead, and `bucket` has `"archivedBytes"`, `"diskBytes"` and `"restored"`.
- * If one of these three runs alone, its numbers are at the top level too.
+ * `shares` has `"reordered"`, `"overlapped"` and `"workersAtOnce"`, and its `"duplicated"` counts
+ * dead letters. If one of these four runs alone, its numbers are at the top level too.
  */
 
 import { mkdtemp } from 'node:fs/promises';
@@ -103,6 +104,10 @@ function summaryOf(outcome: Outcome): string {
   }
   if ('longestPauseMs' in outcome) {
     return `${verdict}: ${records}, ${outcome.reordered} reordered; a growth delayed an append by up to ${outcome.longestPauseMs} ms`;
+  }
+  if ('workersAtOnce' in outcome) {
+    const { reordered, overlapped, workersAtOnce } = outcome;
+    return `${verdict}: ${records}, ${reordered} reordered, ${overlapped} overlapped; workers at the same time: ${workersAtOnce}`;
   }
   if ('archivedBytes' in outcome) {
     const { restored, archivedBytes, diskBytes } = outcome;

@@ -19,6 +19,7 @@ import { KafkaLoad } from './kafka/kafka-load.js';
 import { Load } from './load.js';
 import { ManyLogsLoad } from './many-logs-load.js';
 import { type OverloadOutcome, runOverload } from './overload/overload.js';
+import { runShares, type SharesOutcome } from './shares/shares.js';
 import { type AnyScenario, needsOf, type Stage } from './stage.js';
 import { TraceRecorder } from './trace-recorder.js';
 
@@ -44,7 +45,7 @@ export interface RunOptions {
 export type Outcome = CyclesOutcome | ({ readonly name: string } & OwnOutcome);
 
 /** Of a scenario with its own load. */
-type OwnOutcome = OverloadOutcome | GrowingOutcome | BucketOutcome;
+type OwnOutcome = OverloadOutcome | GrowingOutcome | BucketOutcome | SharesOutcome;
 
 interface CyclesOutcome {
   readonly name: string;
@@ -98,6 +99,7 @@ export async function runScenario(scenario: AnyScenario, options: RunOptions): P
       let outcome: OwnOutcome;
       if ('isOverload' in scenario) outcome = await runOverload(cluster, options.overloadMs, cleanups);
       else if ('isBucket' in scenario) outcome = await runBucket(cluster, bucket!, cleanups);
+      else if ('isShares' in scenario) outcome = await runShares(cluster, dir, cleanups);
       else outcome = await runGrowing(cluster, cleanups);
       isKept ||= !outcome.passed;
       if (isKept) console.log(`${name}: its files are in ${dir}`);

@@ -88,7 +88,12 @@ export interface BucketScenario extends Setup {
   readonly isBucket: true;
 }
 
-export type AnyScenario = Scenario | OverloadScenario | GrowingScenario | BucketScenario;
+/** It runs once, with processes of workers. */
+export interface SharesScenario extends Setup {
+  readonly isShares: true;
+}
+
+export type AnyScenario = Scenario | OverloadScenario | GrowingScenario | BucketScenario | SharesScenario;
 
 export function needsOf({ needs = [] }: Setup): readonly Need[] {
   return [needs].flat();

@@ -3,10 +3,11 @@ import type { Commitlog } from '@commitlog/client';
 import { showProgress } from '../../../scripts/kit/output.js';
 import { sum } from '../../../scripts/kit/statistics.js';
 import { runCommand } from '../../cluster/command-line.js';
+import { catalogLeaderOf } from '../../cluster/log-leader.js';
 import type { NodeProcess, ProcessCluster } from '../../cluster/process-cluster.js';
 import { restoreCluster } from '../../cluster/restore.js';
 import { connectSdk } from '../../cluster/sdk.js';
-import { eventually, until } from '../../cluster/waiting.js';
+import { until } from '../../cluster/waiting.js';
 import type { Counts } from '../overload/tally.js';
 import { KeyedLoad, KeyOrder } from './keyed-load.js';
 
@@ -119,14 +120,6 @@ async function finish(clients: readonly Commitlog[], load: KeyedLoad, group: Gro
   await Promise.all(clients.map((client) => client.close()));
   const reordered = stored.reordered + group.order.reordered;
   return { acknowledged: sum([...load.acknowledged.values()]), lost, duplicated: stored.repeated, reordered };
-}
-
-/** It also coordinates the groups. */
-function catalogLeaderOf(cluster: ProcessCluster): Promise<NodeProcess> {
-  return eventually(async () => {
-    for (const node of cluster.running) if ((await cluster.gauges(node)).commitlog_store_is_leader === 1) return node;
-    throw new Error('the catalog has no leader');
-  });
 }
 
 async function crash(cluster: ProcessCluster, node: NodeProcess, load: KeyedLoad): Promise<void> {

@@ -24,6 +24,7 @@ import { restartLeader } from './restart-leader.js';
 import { rollingRestart } from './rolling-restart.js';
 import { rollingUpgrade } from './rolling-upgrade.js';
 import { rotateCertificates } from './rotate-certificates.js';
+import { shares } from './shares.js';
 import { slowDisks } from './slow-disks.js';
 import { wipeDisk } from './wipe-disk.js';
 
@@ -58,6 +59,7 @@ export const scenarios: readonly AnyScenario[] = [
   overload,
   compaction,
   growing,
+  shares,
   bucket,
   manyLogsKill,
   drainUnderLoad,
