@@ -1,8 +1,8 @@
 import type { Clock } from '@commitlog/runtime';
 import type { Codec } from '../public/codec.js';
+import type { FailedRecord } from '../public/consumer.js';
 import type { HandlerContext } from '../public/handler.js';
 import type { RecordBatch } from '../public/record.js';
-import { giveUp } from '../public/verdicts.js';
 import { decode, wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
 import type { Attempts, Failure } from './attempts.js';
@@ -128,12 +128,17 @@ export class BatchProcessor<T> implements Processor {
     const call = offset < this.#singleUntilOffset ? [first] : this.#queue.nextCall();
     const batch = batchOf(call);
     while (!worker.isOpen) if (!(await worker.opened())) return false;
+    const decision = worker.notes.decisionOn(offset);
+    if (decision?.error !== undefined) {
+      // Another record of the call may be the one that fails.
+      if (call.length > 1) this.#split(call);
+      const { error, attempts } = decision;
+      return await this.#giveUp(first, { log: worker.assigned.log, offset, error, attempts });
+    }
     const { handler } = this.#init;
     const { signal } = worker.contexts;
     const startMs = clock.monotonicMs();
     try {
-      const { error } = worker.notes.decisionOn(offset) ?? {};
-      if (error !== undefined) throw giveUp(error.message);
       await worker.call(offset, handler, batch);
       if (worker.contexts.hasInterrupted(signal)) signal.throwIfAborted();
     } catch (error) {
@@ -167,8 +172,12 @@ export class BatchProcessor<T> implements Processor {
       if (!isMerged) this.#split(call);
       return true;
     }
-    if (!(await attempts.giveUp(worker, first.view, final))) return false;
-    this.#finish(call);
+    return await this.#giveUp(first, final);
+  }
+
+  async #giveUp(first: QueuedRecord<T>, failed: FailedRecord): Promise<boolean> {
+    if (!(await this.#with.attempts.giveUp(this.#worker, first.view, failed))) return false;
+    this.#finish([first]);
     return true;
   }
 

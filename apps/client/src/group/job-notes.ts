@@ -46,7 +46,7 @@ export class JobNotes {
   update({ jobs }: groupsV1.AssignedLog): void {
     const { notes = [], busyLanes = [] } = jobs ?? {};
     const [known, wereBusy] = [new Set(this.#knownIds), this.#busyLanes ?? []];
-    for (const note of notes) if (!known.has(note.id)) this.#apply(note);
+    for (const note of notes) if (!known.has(note.id) || this.#isDelayed(note)) this.#apply(note);
     this.#knownIds = notes.map(({ id }) => id);
     this.#busyLanes = busyLanes.length === 0 ? undefined : new Set(busyLanes.map(Number));
     for (const lane of wereBusy) if (!this.isBusy(lane)) this.#worker.processor.laneFreed?.(lane);
@@ -66,6 +66,11 @@ export class JobNotes {
     for (const offset of this.#decisions.keys()) if (offset < this.#worker.cursor) this.finished(offset);
     const open = new Set(Array.from(this.#decisions.values(), ({ id }) => id));
     return { settledNotes: this.#knownIds.filter((id) => !open.has(id)) };
+  }
+
+  /** Whether an attempt that was running when a decision arrived has failed since. */
+  #isDelayed({ offset }: groupsV1.JobNote): boolean {
+    return this.#decisions.has(Number(offset)) && this.#worker.retries.waitMs(Number(offset)) > 0;
   }
 
   #apply({ id, outcome, ...job }: groupsV1.JobNote): void {
