@@ -60,7 +60,7 @@ export { tracing } from './grpc/tracing.js';
 export { requireOffset } from './integers.js';
 export { isLogName, logNameProblem } from './log-name.js';
 /** @internal */
-export { cutErrorText, type WaitReason } from './log-status.js';
+export { cutErrorText, retryErrorsMax, type WaitReason } from './log-status.js';
 export { laterPlacesOf } from './outdated-records.js';
 export {
   isPartitionHash,

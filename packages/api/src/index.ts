@@ -95,7 +95,7 @@ export { type GrpcCodeName, grpcCodeName, grpcCodes } from './grpc-code.js';
 export { requireInteger, requireOffset } from './integers.js';
 export { defaultLog, hasHyphenPart, isClassicLogName, isLogName, logNameProblem, requireLogName } from './log-name.js';
 /** @internal */
-export { cutErrorText, explainWait } from './log-status.js';
+export { cutErrorText, explainWait, retryErrorsMax } from './log-status.js';
 export { laterPlacesOf, type OutdatedRange, outdatedByTrim } from './outdated-records.js';
 export {
   isPartitionHash,

@@ -35,6 +35,9 @@ const explanations: Readonly<Record<WaitReason, string>> = {
 
 const errorCharactersMax = 500;
 
+/** Maximum length of `HeldLog.retry_errors`. @internal */
+export const retryErrorsMax = 100;
+
 /** Why a log waits, for people. An unknown reason is returned as it is. @internal */
 export function explainWait({
   reason,

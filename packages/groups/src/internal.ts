@@ -6,6 +6,7 @@
 
 export { cursorsIn, type GroupCursor } from './administration/group-cursors.js';
 export type { GroupLag } from './administration/group-lag.js';
+export type { JobAdministration } from './administration/job-administration.js';
 export { withoutErrorTexts } from './administration/log-statuses.js';
 export type { PendingLetters } from './dead-letters/dead-letters.js';
 export { type KafkaCoordinator, remoteKafkaCoordinator, type SendKafkaCall } from './kafka/kafka-calls.js';

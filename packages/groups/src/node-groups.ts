@@ -6,6 +6,7 @@ import { ownCopy, partitionedNameOf } from '@commitlog/catalog/internal';
 import type { NodeParts } from '@commitlog/cluster/internal';
 import { type Clock, collectInTurns, type Logger, type Random } from '@commitlog/runtime';
 import { type GroupLag, type GroupLagComponents, groupLags } from './administration/group-lag.js';
+import { JobAdministration } from './administration/job-administration.js';
 import type { LocalLog } from './administration/waiting-logs.js';
 import { GroupCoordinator } from './coordinator.js';
 import { DeadLetters, type PendingLetters } from './dead-letters/dead-letters.js';
@@ -33,6 +34,7 @@ export interface NodeGroupsComponents extends Pick<NodeParts, 'log' | 'system' |
 export class NodeGroups {
   readonly coordinator: GroupCoordinator;
   readonly deadLetters: DeadLetters;
+  readonly jobs: JobAdministration;
   /** For other nodes. */
   readonly service: Handlers<typeof coordinatorV1.CoordinatorServiceDefinition>;
   readonly #with: NodeGroupsComponents;
@@ -41,13 +43,14 @@ export class NodeGroups {
     const { system, logs, features, broker, security, clock, random, logger } = components;
     const { store } = system;
     this.#with = components;
+    const hasShares = (): boolean => features.has('groupShares');
     this.coordinator = new GroupCoordinator(principal.nodeId, {
       ...{ store, security, clock, logger, memberTimeoutMs },
       isUpgraded: () => features.has('latestCursors'),
       hasKafka: () => features.has('kafka'),
       hasCompaction: () => features.has('compaction'),
       storesProgress: () => features.has('groupProgress'),
-      hasShares: () => features.has('groupShares'),
+      hasShares,
       isLeading: () => system.opened?.member.isLeader === true,
       positions: new RoutedPositions({ broker, principal, clock }),
     });
@@ -56,6 +59,7 @@ export class NodeGroups {
       hasGroupReplays: () => features.has('groupReplays'),
       hasSingleLetters: () => features.has('singleLetters'),
     });
+    this.jobs = new JobAdministration({ ...this.coordinator.parts, broker, principal, clock, hasShares });
     this.service = coordinatorService(this.coordinator, system);
   }
 

@@ -9,6 +9,7 @@ import {
   keptJobsMax,
   requireInteger,
   requireOffset,
+  retryErrorsMax,
 } from '@commitlog/api';
 import { logsMax } from '@commitlog/catalog/internal';
 import { isPrefix, type Wish } from './logs/selections.js';
@@ -106,6 +107,9 @@ export function requireHeld({ held, takesNotes }: groupsV1.GroupMember): readonl
     slowHandler: more.slowHandler,
     lastFailure: more.lastFailure && limitedFailure(more.lastFailure),
     wait: more.wait && limitedWait(more.wait),
+    retryErrors: more.retryErrors
+      ?.slice(0, retryErrorsMax)
+      .map(({ offset, error }) => ({ offset, error: cutErrorText(error) })),
     superseded: more.superseded && requireSuperseded(more.superseded),
     progress: more.progress && requireProgress(more.progress, progressBytesMax[takesNotes ? 'joined' : 'whole']),
     keptJobs: more.keptJobs?.map(({ offset, lane }) => ({
@@ -215,6 +219,7 @@ export function invalid(field: string, message: string): ApiError {
   return new ApiError('INVALID_REQUEST', message, { metadata: { field } });
 }
 
-function shown(text: string): string {
+/** A caller's text for an error: quoted, and cut. */
+export function shown(text: string): string {
   return JSON.stringify(text.length <= shownCharactersMax ? text : `${text.slice(0, shownCharactersMax - 1)}…`);
 }

@@ -130,6 +130,7 @@ export class ClusterNode implements ClientServices {
       legacyClients: configuration['legacy-clients'],
       groups: {
         ...{ self: nodeId, coordinator: this.groups, deadLetters: this.#nodeGroups.deadLetters, forwarding },
+        jobs: this.#nodeGroups.jobs,
         system: () => system.opened,
         logs: () => (features.has('requests') ? logs : undefined),
       },

@@ -12,6 +12,7 @@ import { toStoreError } from '@commitlog/broker/internal';
 import type { Forwarding } from '@commitlog/cluster';
 import type { Group } from '@commitlog/cluster/internal';
 import type { DeadLetters, GroupCoordinator } from '@commitlog/groups';
+import type { JobAdministration } from '@commitlog/groups/internal';
 import { nodeOf } from '@commitlog/raft';
 import type { AddressOf } from './listener.js';
 
@@ -26,6 +27,7 @@ export interface GroupsServiceComponents {
   readonly logs: () => object | undefined;
   readonly coordinator: GroupCoordinator;
   readonly deadLetters: DeadLetters;
+  readonly jobs: JobAdministration;
   readonly forwarding: Pick<Forwarding, 'open'>;
   readonly addressOf: AddressOf;
 }
@@ -37,7 +39,7 @@ const retryAfterMs = 100;
  * store is there. The other nodes pass calls on to it. It also checks the permissions.
  */
 export function groupsService(components: GroupsServiceComponents): CompleteHandlers<Definition> {
-  const { self, system, logs, coordinator, deadLetters, forwarding, addressOf } = components;
+  const { self, system, logs, coordinator, deadLetters, jobs, forwarding, addressOf } = components;
 
   /** The node that leads the system group, if known. @throws ApiError `FAILED_PRECONDITION` */
   function leadingNode(): string | undefined {
@@ -157,6 +159,24 @@ export function groupsService(components: GroupsServiceComponents): CompleteHand
       atLeader(context, {
         here: () => coordinator.administration.delete(request, context.principal, context.signal),
         there: (client, settings) => client.deleteGroup(request, settings),
+      }),
+
+    listJobs: (request, context) =>
+      atLeader(context, {
+        here: () => jobs.list(request, context),
+        there: (client, settings) => client.listJobs(request, settings),
+      }),
+
+    retryJob: (request, context) =>
+      atLeader(context, {
+        here: () => jobs.retry(request, context),
+        there: (client, settings) => client.retryJob(request, settings),
+      }),
+
+    skipJob: (request, context) =>
+      atLeader(context, {
+        here: () => jobs.skip(request, context),
+        there: (client, settings) => client.skipJob(request, settings),
       }),
   };
 }

@@ -326,7 +326,7 @@ export class Metrics {
     const skipping = async () => (await lags()).filter(({ skipped }) => skipped > 0);
     this.#scraped.gauges(
       'commitlog_group_lag_records',
-      'Records that a consumer group has not processed, in the logs that this node leads.',
+      'Records from the cursor of a consumer group to the end, in the logs that this node leads.',
       ['group', 'log'],
       async () => (await lags()).map(({ group, log, lag }) => ({ labels: { group, log }, value: lag })),
     );
@@ -336,10 +336,16 @@ export class Metrics {
       ['group', 'log'],
       async () => (await skipping()).map(({ group, log, skipped }) => ({ labels: { group, log }, value: skipped })),
     );
-    const ofProgress = (field: 'front' | 'waitingLanes') => async () =>
+    const ofProgress = (field: 'unfinished' | 'front' | 'waitingLanes') => async () =>
       (await lags()).flatMap(({ group, log, [field]: value }) =>
         value === undefined ? [] : { labels: { group, log }, value },
       );
+    this.#scraped.gauges(
+      'commitlog_group_unfinished_records',
+      'Jobs that a consumer group has not finished, in the logs that this node leads.',
+      ['group', 'log'],
+      ofProgress('unfinished'),
+    );
     this.#scraped.gauges(
       'commitlog_group_front_offset',
       'Offset up to which a consumer group has taken records, while earlier ones are unfinished.',

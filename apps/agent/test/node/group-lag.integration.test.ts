@@ -18,7 +18,9 @@ it.each([
   };
   await send('PUT', 'streams/orders', 'tea');
   await send('POST', 'console/reset-group?group=billing&log=orders&to=start');
-  await expect.poll(() => agent.node.groupLags()).toEqual([{ group: 'billing', log: 'orders', lag: 1, skipped: 0 }]);
+  await expect
+    .poll(() => agent.node.groupLags())
+    .toEqual([{ group: 'billing', log: 'orders', lag: 1, unfinished: 1, skipped: 0 }]);
 
   await send('DELETE', 'streams/orders');
   await expect.poll(() => agent.node.groupLags()).toEqual([]);

@@ -107,7 +107,10 @@ it('counts a removed node that is down as one that has left', async () => {
 });
 
 it('has the lag of each consumer group and log', async () => {
-  const values = await scraped({ groupLags: async () => [{ group: 'billing', log: 'orders', lag: 5, skipped: 3 }] });
+  const values = await scraped({
+    groupLags: async () => [{ group: 'billing', log: 'orders', lag: 5, unfinished: 0, skipped: 3 }],
+  });
+  expect(values.get('commitlog_group_unfinished_records{group="billing",log="orders"}')).toBe(0);
   expect(values.get('commitlog_group_lag_records{group="billing",log="orders"}')).toBe(5);
   expect(values.get('commitlog_group_skipped_records_total{group="billing",log="orders"}')).toBe(3);
 });

@@ -361,6 +361,8 @@ describe('a client with only describe', () => {
         () => logs.deleteLog({ log }),
         () => groups.resetGroup(reset),
         () => groups.deleteGroup({ group }),
+        () => groups.retryJob({ group, log, offset: 0n }),
+        () => groups.skipJob({ group, log, offset: 0n }),
         () => accepted(monitor.http(agent, 'DELETE', `/streams/${log}`)),
         ...['search', 'download', 'values'].map((what) => () => shown(agent, `${what}?log=compacted`)),
         ...['reset-group', 'delete-group', 'replay-group', 'delete-log'].map(

@@ -26,7 +26,7 @@ it("a group of Kafka's clients is shown, restored, moved and deleted", async () 
   const described = { group, expires: true, lag: 2, logs: [{ log: 'orders', cursor: 1, metadata: 'at 1' }] };
   expect(await run('group', 'list')).toMatchObject({ groups: [{ group, members: 0, logs: 1 }] });
   expect(await run('group', 'describe', group)).toMatchObject(described);
-  expect(await agent.node.groupLags()).toEqual([{ group, log: 'orders', lag: 2, skipped: 0 }]);
+  expect(await agent.node.groupLags()).toEqual([{ group, log: 'orders', lag: 2, unfinished: 2, skipped: 0 }]);
   const shown = await fetch(`${agent.httpUrl}/console/group?${new URLSearchParams({ group })}`);
   expect(await shown.json()).toMatchObject({ name: group, logs: [{ log: 'orders', lag: 2 }] });
   const environment = { COMMITLOG_INSECURE: 'true', COMMITLOG_SERVERS: agent.address };
@@ -40,7 +40,7 @@ it("a group of Kafka's clients is shown, restored, moved and deleted", async () 
   await agent.node.groups.kafka.memberHeartbeat(group, { memberId: 'm', epoch: 0, sender, topics: ['orders'] });
   expect(JSON.stringify(await run('group', 'describe', group))).toContain('app@127.0.0.1');
   expect(await run('group', 'list')).toMatchObject({ groups: [{ group, members: 1 }] });
-  expect(await agent.node.groupLags()).toEqual([{ group, log: 'orders', lag: 2, skipped: 0 }]);
+  expect(await agent.node.groupLags()).toEqual([{ group, log: 'orders', lag: 2, unfinished: 2, skipped: 0 }]);
 
   await run('backup', 'backup');
   await agent.stop();

@@ -1,5 +1,4 @@
 import { ApiError, type groupsV1, type Principal } from '@commitlog/api';
-import { groupRuleName } from '@commitlog/auth/server';
 import { anyAction, groupActions } from '@commitlog/broker/internal';
 import { ownCopy } from '@commitlog/catalog/internal';
 import type { SystemStore } from '@commitlog/cluster';
@@ -15,7 +14,6 @@ import { invalid, requireAnyGroupName, requireFrom, requireWish } from '../reque
 import { reportedResults } from '../restore/restored-cursors.js';
 import type { FindGroup, Rounds } from '../rounds/rounds.js';
 import { emptyRoster } from '../state/classic-members.js';
-import { reportedDeaths } from '../state/crashes.js';
 import type { Group } from '../state/group.js';
 import {
   decodeGroup,
@@ -32,8 +30,10 @@ import { leaseMs } from '../state/lease.js';
 import type { From } from '../state/member.js';
 import { supersededIn } from '../state/superseded-letters.js';
 import { isResetNeeded, requireUnchanged, within } from './conditions.js';
+import { requireCursors } from './cursor-permissions.js';
 import { describedKafkaMembers, kafkaOwnersOf } from './kafka-shares.js';
 import { statusesOf, withoutErrorTexts } from './log-statuses.js';
+import { unfinishedFrom } from './unfinished.js';
 
 export interface GroupAdministrationComponents {
   readonly store: SystemStore;
@@ -64,7 +64,13 @@ interface CursorOf {
 
 type RosterSummary = Pick<Roster, 'phase' | 'protocolType' | 'assignor'>;
 
-type Lag = Pick<groupsV1.GroupLog, 'endOffset' | 'lag' | 'lagMs'>;
+type Lag = Pick<groupsV1.GroupLog, 'endOffset' | 'lag' | 'unfinished' | 'lagMs'>;
+
+/** Where a reset puts a cursor, and how many finished records follow there. */
+interface Move extends CursorOf {
+  readonly offset: number;
+  readonly repeated: number;
+}
 
 /** What administrators do with consumer groups. Errors are those of the service `log.v1.Groups`. */
 export class GroupAdministration {
@@ -137,10 +143,7 @@ export class GroupAdministration {
             record: found.record,
             members: [...alive.map((member) => describedMember(member, nowMs)), ...describedKafkaMembers(roster)],
             statuses: statusesOf(found, index, nowMs),
-            owners: new Map([
-              ...alive.flatMap(({ id, logs }) => [...logs].map((log) => [log, id] as const)),
-              ...kafkaOwnersOf(roster, index),
-            ]),
+            owners: ownersOf(found, index, nowMs),
             cursors: sorted([
               ...this.#cursorsOf(found),
               ...waiting.map(({ log }) => ({ log, stored: firstCursor(found.record) })),
@@ -160,7 +163,7 @@ export class GroupAdministration {
       subscriptions: subscriptions.map((each) => ({ ...each, patterns: [...each.patterns] })),
       ...(kafkaUsedMs !== undefined && { expires: true }),
       logs: shown.map(({ log, stored }) => ({
-        ...{ log: log.name, logId: log.id, memberId: owners.get(log.id) ?? '' },
+        ...{ log: log.name, logId: log.id, ...reportedOwners(owners.get(log.id)) },
         cursor: BigInt(stored!.cursor),
         skipped: BigInt(stored!.skipped + stored!.skippedBefore),
         resetEpoch: stored!.resetEpoch,
@@ -173,7 +176,6 @@ export class GroupAdministration {
         })),
         ...reportedRepeats(stored!, this.#with.index),
         ...(mayConsume(principal, log, this.#with) ? statuses.get(log.id) : withoutErrorTexts(statuses.get(log.id))),
-        deaths: stored && reportedDeaths(stored),
         metadata: stored!.metadata,
         ...lags.get(log.id),
       })),
@@ -217,7 +219,8 @@ export class GroupAdministration {
     const isKnown = new Set(known.map(({ log }) => log.id));
     const added = named.filter(({ id }) => !isKnown.has(id)).map((log) => ({ log, stored: undefined }));
     const cursors = sorted(within(request.only, [...chosen, ...added]));
-    this.#requireCursors(principal, name, cursors, 'the reset includes this one: name the other logs');
+    const advice = 'the reset includes this one: name the other logs';
+    requireCursors(principal, { group: name, cursors, advice }, this.#with);
     const moves = await this.#movesOf(cursors, to);
     if (!request.isDryRun && moves.length > 0) {
       // The revision of the write is not known yet. This is the lowest that it can be.
@@ -241,9 +244,10 @@ export class GroupAdministration {
       await this.#reviveLetters(name, back);
     }
     return {
-      logs: moves.map(({ log, stored, offset }) => ({
+      logs: moves.map(({ log, stored, offset, repeated }) => ({
         ...{ log: log.name, logId: log.id, newCursor: BigInt(offset) },
         ...(stored !== undefined && { oldCursor: BigInt(stored.cursor) }),
+        ...(repeated > 0 && { repeated: BigInt(repeated) }),
       })),
     };
   }
@@ -266,7 +270,7 @@ export class GroupAdministration {
         const found = requireUnused(find, group, nowMs);
         requireUnchanged(found, unchangedSince);
         const cursors = this.#cursorsOf(found);
-        this.#requireCursors(principal, group, cursors, 'the deletion would remove this one');
+        requireCursors(principal, { group, cursors, advice: 'the deletion would remove this one' }, this.#with);
         if (within(only, cursors).length < cursors.length) {
           throw new ApiError('ABORTED', `group "${group}" has begun another log, so it was not deleted: try again`);
         }
@@ -277,12 +281,13 @@ export class GroupAdministration {
   }
 
   /** Finds the new offsets. Once a log has failed, the logs that still wait are not asked. */
-  #movesOf(cursors: readonly CursorOf[], to: From): Promise<(CursorOf & { readonly offset: number })[]> {
+  #movesOf(cursors: readonly CursorOf[], to: From): Promise<Move[]> {
     const turns = typeof to === 'object' && 'time' in to ? this.#searching : this.#asking;
     const ended = new AbortController();
     const moves = cursors.map(async ({ log, stored }) => {
-      const { offset } = await inTurn(turns, ended.signal, () => this.#with.positions.find(log.name, to, log.id));
-      return { log, stored, offset };
+      const found = await inTurn(turns, ended.signal, () => this.#with.positions.find(log.name, to, log.id));
+      const { offset, endOffset } = found;
+      return { log, stored, offset, repeated: endOffset - offset - unfinishedFrom(found, stored) };
     });
     return Promise.all(moves).finally(() => ended.abort());
   }
@@ -298,16 +303,6 @@ export class GroupAdministration {
         return () => undefined;
       },
     });
-  }
-
-  /** Refuses the whole change if one of its cursors is denied. @throws ApiError `PERMISSION_DENIED` */
-  #requireCursors(principal: Principal, group: string, cursors: readonly CursorOf[], advice: string): void {
-    const { access } = this.#with;
-    if (access.mayChangeAnyCursor(principal, group)) return;
-    const denied = cursors.find(({ log }) => !mayConsume(principal, log, this.#with));
-    if (denied === undefined) return;
-    const rule = `admin for "${groupRuleName(group)}" changes only cursors in logs that the client may read`;
-    throw access.denial(principal, ['consume'], denied.log.name, 'log', `: ${rule}, and ${advice}`);
   }
 
   /** Waits for one lease if all members are only known from the store: they may have died. */
@@ -432,7 +427,8 @@ export class GroupAdministration {
       const from = { offset: stored!.cursor };
       const { offset, endOffset } = await inTurn(this.#asking, late, () => positions.find(log.name, from, log.id));
       const lag = Math.max(endOffset - offset, 0);
-      const counted = { endOffset: BigInt(endOffset), lag: BigInt(lag) };
+      const unfinished = BigInt(unfinishedFrom({ offset, endOffset }, stored));
+      const counted = { endOffset: BigInt(endOffset), lag: BigInt(lag), unfinished };
       yield counted;
       const readTime = (): Promise<number> => positions.appendTimeAt(log.name, offset, log.id);
       const lagMs = lag === 0 ? 0 : Math.max(nowMs - (await inTurn(this.#reading, late, readTime)), 0);
@@ -474,6 +470,19 @@ function describedMember(member: ReturnType<Group['members']>[number], nowMs: nu
   return { memberId: id, host: report?.host ?? '', subject, logs: [...patterns], assigned: logs.size, silentMs };
 }
 
+/** The ids of the members that have each log, by its id. */
+function ownersOf(group: Group, index: LogIndex, nowMs: number): ReadonlyMap<string, string[]> {
+  const owners = new Map(Array.from(kafkaOwnersOf(group.kafka.roster, index), ([log, id]) => [log, [id]]));
+  for (const { id, logs } of group.members(nowMs)) {
+    for (const log of logs) owners.set(log, [...(owners.get(log) ?? []), id]);
+  }
+  return owners;
+}
+
+function reportedOwners(ids: string[] = []): Pick<groupsV1.GroupLog, 'memberId' | 'sharedBy'> {
+  return { memberId: ids[0] ?? '', ...(ids.length > 1 && { sharedBy: { ids } }) };
+}
+
 function inTurn<T>(turns: TaskLimit, signal: AbortSignal, ask: () => Promise<T>): Promise<T> {
   return turns.run(async () => {
     signal.throwIfAborted();
@@ -493,7 +502,8 @@ function pageOf(limit: number): number {
   return limit === 0 ? page.default : Math.min(limit, page.max);
 }
 
-function sorted<Item extends { readonly log: IndexedLog }>(items: readonly Item[]): Item[] {
+/** By the names of the logs. */
+export function sorted<Item extends { readonly log: IndexedLog }>(items: readonly Item[]): Item[] {
   return [...items].sort((one, other) => (one.log.name < other.log.name ? -1 : 1));
 }
 

@@ -3,14 +3,17 @@ import { pagesOf } from '@commitlog/cluster/internal';
 import type { ServedLog } from '@commitlog/replicated-log';
 import { CursorScan, decodeGroup, groupKeys, parseGroupKey, type StoredCursor } from '../state/group-records.js';
 import { shownProgress } from '../state/shares.js';
+import { unfinishedFrom } from './unfinished.js';
 import { type LocalLog, type ScannedGroup, type WaitingLogsComponents, waitingLogs } from './waiting-logs.js';
 
 /** How far a group is behind in a log. */
 export interface GroupLag {
   readonly group: string;
   readonly log: string;
-  /** Number of records that the group has not processed. */
+  /** Number of records from the cursor to the end. */
   readonly lag: number;
+  /** Number of those that are not finished. */
+  readonly unfinished?: number;
   /** Number of records that retention removed before the group has processed them. */
   readonly skipped: number;
   /** Of the stored progress. Absent if that says no more than the cursor. */
@@ -40,8 +43,17 @@ export async function groupLags(components: GroupLagComponents): Promise<readonl
     const { cursor = 0, skipped = 0, skippedBefore = 0 } = stored ?? {};
     const led = ledLog(id);
     if (led === undefined) return;
-    const lag = Math.max(led.log.endOffset - Math.max(cursor, led.log.firstOffset), 0);
-    found.push({ group, log: led.name, lag, skipped: skipped + skippedBefore, ...(stored && shownProgress(stored)) });
+    const { firstOffset, endOffset } = led.log;
+    const lag = Math.max(endOffset - Math.max(cursor, firstOffset), 0);
+    const unfinished = unfinishedFrom({ offset: firstOffset, endOffset }, stored);
+    found.push({
+      group,
+      log: led.name,
+      lag,
+      unfinished,
+      skipped: skipped + skippedBefore,
+      ...(stored && shownProgress(stored)),
+    });
   };
   // Before the scan, which passes over the cursors in other logs.
   const led = new Map(logs.map((log) => [log.id, log]));

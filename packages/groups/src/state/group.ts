@@ -3,6 +3,8 @@ import { orphaned, recovering, released } from './crashes.js';
 import { Cursors, type GroupChanges, type StoredCursors } from './cursors.js';
 import {
   firstCursor,
+  type Job,
+  type JobOutcome,
   type LetterMark,
   lettersAhead,
   repeatingCursor,
@@ -17,6 +19,7 @@ import {
   knowsKeptLanes,
   withEnded,
   withKept,
+  withNote,
   withoutKeptOf,
   withoutNotes,
 } from './jobs.js';
@@ -348,6 +351,11 @@ export class Group {
     const stored = this.cursors.get(log)!;
     const untilOffset = Math.max(mark.untilOffset, stored.letters?.untilOffset ?? 0);
     this.#cursors.change(log, { ...stored, letters: { ...mark, untilOffset } });
+  }
+
+  /** @internal Stores an operator's decision for the owner of a job. */
+  decide(log: string, job: Job, outcome: JobOutcome): void {
+    this.#change(log, (stored) => withNote(stored, job, outcome));
   }
 
   /** Deletes the cursor in a log. */

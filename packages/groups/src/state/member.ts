@@ -75,8 +75,9 @@ export interface HeldReport {
   readonly hasBegun?: boolean | undefined;
   readonly keptJobs?: readonly Job[] | undefined;
   readonly settledNotes?: readonly number[] | undefined;
-  /** These three are only for display. */
+  /** These four are only for display. */
   readonly slowHandler?: groupsV1.SlowHandler | undefined;
   readonly lastFailure?: groupsV1.RecordFailure | undefined;
   readonly wait?: groupsV1.LogWait | undefined;
+  readonly retryErrors?: readonly groupsV1.RetryError[] | undefined;
 }

@@ -91,3 +91,20 @@ it('cuts error texts, and shows them only to callers that may consume the log', 
     expect(logs).toMatchObject([{ lastFailure: { attempts: 3, error }, wait: { reason: 'dead-letter', error } }]);
   }
 });
+
+it('names all members that share a log, and merges their reports', async () => {
+  const groups = await TestGroups.open(['orders/0']);
+  const members = [1, 2].map(() => groups.member({ progressFormat: 'key/1', takesNotes: true, sharesKeys: true }));
+  for (const member of [...members, ...members, ...members]) await member.sync();
+  const statuses = [
+    { lastFailure: { timeMs: 9n }, slowHandler: { runningMs: 1n }, wait: { reason: 'outage' } },
+    { lastFailure: { timeMs: 1n }, slowHandler: { runningMs: 9n }, wait: { reason: 'retry', untilMs: 5n } },
+  ];
+  for (const [at, { request, held }] of members.entries()) {
+    const { id: logId, epoch } = held.get('orders/0')!;
+    await groups.ask({ ...request, held: [groupsV1.HeldLog.fromPartial({ logId, epoch, ...statuses[at] })] });
+  }
+  const { logs } = await groups.result((of, who) => of.describe({ group: 'billing', after: '', limit: 0 }, who));
+  const ids = members.map(({ id }) => id);
+  expect(logs).toMatchObject([{ ...statuses[0], slowHandler: { runningMs: 9n }, memberId: ids[0], sharedBy: { ids } }]);
+});

@@ -200,6 +200,8 @@ export interface HeldLog {
   keptJobs?: KeptJob[] | undefined;
   /** The ids of the notes that the member no longer needs. */
   settledNotes?: number[] | undefined;
+  /** For the first 100 records that wait for another attempt. Shown by ListJobs, and not stored. */
+  retryErrors?: RetryError[] | undefined;
 }
 
 /** {@link HeldLog} as it is received: with the fields that a sender may leave out. */
@@ -209,6 +211,15 @@ export interface DecodedHeldLog extends HeldLog {
     | undefined;
   keptJobs: KeptJob[];
   settledNotes: number[];
+  retryErrors: RetryError[];
+}
+
+/** Why the last attempt of a record has failed. */
+export interface RetryError {
+  /** As the cursor counts it. */
+  offset: bigint;
+  /** Cut as in RecordFailure. */
+  error: string;
 }
 
 /**
@@ -236,8 +247,8 @@ export interface RecordFailure {
 export interface LogWait {
   /**
    * `retry`, `postponed`, `delay`, `paused`, `unfinished`, `unsaved-progress`, `max-handlers`,
-   * `dead-letter`, `letter-search`, `crash-search`, `outage` or `ancestor`. Later releases
-   * may add others.
+   * `dead-letter`, `letter-search`, `crash-search`, `outage`, `handover` or `ancestor`. Later
+   * releases may add others.
    */
   reason: string;
   /** With `retry` and `postponed`: when the first record is due, as the times in RecordFailure. */
@@ -746,7 +757,7 @@ export interface GroupMemberDescription {
 export interface GroupLog {
   log: string;
   logId: string;
-  /** The member that has the log. Empty if none has it. */
+  /** The member that has the log, or the first one of `shared_by`. Empty if none has it. */
   memberId: string;
   /** The next offset to process. */
   cursor: bigint;
@@ -757,7 +768,7 @@ export interface GroupLog {
   endOffset?:
     | bigint
     | undefined;
-  /** Number of records that were not processed. */
+  /** Number of records from the cursor to the end. */
   lag?:
     | bigint
     | undefined;
@@ -824,12 +835,27 @@ export interface GroupLog {
     | undefined;
   /** `front` and `waiting` of the stored Progress. Absent if it says no more than the cursor. */
   front?: bigint | undefined;
-  waitingLanes?: number | undefined;
+  waitingLanes?:
+    | number
+    | undefined;
+  /**
+   * `lag` without the finished records after the cursor. It is an estimate while members that share
+   * the log have not read to its end. Absent without `lag`, and from servers of earlier releases.
+   */
+  unfinished?:
+    | bigint
+    | undefined;
+  /** Present if several members share the log. Its cursor is then the lowest of theirs. */
+  sharedBy?: MemberIds | undefined;
 }
 
 /** {@link GroupLog} as it is received: with the fields that a sender may leave out. */
 export interface DecodedGroupLog extends GroupLog {
   replayEnds: ReplayEnd[];
+}
+
+export interface MemberIds {
+  ids: string[];
 }
 
 export interface ReplayEnd {
@@ -883,6 +909,11 @@ export interface ResetCursor {
   /** Absent if there was none. */
   oldCursor?: bigint | undefined;
   newCursor: bigint;
+  /**
+   * Number of finished records that the group gets again. All records before `old_cursor` count as
+   * finished. Absent if there are none, and from servers of earlier releases.
+   */
+  repeated?: bigint | undefined;
 }
 
 export interface DeleteGroupRequest {
@@ -899,6 +930,69 @@ export interface DeleteGroupRequest {
 }
 
 export interface DeleteGroupResponse {
+}
+
+export interface ListJobsRequest {
+  group: string;
+  /** Names and patterns, as in GroupMember. A log includes its replays. Empty: all logs. */
+  logs: string[];
+  /** Continues a list: `next` of the response before, or the name of a log. */
+  after: string;
+  /** Maximum number of jobs in the response, up to 100. 0: 100. */
+  limit: number;
+}
+
+export interface ListJobsResponse {
+  /** Ordered by log and offset. */
+  jobs: WaitingJob[];
+  /** Request it as `after` to get further jobs. Empty: there are none. */
+  next: string;
+}
+
+/** A record that has failed or was postponed. It stays listed while its next attempt runs. */
+export interface WaitingJob {
+  /** Where the record is. In a replay, that is the dead-letter log. */
+  log: string;
+  offset: bigint;
+  /** In a replay: the name of the log that the letter comes from. */
+  replayOf?:
+    | string
+    | undefined;
+  /** These three are as in JobOutcome. The time is 0 after RetryJob and SkipJob. */
+  attempts: number;
+  dueAtMs: bigint;
+  isPostponed: boolean;
+  /** Its owner has yet to write its dead letter. */
+  isSkipped: boolean;
+  /**
+   * The first 1,024 bytes of its key, if the log answers in time. This field and the next one need
+   * `consume` for the log, or for `replay_of`.
+   */
+  key?:
+    | Uint8Array
+    | undefined;
+  /** From `HeldLog.retry_errors` of its present owner. */
+  error?: string | undefined;
+}
+
+export interface RetryJobRequest {
+  group: string;
+  /** These two are as in WaitingJob. */
+  log: string;
+  offset: bigint;
+}
+
+export interface RetryJobResponse {
+}
+
+export interface SkipJobRequest {
+  group: string;
+  /** These two are as in WaitingJob. */
+  log: string;
+  offset: bigint;
+}
+
+export interface SkipJobResponse {
 }
 
 function createBaseSyncRequest(): DecodedSyncRequest {
@@ -1732,6 +1826,7 @@ function createBaseHeldLog(): DecodedHeldLog {
     wait: undefined,
     keptJobs: [],
     settledNotes: [],
+    retryErrors: [],
   };
 }
 
@@ -1794,6 +1889,9 @@ export const HeldLog: MessageFns<HeldLog, DecodedHeldLog> = {
         writer.uint32(v);
       }
       writer.join();
+    }
+    for (const v of (message.retryErrors ?? [])) {
+      RetryError.encode(v!, writer.uint32(802).fork()).join();
     }
     return writer;
   },
@@ -1941,6 +2039,14 @@ export const HeldLog: MessageFns<HeldLog, DecodedHeldLog> = {
 
             break;
           }
+          case 100: {
+            if (tag !== 802) {
+              break;
+            }
+
+            message.retryErrors.push(RetryError.decode(reader, reader.uint32()));
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1985,6 +2091,77 @@ export const HeldLog: MessageFns<HeldLog, DecodedHeldLog> = {
     message.wait = (object.wait !== undefined && object.wait !== null) ? LogWait.fromPartial(object.wait) : undefined;
     message.keptJobs = object.keptJobs?.map((e) => KeptJob.fromPartial(e)) || [];
     message.settledNotes = object.settledNotes?.map((e) => e) || [];
+    message.retryErrors = object.retryErrors?.map((e) => RetryError.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseRetryError(): RetryError {
+  return { offset: 0n, error: "" };
+}
+
+export const RetryError: MessageFns<RetryError> = {
+  encode(message: RetryError, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.offset !== 0n) {
+      if (BigInt.asUintN(64, message.offset) !== message.offset) {
+        throw new globalThis.Error("value provided for field message.offset of type uint64 too large");
+      }
+      writer.uint32(80).uint64(message.offset);
+    }
+    if (message.error !== "") {
+      writer.uint32(90).string(message.error);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RetryError {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRetryError();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.offset = reader.uint64() as bigint;
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.error = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<RetryError>, I>>(base?: I): RetryError {
+    return RetryError.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<RetryError>, I>>(object: I): RetryError {
+    const message = createBaseRetryError();
+    message.offset = (object.offset !== undefined && object.offset !== null) ? BigInt(object.offset) : 0n;
+    message.error = object.error ?? "";
     return message;
   },
 };
@@ -5779,6 +5956,8 @@ function createBaseGroupLog(): DecodedGroupLog {
     wait: undefined,
     front: undefined,
     waitingLanes: undefined,
+    unfinished: undefined,
+    sharedBy: undefined,
   };
 }
 
@@ -5879,6 +6058,15 @@ export const GroupLog: MessageFns<GroupLog, DecodedGroupLog> = {
     }
     if (message.waitingLanes !== undefined) {
       writer.uint32(664).uint32(message.waitingLanes);
+    }
+    if (message.unfinished !== undefined) {
+      if (BigInt.asUintN(64, message.unfinished) !== message.unfinished) {
+        throw new globalThis.Error("value provided for field message.unfinished of type uint64 too large");
+      }
+      writer.uint32(720).uint64(message.unfinished);
+    }
+    if (message.sharedBy !== undefined) {
+      MemberIds.encode(message.sharedBy, writer.uint32(730).fork()).join();
     }
     return writer;
   },
@@ -6096,6 +6284,22 @@ export const GroupLog: MessageFns<GroupLog, DecodedGroupLog> = {
             message.waitingLanes = reader.uint32();
             continue;
           }
+          case 90: {
+            if (tag !== 720) {
+              break;
+            }
+
+            message.unfinished = reader.uint64() as bigint;
+            continue;
+          }
+          case 91: {
+            if (tag !== 730) {
+              break;
+            }
+
+            message.sharedBy = MemberIds.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -6152,6 +6356,67 @@ export const GroupLog: MessageFns<GroupLog, DecodedGroupLog> = {
     message.wait = (object.wait !== undefined && object.wait !== null) ? LogWait.fromPartial(object.wait) : undefined;
     message.front = (object.front !== undefined && object.front !== null) ? BigInt(object.front) : undefined;
     message.waitingLanes = object.waitingLanes ?? undefined;
+    message.unfinished = (object.unfinished !== undefined && object.unfinished !== null)
+      ? BigInt(object.unfinished)
+      : undefined;
+    message.sharedBy = (object.sharedBy !== undefined && object.sharedBy !== null)
+      ? MemberIds.fromPartial(object.sharedBy)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseMemberIds(): MemberIds {
+  return { ids: [] };
+}
+
+export const MemberIds: MessageFns<MemberIds> = {
+  encode(message: MemberIds, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.ids) {
+      writer.uint32(82).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): MemberIds {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseMemberIds();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.ids.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<MemberIds>, I>>(base?: I): MemberIds {
+    return MemberIds.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<MemberIds>, I>>(object: I): MemberIds {
+    const message = createBaseMemberIds();
+    message.ids = object.ids?.map((e) => e) || [];
     return message;
   },
 };
@@ -6523,7 +6788,7 @@ export const ResetGroupResponse: MessageFns<ResetGroupResponse> = {
 };
 
 function createBaseResetCursor(): ResetCursor {
-  return { log: "", logId: "", oldCursor: undefined, newCursor: 0n };
+  return { log: "", logId: "", oldCursor: undefined, newCursor: 0n, repeated: undefined };
 }
 
 export const ResetCursor: MessageFns<ResetCursor> = {
@@ -6545,6 +6810,12 @@ export const ResetCursor: MessageFns<ResetCursor> = {
         throw new globalThis.Error("value provided for field message.newCursor of type uint64 too large");
       }
       writer.uint32(104).uint64(message.newCursor);
+    }
+    if (message.repeated !== undefined) {
+      if (BigInt.asUintN(64, message.repeated) !== message.repeated) {
+        throw new globalThis.Error("value provided for field message.repeated of type uint64 too large");
+      }
+      writer.uint32(160).uint64(message.repeated);
     }
     return writer;
   },
@@ -6594,6 +6865,14 @@ export const ResetCursor: MessageFns<ResetCursor> = {
             message.newCursor = reader.uint64() as bigint;
             continue;
           }
+          case 20: {
+            if (tag !== 160) {
+              break;
+            }
+
+            message.repeated = reader.uint64() as bigint;
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -6617,6 +6896,9 @@ export const ResetCursor: MessageFns<ResetCursor> = {
       ? BigInt(object.oldCursor)
       : undefined;
     message.newCursor = (object.newCursor !== undefined && object.newCursor !== null) ? BigInt(object.newCursor) : 0n;
+    message.repeated = (object.repeated !== undefined && object.repeated !== null)
+      ? BigInt(object.repeated)
+      : undefined;
     return message;
   },
 };
@@ -6744,6 +7026,581 @@ export const DeleteGroupResponse: MessageFns<DeleteGroupResponse> = {
   },
   fromPartial<I extends Exact<DeepPartial<DeleteGroupResponse>, I>>(_: I): DeleteGroupResponse {
     const message = createBaseDeleteGroupResponse();
+    return message;
+  },
+};
+
+function createBaseListJobsRequest(): ListJobsRequest {
+  return { group: "", logs: [], after: "", limit: 0 };
+}
+
+export const ListJobsRequest: MessageFns<ListJobsRequest> = {
+  encode(message: ListJobsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.group !== "") {
+      writer.uint32(82).string(message.group);
+    }
+    for (const v of message.logs) {
+      writer.uint32(90).string(v!);
+    }
+    if (message.after !== "") {
+      writer.uint32(98).string(message.after);
+    }
+    if (message.limit !== 0) {
+      writer.uint32(104).uint32(message.limit);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListJobsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListJobsRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.group = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.logs.push(reader.string());
+            continue;
+          }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.after = reader.string();
+            continue;
+          }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.limit = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<ListJobsRequest>, I>>(base?: I): ListJobsRequest {
+    return ListJobsRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<ListJobsRequest>, I>>(object: I): ListJobsRequest {
+    const message = createBaseListJobsRequest();
+    message.group = object.group ?? "";
+    message.logs = object.logs?.map((e) => e) || [];
+    message.after = object.after ?? "";
+    message.limit = object.limit ?? 0;
+    return message;
+  },
+};
+
+function createBaseListJobsResponse(): ListJobsResponse {
+  return { jobs: [], next: "" };
+}
+
+export const ListJobsResponse: MessageFns<ListJobsResponse> = {
+  encode(message: ListJobsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.jobs) {
+      WaitingJob.encode(v!, writer.uint32(82).fork()).join();
+    }
+    if (message.next !== "") {
+      writer.uint32(90).string(message.next);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListJobsResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListJobsResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.jobs.push(WaitingJob.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.next = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<ListJobsResponse>, I>>(base?: I): ListJobsResponse {
+    return ListJobsResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<ListJobsResponse>, I>>(object: I): ListJobsResponse {
+    const message = createBaseListJobsResponse();
+    message.jobs = object.jobs?.map((e) => WaitingJob.fromPartial(e)) || [];
+    message.next = object.next ?? "";
+    return message;
+  },
+};
+
+function createBaseWaitingJob(): WaitingJob {
+  return {
+    log: "",
+    offset: 0n,
+    replayOf: undefined,
+    attempts: 0,
+    dueAtMs: 0n,
+    isPostponed: false,
+    isSkipped: false,
+    key: undefined,
+    error: undefined,
+  };
+}
+
+export const WaitingJob: MessageFns<WaitingJob> = {
+  encode(message: WaitingJob, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.log !== "") {
+      writer.uint32(82).string(message.log);
+    }
+    if (message.offset !== 0n) {
+      if (BigInt.asUintN(64, message.offset) !== message.offset) {
+        throw new globalThis.Error("value provided for field message.offset of type uint64 too large");
+      }
+      writer.uint32(88).uint64(message.offset);
+    }
+    if (message.replayOf !== undefined) {
+      writer.uint32(98).string(message.replayOf);
+    }
+    if (message.attempts !== 0) {
+      writer.uint32(104).uint32(message.attempts);
+    }
+    if (message.dueAtMs !== 0n) {
+      if (BigInt.asUintN(64, message.dueAtMs) !== message.dueAtMs) {
+        throw new globalThis.Error("value provided for field message.dueAtMs of type uint64 too large");
+      }
+      writer.uint32(112).uint64(message.dueAtMs);
+    }
+    if (message.isPostponed !== false) {
+      writer.uint32(120).bool(message.isPostponed);
+    }
+    if (message.isSkipped !== false) {
+      writer.uint32(128).bool(message.isSkipped);
+    }
+    if (message.key !== undefined) {
+      writer.uint32(138).bytes(message.key);
+    }
+    if (message.error !== undefined) {
+      writer.uint32(146).string(message.error);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): WaitingJob {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseWaitingJob();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.log = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.offset = reader.uint64() as bigint;
+            continue;
+          }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.replayOf = reader.string();
+            continue;
+          }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.attempts = reader.uint32();
+            continue;
+          }
+          case 14: {
+            if (tag !== 112) {
+              break;
+            }
+
+            message.dueAtMs = reader.uint64() as bigint;
+            continue;
+          }
+          case 15: {
+            if (tag !== 120) {
+              break;
+            }
+
+            message.isPostponed = reader.bool();
+            continue;
+          }
+          case 16: {
+            if (tag !== 128) {
+              break;
+            }
+
+            message.isSkipped = reader.bool();
+            continue;
+          }
+          case 17: {
+            if (tag !== 138) {
+              break;
+            }
+
+            message.key = reader.bytes();
+            continue;
+          }
+          case 18: {
+            if (tag !== 146) {
+              break;
+            }
+
+            message.error = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<WaitingJob>, I>>(base?: I): WaitingJob {
+    return WaitingJob.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<WaitingJob>, I>>(object: I): WaitingJob {
+    const message = createBaseWaitingJob();
+    message.log = object.log ?? "";
+    message.offset = (object.offset !== undefined && object.offset !== null) ? BigInt(object.offset) : 0n;
+    message.replayOf = object.replayOf ?? undefined;
+    message.attempts = object.attempts ?? 0;
+    message.dueAtMs = (object.dueAtMs !== undefined && object.dueAtMs !== null) ? BigInt(object.dueAtMs) : 0n;
+    message.isPostponed = object.isPostponed ?? false;
+    message.isSkipped = object.isSkipped ?? false;
+    message.key = object.key ?? undefined;
+    message.error = object.error ?? undefined;
+    return message;
+  },
+};
+
+function createBaseRetryJobRequest(): RetryJobRequest {
+  return { group: "", log: "", offset: 0n };
+}
+
+export const RetryJobRequest: MessageFns<RetryJobRequest> = {
+  encode(message: RetryJobRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.group !== "") {
+      writer.uint32(82).string(message.group);
+    }
+    if (message.log !== "") {
+      writer.uint32(90).string(message.log);
+    }
+    if (message.offset !== 0n) {
+      if (BigInt.asUintN(64, message.offset) !== message.offset) {
+        throw new globalThis.Error("value provided for field message.offset of type uint64 too large");
+      }
+      writer.uint32(96).uint64(message.offset);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RetryJobRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRetryJobRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.group = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.log = reader.string();
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.offset = reader.uint64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<RetryJobRequest>, I>>(base?: I): RetryJobRequest {
+    return RetryJobRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<RetryJobRequest>, I>>(object: I): RetryJobRequest {
+    const message = createBaseRetryJobRequest();
+    message.group = object.group ?? "";
+    message.log = object.log ?? "";
+    message.offset = (object.offset !== undefined && object.offset !== null) ? BigInt(object.offset) : 0n;
+    return message;
+  },
+};
+
+function createBaseRetryJobResponse(): RetryJobResponse {
+  return {};
+}
+
+export const RetryJobResponse: MessageFns<RetryJobResponse> = {
+  encode(_: RetryJobResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RetryJobResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRetryJobResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<RetryJobResponse>, I>>(base?: I): RetryJobResponse {
+    return RetryJobResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<RetryJobResponse>, I>>(_: I): RetryJobResponse {
+    const message = createBaseRetryJobResponse();
+    return message;
+  },
+};
+
+function createBaseSkipJobRequest(): SkipJobRequest {
+  return { group: "", log: "", offset: 0n };
+}
+
+export const SkipJobRequest: MessageFns<SkipJobRequest> = {
+  encode(message: SkipJobRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.group !== "") {
+      writer.uint32(82).string(message.group);
+    }
+    if (message.log !== "") {
+      writer.uint32(90).string(message.log);
+    }
+    if (message.offset !== 0n) {
+      if (BigInt.asUintN(64, message.offset) !== message.offset) {
+        throw new globalThis.Error("value provided for field message.offset of type uint64 too large");
+      }
+      writer.uint32(96).uint64(message.offset);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SkipJobRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSkipJobRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.group = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.log = reader.string();
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.offset = reader.uint64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<SkipJobRequest>, I>>(base?: I): SkipJobRequest {
+    return SkipJobRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<SkipJobRequest>, I>>(object: I): SkipJobRequest {
+    const message = createBaseSkipJobRequest();
+    message.group = object.group ?? "";
+    message.log = object.log ?? "";
+    message.offset = (object.offset !== undefined && object.offset !== null) ? BigInt(object.offset) : 0n;
+    return message;
+  },
+};
+
+function createBaseSkipJobResponse(): SkipJobResponse {
+  return {};
+}
+
+export const SkipJobResponse: MessageFns<SkipJobResponse> = {
+  encode(_: SkipJobResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SkipJobResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSkipJobResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<SkipJobResponse>, I>>(base?: I): SkipJobResponse {
+    return SkipJobResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<SkipJobResponse>, I>>(_: I): SkipJobResponse {
+    const message = createBaseSkipJobResponse();
     return message;
   },
 };
@@ -6910,6 +7767,52 @@ export const GroupsDefinition = {
       requestType: DeleteGroupRequest as typeof DeleteGroupRequest,
       requestStream: false,
       responseType: DeleteGroupResponse as typeof DeleteGroupResponse,
+      responseStream: false,
+      options: {
+        _unknownFields: {
+          407290: [new Uint8Array([13, 97, 117, 116, 104, 101, 110, 116, 105, 99, 97, 116, 101, 100]) as Uint8Array],
+        },
+      },
+    },
+    /** Lists the records that wait for another attempt. Needs `describe`, `join` or `admin`. */
+    listJobs: {
+      isAddedLater: true,
+      name: "ListJobs",
+      requestType: ListJobsRequest as typeof ListJobsRequest,
+      requestStream: false,
+      responseType: ListJobsResponse as typeof ListJobsResponse,
+      responseStream: false,
+      options: {
+        _unknownFields: {
+          407290: [new Uint8Array([13, 97, 117, 116, 104, 101, 110, 116, 105, 99, 97, 116, 101, 100]) as Uint8Array],
+        },
+      },
+    },
+    /**
+     * Makes a waiting job due. The decision is stored until the job's owner has applied it. Needs
+     * `admin`. Returns INVALID_REQUEST if the job does not wait, and FAILED_PRECONDITION for Kafka's
+     * groups, and if a node or the owner runs an earlier release.
+     */
+    retryJob: {
+      isAddedLater: true,
+      name: "RetryJob",
+      requestType: RetryJobRequest as typeof RetryJobRequest,
+      requestStream: false,
+      responseType: RetryJobResponse as typeof RetryJobResponse,
+      responseStream: false,
+      options: {
+        _unknownFields: {
+          407290: [new Uint8Array([13, 97, 117, 116, 104, 101, 110, 116, 105, 99, 97, 116, 101, 100]) as Uint8Array],
+        },
+      },
+    },
+    /** As RetryJob, but the job becomes a dead letter without another attempt. */
+    skipJob: {
+      isAddedLater: true,
+      name: "SkipJob",
+      requestType: SkipJobRequest as typeof SkipJobRequest,
+      requestStream: false,
+      responseType: SkipJobResponse as typeof SkipJobResponse,
       responseStream: false,
       options: {
         _unknownFields: {
