@@ -45,12 +45,15 @@ export type {
   GroupSubscription,
   GroupSummary,
   Groups,
+  JobPosition,
+  JobsOptions,
   LogWait,
   MovedCursor,
   RecordFailure,
   ReplayOptions,
   ReplayStep,
   ResetOptions,
+  WaitingJob,
 } from './public/groups.js';
 export type { HandlerContext, Output, OutputRecord, TransformOutput } from './public/handler.js';
 export type {

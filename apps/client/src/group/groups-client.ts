@@ -17,14 +17,17 @@ import type {
   GroupLogDescription,
   GroupSummary,
   Groups,
+  JobPosition,
+  JobsOptions,
   LogWait,
   MovedCursor,
   RecordFailure,
   ReplayOptions,
   ReplayStep,
   ResetOptions,
+  WaitingJob,
 } from '../public/groups.js';
-import { optionsCheck, requireOptions } from '../public/options.js';
+import { optionsCheck, requireOptions, requireWithin } from '../public/options.js';
 import { requireSettings } from '../public/settings.js';
 import { wireFrom } from './settings.js';
 import { sharesOf } from './written-results.js';
@@ -37,6 +40,7 @@ const pageMax = 1000;
 /** How often each server may refuse a replay. An upgraded one may still be connecting. */
 const refusalsMax = 5;
 const askAgainMs = 100;
+const jobsFeature = 'list, retry or skip single jobs';
 const requireReplayOptions = optionsCheck<ReplayOptions>('toSource', 'logs', 'onWaiting');
 const requireResetOptions = optionsCheck<ResetOptions>('dryRun', 'logs');
 
@@ -94,11 +98,40 @@ export class GroupsClient implements Groups {
       (client, how, condition) => client.resetGroup({ ...request, ...condition }, how),
       { readCondition: (how) => this.#unchanged(how) },
     );
-    return moved.map(({ log, oldCursor, newCursor }) => ({
+    return moved.map(({ log, oldCursor, newCursor, repeated }) => ({
       log,
       ...(oldCursor !== undefined && { oldCursor: Number(oldCursor) }),
       newCursor: Number(newCursor),
+      ...(repeated !== undefined && { repeated: Number(repeated) }),
     }));
+  }
+
+  async *jobs(name: string, options: JobsOptions = {}): AsyncGenerator<WaitingJob, void, undefined> {
+    requireOptions(options);
+    this.#scope.components.unknownOptions?.check('groups.jobs', options);
+    let after = '';
+    do {
+      const request = { group: named(name), logs: [options.logs ?? []].flat(), after, limit: 0 };
+      const { jobs, next } = await this.#call((client, how) => client.listJobs(request, how), { feature: jobsFeature });
+      yield* jobs.map(jobOf);
+      after = next;
+    } while (after !== '');
+  }
+
+  retry(name: string, job: JobPosition): Promise<void> {
+    return this.#decide('retryJob', name, job);
+  }
+
+  skip(name: string, job: JobPosition): Promise<void> {
+    return this.#decide('skipJob', name, job);
+  }
+
+  async #decide(method: 'retryJob' | 'skipJob', name: string, job: JobPosition): Promise<void> {
+    if (typeof job?.log !== 'string') throw invalid(`job: expected { log, offset }, got ${inspect(job)}`);
+    requireWithin('offset', job.offset, 0, Number.MAX_SAFE_INTEGER);
+    const request = { group: named(name), log: job.log, offset: BigInt(job.offset) };
+    // A repetition could use a second attempt, or be refused because the first call has worked.
+    await this.#call((client, how) => client[method](request, how), { feature: jobsFeature, isRepeatable: false });
   }
 
   async *replay(group: string, options: ReplayOptions = {}): AsyncGenerator<ReplayStep, void, undefined> {
@@ -216,10 +249,12 @@ function logOf({
   log,
   logId,
   memberId,
+  sharedBy,
   cursor,
   endOffset,
   lag,
   lagMs,
+  unfinished,
   skipped,
   resetEpoch,
   outputLog,
@@ -241,9 +276,11 @@ function logOf({
 }: groupsV1.GroupLog): GroupLogDescription {
   return {
     ...{ log, logId, ...(memberId !== '' && { memberId }), cursor: Number(cursor) },
+    ...(sharedBy !== undefined && { sharedBy: sharedBy.ids }),
     ...(endOffset !== undefined && { end: Number(endOffset) }),
     ...(lag !== undefined && { lag: Number(lag) }),
     ...(lagMs !== undefined && { lagMs: Number(lagMs) }),
+    ...(unfinished !== undefined && { unfinished: Number(unfinished) }),
     skipped: Number(skipped),
     ...(resetEpoch !== undefined && { resetEpoch }),
     ...(outputLog !== undefined && { outputLog }),
@@ -271,6 +308,18 @@ function logOf({
     ...(metadata !== undefined && { metadata }),
     ...(restoredResults !== undefined && { restoredResults: restoredResults.nextOffsets.map(Number) }),
     ...(restoredResults?.grown !== undefined && { restoredShares: sharesOf(restoredResults) }),
+  };
+}
+
+function jobOf({ log, offset, replayOf, key, error, dueAtMs, ...job }: groupsV1.WaitingJob): WaitingJob {
+  return {
+    log,
+    offset: Number(offset),
+    ...(replayOf !== undefined && { replayOf }),
+    ...(key !== undefined && { key }),
+    ...(error !== undefined && { error }),
+    dueAtMs: Number(dueAtMs),
+    ...job,
   };
 }
 

@@ -44,8 +44,8 @@ export interface RecordFailure {
 export interface LogWait {
   /**
    * `retry`, `postponed`, `delay`, `paused`, `unfinished`, `unsaved-progress`, `max-handlers`,
-   * `dead-letter`, `letter-search`, `crash-search`, `outage` or `ancestor`. Later releases
-   * may add others.
+   * `dead-letter`, `letter-search`, `crash-search`, `outage`, `handover` or `ancestor`. Later
+   * releases may add others.
    */
   readonly reason: string;
   /** With `retry` and `postponed`: when the first record is due, in ms since 1970. */
@@ -61,8 +61,10 @@ export interface GroupLogDescription {
   /** Name of the log. */
   readonly log: string;
   readonly logId: string;
-  /** The member that has the log; absent if none has it. */
+  /** The member that has the log, or the first one of `sharedBy`; absent if none has it. */
   readonly memberId?: string;
+  /** The ids of all members, if several share the log. `cursor` is then the lowest of theirs. */
+  readonly sharedBy?: readonly string[];
   /** Offset of the next record to process. */
   readonly cursor: number;
   /**
@@ -70,10 +72,15 @@ export interface GroupLogDescription {
    * answered in time.
    */
   readonly end?: number;
-  /** Number of records that were not processed yet. */
+  /** Number of records from the cursor to the end. */
   readonly lag?: number;
   /** Age of the oldest of these records in ms; 0 if there is none. Absent if it is unreadable. */
   readonly lagMs?: number;
+  /**
+   * `lag` without the finished records after the cursor. It is an estimate while members that share
+   * the log have not read to its end. Absent without `lag`, and from servers of earlier releases.
+   */
+  readonly unfinished?: number;
   /** Number of records that retention removed before the group has processed them. */
   readonly skipped: number;
   /** Rises with each reset of the cursor. Absent from servers of earlier releases. */
@@ -192,6 +199,44 @@ export interface MovedCursor {
   /** Absent if there was none. */
   readonly oldCursor?: number;
   readonly newCursor: number;
+  /**
+   * Number of finished records that the group gets again. All records before `oldCursor` count as
+   * finished. Absent if there are none, and from servers of earlier releases.
+   */
+  readonly repeated?: number;
+}
+
+export interface JobsOptions {
+  /** Names of logs, and patterns such as `orders/*`. Default: all logs of the group. */
+  readonly logs?: readonly string[];
+}
+
+/** Where the record of a job is. */
+export interface JobPosition {
+  /** Name of the log or partition. In a replay, that is the dead-letter log. */
+  readonly log: string;
+  readonly offset: number;
+}
+
+/** A record that has failed or was postponed. It stays listed while its next attempt runs. */
+export interface WaitingJob extends JobPosition {
+  /** In a replay: the log that the dead letter comes from. */
+  readonly replayOf?: string;
+  /** The first 1,024 bytes of its key, if the log answers in time. Needs `consume` for the log. */
+  readonly key?: Uint8Array;
+  /** Number of attempts that have failed. */
+  readonly attempts: number;
+  /**
+   * At most 500 characters of its last error. Needs `consume` for the log. Only the worker in which
+   * it has failed knows it, and reports it for its first 100 jobs in each log.
+   */
+  readonly error?: string;
+  /** When its next attempt is due, in ms since 1970; 0 after `retry` and `skip`. */
+  readonly dueAtMs: number;
+  /** Whether its handler has chosen that time with `retryLater`. */
+  readonly isPostponed: boolean;
+  /** Whether it was skipped, and a worker has yet to write its dead letter. */
+  readonly isSkipped: boolean;
 }
 
 /**
@@ -204,15 +249,32 @@ export interface Groups {
   /**
    * Needs the permission `describe`, `join` or `admin` for `group:NAME`.
    *
-   * @param options `lag: false` lets the server omit `end`, `lag`, `lagMs` and `deadLetters`, for
-   * which it must read each log
+   * @param options `lag: false` lets the server omit `end`, `lag`, `lagMs`, `unfinished` and
+   * `deadLetters`, for which it must read each log
    */
   describe(name: string, options?: { readonly lag?: boolean }): Promise<GroupDetails>;
   /**
    * Moves cursors, also backwards. Members continue from there, but Kafka clients must be stopped
    * first. Needs `admin` for `group:NAME`, and `consume` for the logs.
+   *
+   * All finished records after the new cursor run again. To get past one job, use {@link skip}.
    */
   reset(name: string, options: ResetOptions): Promise<readonly MovedCursor[]>;
+  /**
+   * The jobs that wait for another attempt, ordered by log and offset. Needs the permissions of
+   * {@link describe}.
+   */
+  jobs(name: string, options?: JobsOptions): AsyncIterable<WaitingJob>;
+  /**
+   * Makes a waiting job due now. Resolves when the cluster has stored that, also if no worker is
+   * running. Needs the permissions of {@link reset}.
+   *
+   * @throws CommitlogError `INVALID_ARGUMENT` if the job does not wait; `UNSUPPORTED` for a group
+   * of Kafka clients, and if a server or the job's worker runs an earlier release
+   */
+  retry(name: string, job: JobPosition): Promise<void>;
+  /** As {@link retry}, but the job becomes a dead letter without another attempt. */
+  skip(name: string, job: JobPosition): Promise<void>;
   /**
    * Lets a group process its pending dead letters again. Iterate to the end: each step is a call.
    * Needs `admin` for `group:NAME`, and `consume` for the logs.

@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 import type { DeleteOptions, GetOptions, LookupOptions } from './commitlog.js';
 import type { BatchOptions, ConsumerCallbacks, ConsumerSettings, TransformTarget, WorkerSettings } from './consumer.js';
-import type { Groups, ReplayOptions, ResetOptions } from './groups.js';
+import type { Groups, JobsOptions, ReplayOptions, ResetOptions } from './groups.js';
 import type {
   AdoptOptions,
   CompactOptions,
@@ -47,6 +47,7 @@ interface OptionsOf {
   readonly 'logs.createToken': TokenSettings;
   readonly 'groups.list': Parameters<Groups['list']>[0];
   readonly 'groups.describe': Parameters<Groups['describe']>[1];
+  readonly 'groups.jobs': JobsOptions;
   readonly 'groups.reset': ResetOptions;
   readonly 'groups.replay': ReplayOptions;
   readonly retention: LogSettings['retention'];
@@ -161,6 +162,7 @@ const known: { readonly [Call in keyof OptionsOf]: Record<keyof NonNullable<Opti
   'logs.createToken': { logs: true, allow: true, groups: true, adminGroups: true, ttl: true },
   'groups.list': { prefix: true },
   'groups.describe': { lag: true },
+  'groups.jobs': { logs: true },
   'groups.reset': { to: true, logs: true, dryRun: true },
   'groups.replay': { logs: true, toSource: true, onWaiting: true },
   retention: { maxAge: true, maxAgeMs: true, maxBytes: true },
