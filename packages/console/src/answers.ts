@@ -230,8 +230,10 @@ export interface ShownGroup {
   readonly members: number;
   /** Number of logs that it reads. */
   readonly logs: number;
-  /** Number of records to process, at least. Absent if no log can be reached. */
+  /** Number of records after its cursors, at least. Absent if no log can be reached. */
   readonly lag?: number;
+  /** Number of those that are not finished. */
+  readonly unfinished?: number;
   /** Whether `lag` leaves out some logs. Default: false. */
   readonly isLagPartial?: boolean;
 }
@@ -241,12 +243,31 @@ export interface GroupAnswer {
   readonly name: string;
   readonly members: readonly ShownMember[];
   readonly logs: readonly ShownCursor[];
+  /** The first jobs that wait for another attempt. Default: none. */
+  readonly jobs?: readonly ShownJob[];
+  readonly hasMoreJobs?: boolean;
   /** Why the group does not advance, as sentences. Absent if nothing holds it up. */
   readonly obstacles?: readonly string[];
   /** The next page begins after this name. Empty on the last page. */
   readonly next: string;
   /** Whether the visitor may administer the group. */
   readonly isAdmin: boolean;
+}
+
+/** A record that waits for another attempt. */
+export interface ShownJob {
+  readonly log: string;
+  readonly offset: number;
+  /** Number of attempts that have failed. */
+  readonly attempts: number;
+  /** In ms since 1970; 0 if an operator has made it due. */
+  readonly dueAtMs: number;
+  readonly isPostponed: boolean;
+  /** Whether a worker has yet to write its dead letter. */
+  readonly isSkipped: boolean;
+  /** These two are absent if the visitor may not read the log. */
+  readonly key?: ShownBytes | undefined;
+  readonly error?: string | undefined;
 }
 
 export interface ShownMember {
@@ -263,10 +284,14 @@ export interface ShownCursor {
   readonly partitionOf?: string;
   /** Host of the member that has the log. Absent if none has it. */
   readonly host?: string;
+  /** The hosts of all members, if several share the log. */
+  readonly hosts?: readonly string[];
   /** The next offset to process. */
   readonly cursor: number;
-  /** Number of records that were not processed. Absent if the log cannot be reached. */
+  /** Number of records from there to the end. Absent if the log cannot be reached. */
   readonly lag?: number;
+  /** Number of those that are not finished. */
+  readonly unfinished?: number;
   /** The pending dead letters of this group, and their log. Absent if there are none. */
   readonly deadLetters?: { readonly log: string; readonly count: number };
   /** Why its records wait. Times are in ms since 1970. */
@@ -302,6 +327,8 @@ export interface ActionResults {
   readonly 'append-log': { readonly log: string; readonly offset: number };
   readonly 'delete-group': object;
   readonly 'reset-group': { readonly logs: readonly MovedCursor[] };
+  readonly 'retry-job': object;
+  readonly 'skip-job': object;
   readonly 'replay-group': {
     /** Number of dead letters that this request has replayed. */
     readonly replayed: number;
@@ -321,4 +348,6 @@ export interface MovedCursor {
   /** Absent if the group had no cursor in the log. */
   readonly from?: number;
   readonly to: number;
+  /** Number of finished records that the group gets again. Default: 0. */
+  readonly repeated?: number;
 }

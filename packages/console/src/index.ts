@@ -18,6 +18,7 @@ export type {
   ShownCompaction,
   ShownCursor,
   ShownGroup,
+  ShownJob,
   ShownLog,
   ShownMember,
   ShownNode,

@@ -5,6 +5,7 @@ import { byteUnits, parseQuantity, timeUnits, type Units } from '@commitlog/runt
 import { appendRecord } from './append.js';
 import { requestRuns } from './compaction.js';
 import { deleteGroup, resetGroup } from './cursors.js';
+import { retryJob, skipJob } from './jobs.js';
 import { namedLog } from './named-log.js';
 import { invalid, isSet, type Parameters, wholeNumber } from './parameters.js';
 import { replayGroup } from './replay.js';
@@ -53,6 +54,8 @@ export const actions: Actions = {
   'delete-group': deleteGroup,
   'reset-group': resetGroup,
   'replay-group': replayGroup,
+  'retry-job': retryJob,
+  'skip-job': skipJob,
 };
 
 async function createPartitioned(request: ConsoleRequest): Promise<ActionResults['create-log']> {

@@ -26,8 +26,13 @@ export async function resetGroup(request: ConsoleRequest): Promise<ActionResults
       ? planned
       : await services.groupsService.resetGroup({ ...wanted, only, isDryRun: false }, context);
   return {
-    logs: logs.map(({ log: name, oldCursor, newCursor }) => {
-      return { log: name, to: Number(newCursor), ...(oldCursor !== undefined && { from: Number(oldCursor) }) };
+    logs: logs.map(({ log: name, oldCursor, newCursor, repeated }) => {
+      return {
+        log: name,
+        to: Number(newCursor),
+        ...(oldCursor !== undefined && { from: Number(oldCursor) }),
+        ...(repeated !== undefined && { repeated: Number(repeated) }),
+      };
     }),
   };
 }
@@ -52,8 +57,11 @@ function checkedIds(logs: readonly Pick<groupsV1.GroupLog, 'log' | 'logId'>[], r
   return logs.map(({ logId }) => logId);
 }
 
-/** @throws ApiError `PERMISSION_DENIED` */
-function requireLog(log: string, { session: { permissions }, parameters: { group = '' } }: ConsoleRequest): void {
+/** Checks that the visitor may change the cursor in a log. @throws ApiError `PERMISSION_DENIED` */
+export function requireLog(
+  log: string,
+  { session: { permissions }, parameters: { group = '' } }: ConsoleRequest,
+): void {
   // With `admin` for a name without `group:`, every permission but `describe` is enough.
   const mayWrite = permissions.may('produce', log) || permissions.may('admin', log);
   if (!permissions.may('admin', group) || !mayWrite) permissions.require('consume', log);

@@ -1,6 +1,7 @@
 import { explainWait, type groupsV1, partitionsMax } from '@commitlog/api';
 import type { GroupAnswer, GroupsAnswer, ShownCursor, ShownGroup } from '@commitlog/console';
 import { withoutErrorTexts } from '@commitlog/groups/internal';
+import { jobsOf } from './jobs.js';
 import { inTurns } from './named-log.js';
 import type { ConsoleRequest } from './request.js';
 
@@ -29,8 +30,9 @@ export async function groupsOf(request: ConsoleRequest): Promise<GroupsAnswer> {
   const shown = found.map(async (group): Promise<ShownGroup> => {
     const lags = await lagsOf(group.name, request);
     if (lags.length === 0) return group;
-    const lag = lags.reduce((sum, each) => sum + each, 0);
-    return { ...group, lag, ...(lags.length < group.logs && { isLagPartial: true }) };
+    const lag = lags.reduce((sum, each) => sum + Number(each.lag), 0);
+    const unfinished = lags.reduce((sum, each) => sum + Number(each.unfinished ?? each.lag), 0);
+    return { ...group, lag, unfinished, ...(lags.length < group.logs && { isLagPartial: true }) };
   });
   return { groups: await Promise.all(shown), next: after };
 }
@@ -43,7 +45,8 @@ export async function groupOf(request: ConsoleRequest): Promise<GroupAnswer> {
   const { logs, members, next } = await pageOf(name, after, request);
   const wholes = await inTurns(logs, request, ({ log }) => partitionedOf(log, request));
   const hosts = new Map(members.map(({ memberId, host }) => [memberId, host]));
-  const shown = logs.map(({ log, deadLetterLog, deadLetters: count = 0n, memberId, cursor, lag }, at): ShownCursor => {
+  const shown = logs.map((described, at): ShownCursor => {
+    const { log, deadLetterLog, deadLetters: count = 0n, memberId, sharedBy, cursor, lag, unfinished } = described;
     const partitionOf = wholes[at];
     const host = hosts.get(memberId);
     const deadLetters =
@@ -52,9 +55,10 @@ export async function groupOf(request: ConsoleRequest): Promise<GroupAnswer> {
       ...{ log, cursor: Number(cursor) },
       ...(partitionOf !== undefined && { partitionOf }),
       ...(host !== undefined && { host }),
-      ...(lag !== undefined && { lag: Number(lag) }),
+      ...(sharedBy && { hosts: sharedBy.ids.flatMap((id) => hosts.get(id) ?? []) }),
+      ...(lag !== undefined && { lag: Number(lag), unfinished: Number(unfinished ?? lag) }),
       ...(deadLetters !== undefined && { deadLetters }),
-      ...statusOf(logs[at]!, request),
+      ...statusOf(described, request),
     };
   });
   const obstacles = obstaclesOf(members, logs);
@@ -63,6 +67,7 @@ export async function groupOf(request: ConsoleRequest): Promise<GroupAnswer> {
     ...(obstacles.length > 0 && { obstacles }),
     members: members.map(({ host, subject, assigned }) => ({ host, subject, logs: assigned })),
     logs: shown,
+    ...(await jobsOf(logs, request)),
     next,
     isAdmin: session.permissions.mayUseGroup('admin', name),
   };
@@ -138,11 +143,11 @@ function obstaclesOf(
   return found;
 }
 
-/** How far a group is behind in its first logs. */
-async function lagsOf(group: string, { services, context }: ConsoleRequest): Promise<readonly number[]> {
+/** The first logs of a group, as far as their lag is known. */
+async function lagsOf(group: string, { services, context }: ConsoleRequest): Promise<readonly groupsV1.GroupLog[]> {
   try {
     const { logs } = await services.groupsService.describeGroup({ group, after: '', limit: summedLogs }, context);
-    return logs.flatMap(({ lag }) => (lag === undefined ? [] : [Number(lag)]));
+    return logs.filter(({ lag }) => lag !== undefined);
   } catch {
     // It may have been deleted. The others are shown.
     return [];

@@ -48,7 +48,7 @@ export function isText(bytes: Buffer): boolean {
   return isUtf8(bytes) && !bytes.subarray(0, shownBytesMax).some(isBinary);
 }
 
-function shownBytes(all: Buffer, bytesMax: number): ShownBytes {
+export function shownBytes(all: Buffer, bytesMax: number): ShownBytes {
   // The last character of the part may be incomplete.
   const part = all.subarray(0, bytesMax);
   const size = { bytes: all.length, isCut: all.length > bytesMax };

@@ -125,7 +125,10 @@ it('the console shows and changes the logs of a running server', async () => {
   expect(await get('log?log=orders')).toMatchObject({ settings: { retention: '60d', maxBytes: '2GiB' } });
   expect(await act('change-log?log=orders&retention=soon')).toMatch('400 retention: expected 30d or 12h');
   expect(await act('reset-group?group=mailer&log=chat/42&to=1')).toEqual({ logs: [{ log: 'chat/42', to: 1 }] });
-  expect(await get('groups')).toEqual({ groups: [{ name: 'mailer', members: 0, logs: 1, lag: 1 }], next: '' });
+  expect(await get('groups')).toEqual({
+    groups: [{ name: 'mailer', members: 0, logs: 1, lag: 1, unfinished: 1 }],
+    next: '',
+  });
   expect(await get('group?group=mailer')).toMatchObject({ logs: [{ log: 'chat/42', cursor: 1, lag: 1 }] });
   expect(await get('logs?contains=42')).toMatchObject({ logs: [{ name: 'chat/42', lag: 1 }], mayCreate: true });
   expect(await act('trim-log?log=chat/42&before=2')).toEqual({ start: 2 });
@@ -250,7 +253,7 @@ it('a token for one log shows and changes nothing else, although its creator may
     await expect(answerTo(`/console/${what}`, { log: 'orders' }, isChat)).rejects.toMatchObject({ message });
   }
   await expect(answerTo('/console/create-log', { log: 'chat', partitions: 2 }, isChat)).rejects.toThrow('"chat/*"');
-  for (const action of ['delete-group', 'reset-group', 'replay-group']) {
+  for (const action of ['delete-group', 'reset-group', 'replay-group', 'retry-job', 'skip-job']) {
     const request = answerTo(`/console/${action}`, { group: 'orders' }, isChat);
     const message = expect.stringMatching(/^"root" may not admin the consumer group "orders": .*"group:orders"/);
     await expect(request).rejects.toMatchObject({ ...refused, message });
@@ -356,11 +359,15 @@ it('the console compacts and grows logs, and shows current values', async () => 
   expect(await get('records?log=orders&offset=0,0')).toMatchObject({ offsets: [0, 0, 0] });
 });
 
-it.each([true, false])("shows a group's error texts only if the token may consume: %s", async (mayConsume) => {
+it.each([true, false])("shows a group's errors and keys only if the token may consume: %s", async (mayConsume) => {
   const log = { log: 'chat', lastFailure: { error: 'secret' }, wait: { reason: 'dead-letter', error: 'secret' } };
-  const groupsService = { describeGroup: async () => groupsV1.DescribeGroupResponse.fromPartial({ logs: [log] }) };
+  const job = { log: 'chat', key: Buffer.from('secret'), error: 'secret' };
+  const groupsService = {
+    describeGroup: async () => groupsV1.DescribeGroupResponse.fromPartial({ logs: [{ ...log, waitingLanes: 1 }] }),
+    listJobs: async () => groupsV1.ListJobsResponse.fromPartial({ jobs: [job] }),
+  };
   const session = sessionWith({}, [entry], (_log, actions) => mayConsume || actions?.join() !== 'consume');
   const request = { parameters: { group: 'billing' }, session, services: { groupsService } };
   const answer = await groupOf(request as unknown as ConsoleRequest);
-  expect(JSON.stringify(answer).match(/secret/g) ?? []).toHaveLength(mayConsume ? 2 : 0);
+  expect(JSON.stringify(answer).match(/secret/g) ?? []).toHaveLength(mayConsume ? 4 : 0);
 });

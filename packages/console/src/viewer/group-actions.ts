@@ -1,4 +1,4 @@
-import type { ActionResults } from '../answers.js';
+import type { ActionResults, MovedCursor } from '../answers.js';
 import type { Action } from './action.js';
 import { addressOf } from './address.js';
 import { element } from './dom.js';
@@ -26,7 +26,7 @@ export function resetGroup(group: string): Action {
         return `${name} ${from === undefined ? '' : `from ${countText(from)} `}to ${countText(to)}`;
       });
       const others = logs.length > namedMax ? `, and ${countText(logs.length - namedMax)} other logs` : '';
-      return `Offsets will be reset: ${moves.join(', ')}${others}.`;
+      return `Offsets will be reset: ${moves.join(', ')}${others}.${repeatedText(logs)}`;
     },
     run: async ({ parameters, server, signal }) => {
       const { logs } = await server.act('reset-group', parameters, signal);
@@ -91,6 +91,14 @@ export function replayGroup(group: string): Action {
       return `Replayed ${lettersText(replayed)}.${notes()}`;
     },
   };
+}
+
+function repeatedText(logs: readonly MovedCursor[]): string {
+  const count = logs.reduce((sum, { repeated = 0 }) => sum + repeated, 0);
+  if (count === 0) return '';
+  const losesProgress = logs.some(({ from = 0, to, repeated = 0 }) => repeated > Math.max(from - to, 0));
+  const advice = losesProgress ? ' To get past one waiting job, use its Skip button instead.' : '';
+  return ` ${countText(count, 'finished job')} will run again.${advice}`;
 }
 
 function lettersText(count: number, kind = 'dead'): string {

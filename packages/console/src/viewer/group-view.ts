@@ -3,6 +3,7 @@ import { type ActionDialogComponents, actionButton } from './action-dialog.js';
 import { type Address, addressOf } from './address.js';
 import { element } from './dom.js';
 import { deleteGroup, replayGroup, resetGroup } from './group-actions.js';
+import { GroupJobs } from './group-jobs.js';
 import { GroupStatus } from './group-status.js';
 import { lettersLink, logLink } from './log-rows.js';
 import { Pages } from './pages.js';
@@ -23,16 +24,25 @@ export class GroupView implements View {
   readonly #actions: HTMLElement;
   readonly #obstacles = element('div', {});
   readonly #logs = new Table(
-    ['Log', 'Assigned to', { number: 'Committed offset' }, { trend: 'Lag' }, { number: 'Pending dead letters' }],
+    [
+      'Log',
+      'Assigned to',
+      { number: 'Committed offset' },
+      { number: 'Unfinished jobs' },
+      { trend: 'Lag' },
+      { number: 'Pending dead letters' },
+    ],
     'The group has not read any logs yet.',
   );
   readonly #status = new GroupStatus();
+  readonly #jobs: GroupJobs;
   readonly #members = new Table(['Host', 'Subject', { number: 'Logs' }], 'The group has no active members.');
 
   constructor(name: string, address: Address, components: ActionDialogComponents) {
     this.#name = name;
     this.#with = components;
     this.#pages = new Pages(address, () => this.#polling.restart());
+    this.#jobs = new GroupJobs(name, components);
     this.#actions = element(
       'div',
       { class: 'bar', hidden: true },
@@ -48,6 +58,7 @@ export class GroupView implements View {
       element('h2', {}, 'Logs'),
       this.#logs.root,
       this.#status.root,
+      this.#jobs.root,
       this.#pages.root,
       element('h2', {}, 'Members'),
       this.#members.root,
@@ -57,12 +68,14 @@ export class GroupView implements View {
   run(signal: AbortSignal): Promise<void> {
     return this.#polling.run(signal, async (current) => {
       const wanted = { group: this.#name, after: this.#pages.wanted.after };
-      const { logs, members, next, isAdmin, obstacles = [] } = await this.#with.server.get('group', wanted, current);
+      const answer = await this.#with.server.get('group', wanted, current);
+      const { logs, members, next, isAdmin, obstacles = [] } = answer;
       this.#pages.show(next);
       this.#actions.hidden = !isAdmin;
       this.#obstacles.replaceChildren(...obstacles.map((text) => element('p', { class: 'problem' }, text)));
       this.#logs.show(rowsOf(this.#name, logs));
       this.#status.show(logs);
+      this.#jobs.show(answer);
       this.#members.show(
         members.map(({ host, subject, logs: count }, at) => ({
           key: `${at}`,
@@ -80,13 +93,14 @@ function rowsOf(group: string, cursors: readonly ShownCursor[]): Row[] {
     const parts = cursors.filter(({ log, partitionOf = log }) => partitionOf === name);
     if (parts[0]!.partitionOf === undefined) return rowOf(group, parts[0]!);
     parts.sort((one, other) => one.log.length - other.log.length || (one.log < other.log ? -1 : 1));
-    const hosts = [...new Set(parts.flatMap(({ host }) => host ?? []))];
+    const hosts = [...new Set(parts.flatMap(hostsOf))];
     const isKnown = parts.every(({ lag }) => lag !== undefined);
     const letters = parts.reduce((sum, { deadLetters }) => sum + (deadLetters?.count ?? 0), 0);
     const cells = [
       logLink(name),
       hosts.length > 2 ? countText(hosts.length, 'host') : hosts.join(', '),
       '',
+      unfinishedText(parts),
       lagTrend(`group ${group} ${name}`, isKnown ? parts.reduce((sum, { lag = 0 }) => sum + lag, 0) : undefined),
       letters === 0 ? '' : lettersLink(name, countText(letters)),
     ];
@@ -94,10 +108,31 @@ function rowsOf(group: string, cursors: readonly ShownCursor[]): Row[] {
   });
 }
 
-function rowOf(group: string, { log, host = '', cursor, lag, deadLetters }: ShownCursor): Row {
+function rowOf(group: string, shown: ShownCursor): Row {
+  const { log, cursor, lag, deadLetters } = shown;
+  const hosts = element('div', {}, ...hostsOf(shown).map((host) => element('div', {}, host)));
   const dead =
     deadLetters === undefined
       ? ''
       : element('a', { href: addressOf(['log', deadLetters.log]) }, countText(deadLetters.count));
-  return { key: log, cells: [logLink(log), host, countText(cursor), lagTrend(`group ${group} ${log}`, lag), dead] };
+  return {
+    key: log,
+    cells: [
+      logLink(log),
+      hosts,
+      countText(cursor),
+      unfinishedText([shown]),
+      lagTrend(`group ${group} ${log}`, lag),
+      dead,
+    ],
+  };
+}
+
+function hostsOf({ host, hosts }: ShownCursor): readonly string[] {
+  return hosts ?? (host === undefined ? [] : [host]);
+}
+
+function unfinishedText(cursors: readonly ShownCursor[]): string {
+  const isKnown = cursors.every(({ unfinished }) => unfinished !== undefined);
+  return isKnown ? countText(cursors.reduce((sum, { unfinished = 0 }) => sum + unfinished, 0)) : '';
 }

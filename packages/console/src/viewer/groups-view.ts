@@ -17,7 +17,7 @@ export class GroupsView implements View {
   readonly #polling = new Polling(everyMs);
   readonly #pages: Pages;
   readonly #table = new Table(
-    ['Group', { number: 'Members' }, { number: 'Logs' }, { trend: 'Lag' }],
+    ['Group', { number: 'Members' }, { number: 'Logs' }, { number: 'Unfinished jobs' }, { trend: 'Lag' }],
     'There are no groups that you have access to.',
   );
 
@@ -36,9 +36,11 @@ export class GroupsView implements View {
   }
 }
 
-function rowOf({ name, members, logs, lag, isLagPartial }: ShownGroup): Row {
+function rowOf({ name, members, logs, lag, unfinished, isLagPartial }: ShownGroup): Row {
   const link = element('a', { href: addressOf(['group', name]) }, name);
-  const trend = element('span', {}, isLagPartial ? 'at least ' : '', lagTrend(`group ${name}`, lag));
-  const cells = [link, countText(members), countText(logs), trend];
+  const bound = isLagPartial ? 'at least ' : '';
+  const jobs = unfinished === undefined ? '' : `${bound}${countText(unfinished)}`;
+  const trend = element('span', {}, bound, lagTrend(`group ${name}`, lag));
+  const cells = [link, countText(members), countText(logs), jobs, trend];
   return { key: name, cells };
 }

@@ -322,6 +322,52 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     return page;
   }
 
+  test('shows waiting jobs as text, and retries and skips one', async () => {
+    const page = await open();
+    onTestFinished(() => page.close());
+    const job = { log: 'orders', attempts: 4, dueAtMs: timeMs, isPostponed: false, isSkipped: false };
+    const keyOf = (text: string) => ({ text, bytes: text.length, isCut: false });
+    const jobs = [
+      { ...job, offset: 1017, key: keyOf('customer-7'), error: 'Error: the card was declined' },
+      { ...job, offset: 1020, key: keyOf(markup), error: `${markup}\u202e${'x'.repeat(200)}`, isSkipped: true },
+    ];
+    const hosts = ['worker-1:4711', 'worker-2:4711'];
+    const logs = [{ log: 'orders', hosts, cursor: 1017, lag: 2163, unfinished: 7 }];
+    const members = hosts.map((host) => ({ host, subject: 'shop', logs: 1 }));
+    await answer(page, 'group', {
+      name: 'billing',
+      members,
+      logs,
+      jobs,
+      hasMoreJobs: true,
+      next: '',
+      isAdmin: true,
+    } satisfies GroupAnswer);
+    await answer(page, 'reset-group', { logs: [{ log: 'orders', from: 1017, to: 1018, repeated: 2156 }] });
+    await page.goto(`${url}#/group/billing`);
+    await page.getByText('commitlog group jobs billing').waitFor();
+    expect((await page.locator('tbody tr').allInnerTexts())[0]).toMatch(/worker-1.*worker-2.*1,017\s+7\s+2,163/s);
+    expect(await page.locator('.group-jobs tbody tr').last().textContent()).toContain(`${markup}\\u{202e}`);
+    await page.screenshot({ path: `${kept}console-waiting-jobs.png`, fullPage: true });
+
+    const submit = page.locator('dialog [type=submit]');
+    await page.getByRole('button', { name: 'Retry now' }).click();
+    await submit.click();
+    await page.getByText('is due now.').waitFor();
+    await page.getByRole('button', { name: 'Skip' }).click();
+    await page.getByText('commitlog group skip billing --log orders --offset 1017').waitFor();
+    await submit.click();
+    await page.getByText('The job will become a dead letter').waitFor();
+    await submit.click();
+    await page.getByText('A worker will move the job').waitFor();
+    expect(log.actions.splice(0)).toEqual(
+      ['retry', 'skip'].map((verb) => `${verb}-job?group=billing&log=orders&offset=1017`),
+    );
+    await page.getByRole('button', { name: 'Reset offsets' }).click();
+    await submit.click();
+    await page.getByText('2,156 finished jobs will run again. To get past one waiting job').waitFor();
+  });
+
   test('shows why a failing group waits, and its errors as text', async () => {
     const page = await open();
     const failure = { offset: 17, attempts: 4, timeMs, isDeadLetter: false };
