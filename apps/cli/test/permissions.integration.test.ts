@@ -256,6 +256,8 @@ it('a token changes the cursors of a group only in the logs that it covers', asy
     expect(await act(`${reset}${rest}`, 'billing', 'visits/0')).toBe(401);
   }
   expect(await act(remove, 'billing')).toBe(401);
+  for (const verb of ['retry', 'skip'])
+    expect(await act(`${verb}-job?group=billing&log=orders&offset=0`, 'billing')).toBe(401);
   expect(audited).not.toEqual([]);
   expect(await cursors()).toEqual([0, 0]);
 

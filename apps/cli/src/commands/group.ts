@@ -1,4 +1,4 @@
-import type { GroupDetails, GroupSummary, MovedCursor } from '@commitlog/client';
+import type { GroupDetails, GroupLogDescription, GroupSummary, MovedCursor } from '@commitlog/client';
 import type { Command } from 'commander';
 import { confirmName } from '../confirmation.js';
 import { type ConnectionOptions, withConnection } from '../connection.js';
@@ -12,6 +12,7 @@ import { withChange, withClient, withRequests } from '../log-client.js';
 import { count, delay, moment, some } from '../presentation/quantity.js';
 import { numeric, table } from '../presentation/table.js';
 import { type Place, place, readFrom } from '../records/place.js';
+import { jobCommands } from './group-jobs.js';
 
 interface ResetOptions extends ConnectionOptions {
   readonly to: Place;
@@ -32,7 +33,7 @@ export function groupCommands(parent: Command, invocation: Invocation): void {
   const group = parent
     .command('group')
     .helpCommand(false)
-    .description('inspect consumer groups, and move them to other offsets');
+    .description('inspect consumer groups and their jobs, and move them to other offsets');
   withConnection(group.command('list'))
     .description('list the consumer groups that you may join or manage')
     .argument('[prefix]', 'only groups whose names begin with this text')
@@ -49,6 +50,7 @@ export function groupCommands(parent: Command, invocation: Invocation): void {
     .action((name: string, options: ConnectionOptions) =>
       withRequests(options, invocation, async ({ groups }) => printDetails(await groups.describe(name), invocation)),
     );
+  jobCommands(group, invocation);
   withConnection(group.command('reset'))
     .description('move a group to another place in its logs; running members continue there, too')
     .argument('<name>', 'name of the group', nonEmpty)
@@ -144,6 +146,7 @@ function printDetails(
   const hosts = new Map(members.map(({ id, host }) => [id, host]));
   const isKnown = logs.every(({ lag }) => lag !== undefined);
   const lag = logs.reduce((sum, each) => sum + (each.lag ?? 0), 0);
+  const unfinished = logs.reduce((sum, each) => sum + (each.unfinished ?? each.lag ?? 0), 0);
   const skipped = logs.reduce((sum, each) => sum + each.skipped, 0);
   const deadLetters = logs.reduce((sum, each) => sum + (each.deadLetters ?? 0), 0);
   const hasLetters = logs.some(({ deadLetterLog }) => deadLetterLog !== undefined);
@@ -164,6 +167,7 @@ function printDetails(
       numeric('end'),
       numeric('lag'),
       numeric('behind'),
+      numeric('unfinished'),
       ...(hasLetters ? [numeric('dead letters')] : []),
       'member',
     ],
@@ -173,21 +177,21 @@ function printDetails(
       log.end === undefined ? '?' : count(log.end),
       log.lag === undefined ? '?' : count(log.lag),
       log.lagMs === undefined ? '?' : delay(log.lagMs),
+      log.lag === undefined ? '?' : count(log.unfinished ?? log.lag),
       ...(hasLetters ? [log.deadLetters === undefined ? '?' : count(log.deadLetters)] : []),
-      log.memberId === undefined
-        ? '-'
-        : `${log.memberId.slice(0, shownIdLength)} ${hosts.get(log.memberId) ?? ''}`.trim(),
+      ownersText(log, hosts),
     ]),
   );
   const remembered = [...new Set(subscriptions.flatMap(({ patterns }) => patterns))];
   const sentence = [
-    `group "${name}": ${some(members.length, 'member')}, ${some(logs.length, 'log')}, ${isKnown ? '' : 'at least '}${some(lag, 'record')} to process`,
+    `group "${name}": ${some(members.length, 'member')}, ${some(logs.length, 'log')}, ${isKnown ? '' : 'at least '}${some(unfinished, 'record')} to process`,
     ...(deadLetters === 0 ? [] : [some(deadLetters, 'pending dead letter')]),
     ...(skipped === 0 ? [] : [`retention removed ${some(skipped, 'record')} before they were processed`]),
   ].join('; ');
   print({
     json: {
       ...{ group: name, created: moment(createTimeMs), lag: isKnown ? lag : null, skipped },
+      unfinished: isKnown ? unfinished : null,
       ...{ members, logs, subscriptions, expires },
     },
     text: [
@@ -210,6 +214,12 @@ function printDetails(
 /** Members have long random ids. Their beginnings tell them apart. */
 const shownIdLength = 8;
 
+/** The hosts of several members would not fit into a row. The table of members has them. */
+function ownersText({ memberId, sharedBy }: GroupLogDescription, hosts: ReadonlyMap<string, string>): string {
+  if (sharedBy !== undefined) return sharedBy.map((id) => id.slice(0, shownIdLength)).join(', ');
+  return memberId === undefined ? '-' : `${memberId.slice(0, shownIdLength)} ${hosts.get(memberId) ?? ''}`.trim();
+}
+
 function printMoved(
   moved: readonly MovedCursor[],
   { name, dryRun }: { readonly name: string; readonly dryRun: boolean },
@@ -225,6 +235,19 @@ function printMoved(
   const text =
     moved.length === 0
       ? `group "${name}" has no such log\n`
-      : `${what} in ${some(moved.length, 'log')}\n\n${table(columns, rows)}`;
+      : `${what} in ${some(moved.length, 'log')}\n\n${table(columns, rows)}${repeatedText(moved, { name, dryRun })}`;
   print({ json: { group: name, isDryRun: dryRun, logs: moved }, lines: moved, text });
+}
+
+function repeatedText(
+  moved: readonly MovedCursor[],
+  { name, dryRun }: { readonly name: string; readonly dryRun: boolean },
+): string {
+  const total = moved.reduce((sum, { repeated = 0 }) => sum + repeated, 0);
+  if (total === 0) return '';
+  const losesProgress = moved.some(
+    ({ oldCursor = 0, newCursor, repeated = 0 }) => repeated > Math.max(oldCursor - newCursor, 0),
+  );
+  const advice = `to get past one waiting job without that, use: commitlog group skip ${name} --log LOG --offset OFFSET\n`;
+  return `\n${some(total, 'finished job')} ${dryRun ? 'would' : 'will'} run again\n${losesProgress ? advice : ''}`;
 }

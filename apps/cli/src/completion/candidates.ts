@@ -22,7 +22,7 @@ const named: Readonly<Record<string, keyof Names>> = {
   ...{ 'log info': 'logs', 'log trim': 'logs', 'log describe': 'logs', 'log change': 'logs', 'log delete': 'logs' },
   'log compact': 'logs',
   ...{ 'group describe': 'groups', 'group reset': 'groups', 'group delete': 'groups' },
-  ...{ 'group replay': 'groups' },
+  ...{ 'group replay': 'groups', 'group jobs': 'groups', 'group retry': 'groups', 'group skip': 'groups' },
 };
 
 /**

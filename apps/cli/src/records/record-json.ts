@@ -161,7 +161,8 @@ function decodedBase64(text: unknown, name: string): Buffer {
   throw new WrongLine(`"${name}" is not valid base64`);
 }
 
-function bytesJson(name: string, bytes: Uint8Array): object {
+/** A field with these bytes: see {@link Bytes}. */
+export function bytesJson(name: string, bytes: Uint8Array): object {
   const buffer = bufferOf(bytes);
   return isUtf8(buffer) ? { [name]: buffer.toString() } : { [`${name}Base64`]: buffer.toString('base64') };
 }

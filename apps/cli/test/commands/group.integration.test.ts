@@ -32,7 +32,7 @@ it('a group continues where it is, and can be moved and deleted', async () => {
   expect(described).toMatchObject({ status: 0, err: '' });
   expect(described.out).toContain('group "billing": 0 members, 2 logs, 0 records to process');
   const dryRun = await run('group', 'reset', 'billing', '--to', '1', '--log', 'orders/1', '--dry-run', '--json');
-  expect(lastLine(dryRun.out).logs).toEqual([{ log: 'orders/1', oldCursor: 2, newCursor: 1 }]);
+  expect(lastLine(dryRun.out).logs).toEqual([{ log: 'orders/1', oldCursor: 2, newCursor: 1, repeated: 1 }]);
   expect(await consumed(...billing)).toEqual([]);
   await run('group', 'reset', 'billing', '--to', '1', '--log', 'orders/1');
   expect(await consumed(...billing)).toEqual(['orders/1 milk']);
@@ -80,6 +80,42 @@ it('the command line and the console show a failing group, and its dead letters'
 
   const { err } = await run('log', 'change', 'hooks', '--partitions', '4');
   expect(err).toContain('group "hooks" has 1 waiting lane in "hooks"');
+});
+
+it('the command line and the console list, retry and skip waiting jobs', async () => {
+  await using client = await connect({ servers: environment.COMMITLOG_SERVERS!, insecure: true, codec: text() });
+  await client.logs.create('mails');
+  await client.log('mails').appendBatch(['bad', 'bad', 'fine'].map((value) => ({ key: 'a\x1b', value })));
+  const retryMs = { first: 600_000, max: 600_000 };
+  const worker = client.consumer({
+    group: 'mails',
+    logs: 'mails',
+    concurrency: { by: 'record' },
+    retryMs,
+    on: { retry() {} },
+  });
+  void worker.run(({ value }) => (value === 'bad' ? Promise.reject(new Error('no\n\x1b[2J')) : undefined));
+  const group = async (verb: string, ...args: string[]) => (await run('group', verb, 'mails', ...args)).out;
+  await expect
+    .poll(() => group('jobs', '-n', '1'))
+    .toMatch(/mails +0 +a\\x1b +1 +20.* Error: no\\n\\x1b\[2J\n\nmore jobs/);
+  await worker.close();
+  expect(await group('describe')).toContain('2 records to process');
+  expect(await group('reset', '--to', '1', '--dry-run')).toMatch(/1 finished job would run again\n.*group skip mails/);
+
+  const ask = async (path: string): Promise<unknown> =>
+    await (await fetch(`${url()}/console/${path}`, { method: 'POST' })).json();
+  expect(await ask('reset-group?group=mails&to=1&dry-run=true')).toMatchObject({ logs: [{ repeated: 1 }] });
+  await group('retry', '--log', 'mails', '--offset', '0');
+  await ask('retry-job?group=mails&log=mails&offset=1');
+  const due = { key: { text: 'a\x1b' }, dueAtMs: 0, isSkipped: false };
+  expect(await ask('group?group=mails')).toMatchObject({ logs: [{ lag: 3, unfinished: 2 }], jobs: [due, due] });
+  await group('skip', '--log', 'mails', '--offset', '0');
+  await ask('skip-job?group=mails&log=mails&offset=1');
+  expect(lastLine(await group('jobs', '--json')).jobs).toMatchObject(Array(2).fill({ key: 'a\x1b', isSkipped: true }));
+  expect((await run('group', 'skip', 'mails', '--log', 'mails', '--offset', '2')).err).toContain(
+    'expected a job that waits',
+  );
 });
 
 it('a consumer learns the retention of its log, and warns of a longer delay', async () => {
