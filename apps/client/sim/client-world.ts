@@ -83,9 +83,12 @@ export class ClientWorld implements GroupWorld {
       sometimes.reached('a process was killed around a letter');
       this.clock.after(world.random.below(world.random.pick([100, 1000])), () => this.#process.kill());
     }
-    return await this.#call(letterMsMax, () =>
-      coordinators.letters(this.host, (letters, from) => letters.append(request, from)),
-    );
+    const append = (): Promise<groupsV1.AppendDeadLettersResponse> =>
+      coordinators.letters(this.host, (letters, from) => letters.append(request, from));
+    // A second copy, which may arrive after the cursor has passed. No caller waits for its answer.
+    if (world.plan.lossRate > 0 && world.random.chance(0.3))
+      world.clock.after(world.random.below(lateMsMax), () => void append().catch(() => {}));
+    return await this.#call(letterMsMax, append);
   }
 
   async findDeadLetters(request: groupsV1.FindDeadLettersRequest): Promise<groupsV1.FindDeadLettersResponse> {
