@@ -19,7 +19,7 @@ afterAll(async () => {
 });
 
 type Settings = Partial<Pick<Parameters<Commitlog['consumer']>[0], 'concurrency' | 'maxAttempts'>>;
-type Handler = (record: LogRecord<string>) => void;
+type Handler = (record: LogRecord<string>) => undefined;
 interface Way extends Settings {
   readonly start?: (consumer: Consumer<string>, handle: Handler) => Promise<void>;
 }
@@ -29,7 +29,7 @@ const ways: Record<string, Way> = {
   key: { concurrency: { by: 'key' } },
   number: { concurrency: 5 },
   batches: { start: (consumer, handle) => consumer.runBatches(({ records }) => records.map(handle)) },
-  transform: { start: (consumer, handle) => consumer.transform({ to: 'default' }, (record) => void handle(record)) },
+  transform: { start: (consumer, handle) => consumer.transform({ to: 'default', codec: text() }, handle) },
 };
 
 function until(ask: () => Promise<unknown>, expected: object): Promise<void> {

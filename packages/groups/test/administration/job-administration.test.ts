@@ -24,7 +24,9 @@ async function waiting({ takesNotes = true, hasShares = true } = {}) {
   const { logs } = await member.sync();
   const held = logs.map(({ logId, epoch }) => groupsV1.HeldLog.fromPartial({ logId, epoch, progress, retryErrors }));
   await groups.ask({ ...member.request, held });
-  const read = vi.fn((): unknown => [{ bytes: encodeBatch([{ key: Buffer.alloc(2000), value: Buffer.alloc(1) }]) }]);
+  const read = vi.fn<() => unknown>(() => [
+    { bytes: encodeBatch([{ key: Buffer.alloc(2000), value: Buffer.alloc(1) }]) },
+  ]);
   const jobs = new JobAdministration({
     ...coordinator.parts,
     broker: { session: () => ({ read, close() {} }) as unknown as Session },
