@@ -158,7 +158,7 @@ export function requireProgressFormat(format: string | undefined): string | unde
 }
 
 function requireProgress(
-  { sequence, data, front, waiting, counts }: groupsV1.Progress,
+  { sequence, data, front, waiting, counts, format }: groupsV1.Progress,
   bytesMax: number,
 ): HeldReport['progress'] {
   if (data.length > bytesMax) {
@@ -169,6 +169,7 @@ function requireProgress(
     data: Buffer.from(data).toString('base64'),
     front: requireOffset(front),
     waiting,
+    format: requireProgressFormat(format),
     ...(counts?.length && { counts }),
   };
 }

@@ -78,7 +78,8 @@ export class JobNotes {
     const [offset, lane] = [Number(job.offset), Number(job.lane)];
     const retry = retries.get(offset);
     // If this owner repeats earlier records of the key, it must not skip this one.
-    if (outcome === undefined || offset < cursor || (retry === undefined && !saves.wasNext(lane, offset))) return;
+    const isValid = saves.wasNext(lane, offset) || (retry !== undefined && outcome?.kind !== 'handled');
+    if (outcome === undefined || offset < cursor || !isValid) return;
     const { kind, dueAtMs = 0n, isPostponed = false, error = 'Error: the last attempt has failed' } = outcome;
     const attempts = Math.max(outcome.attempts, retry?.attempts ?? 0);
     if (kind === 'dead-letter' && !this.#mayGiveUp(offset)) return;

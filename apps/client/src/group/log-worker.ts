@@ -137,8 +137,8 @@ export class LogWorker implements LogWork {
         if (!this.#isLost) components.onSkipped(count);
       },
     });
-    this.saves = new ProgressSaves(assigned.progress, components);
     this.retries = new Retries(world.clock, limits.retryMs.max);
+    this.saves = new ProgressSaves(assigned.progress, this.retries, components);
     this.notes = new JobNotes(this, components.mayGiveUp);
     this.partners = components.partners;
     this.status = new LogStatus(world.clock, this.retries);

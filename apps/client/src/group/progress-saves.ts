@@ -5,11 +5,14 @@ import {
   encodeProgress,
   finishedIn,
   type LaneKind,
+  laneHashOf,
   laneKindOf,
   type Progress,
+  progressFormatOf,
 } from '@commitlog/api/client';
 import type { RecordView } from '@commitlog/record';
 import { CommitlogError } from '../errors.js';
+import type { Retries } from './retries.js';
 
 export type UnsavedReason = 'earlier release' | 'no room';
 
@@ -47,6 +50,10 @@ export class ProgressSaves {
   crowdedReports = 0;
   readonly #with: ProgressSavesComponents;
   #former: FormerProgress | undefined;
+  readonly #retries: Retries;
+  /** In a log that is processed in order: the last record that was tried, and its former lane. */
+  #tried: { readonly hash: number; readonly offset: number } | undefined;
+  #hasReplacedFormer = false;
   #isSupported: boolean;
   #isRefused = false;
   /** The newest progress. It is sent until the cluster names its sequence. */
@@ -59,7 +66,8 @@ export class ProgressSaves {
   #savedFinished = 0;
   #isUrgent = false;
 
-  constructor(stored: groupsV1.StoredProgress | undefined, components: ProgressSavesComponents) {
+  constructor(stored: groupsV1.StoredProgress | undefined, retries: Retries, components: ProgressSavesComponents) {
+    this.#retries = retries;
     const { sequence = 0, data, format, counts } = stored ?? {};
     this.#with = components;
     this.#isSupported = stored !== undefined;
@@ -89,10 +97,13 @@ export class ProgressSaves {
     return this.formerLanes.some((each) => each.hash === lane && each.offset === offset);
   }
 
-  /** Whether a former owner with another `concurrency` has finished a record. */
+  /** Whether a former owner with another `concurrency` has finished the record to try next. */
   wasFinished(view: RecordView): boolean {
     const former = this.#former;
-    return former !== undefined && former.by !== this.#with.by && former.isFinished(view);
+    if (former === undefined || former.by === this.#with.by || view.offset >= former.front) return false;
+    if (former.isFinished(view)) return true;
+    if (this.#with.by === 'log') this.#tried = { hash: laneHashOf(former.by, view), offset: view.offset };
+    return false;
   }
 
   /** Whether a next owner would get the progress that this one reports. */
@@ -153,9 +164,10 @@ export class ProgressSaves {
     // Progress with other lanes stays true, and says more until this owner has reached its front.
     const reached = this.#with.by === 'log' ? cursor : Math.max(cursor, progress?.front ?? 0);
     const isFormerAhead = reached < (this.#former?.front ?? 0);
-    const keepsFormer = isFormerAhead && this.restored === undefined && this.#newest.sequence === 0 && !this.#isUrgent;
-    const wanted = isWanted && !this.isDiscarding && !keepsFormer ? progress : undefined;
-    if (!keepsFormer) this.#change(wanted);
+    this.#hasReplacedFormer ||= !isFormerAhead || this.restored !== undefined || this.#isUrgent;
+    const wanted = isWanted && !this.isDiscarding && this.#hasReplacedFormer ? progress : undefined;
+    if (this.#hasReplacedFormer) this.#change(wanted);
+    else if (this.#with.by === 'log') this.#continueFormer(this.#former!);
     const { sequence, data, counts = [] } = this.#newest;
     const bytes = data.length + 4 * counts.length;
     const coversAll = progress === undefined || wanted !== undefined;
@@ -179,10 +191,20 @@ export class ProgressSaves {
     else this.#savedFinished = this.#reported.finished;
   }
 
-  #change(progress: Progress | undefined): void {
+  /** Saves the retries of a log that is processed in order within the former owner's lanes. */
+  #continueFormer(former: FormerProgress): void {
+    const lanes = former.lanes.map((lane) => {
+      const tried = lane.hash === this.#tried?.hash ? this.#tried : undefined;
+      const { offset } = tried ?? lane;
+      return { ...lane, offset, retry: (tried ?? lane.retry) && this.#retries.get(offset) };
+    });
+    this.#change({ ...former, lanes }, progressFormatOf(former.by));
+  }
+
+  #change(progress: Progress | undefined, format?: string): void {
     const { data = none, front = 0, waiting = 0, counts = [] } = (progress && encodeProgress(progress)) ?? {};
     if (data.equals(this.#newest.data) && counts.join() === (this.#newest.counts ?? []).join()) return;
-    this.#newest = { sequence: this.#nextSequence, data, front: BigInt(front), waiting, counts };
+    this.#newest = { sequence: this.#nextSequence, data, front: BigInt(front), waiting, counts, format };
   }
 
   #discard(): void {

@@ -105,7 +105,7 @@ test('a handover waits if the group has no room for more kept jobs', async () =>
     join(({ offset }) => started.push(offset) && work(60_000), { concurrency: { by: 'key', running: 900 } });
     await world.pass(3000);
   }
-  expect(started.length).toBeGreaterThan(2000);
+  expect(started.length).toBeGreaterThan(1000);
   expect(new Set(started).size).toBe(started.length);
 });
 
@@ -176,6 +176,24 @@ test.each([
     void consumer.close();
   }
   expect(ascending(done)).toEqual([...Array(100).keys()]);
+});
+
+test('attempts survive handovers while a lowered concurrency passes finished jobs', async () => {
+  const { world, done, join } = queue(['a', 'a', 'b']);
+  const attempts: number[] = [];
+  for (const concurrency of ['key', 1, 1, 1] as const) {
+    const handler: Handler = ({ offset }, { attempt }) => {
+      if (offset === 0 && concurrency === 'key') throw retryLater({ afterMs: 1000 });
+      if (offset === 1 && attempts.push(attempt) < 3) throw new Error('refused');
+    };
+    const { consumer } = join(handler, { concurrency, retryMs: { first: 4000, max: 4000 } });
+    await world.pass(4000);
+    void consumer.close();
+  }
+  expect([attempts, done]).toEqual([
+    [1, 2, 3],
+    [2, 0, 1],
+  ]);
 });
 
 test.each([1, 'key'] as const)('a worker with concurrency %s hears what a deletion removes', async (concurrency) => {

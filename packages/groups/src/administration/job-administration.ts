@@ -9,7 +9,6 @@ import { invalid, requireAnyGroupName, requireWish, shown } from '../requests.js
 import type { Rounds } from '../rounds/rounds.js';
 import type { Group } from '../state/group.js';
 import type { JobOutcome } from '../state/group-records.js';
-import { hasRoomForJobs } from '../state/jobs.js';
 import { requireGroup } from './administration.js';
 import { requireCursors } from './cursor-permissions.js';
 import { type JobKeysComponents, readKeys } from './job-keys.js';
@@ -178,15 +177,16 @@ function requireNativeGroup({ name, kafka, record }: Group): void {
 }
 
 /** @throws ApiError `FAILED_PRECONDITION`, `RESOURCE_EXHAUSTED` unless a log can take a note */
-function requireNotes({ log, group, stored }: JobLog, nowMs: number): void {
+function requireNotes({ log, group }: JobLog, nowMs: number): void {
   const earlier = group.members(nowMs).find(({ logs, report }) => logs.has(log.id) && report?.takesNotes === false);
   if (earlier !== undefined) {
     throw unsupported(
       `the member ${shown(earlier.report!.host)} has "${log.name}", and runs an earlier release: upgrade its SDK`,
     );
   }
-  if (hasRoomForJobs(stored, 1)) return;
-  const message = `"${log.name}" has ${keptJobsMax} jobs whose outcomes no worker has applied yet, which is the maximum: start a worker, and try again`;
+  // The other half is for handovers.
+  if (group.roomForJobs > keptJobsMax / 2) return;
+  const message = `group "${group.name}" has ${keptJobsMax / 2} jobs whose outcomes no worker has applied yet, which is the maximum: start a worker, and try again`;
   throw new ApiError('RESOURCE_EXHAUSTED', message);
 }
 

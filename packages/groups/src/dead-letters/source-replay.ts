@@ -16,6 +16,7 @@ import {
 import { type Clock, type Random, sleep } from '@commitlog/runtime';
 import type { IndexedLog } from '../logs/log-index.js';
 import type { Rounds } from '../rounds/rounds.js';
+import type { JobNote } from '../state/group-records.js';
 import type { MemberReport } from '../state/member.js';
 import { decodedProgress } from '../state/progress.js';
 import { isWithin, type LetterRange } from '../state/superseded-letters.js';
@@ -55,6 +56,7 @@ export class SourceReplay {
   /** The log as it was assigned. */
   #assigned: Assignment | undefined;
   #cursor = 0;
+  #notes: readonly JobNote[] = [];
   /** Tells the letters after the cursor that a replay to the group has finished. */
   #isFinished: ReturnType<typeof finishedIn> | undefined;
 
@@ -124,7 +126,9 @@ export class SourceReplay {
   #sync(isLeaving = false): Promise<Assignment | undefined> {
     const { epoch, skipped = 0 } = this.#assigned ?? {};
     const log = this.#init.letters.id;
-    const held = epoch === undefined ? [] : [{ log, epoch, skipped, cursor: this.#cursor, isReleased: isLeaving }];
+    const settledNotes = this.#notes.filter(({ offset }) => offset < this.#cursor).map(({ id }) => id);
+    const held =
+      epoch === undefined ? [] : [{ log, epoch, skipped, cursor: this.#cursor, isReleased: isLeaving, settledNotes }];
     const report = { ...this.#report, held, isLeaving };
     const { earlier, rounds } = this.#with;
     if (earlier !== undefined) return earlier.sync(this.#group, this.#init.letters, report);
@@ -137,6 +141,7 @@ export class SourceReplay {
           const stored = group?.logsOf(this.#report.id)[0]?.[1];
           const by = laneKindOf(stored?.progress?.format);
           this.#isFinished = by && finishedIn(decodedProgress(stored!), by);
+          this.#notes = stored?.notes ?? [];
           return stored;
         };
       },
@@ -169,10 +174,11 @@ export class SourceReplay {
     const { group, source, letters, superseded = [] } = this.#init;
     const batch = new BatchBuilder({ gatherBytesMax: pageBytesMax, batchBytesMax: batchBytesMaxLargest });
     const records: RecordInput[] = [];
+    const handled = new Set(this.#notes.filter(({ kind }) => kind === 'handled').map(({ offset }) => offset));
     let { next } = page;
     for (const { offset, value, key, time, headers } of page.records) {
       if (!isDeadLetterOf(group, headers) || isWithin(superseded, offset)) continue;
-      if (this.#isFinished?.({ offset, key })) continue;
+      if (handled.has(offset) || this.#isFinished?.({ offset, key })) continue;
       const record = { value, key, time, headers: replayedHeaders(headers) };
       if (!batch.add(record)) {
         next = offset;

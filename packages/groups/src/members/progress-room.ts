@@ -33,11 +33,14 @@ export class ProgressRoom {
     return this.#isFull;
   }
 
-  /** The report without the progress and kept jobs that do not fit. Only growth is refused. */
+  /**
+   * The report without the progress that does not fit. Progress that does not grow always fits.
+   * Kept jobs are only counted, because their lanes must stay busy.
+   */
   admit(group: Group, report: MemberReport): MemberReport {
     if (report.held.every(({ progress, keptJobs }) => progress === undefined && !keptJobs?.length)) return report;
     const held = report.held.map((each) =>
-      this.#fits(group, report.id, each) ? each : { ...each, progress: undefined, keptJobs: [] },
+      this.#fits(group, report.id, each) ? each : { ...each, progress: undefined },
     );
     return { ...report, held };
   }

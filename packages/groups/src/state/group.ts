@@ -199,8 +199,8 @@ export class Group {
   }
 
   /**
-   * The logs that a member has now. If it holds others, it must give them up. The cursor of a shared
-   * log has the fields of the member's share.
+   * The logs that a member has now. If it holds others, it must give them up. The cursor of a
+   * shared log has the fields of the member's share.
    */
   logsOf(id: string): readonly (readonly [log: string, cursor: StoredCursor])[] {
     const found: [string, StoredCursor][] = [];
@@ -225,11 +225,14 @@ export class Group {
     return this.#plan.deferred.length > 0 || this.#plan.isWaiting(id);
   }
 
-  /** @internal Number of further jobs that a member may keep. Others may release logs with it. */
+  /**
+   * @internal Number of further jobs that a member may keep. The members that release logs share
+   * half of the room. The rest is for releases that are on their way already.
+   */
   roomForJobsOf(id: string): number {
     const { takesNotes, progressFormat } = this.reportOf(id) ?? {};
     if (!takesNotes || progressFormat !== this.#plan.commonFormat) return 0;
-    return Math.floor(this.roomForJobs / Math.max(1, this.#plan.releasingCount));
+    return Math.floor(this.roomForJobs / 2 / Math.max(1, this.#plan.releasingCount));
   }
 
   /** @internal Number of further kept jobs and notes that fit. */

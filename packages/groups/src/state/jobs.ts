@@ -1,4 +1,4 @@
-import { type groupsV1, hasSlot, keptJobsMax, slotOf } from '@commitlog/api';
+import { type groupsV1, hasSlot, slotOf } from '@commitlog/api';
 import type { Job, JobOutcome, KeptJob, StoredCursor } from './group-records.js';
 import type { Reader } from './progress.js';
 
@@ -18,11 +18,6 @@ export interface EndedJob {
 
 /** Size of the errors in the notes of a log, which share one value of the store. */
 const errorBytesMax = 32 * 1024;
-
-/** Whether a log has room for more kept jobs or notes. */
-export function hasRoomForJobs({ kept = [], notes = [] }: StoredCursor, count: number): boolean {
-  return kept.length + notes.length + count <= keptJobsMax;
-}
 
 export function withKept(stored: StoredCursor, jobs: readonly KeptJob[]): StoredCursor {
   return { ...stored, kept: [...(stored.kept ?? []), ...jobs] };

@@ -23,7 +23,7 @@ import type { StoredProgress, StoredShare } from './group-records.js';
 const distanceMax = 2 ** 48 - 1;
 
 /** What the owner of a log reports. */
-export type ProgressReport = Omit<StoredProgress, 'epoch' | 'format'>;
+export type ProgressReport = Omit<StoredProgress, 'epoch' | 'format'> & { readonly format?: string | undefined };
 
 /** What a member can read. */
 export interface Reader {
@@ -76,7 +76,7 @@ export function encodedProgress(
 /** The cursor after a report of its owner; `undefined` if the report is late or known. */
 export function withProgress(stored: StoredShare, report: ProgressReport, format: string): StoredShare | undefined {
   if (report.sequence <= (progressOf(stored)?.sequence ?? 0)) return undefined;
-  return { ...stored, progress: { ...report, epoch: stored.epoch, format } };
+  return { ...stored, progress: { ...report, epoch: stored.epoch, format: report.format ?? format } };
 }
 
 /**

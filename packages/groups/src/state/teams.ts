@@ -17,7 +17,7 @@ export interface TeamsInit {
   readonly canMove: boolean;
 }
 
-/** Lets each idle member share the log with the fewest members, and moves as few slots as it can. */
+/** Lets each idle member share the log with the fewest members, and moves few slots. */
 export function formTeams({ firstMembers, idle, slotsOf, availableIn, canMove }: TeamsInit): Map<string, Team> {
   const teams = [...firstMembers].map(([log, first]) => ({
     log,

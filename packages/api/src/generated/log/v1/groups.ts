@@ -281,6 +281,8 @@ export interface Progress {
   waiting: number;
   /** Number of unfinished records in each lane of the data. Empty: one each. Only for display. */
   counts?: number[] | undefined;
+  /** Only with `takes_notes`, if the data continues a former owner's. Default: `progress_format`. */
+  format?: string | undefined;
 }
 
 /** {@link Progress} as it is received: with the fields that a sender may leave out. */
@@ -2387,7 +2389,7 @@ export const LogWait: MessageFns<LogWait> = {
 };
 
 function createBaseProgress(): DecodedProgress {
-  return { sequence: 0, data: new Uint8Array(0), front: 0n, waiting: 0, counts: [] };
+  return { sequence: 0, data: new Uint8Array(0), front: 0n, waiting: 0, counts: [], format: undefined };
 }
 
 export const Progress: MessageFns<Progress, DecodedProgress> = {
@@ -2413,6 +2415,9 @@ export const Progress: MessageFns<Progress, DecodedProgress> = {
         writer.uint32(v);
       }
       writer.join();
+    }
+    if (message.format !== undefined) {
+      writer.uint32(170).string(message.format);
     }
     return writer;
   },
@@ -2480,6 +2485,14 @@ export const Progress: MessageFns<Progress, DecodedProgress> = {
 
             break;
           }
+          case 21: {
+            if (tag !== 170) {
+              break;
+            }
+
+            message.format = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2502,6 +2515,7 @@ export const Progress: MessageFns<Progress, DecodedProgress> = {
     message.front = (object.front !== undefined && object.front !== null) ? BigInt(object.front) : 0n;
     message.waiting = object.waiting ?? 0;
     message.counts = object.counts?.map((e) => e) || [];
+    message.format = object.format ?? undefined;
     return message;
   },
 };
