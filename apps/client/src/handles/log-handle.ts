@@ -97,7 +97,7 @@ export class LogHandle<T> implements Commitlog<T> {
         hasRecordOptions(options) ? options : undefined,
         components.clock.wallMs(),
       );
-      return this.#appender.append(record, expectedOffset, signal);
+      return this.#appender().append(record, expectedOffset, signal);
     } catch (error) {
       return rejected(error);
     }
@@ -112,7 +112,7 @@ export class LogHandle<T> implements Commitlog<T> {
       const { components } = this.#scope;
       components.unknownOptions?.check('appendBatch', options);
       const encoded = recordsOf(records, this.#encoder, components.clock.wallMs());
-      return this.#appender.appendBatch(encoded, options.expectedOffset, options.signal);
+      return this.#appender().appendBatch(encoded, options.expectedOffset, options.signal);
     } catch (error) {
       return rejected(error);
     }
@@ -125,7 +125,7 @@ export class LogHandle<T> implements Commitlog<T> {
       components.unknownOptions?.check('delete', options);
       const { headers, producerTimeMs, expectedOffset, signal } = options;
       const record = tombstoneOf({ key, headers, producerTimeMs }, components.clock.wallMs());
-      return this.#appender.append(record, expectedOffset, signal);
+      return this.#appender().append(record, expectedOffset, signal);
     } catch (error) {
       return rejected(error);
     }
@@ -157,7 +157,7 @@ export class LogHandle<T> implements Commitlog<T> {
     return consumersOf(this.#scope).open(settings, this.#codec as unknown as Codec<U>);
   }
 
-  get #appender(): Appender {
+  #appender(): Appender {
     const scope = this.#scope;
     if (scope.isClosedToHandles) throw closed('the log', { outcome: 'not-applied' });
     if (scope.routedAppends !== undefined) return scope.routedAppends;

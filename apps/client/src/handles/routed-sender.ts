@@ -21,6 +21,8 @@ export class RoutedSender implements ProducerSender<Appended, AppendedBatch> {
   readonly #scope: LogScope;
   readonly #plain: Sender;
   readonly #releases: (() => void)[];
+  /** A field, because a private getter makes each `write` measurably slower. */
+  #current: Sender | PartitionSenders;
   #partitions: PartitionSenders | undefined;
   /** Resolves when the appends that were handed over have settled. */
   #handedOver: Promise<void> | undefined;
@@ -31,6 +33,7 @@ export class RoutedSender implements ProducerSender<Appended, AppendedBatch> {
     const { sender, release } = scope.openSender(settings.name, how);
     this.#scope = scope;
     this.#plain = sender;
+    this.#current = sender;
     this.#releases = [release];
     const own = { ...settings };
     sender.findPartitions = async () => {
@@ -109,12 +112,9 @@ export class RoutedSender implements ProducerSender<Appended, AppendedBatch> {
     for (const release of this.#releases.splice(0)) release();
   }
 
-  get #current(): Sender | PartitionSenders {
-    return this.#partitions ?? this.#plain;
-  }
-
   #continueWith({ sender, release }: OpenSenders, repeatIn: Parameters<Handover>[0]): void {
     this.#partitions = sender;
+    this.#current = sender;
     const drain = async (): Promise<void> => {
       await sender.idle();
       sender.abandon(closed('the log', { outcome: 'not-applied' }));
