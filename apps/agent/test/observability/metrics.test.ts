@@ -47,6 +47,7 @@ it('has no value of the log, Raft or gossip while the node starts', async () => 
     'commitlog_fsync_wait_seconds_count',
     'commitlog_fsync_wait_seconds_sum',
     'commitlog_ready',
+    'commitlog_rpc_framed_calls',
     'commitlog_trace_viewers',
   ]);
 });
