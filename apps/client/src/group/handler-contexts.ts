@@ -26,19 +26,7 @@ export class HandlerContexts {
   of(call: HandlerCall, attempt: number): HandlerContext {
     const { log, replay } = this.#assigned;
     const shared = this.signal;
-    let own: AbortSignal | undefined;
-    const useSignal = (): AbortSignal => {
-      own ??= this.#signalOf(call, shared);
-      return own;
-    };
-    return {
-      log,
-      logId: replay?.sourceId ?? this.#assigned.logId,
-      attempt,
-      get signal() {
-        return useSignal();
-      },
-    };
+    return new Context(log, replay?.sourceId ?? this.#assigned.logId, attempt, () => this.#signalOf(call, shared));
   }
 
   ended(call: HandlerCall): void {
@@ -71,5 +59,32 @@ export class HandlerContexts {
     if (reason !== undefined) own.abort(reason);
     else if (call.isRunning) this.#signals.set(call, own);
     return own.signal;
+  }
+}
+
+/** A class, because V8 is slow to create object literals with getters. */
+class Context implements HandlerContext {
+  /** An own property, so that a copy such as `{ ...context }` has the signal, too. */
+  static readonly #signalProperty: PropertyDescriptor = {
+    enumerable: true,
+    configurable: true,
+    get(this: Context): AbortSignal {
+      this.#signal ??= this.#createSignal();
+      return this.#signal;
+    },
+  };
+  readonly log: string;
+  readonly logId: string;
+  readonly attempt: number;
+  declare readonly signal: AbortSignal;
+  readonly #createSignal: () => AbortSignal;
+  #signal: AbortSignal | undefined;
+
+  constructor(log: string, logId: string, attempt: number, createSignal: () => AbortSignal) {
+    this.log = log;
+    this.logId = logId;
+    this.attempt = attempt;
+    this.#createSignal = createSignal;
+    Object.defineProperty(this, 'signal', Context.#signalProperty);
   }
 }

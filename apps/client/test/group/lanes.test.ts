@@ -310,8 +310,8 @@ test('fetches the first lane again while all ready ones are too far ahead', asyn
 test.each([{}, { handlerTimeoutMs: 5000 }])('each call has its own signal, with %j', async (settings) => {
   const { work } = backlog(3);
   const signals: AbortSignal[] = [];
-  await work(100, { concurrency: 3, closeTimeoutMs: 0, ...settings }, ({ offset }, { signal }) => {
-    signals.push(signal);
+  await work(100, { concurrency: 3, closeTimeoutMs: 0, ...settings }, ({ offset }, context) => {
+    signals.push({ ...context }.signal);
     return offset > 0 && new Promise(() => {});
   });
   // The consumer no longer knows the signal of a handler that has ended.
