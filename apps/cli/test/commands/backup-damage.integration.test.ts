@@ -123,8 +123,8 @@ it('goes on past stopped logs, and copies their remaining replicas', async () =>
 it('gets the cursors of a group without its lag', async () => {
   const { groups } = (await withLogs('a')).node.client;
   await groups.reset('g', { to: 'end', logs: ['a'] });
-  const { end, lag, lagMs, deadLetters, ...rest } = (await groups.describe('g')).logs[0]!;
-  expect([rest.cursor, end, lag, lagMs, deadLetters]).toEqual([4, 4, 0, 0, 0]);
+  const { end, lag, lagMs, unfinished, deadLetters, ...rest } = (await groups.describe('g')).logs[0]!;
+  expect([rest.cursor, end, lag, lagMs, unfinished, deadLetters]).toEqual([4, 4, 0, 0, 0, 0]);
   expect((await groups.describe('g', { lag: false })).logs).toEqual([rest]);
 });
 
