@@ -33,7 +33,10 @@ export function withEnded(stored: StoredCursor, member: string, { epoch, offset,
   const job = stored.kept?.find((each) => each.offset === offset && each.epoch === epoch && each.member === member);
   if (job === undefined) return stored;
   const rest = { ...stored, kept: unlessEmpty(stored.kept!.filter((each) => each !== job)) };
-  return outcome === undefined || isOutdated(stored, job) ? rest : withNote(rest, job, outcome);
+  if (outcome === undefined || isOutdated(stored, job)) return rest;
+  // An operator has skipped the job while this attempt ran, so it gets no further one.
+  const isSkipped = stored.notes?.some((note) => note.offset === offset && note.kind === 'dead-letter');
+  return isSkipped && outcome.kind === 'retry' ? rest : withNote(rest, job, outcome);
 }
 
 /** Replaces an earlier note on the same job. */

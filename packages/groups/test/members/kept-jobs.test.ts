@@ -1,0 +1,54 @@
+import { encodeProgress, groupsV1 } from '@commitlog/api';
+import { expect, test } from 'vitest';
+import { replayIdOf } from '../../src/members/replay-members.js';
+import { TestGroups } from '../groups.js';
+
+const byKey = { progressFormat: 'key/1', takesNotes: true, takesReplays: true };
+const job = { offset: 3, lane: 7 };
+
+/** A member that leaves while one job runs, in its log or in the replay of that log. */
+async function keeping({ isInReplay }: { readonly isInReplay: boolean }) {
+  const groups = await TestGroups.open(['orders/0']);
+  const { system, coordinator } = groups;
+  const member = groups.member(byKey);
+  const [source] = (await member.sync()).logs;
+  const group = coordinator.parts.rounds.current('billing')!;
+  const letters = await system.result(system.catalog.openDeadLetters(source!.logId));
+  groups.logs.set(letters.name, { start: 0, end: 9 });
+  if (isInReplay) group.setReplayEnd(source!.logId, letters.id, 9);
+  await member.sync();
+  const { logs } = await member.sync();
+  const { logId, epoch } = logs.find((log) => log.logId === (isInReplay ? replayIdOf(letters.id) : source!.logId))!;
+  const lanes = [{ hash: job.lane, offset: job.offset, retry: undefined }];
+  const progress = { ...encodeProgress({ front: 9, lanes }), front: 9n, sequence: 1 };
+  const keptJobs = [{ offset: BigInt(job.offset), lane: BigInt(job.lane) }];
+  const held = logs.map((log) =>
+    groupsV1.HeldLog.fromPartial({
+      logId: log.logId,
+      epoch: log.epoch,
+      isReleased: true,
+      ...(log.logId === logId && { progress, keptJobs }),
+    }),
+  );
+  const leaving = { ...member.request, isLeaving: true, keepsReplay: isInReplay };
+  await groups.ask({ ...leaving, held });
+  return {
+    groups,
+    skip: () => group.decide(logId, job, { kind: 'dead-letter', attempts: 1 }),
+    end: (kind: string) => {
+      const ended = { logId, epoch, offset: BigInt(job.offset), outcome: { kind, attempts: 2 } };
+      return groups.ask({ ...leaving, endedJobs: [ended] });
+    },
+  };
+}
+
+test.each([
+  ['retry', 'dead-letter'],
+  ['handled', 'handled'],
+])('a skipped job whose kept attempt ends with %s has the note %s', async (outcome, kind) => {
+  const { groups, skip, end } = await keeping({ isInReplay: false });
+  skip();
+  await end(outcome);
+  const { logs } = await groups.member(byKey).sync();
+  expect(logs[0]!.jobs).toMatchObject({ busyLanes: [], notes: [{ outcome: { kind } }] });
+});
