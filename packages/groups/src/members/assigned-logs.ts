@@ -4,7 +4,7 @@ import { reportedResults } from '../restore/restored-cursors.js';
 import { reportedDeaths } from '../state/crashes.js';
 import type { Group } from '../state/group.js';
 import { isRepeating, type KeptJob, lettersAhead, type StoredCursor } from '../state/group-records.js';
-import { reportedJobs } from '../state/jobs.js';
+import { knowsKeptLanes, reportedJobs } from '../state/jobs.js';
 import type { MemberReport } from '../state/member.js';
 import { reportedProgress } from '../state/progress.js';
 import { slotsOf } from '../state/shares.js';
@@ -30,15 +30,16 @@ export function assignedLogs(
   room: { bytes: number },
 ): groupsV1.AssignedLog[] {
   const { id, progressFormat, takesNotes, takesReplays } = report;
-  const heldLogs = new Map(
-    progressFormat === undefined
-      ? []
-      : report.held.filter(({ isReleased }) => !isReleased).map((held) => [held.log, held]),
-  );
+  const heldLogs = new Map(report.held.filter(({ isReleased }) => !isReleased).map((held) => [held.log, held]));
   // A log and its replay have the same keys, but different records.
   const hasKeyLanes = takesNotes && laneKindOf(progressFormat) === 'key';
   const keptIn = (of: Group | undefined, log: string): readonly KeptJob[] =>
     (hasKeyLanes && of?.cursors.get(log)?.kept) || [];
+  // Without `replay`, the next request also concerns it, and finds out which keys are busy there.
+  const knowsBusyKeys = (letters: string): boolean => {
+    const stored = replay?.cursors.get(letters);
+    return replay !== undefined && (stored === undefined || knowsKeptLanes(stored, report));
+  };
   const logs: groupsV1.AssignedLog[] = [];
   const add = (assigned: groupsV1.AssignedLog, stored: StoredCursor, related: readonly KeptJob[]): void => {
     const held = heldLogs.get(assigned.logId);
@@ -52,9 +53,8 @@ export function assignedLogs(
   for (const [logId, stored] of group?.logsOf(id) ?? []) {
     const log = index.get(logId);
     const replays = Object.keys(stored.replayEnds ?? {});
-    // The next request also concerns the replay, and finds out which keys are busy there.
-    const lacksReplay = hasKeyLanes && takesReplays && replays.length > 0 && replay === undefined;
-    if (log === undefined || (lacksReplay && !heldLogs.has(logId))) continue;
+    const mustWait = takesReplays && !replays.every(knowsBusyKeys);
+    if (log === undefined || (mustWait && !heldLogs.has(logId))) continue;
     const retention = log.retentionMs !== undefined && { retentionMs: BigInt(log.retentionMs) };
     const related = replays.flatMap((letters) => keptIn(replay, letters));
     add({ ...assignedOf(log.name, logId, stored), ...retention }, stored, related);

@@ -52,3 +52,23 @@ test.each([
   const { logs } = await groups.member(byKey).sync();
   expect(logs[0]!.jobs).toMatchObject({ busyLanes: [], notes: [{ outcome: { kind } }] });
 });
+
+test('tells the next owner of a log which lanes are busy in its replay', async () => {
+  const { groups } = await keeping({ isInReplay: true });
+  const { logs } = await groups.member(byKey).sync();
+  expect(logs[0]!.jobs).toMatchObject({ busyLanes: [BigInt(job.lane)] });
+});
+
+test.each([
+  { progressFormat: 'log/1', takesNotes: true },
+  { progressFormat: 'key/1', takesNotes: false },
+  { progressFormat: undefined, takesNotes: false },
+])('an owner with %o waits for a kept job in the replay of its log', async (abilities) => {
+  const { groups, end } = await keeping({ isInReplay: true });
+  const next = groups.member({ ...byKey, ...abilities });
+  await next.sync();
+  expect(next.logs).toEqual([]);
+  await end('handled');
+  await next.sync();
+  expect(next.logs).toEqual(['orders/0']);
+});
