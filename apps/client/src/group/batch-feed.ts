@@ -84,7 +84,8 @@ export class BatchFeed {
     const batch = worker.letters.isKnown ? this.ahead.take() : undefined;
     // Lanes know the origins of their records, and their cursor may stay behind for long.
     this.#with.replay?.processed(this.#init.hasLanes ? Number.POSITIVE_INFINITY : worker.cursor);
-    return batch === undefined ? this.#idle() : this.#process(batch);
+    if (batch === undefined) return this.#idle();
+    return this.#init.hasLanes || worker.retries.size === 0 ? this.#process(batch) : this.#processInParts(batch);
   }
 
   /** Waits until the processor can get another batch, but not beyond a monotonic time. */
@@ -116,6 +117,18 @@ export class BatchFeed {
     }
   }
 
+  /** Begins a part at each retry, so that the records before it do not wait for its delay. */
+  async #processInParts(batch: StoredBatch): Promise<void> {
+    const worker = this.#worker;
+    let { firstOffset } = batch;
+    const starts = worker.retries.offsets.filter((offset) => offset > firstOffset && offset < batch.nextOffset);
+    for (const nextOffset of [...starts, batch.nextOffset]) {
+      await this.#process({ ...batch, firstOffset, nextOffset });
+      if (worker.isStopping) return;
+      firstOffset = nextOffset;
+    }
+  }
+
   async #process(batch: StoredBatch): Promise<void> {
     const { processor } = this.#with;
     const worker = this.#worker;
@@ -136,9 +149,8 @@ export class BatchFeed {
 
   /** The rest of `delayMs`, or of a delay that a former owner has begun. Lanes keep their own. */
   #waitMsFor(batch: StoredBatch): number {
-    const { firstOffset, nextOffset } = batch;
     const delayMs = this.#delayMsFor(batch);
-    return this.#init.hasLanes ? delayMs : Math.max(delayMs, this.#worker.retries.waitMsIn(firstOffset, nextOffset));
+    return this.#init.hasLanes ? delayMs : Math.max(delayMs, this.#worker.retries.waitMs(batch.firstOffset));
   }
 
   #delayMsFor({ timeMs }: StoredBatch): number {

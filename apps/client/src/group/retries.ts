@@ -21,6 +21,11 @@ export class Retries {
     return this.#all.size;
   }
 
+  /** In ascending order. */
+  get offsets(): readonly number[] {
+    return [...this.#all.keys()].sort((one, other) => one - other);
+  }
+
   get(offset: number): Retry | undefined {
     return this.#all.get(offset);
   }
@@ -47,19 +52,12 @@ export class Retries {
     return retry === undefined ? 0 : timerMsOf(retry.dueMs - this.#clock.monotonicMs());
   }
 
-  /** As {@link waitMs}, for all records in a range. */
-  waitMsIn(firstOffset: number, nextOffset: number): number {
-    let waitMs = 0;
-    for (const offset of this.#all.keys()) {
-      if (offset >= firstOffset && offset < nextOffset) waitMs = Math.max(waitMs, this.waitMs(offset));
-    }
-    return waitMs;
-  }
-
   /** The progress of a log that is processed in order. Forgets the records before its cursor. */
   progressFrom(cursor: number): Progress | undefined {
     for (const offset of this.#all.keys()) if (offset < cursor) this.#all.delete(offset);
-    const [offset, retry] = [...this.#all].at(-1) ?? [0, undefined];
+    // A former owner with lanes may have left several delays. The log waits for the first one.
+    const offset = this.offsets.find((each) => this.waitMs(each) > 0) ?? [...this.#all.keys()].at(-1) ?? 0;
+    const retry = this.#all.get(offset);
     return retry && { front: offset + 1, lanes: [{ hash: 0, offset, retry }] };
   }
 

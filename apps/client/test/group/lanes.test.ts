@@ -318,6 +318,21 @@ test.each([{}, { handlerTimeoutMs: 5000 }])('each call has its own signal, with 
   expect([new Set(signals).size, ...signals.map(({ aborted }) => aborted)]).toEqual([3, false, true, true]);
 });
 
+test('a worker without lanes waits for each inherited delay only at its record', async () => {
+  const { world, done, start } = backlog(4);
+  const retry = (afterMs: number) => ({ attempts: 0, dueAtMs: world.clock.wallMs() + afterMs, isPostponed: true });
+  const lanes = [undefined, retry(5000), retry(60_000)].map((retry, offset) => ({ hash: offset, offset, retry }));
+  world.progress!.set('jobs', { sequence: 0, data: encodeProgress({ front: 4, lanes }).data, format: 'record/1' });
+  start({}, () => {});
+  await world.pass(2000);
+  const { wait } = world.requests.at(-1)!.held[0]!;
+  expect([done, wait]).toEqual([[0], { reason: 'postponed', untilMs: BigInt(lanes[1]!.retry!.dueAtMs) }]);
+  await world.pass(4000);
+  expect(done).toEqual([0, 1]);
+  await world.pass(55_000);
+  expect([done, world.cursors.get('jobs')]).toEqual([[0, 1, 2], 4]);
+});
+
 test('quick handlers store no progress', async () => {
   const { world, done, work } = backlog(2000);
   await work(5000, { concurrency: 10 }, () => sleep(20, world.clock));
