@@ -193,12 +193,16 @@ export class ProgressSaves {
 
   /** Saves the retries of a log that is processed in order within the former owner's lanes. */
   #continueFormer(former: FormerProgress): void {
-    const lanes = former.lanes.map((lane) => {
-      const tried = lane.hash === this.#tried?.hash ? this.#tried : undefined;
-      const { offset } = tried ?? lane;
-      return { ...lane, offset, retry: (tried ?? lane.retry) && this.#retries.get(offset) };
-    });
-    this.#change({ ...former, lanes }, progressFormatOf(former.by));
+    const tried = this.#tried;
+    const lanes = new Map(
+      former.lanes.map((lane) => [lane.hash, { ...lane, retry: lane.retry && this.#retries.get(lane.offset) }]),
+    );
+    if (tried !== undefined) {
+      lanes.set(tried.hash, { ...lanes.get(tried.hash), ...tried, retry: this.#retries.get(tried.offset) });
+    }
+    // After a join of shares, that record may lie beyond the front of its slot.
+    const fronts = former.fronts?.map((front) => Math.max(front, (tried?.offset ?? -1) + 1));
+    this.#change({ ...former, fronts, lanes: [...lanes.values()] }, progressFormatOf(former.by));
   }
 
   #change(progress: Progress | undefined, format?: string): void {

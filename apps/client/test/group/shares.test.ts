@@ -205,3 +205,25 @@ test.each([1, 'key'] as const)('a worker with concurrency %s hears what a deleti
   await world.pass(3000);
   expect(skipped).toEqual([100 - done.length]);
 });
+
+test('attempts survive handovers between the fronts of joined shares', async () => {
+  const { world, add, done, join, work } = queue(['first']);
+  const former = [join(), join(() => work(1000))];
+  await world.pass(2000);
+  add(keysOf(100));
+  await world.pass(500);
+  for (const { consumer } of former) void consumer.close();
+  await world.pass(2000);
+  const failing = [...Array(100).keys()].find((offset) => offset > 50 && !done.includes(offset));
+  const attempts: number[] = [];
+  const handler: Handler = ({ offset }, { attempt }) => {
+    if (offset === failing && attempts.push(attempt) < 3) throw new Error('refused');
+  };
+  for (let workers = 0; workers < 3; workers += 1) {
+    const { consumer } = join(handler, { concurrency: 1, retryMs: { first: 4000, max: 4000 } });
+    await world.pass(3900);
+    void consumer.close();
+    await world.pass(100);
+  }
+  expect([attempts, ascending(done)]).toEqual([[1, 2, 3], [...Array(101).keys()]]);
+});
