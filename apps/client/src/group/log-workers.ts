@@ -11,7 +11,10 @@ interface WorkedLog extends Partners {
   announced: LogWorker | undefined;
 }
 
-/** How long a seek in a shared log waits for all its keys: longer than a lost machine has them. */
+/**
+ * How long a seek in a shared log waits for all its keys after the consumer's own handlers have
+ * ended. That is longer than a lost machine has them.
+ */
 const seekMsMax = 30_000;
 
 /**
@@ -24,7 +27,7 @@ export class LogWorkers {
   readonly #events: ConsumerEvents;
   /** By the ids of the logs, as the next one. */
   readonly #logs = new Map<string, WorkedLog>();
-  readonly #seeks = new Map<string, { readonly log: string; readonly offset: number; readonly untilMs: number }>();
+  readonly #seeks = new Map<string, { readonly log: string; readonly offset: number; untilMs: number }>();
 
   /** @param runningMax maximum number of running handlers in each log */
   constructor(runningMax: number, { clock, events }: { readonly clock: Clock; readonly events: ConsumerEvents }) {
@@ -88,8 +91,10 @@ export class LogWorkers {
 
   /** Gives up the seeks that have waited too long by this monotonic time. */
   dropSeeks(nowMs: number): void {
-    for (const [id, { log, offset, untilMs }] of this.#seeks) {
-      if (untilMs <= nowMs && this.#seeks.delete(id)) this.#events.warn(seekDropped(log, offset));
+    for (const [id, seek] of this.#seeks) {
+      const isBusy = this.#logs.get(id)?.announced?.busySinceMs !== undefined;
+      if (isBusy) seek.untilMs = this.#clock.monotonicMs() + seekMsMax;
+      if (seek.untilMs <= nowMs && this.#seeks.delete(id)) this.#events.warn(seekDropped(seek.log, seek.offset));
     }
   }
 }

@@ -227,3 +227,24 @@ test('attempts survive handovers between the fronts of joined shares', async () 
   }
   expect([attempts, ascending(done)]).toEqual([[1, 2, 3], [...Array(101).keys()]]);
 });
+
+test('a seek in a shared log waits for a long job of its own worker', async () => {
+  const { world, add, done, errors, join, work } = queue(keysOf(40));
+  let seeker: Consumer<string> | undefined;
+  const workers = [0, 1].map((at) =>
+    join(
+      ({ offset }) => {
+        if (offset < 40 || seeker !== undefined) return;
+        seeker = workers[at]!.consumer;
+        return work(40_000);
+      },
+      { slowHandlerMs: 60_000 },
+    ),
+  );
+  await world.pass(2000);
+  add(['long']);
+  await world.pass(1000);
+  seeker!.seek('in/0', 10);
+  await world.pass(45_000);
+  expect([ascending(done.slice(41)), errors]).toEqual([[...Array(41).keys()].slice(10), []]);
+});
