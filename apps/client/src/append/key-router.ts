@@ -1,4 +1,4 @@
-import { countsOf, type Partitioning, partitioningOf, partitionOf } from '@commitlog/api/client';
+import { countsOf, hasMoved, type Partitioning, partitioningOf, partitionOf } from '@commitlog/api/client';
 import type { RecordInput } from '@commitlog/record';
 import { CommitlogError } from '../errors.js';
 import { invalidCall, rejected } from '../failures.js';
@@ -132,7 +132,7 @@ export class KeyRouter implements SenderRouter {
     for (const [partition, sender] of current) {
       sender.recall((appends) => {
         this.#behind.delete(partition);
-        for (const append of appends) append.entry.follow(this.#appendAgain(append, sender));
+        for (const append of appends) append.entry.follow(this.#appendAgain(append, sender, partition));
       });
     }
   }
@@ -202,12 +202,14 @@ export class KeyRouter implements SenderRouter {
   async #appendAgain(
     { entry, records, expectedOffset }: NewAppend,
     former: Sender,
+    formerPartition: number,
   ): Promise<Appended | readonly Placed[]> {
     const { signal } = entry;
     const isBatch = entry.method === 'appendBatch';
     const [record] = records as [RecordInput];
     // The program has chosen the partition itself.
     if (entry.partition === undefined) {
+      this.#requireUnmoved(records, formerPartition);
       return await (isBatch
         ? former.appendBatch(records, expectedOffset, signal)
         : former.append(record, expectedOffset, signal));
@@ -219,6 +221,16 @@ export class KeyRouter implements SenderRouter {
       throw new CommitlogError('LOG_NOT_FOUND', message, { outcome: 'not-applied', partition });
     }
     return await this.senderOf(partition).append(record, expectedOffset, signal, partition);
+  }
+
+  /**
+   * A partition refuses moved keys only from its fence on. Until then, it would store these records
+   * ahead of earlier ones with the same key, which have just gone to the new partition.
+   */
+  #requireUnmoved(records: readonly RecordInput[], partition: number): void {
+    if (!records.some(({ key }) => key instanceof Uint8Array && hasMoved(key, partition, this.#partitioning))) return;
+    const message = `the log has grown to ${this.#partitioning.count} partitions, and a key has moved out of partition ${partition}: nothing was appended. Append each record to the partition of its key`;
+    throw new CommitlogError('LOG_NOT_FOUND', message, { outcome: 'not-applied' });
   }
 }
 

@@ -6,7 +6,7 @@ import type { SenderSettings } from '../../src/append/pending-appends.js';
 import type { BatchPosition } from '../../src/append/pending-batch.js';
 import { Sender } from '../../src/append/sender.js';
 import { SeededRandom, VirtualClock } from './network.js';
-import { openSender } from './scripted-transport.js';
+import { openSender, outcomeOf } from './scripted-transport.js';
 
 /** Partitions behind connections that break. The batches of a broken one still arrive, late. */
 class GrowingLog {
@@ -118,4 +118,20 @@ test.each([false, true])('opens a new epoch only if a refused batch has a late c
   sender.answered(keyMoved('orders', 0, partitioningOf([1, 2], 'crc32')));
   await clock.pass(200);
   expect([transport.opens, sender.pending, router.senderOf(1).pending]).toEqual([hasCopy ? 2 : 1, 0, 1]);
+});
+
+test.each([
+  { key: 'a', sent: [], outcome: { code: 'LOG_NOT_FOUND', outcome: 'not-applied' } },
+  { key: 'd', sent: ['d', 'd', 'e'], outcome: {} },
+])('a waiting atomic batch does not overtake its key after a growth: $key', async ({ key, sent, outcome }) => {
+  const { sender, transport, clock, opened } = openSender();
+  const router = new KeyRouter({ count: 1, hash: 'crc32' }, (at) => (at === 0 ? sender : openSender().sender));
+  const recordOf = (text: string) => ({ key: Buffer.from(text), value: Buffer.from(text), time: 0 });
+  void router.append(key, recordOf(key));
+  const batch = outcomeOf(router.appendAtomically([recordOf(key), recordOf('e')]));
+  // Only the key `a` moves. Partition 0 has no fence yet, so it would accept that key.
+  router.grown(partitioningOf([1, 2], 'crc32'));
+  await clock.pass(0);
+  opened();
+  expect([transport.sent.flatMap(({ values }) => values), batch]).toEqual([sent, outcome]);
 });
