@@ -20,7 +20,7 @@ async function powerCut() {
   for (const name of names.slice(1)) await node.client.logs.create(name);
   const values: string[] = [];
   const cutsBatches = async () => {
-    const value = `value ${values.length}`;
+    const value = `value ${values.length};`;
     values.push(value);
     await Promise.all(names.map((name) => node.client.log(name).append(value)));
     if (!(await readIdentity(running, { files }))?.hasJournal) return false;
@@ -28,19 +28,24 @@ async function powerCut() {
     // Synchronous, so that the node writes nothing meanwhile.
     cpSync(running, crashed, { recursive: true, filter: (path) => !basename(path).startsWith('LOCK') });
     const logs = await readdir(join(crashed, 'logs'));
-    const lost = await Promise.all(logs.map((log) => dropUnsynced(join(crashed, 'logs', log, 'log'), value)));
-    return lost.every(Boolean);
+    const segments = await Promise.all(logs.map((log) => dropUnsynced(join(crashed, 'logs', log, 'log'))));
+    const journal = await readFile(join(crashed, 'JOURNAL'), 'latin1');
+    // Before the journal began, each log synced its segment, and SYNCED may not say so yet. No
+    // power cut removes those values.
+    const lost = values.filter((each) => segments.some((segment) => !segment.includes(each)));
+    const isJournaled = (each: string) => journal.split(each).length > names.length;
+    return segments.every((segment) => !segment.includes(value)) && lost.every(isJournaled);
   };
   await expect.poll(cutsBatches, patiently).toBe(true);
   await node.stop();
   return { root, running, crashed, values };
 }
 
-/** Cuts the last segment where SYNCED says. Returns whether that has removed the value. */
-async function dropUnsynced(dir: string, value: string): Promise<boolean> {
+/** Cuts the last segment where SYNCED says, and returns what is left of it. */
+async function dropUnsynced(dir: string): Promise<Buffer> {
   const { file, bytes } = (await inspectLog({ dir }, { files })).segments.at(-1)!;
   await truncate(join(dir, file), bytes);
-  return !(await readFile(join(dir, file))).includes(value);
+  return await readFile(join(dir, file));
 }
 
 async function contentAt(dir: string, settings = {}): Promise<string[][]> {
