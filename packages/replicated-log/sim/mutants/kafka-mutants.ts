@@ -7,71 +7,77 @@ function planted(name: string, trap: string, file: string, find: string, replace
   return { name: `kafka-${name}`, trap, isRare: !quick.includes(name), patches: [{ file, find, replace }] };
 }
 
-const reign = 'replicated-log/src/append/reign.ts';
+const leaderState = 'replicated-log/src/append/leader-state.ts';
 
 /** Planted bugs in the rules for producers that register themselves. */
 export const kafkaMutants: readonly Mutant[] = [
   planted(
     'epoch-begins-anywhere',
     'the second batch registers a producer whose first batch is missing',
-    reign,
+    leaderState,
     'if (isNew && isFirst)',
     'if (isNew)',
   ),
-  planted('higher-epoch-refused', 'a producer cannot raise its epoch itself', reign, 'epoch > known.epoch', 'false'),
+  planted(
+    'higher-epoch-refused',
+    'a producer cannot raise its epoch itself',
+    leaderState,
+    'epoch > known.epoch',
+    'false',
+  ),
   planted(
     'epoch-registered-twice',
     'a retry of the first batch registers its epoch again, and the sequences are forgotten',
-    reign,
+    leaderState,
     'epoch > known.epoch',
     'epoch >= known.epoch',
   ),
   planted(
     'lower-epoch-registered',
     'a late first batch brings its former epoch back',
-    reign,
+    leaderState,
     'epoch > known.epoch',
     'epoch !== known.epoch',
   ),
   planted(
     'id-of-another-subject-taken',
     'a higher epoch takes an id from its subject',
-    reign,
+    leaderState,
     'known.subject === subject && epoch',
     'epoch',
   ),
   planted(
     'opened-id-taken',
     'a batch registers the id of an opened producer',
-    reign,
+    leaderState,
     'if (!isSelfChosen(id))',
     'if (false)',
   ),
   planted(
     'registered-before-the-checks',
     'a batch that is refused later has raised the epoch in the view of the leader',
-    reign,
+    leaderState,
     '    if (isNew && isFirst)',
     "    if (isNew && isFirst) this.#producers.opened({ id, epoch, subject, name: '' }, 0);\n    if (isNew && isFirst)",
   ),
   planted(
     'registration-in-flight-is-unknown',
     'a producer is unknown until its registration has a position',
-    reign,
+    leaderState,
     'if (item.registration?.id) item.applyTo(this.#producers);',
     '',
   ),
   planted(
     'registration-applied-after-its-batches',
     'the position of a registration erases the batches that were proposed with it',
-    reign,
+    leaderState,
     'item.registration?.id === 0 &&',
     'item.registration !== undefined &&',
   ),
   planted(
     'sequence-does-not-wrap',
     'the batch after the last sequence is taken for an old one',
-    reign,
+    leaderState,
     'if (known?.epoch === producerEpochOf(batch)) {',
     'if (false) {',
   ),

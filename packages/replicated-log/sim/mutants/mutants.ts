@@ -196,7 +196,7 @@ const uncompactedMutants: readonly Mutant[] = [
     ],
   },
   {
-    name: 'reign-begins-at-once',
+    name: 'leader-begins-at-once',
     trap: 'a new leader judges retries before it has applied what it found in its log',
     isRare: true,
     patches: [{ file: 'replicated-log/src/append/appender.ts', find: 'await group.read();', replace: '' }],
@@ -207,7 +207,7 @@ const uncompactedMutants: readonly Mutant[] = [
     isRare: true,
     patches: [
       {
-        file: 'replicated-log/src/append/reign.ts',
+        file: 'replicated-log/src/append/leader-state.ts',
         find: 'this.#producers.appended(id, producerEpochOf(batch), placeless);',
         replace: '',
       },
@@ -218,7 +218,7 @@ const uncompactedMutants: readonly Mutant[] = [
     trap: 'what Raft refused counts as in the log',
     patches: [
       {
-        file: 'replicated-log/src/append/reign.ts',
+        file: 'replicated-log/src/append/leader-state.ts',
         find: 'this.#flight.remove(refused);\n    this.dropViews();',
         replace: 'this.#flight.remove(refused);',
       },
@@ -273,7 +273,9 @@ const uncompactedMutants: readonly Mutant[] = [
   {
     name: 'request-in-flight-is-new',
     trap: 'an HTTP request that arrives twice at once is appended twice',
-    patches: [{ file: 'replicated-log/src/append/reign.ts', find: 'this.#requests.apply(item.change);', replace: '' }],
+    patches: [
+      { file: 'replicated-log/src/append/leader-state.ts', find: 'this.#requests.apply(item.change);', replace: '' },
+    ],
   },
   {
     name: 'closing-without-records-ignored',
@@ -291,7 +293,7 @@ const uncompactedMutants: readonly Mutant[] = [
     trap: 'a conditional append goes wherever the log ends',
     patches: [
       {
-        file: 'replicated-log/src/append/reign.ts',
+        file: 'replicated-log/src/append/leader-state.ts',
         find: 'expectedOffset === this.#nextOffset)',
         replace: 'expectedOffset !== -1)',
       },

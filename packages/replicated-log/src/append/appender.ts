@@ -8,8 +8,8 @@ import { isShared, type ProducerOwner, type Registration } from '../producers/pr
 import type { LogState } from '../state/log-state.js';
 import type { ChainLink } from './append-chain.js';
 import { type BatchPosition, InFlight } from './in-flight.js';
+import type { BatchTerms, Judgement, LeaderState, Opening } from './leader-state.js';
 import { type AppendedLog, Leadership } from './leadership.js';
-import type { BatchTerms, Judgement, Opening, Reign } from './reign.js';
 
 export interface DataToAppend extends BatchTerms {
   readonly kind: 'data';
@@ -48,7 +48,7 @@ interface Waiting {
 
 /** A batch that will be proposed. */
 interface Accepted {
-  readonly reign: Reign;
+  readonly leaderState: LeaderState;
   readonly item: InFlight;
   readonly batch: Buffer;
   /** The group's entry: the batch itself, or an entry that contains it. */
@@ -139,7 +139,7 @@ export class Appender {
 
   /** Whether the leader's view of a log refers to the tables of its state. */
   holdsTablesOf(log: AppendedLog): boolean {
-    return this.#leadership?.hasReign(log) === true;
+    return this.#leadership?.hasStateOf(log) === true;
   }
 
   /** Called when a log has left the group. */
@@ -283,30 +283,30 @@ export class Appender {
     }
     this.#waiting = this.#waiting.slice(taken);
     const placed = this.#with.group.proposeAll(judged.map(({ entry }) => entry));
-    const itemsOf = new Map<Reign, InFlight[]>();
-    for (const [at, { reign, item, batch, entry, link }] of judged.entries()) {
+    const itemsOf = new Map<LeaderState, InFlight[]>();
+    for (const [at, { leaderState, item, batch, entry, link }] of judged.entries()) {
       const { index: entryIndex, outcome } = placed[at]!;
       if (entryIndex === null) link?.refuse();
-      else if (entry !== batch) reign.place(batch, entry);
+      else if (entry !== batch) leaderState.place(batch, entry);
       const index = entryIndex === null ? null : indexOf(batch);
       item.proposed(batch, index);
       outcome.then(
         (result) => (result.kind === 'committed' ? item.committed() : item.failed(this.#errorOf(result))),
         (error: unknown) => item.failed(error),
       );
-      const items = itemsOf.get(reign);
-      if (items === undefined) itemsOf.set(reign, [item]);
+      const items = itemsOf.get(leaderState);
+      if (items === undefined) itemsOf.set(leaderState, [item]);
       else items.push(item);
     }
-    for (const [reign, items] of itemsOf) reign.proposed(items);
+    for (const [leaderState, items] of itemsOf) leaderState.proposed(items);
   }
 
   /** @param judged receives the batches to propose, unless the append has its answer without one */
   #judge(waiting: Waiting, leadership: Leadership, judged: Accepted[]): void {
     const { log, wanted } = waiting;
-    const reign = leadership.reignOf(log);
+    const leaderState = leadership.stateOf(log);
     waiting.isProposed = true;
-    const judgement = this.#judgementOf(waiting, leadership, reign);
+    const judgement = this.#judgementOf(waiting, leadership, leaderState);
     if (judgement.kind === 'answer') this.#settle(waiting, Promise.resolve(judgement.result), asDuplicate);
     if (judgement.kind === 'refuse') {
       linkOf(wanted)?.refuse();
@@ -314,15 +314,15 @@ export class Appender {
     }
     if (judgement.kind !== 'propose') {
       if (wanted.kind === 'data') this.#with.format.release(wanted.batch);
-      if (reign.isIdle) leadership.forget(log);
+      if (leaderState.isIdle) leadership.forget(log);
       return;
     }
-    const opening = wanted.kind === 'open' ? this.#openingOf(wanted.owner, reign) : undefined;
+    const opening = wanted.kind === 'open' ? this.#openingOf(wanted.owner, leaderState) : undefined;
     const registration = opening?.registration;
-    // This may throw, so it comes before the reign counts any batch.
-    const accepted = acceptedOf(log, reign, batchOf(wanted, registration, log.state), registration);
+    // This may throw, so it comes before the leader's state counts any batch.
+    const accepted = acceptedOf(log, leaderState, batchOf(wanted, registration, log.state), registration);
     const first = judgement.registration;
-    if (first !== undefined) accept(acceptedOf(log, reign, encodeRegistration(first), first), judged);
+    if (first !== undefined) accept(acceptedOf(log, leaderState, encodeRegistration(first), first), judged);
     accepted.link = linkOf(wanted);
     accept(accepted, judged);
     const { item } = accepted;
@@ -336,21 +336,21 @@ export class Appender {
   }
 
   /** Adds the rules of the whole group to those of one log. */
-  #judgementOf(waiting: Waiting, leadership: Leadership, reign: Reign): Judgement {
+  #judgementOf(waiting: Waiting, leadership: Leadership, leaderState: LeaderState): Judgement {
     const { log, wanted } = waiting;
-    const judgement = judgementOf(waiting, reign);
+    const judgement = judgementOf(waiting, leaderState);
     if (judgement.kind !== 'propose') return judgement;
-    if (wanted.kind === 'data' && leadership.isExpiring(wanted.batch, reign))
+    if (wanted.kind === 'data' && leadership.isExpiring(wanted.batch, leaderState))
       return { kind: 'refuse', error: expiring() };
     const isCarried = log.entryOf !== undefined;
     const isNamed = wanted.kind === 'open' && wanted.owner.isTemporary !== true && isShared(wanted.owner);
     const isFull = isCarried && this.#with.isCrowded(isNamed) && log.state.producerCount >= producersGranted;
-    return isFull && addsProducer(wanted, reign) ? { kind: 'refuse', error: crowded() } : judgement;
+    return isFull && addsProducer(wanted, leaderState) ? { kind: 'refuse', error: crowded() } : judgement;
   }
 
-  #openingOf(owner: ProducerOwner, reign: Reign): Opening {
+  #openingOf(owner: ProducerOwner, leaderState: LeaderState): Opening {
     const { canExpireProducers, newProducerId } = this.#with;
-    const opening = reign.opening(owner, newProducerId);
+    const opening = leaderState.opening(owner, newProducerId);
     // Earlier releases ignore both fields, and all members need the same table.
     const registration: Registration = canExpireProducers()
       ? { ...opening.registration, isDated: true }
@@ -415,13 +415,18 @@ function abortable(appended: Promise<Appended>, waiting: Waiting, signal: AbortS
 }
 
 /** @throws BatchError if the batch does not fit into an entry of the group */
-function acceptedOf(log: AppendedLog, reign: Reign, batch: Buffer, registration: Registration | undefined): Accepted {
+function acceptedOf(
+  log: AppendedLog,
+  leaderState: LeaderState,
+  batch: Buffer,
+  registration: Registration | undefined,
+): Accepted {
   const entry = log.entryOf?.(batch) ?? batch;
-  return { reign, batch, entry, item: new InFlight(batch, registration), link: undefined };
+  return { leaderState, batch, entry, item: new InFlight(batch, registration), link: undefined };
 }
 
 function accept(accepted: Accepted, judged: Accepted[]): void {
-  accepted.reign.add(accepted.item, accepted.batch);
+  accepted.leaderState.add(accepted.item, accepted.batch);
   judged.push(accepted);
 }
 
@@ -429,22 +434,22 @@ function linkOf(wanted: Wanted): ChainLink | undefined {
   return wanted.kind === 'data' ? wanted.link : undefined;
 }
 
-function judgementOf({ log, wanted }: Waiting, reign: Reign): Judgement {
-  if (linkOf(wanted)?.mayFollow(reign.term) === false) return { kind: 'refuse', error: brokenChain() };
+function judgementOf({ log, wanted }: Waiting, leaderState: LeaderState): Judgement {
+  if (linkOf(wanted)?.mayFollow(leaderState.term) === false) return { kind: 'refuse', error: brokenChain() };
   if (log.isFrozen?.() === true) return { kind: 'refuse', error: frozen() };
-  const judgement = judgementByContent(log, wanted, reign);
+  const judgement = judgementByContent(log, wanted, leaderState);
   // Any batch would create the log again. The log need not be closed on this member: a snapshot
   // may have replaced both the closing and the removal. A retry of records keeps its answer.
   const isRefused = log.isRemoved?.() === true && (wanted.kind !== 'data' || judgement.kind === 'propose');
   return isRefused ? { kind: 'refuse', error: removed(log.state.applied.nextOffset) } : judgement;
 }
 
-function judgementByContent(log: AppendedLog, wanted: Wanted, reign: Reign): Judgement {
-  if (wanted.kind === 'open') return reign.judgeOpening(wanted.owner);
+function judgementByContent(log: AppendedLog, wanted: Wanted, leaderState: LeaderState): Judgement {
+  if (wanted.kind === 'open') return leaderState.judgeOpening(wanted.owner);
   if (wanted.kind !== 'data') return { kind: 'propose' };
   const { batch, expectedMetadata = log.state.metadata, isRequest } = wanted;
   if (expectedMetadata !== log.state.metadata) return { kind: 'refuse', error: metadataMismatch() };
-  const judgement = isRequest ? reign.judgeRequest(batch) : reign.judge(batch, wanted);
+  const judgement = isRequest ? leaderState.judgeRequest(batch) : leaderState.judge(batch, wanted);
   // A batch that is in the log already keeps its result, even if the rules are stricter now.
   const error = judgement.kind === 'propose' ? (wanted.refusalIfNew ?? sizeRefusalOf(log, batch)) : undefined;
   // A newer leader may have appended an earlier copy, or raised the limit. With `after`, this
@@ -453,9 +458,9 @@ function judgementByContent(log: AppendedLog, wanted: Wanted, reign: Reign): Jud
 }
 
 /** @param wanted has passed the checks of its log */
-function addsProducer(wanted: Wanted, reign: Reign): boolean {
-  if (wanted.kind === 'open') return reign.holderOf(wanted.owner) === undefined;
-  return wanted.kind === 'data' && producerIdOf(wanted.batch) !== 0 && reign.senderOf(wanted.batch) === undefined;
+function addsProducer(wanted: Wanted, leaderState: LeaderState): boolean {
+  if (wanted.kind === 'open') return leaderState.holderOf(wanted.owner) === undefined;
+  return wanted.kind === 'data' && producerIdOf(wanted.batch) !== 0 && leaderState.senderOf(wanted.batch) === undefined;
 }
 
 function sizeRefusalOf(log: AppendedLog, batch: Buffer): ReplicatedLogError | undefined {

@@ -3,7 +3,7 @@ import type { Term } from '@commitlog/raft';
 import { type Expiry, isExpired } from '../producers/expiry.js';
 import type { LogState } from '../state/log-state.js';
 import type { InFlight } from './in-flight.js';
-import { Reign } from './reign.js';
+import { LeaderState } from './leader-state.js';
 
 /** A log to which the leader of a Raft group appends. */
 export interface AppendedLog {
@@ -31,7 +31,7 @@ export interface AppendedLog {
  */
 export class Leadership {
   readonly term: Term;
-  readonly #reigns: Map<AppendedLog, Reign> = new Map();
+  readonly #states: Map<AppendedLog, LeaderState> = new Map();
   /** The expiries that are proposed and not applied, with the group's own log, which has them. */
   readonly #expiries: Map<InFlight, { readonly expiry: Expiry; readonly log: AppendedLog }> = new Map();
 
@@ -40,18 +40,18 @@ export class Leadership {
   }
 
   /** The view of one log. It lasts until the log has no proposals in flight. */
-  reignOf(log: AppendedLog): Reign {
-    let reign = this.#reigns.get(log);
-    if (reign === undefined) {
-      reign = new Reign(this.term, log.state);
+  stateOf(log: AppendedLog): LeaderState {
+    let leaderState = this.#states.get(log);
+    if (leaderState === undefined) {
+      leaderState = new LeaderState(this.term, log.state);
       // A log that has left accepts no batch, and `forget` may not be called for it again.
-      if (log.hasLeft?.() !== true) this.#reigns.set(log, reign);
+      if (log.hasLeft?.() !== true) this.#states.set(log, leaderState);
     }
-    return reign;
+    return leaderState;
   }
 
-  hasReign(log: AppendedLog): boolean {
-    return this.#reigns.has(log);
+  hasStateOf(log: AppendedLog): boolean {
+    return this.#states.has(log);
   }
 
   /** Notes an expiry that will be proposed. */
@@ -65,30 +65,30 @@ export class Leadership {
    * Whether an expiry in flight may forget the producer of a batch. The batch must not follow it,
    * because the log would store it without its sequence, and not recognise a retry.
    */
-  isExpiring(batch: Buffer, reign: Reign): boolean {
-    const producer = this.#expiries.size === 0 ? undefined : reign.senderOf(batch);
+  isExpiring(batch: Buffer, leaderState: LeaderState): boolean {
+    const producer = this.#expiries.size === 0 ? undefined : leaderState.senderOf(batch);
     return producer !== undefined && [...this.#expiries.values()].some(({ expiry }) => isExpired(producer, expiry));
   }
 
   /** Handles newly applied entries of a log. */
   applied(log: AppendedLog): void {
-    const reign = this.#reigns.get(log);
-    reign?.applied();
-    if (reign?.isIdle === true) this.#reigns.delete(log);
+    const leaderState = this.#states.get(log);
+    leaderState?.applied();
+    if (leaderState?.isIdle === true) this.#states.delete(log);
     for (const [item, proposed] of this.#expiries) {
       if (proposed.log !== log || item.index > log.state.applied.index) continue;
       this.#expiries.delete(item);
-      for (const each of this.#reigns.values()) each.dropViews();
+      for (const each of this.#states.values()) each.dropViews();
     }
   }
 
   /** Drops the view of a log that has left the group, or has no proposals in flight. */
   forget(log: AppendedLog): void {
-    this.#reigns.delete(log);
+    this.#states.delete(log);
   }
 
   /** Frees memory that the next append can derive again. */
   rest(): void {
-    for (const [log, { isIdle }] of this.#reigns) if (isIdle) this.#reigns.delete(log);
+    for (const [log, { isIdle }] of this.#states) if (isIdle) this.#states.delete(log);
   }
 }

@@ -3,8 +3,8 @@ import type { Archiving } from '../archive/archive-types.js';
 import type { Expiry } from '../producers/expiry.js';
 import type { ProducerOwner } from '../producers/producer.js';
 import type { Appended, Appender, DataToAppend } from './appender.js';
+import type { Opening } from './leader-state.js';
 import type { AppendedLog } from './leadership.js';
-import type { Opening } from './reign.js';
 
 /** Appends to one of the logs of a Raft group, on the leader. */
 export class LogAppender {

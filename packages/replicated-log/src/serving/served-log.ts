@@ -5,8 +5,8 @@ import { appendTimeOf, countOf, type RecordView, recordsFrom } from '@commitlog/
 import type { AppendChain } from '../append/append-chain.js';
 import type { DataToAppend } from '../append/appender.js';
 import type { AppendResult } from '../append/in-flight.js';
+import { RequestRefusal } from '../append/leader-state.js';
 import type { LogAppender } from '../append/log-appender.js';
-import { RequestRefusal } from '../append/reign.js';
 import type { ArchivedObject, ArchiveObjects, ArchiveStatus, TimeSearch } from '../archive/archive-types.js';
 import type { CompactionProgress, CompactionStatus, Compactor } from '../compaction/compactor.js';
 import { noBucket, ReplicatedLogError, requireInteger } from '../errors.js';

@@ -1,6 +1,6 @@
 import { admitBatch, baseSequenceOf } from '@commitlog/record';
 import { describe, expect, test } from 'vitest';
-import { Reign } from '../../src/append/reign.js';
+import { LeaderState } from '../../src/append/leader-state.js';
 import { encodeRequest, type ReplicatedLog, randomProducerId, type ServedLog } from '../../src/index.js';
 import { decodeProducers, encodeProducers } from '../../src/producers/producer-codec.js';
 import { ProducerTable } from '../../src/producers/producer-table.js';
@@ -125,7 +125,11 @@ test('continues after sequence 2^31 − 1 with a header whose checksum is right'
   state.producers.opened({ id: producerId, epoch: 0, subject: '', name: '' }, 1);
   state.producers.appended(producerId, 0, { sequence: 0, count: 2 ** 31, baseOffset: 0, term: 1, appendTime: 0 });
   const batch = batchOf(['a'], { producerId, producerEpoch: 0 }, 0);
-  const judgement = new Reign(1, state).judge(batch, { subject: '', expectedOffset: undefined, sequenceBits: 31 });
+  const judgement = new LeaderState(1, state).judge(batch, {
+    subject: '',
+    expectedOffset: undefined,
+    sequenceBits: 31,
+  });
   expect([judgement, baseSequenceOf(batch)]).toEqual([{ kind: 'propose' }, 2 ** 31]);
   expect(() => admitBatch(batch)).not.toThrow();
 });

@@ -82,7 +82,7 @@ export interface Opening {
  * committed and applied, so that only its own proposals are uncommitted. It is needed only while
  * some of them are in flight.
  */
-export class Reign {
+export class LeaderState {
   readonly term: Term;
   readonly #state: LogState;
   readonly #flight: Flight = new Flight();
