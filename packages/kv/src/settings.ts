@@ -1,5 +1,6 @@
 import type { GroupInit, MemberId, Problem, RaftHost, Role, Term } from '@commitlog/raft';
 import { batchBytesMaxDefault } from '@commitlog/record';
+import type { DiskBudget } from '@commitlog/replicated-log';
 import type { Clock, Files, Random } from '@commitlog/runtime';
 import { invalid } from './errors.js';
 import type { HistoryLimits } from './state/history.js';
@@ -65,6 +66,8 @@ export interface KvStoreComponents {
   readonly files: Files;
   readonly clock: Clock;
   readonly random: Random;
+  /** Pass that of the logs on this disk, so that their jobs leave space for the next snapshot. */
+  readonly diskBudget?: DiskBudget | undefined;
   /** Whether all members reserve space for `seriesPrefixes`. Default: true. */
   readonly hasSeriesReserves?: () => boolean;
   /** Called when the role, term or leader changed. */

@@ -37,6 +37,6 @@ export class CarrierLimits {
   }
 
   #copiedBytes(kind: 'cleaning' | 'gathering' | 'erasing'): number {
-    return this.#members.reduce((sum, { budget }) => sum + (budget?.costs[kind].bytes ?? 0), 0);
+    return this.#members.reduce((sum, { housekeeper }) => sum + (housekeeper?.costs.get(kind)?.bytes ?? 0), 0);
   }
 }

@@ -3,7 +3,7 @@ import { memberId, RaftError, RaftHost } from '@commitlog/raft';
 import { type ProcessComponents, SimulatedMember, storageIdOf } from '@commitlog/simulation/cluster';
 import type { LogMember } from '../src/conformance/index.js';
 import {
-  BackgroundBudget,
+  Housekeeper,
   ReplicatedLog,
   type ReplicatedLogComponents,
   type ReplicatedLogSettings,
@@ -25,7 +25,7 @@ const groupBytes = 16_384;
 /** A node with its replicated log. */
 export class Member extends SimulatedMember<ReplicatedLog, Plan> {
   /** That of its last process. */
-  budget: BackgroundBudget | undefined;
+  housekeeper: Housekeeper | undefined;
 
   /** The log that it serves, while it runs. */
   get log(): ReplicatedLog | undefined {
@@ -55,7 +55,7 @@ export class Member extends SimulatedMember<ReplicatedLog, Plan> {
     const nodes = ['a', 'b', 'c', 'd', 'e'].slice(0, plan.members);
     const founders = { voters: nodes.map((node) => memberId(node, storageIdOf(0))), learners: [] };
     const retainedBytes = plan.isCarried ? groupBytes : plan.retainedBytes;
-    this.budget = new BackgroundBudget(components);
+    this.housekeeper = new Housekeeper({ clock: components.clock });
     const opening = this.openLog(
       {
         ...{ id: 'log', node: this.node, dir, storageId: storageIdOf(this.wipes) },
@@ -73,7 +73,7 @@ export class Member extends SimulatedMember<ReplicatedLog, Plan> {
         scrub: { bytesPerSecond: plan.scrubBytesPerSecond, everyMs: scrubEveryMs },
         raft: { electionTimeoutMs, heartbeatMs: 100, readTimeoutMs: 1500 },
       },
-      { host, budget: this.budget, canExpireProducers: () => plan.hasExpiry, ...components },
+      { host, housekeeper: this.housekeeper, canExpireProducers: () => plan.hasExpiry, ...components },
     );
     return { host, opening };
   }

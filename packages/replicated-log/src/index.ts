@@ -29,12 +29,6 @@ export type {
   ArchiveStatus,
   GarbageNote,
 } from './archive/archive-types.js';
-export {
-  BackgroundBudget,
-  type BackgroundCost,
-  type BackgroundKind,
-  type BackgroundRequest,
-} from './background-budget.js';
 export type { FrozenLog, MovedLog } from './carried/move-source.js';
 export type { CarrierUsage, CleaningSettings } from './cleaning/carrier-cleaner.js';
 export type {
@@ -43,9 +37,7 @@ export type {
   CompactionSettings,
   CompactionStatus,
 } from './compaction/compactor.js';
-export { CompactionPace } from './compaction/pace.js';
 export type { CompactionPolicy } from './compaction/run.js';
-export { CompactionSpace, type CompactionSpaceComponents, type DiskSpace } from './compaction/space.js';
 export { type MoveSettings, MoveWriter, moveLog } from './copies/moved-log.js';
 export { RestoredCarrier, type RestoredRecords, type RestoreSettings, restoreLog } from './copies/restored-log.js';
 export {
@@ -68,9 +60,25 @@ export {
   storedExtent,
 } from './copies/stored-log.js';
 export { continueAlone, type SurvivingEnds, type SurvivorSettings } from './copies/survivor.js';
+// oxlint-disable typescript/no-deprecated -- released programs use them
+// oxlint-enable typescript/no-deprecated
+/** @internal */
+export {
+  BackgroundBudget,
+  type BackgroundCost,
+  type BackgroundKind,
+  type BackgroundRequest,
+  CompactionPace,
+  CompactionSpace,
+  type CompactionSpaceComponents,
+  ownersOf,
+  ScrubPace,
+} from './deprecated-paces.js';
 export { BatchFormat, type BatchFormatComponents } from './entries/batch-format.js';
 export type { CompactionRun } from './entries/switch-batch.js';
 export { ReplicatedLogError, type ReplicatedLogErrorCode, type ReplicatedLogErrorFields } from './errors.js';
+export { Housekeeper, type HousekeeperComponents } from './housekeeping/housekeeper.js';
+export type { JobCost, JobFailure, JobKind, StepRequest, Turn } from './housekeeping/job.js';
 /** @internal */
 export { NodeArchive } from './objects/node-archive.js';
 export { archivedBatches } from './objects/stored-archive.js';
@@ -102,6 +110,9 @@ export type {
   ServedLog,
 } from './serving/served-log.js';
 export type { ReplicatedLogComponents, ReplicatedLogSettings } from './settings.js';
+export { DiskBudget, type DiskBudgetComponents, type DiskPlace } from './space/disk-budget.js';
+export type { DiskSpace } from './space/disk-space.js';
+export type { DiskOutlook } from './space/disk-trend.js';
 export { type DerivedState, decodeState, encodeState, stateFrom } from './state/derived-state.js';
 export type { LogState } from './state/log-state.js';
 export { type TimeRange, TimeRanges } from './state/time-ranges.js';
@@ -110,7 +121,7 @@ export { memberIdBytesMax } from './storage/founding.js';
 export { logMachine } from './storage/log-machine.js';
 export { LogStorage, type LogStorageComponents, type LogStorageSettings } from './storage/log-storage.js';
 export { Reserve, type ReserveOptions } from './storage/reserve.js';
-export { ScrubPace, type ScrubProblem, type ScrubProgress, type ScrubSettings } from './storage/scrub.js';
+export type { ScrubProblem, ScrubProgress, ScrubSettings } from './storage/scrub.js';
 export { SideFile } from './storage/side-file.js';
 export { type Snapshot, SnapshotFile } from './storage/snapshot-file.js';
 export { mayContain } from './storage/term-runs.js';

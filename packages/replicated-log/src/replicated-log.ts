@@ -4,28 +4,25 @@ import { batchBytesMaxDefault } from '@commitlog/record';
 import { Appender } from './append/appender.js';
 import type { AppendedLog } from './append/leadership.js';
 import { LogAppender } from './append/log-appender.js';
-import { Archiver } from './archiving/archiver.js';
-import { BackgroundBudget } from './background-budget.js';
 import { CarriedProducers } from './carried/carried-producers.js';
-import { CarrierCleaner, type CarrierUsage } from './cleaning/carrier-cleaner.js';
-import { Compactor, checkedCompaction } from './compaction/compactor.js';
+import type { CarrierUsage } from './cleaning/carrier-cleaner.js';
+import { checkedCompaction } from './compaction/compactor.js';
 import { type SurvivingEnds, survivingEnds } from './copies/survivor.js';
 import { carriedOverheadBytes } from './entries/carried-batch.js';
 import { closed, failed, ReplicatedLogError } from './errors.js';
+import { LogJobs } from './log-jobs.js';
 import { randomOpenedId } from './producers/producer-table.js';
 import { Reader } from './read/reader.js';
-import { ProducerExpiry } from './retention/producer-expiry.js';
-import { Retention } from './retention/retention.js';
-import { TrimmedSpace } from './retention/trimmed-space.js';
 import { Administration, type TrimOptions } from './serving/administration.js';
 import type { CarriedLog } from './serving/carried-log.js';
 import { type CarriedSize, Carrier } from './serving/carrier.js';
 import { ServedLog } from './serving/served-log.js';
 import type { ReplicatedLogComponents, ReplicatedLogSettings } from './settings.js';
+import type { CopyRequest } from './space/disk-budget.js';
 import { NewestBatches } from './state/newest-batches.js';
 import { logMachine } from './storage/log-machine.js';
 import { LogStorage } from './storage/log-storage.js';
-import { Scrub, ScrubPace, type ScrubProgress } from './storage/scrub.js';
+import type { ScrubProgress } from './storage/scrub.js';
 
 const pendingBytesMaxDefault = 32 * 1024 * 1024;
 /** With more bytes than this, the fixed cost of a read from the disk does not matter. */
@@ -47,20 +44,10 @@ export class ReplicatedLog extends ServedLog {
   readonly #own: AppendedLog;
   readonly #appender: Appender;
   readonly #reader: Reader;
-  readonly #retention: Retention;
-  readonly #space: TrimmedSpace;
-  readonly #cleaner: CarrierCleaner;
-  readonly #newCompactor: () => Compactor;
-  /** Returns `undefined` for a log that neither has an archive nor is to get one. */
-  readonly #newArchiver: () => Archiver | undefined;
-  readonly #scrub: Scrub;
   readonly #committed: Watermark;
   readonly #carrier: Carrier;
   readonly #carriedProducers: CarriedProducers;
-  readonly #expiry: ProducerExpiry;
-  #compactor: Compactor | undefined;
-  #archiver: Archiver | undefined;
-  #isEnded = false;
+  readonly #jobs: LogJobs;
   #closing: Promise<void> | undefined;
 
   private constructor(
@@ -69,150 +56,84 @@ export class ReplicatedLog extends ServedLog {
     settings: ReplicatedLogSettings,
     components: ReplicatedLogComponents,
   ) {
-    const { host, files, clock, random, turns, scrubPace, moves, isClockTrusted = () => true } = components;
-    const {
-      isRetentionCurrent = async () => true,
-      canExpireProducers = () => false,
-      onProblem = () => {},
-    } = components;
+    const { host, clock, random, turns, moves, canExpireProducers = () => false } = components;
     const { log, state, format, carried } = storage;
-    const { pendingBytesMax = pendingBytesMaxDefault, retention = {}, scrub = { bytesPerSecond: 0 } } = settings;
-    const { batchBytesMax = batchBytesMaxDefault, appendBytesMax = () => batchBytesMax } = settings;
-    const reportDamage = (): boolean => {
-      const unreadable = storage.unreadable(reportedMax);
-      group.reportUnreadable(unreadable);
-      return unreadable.length < reportedMax;
-    };
+    const objects = components.archive?.objects;
+    const limits = batchLimitsOf(settings, storage);
+    const reportDamage = (): boolean => reportUnreadable(storage, group);
     const committed = new Watermark(state.applied.index);
-    const isCompacted = (): boolean => storage.isCompacted;
-    // Such a batch must fit into another entry.
-    const wrappedBytesMax = (): number =>
-      Math.min(appendBytesMax(state.metadata), batchBytesMax - carriedOverheadBytes);
-    const compactor = (): Compactor | undefined => this.#compactor;
-    const archiver = (): Archiver | undefined => {
-      this.#archiver ??= this.#newArchiver();
-      return this.#archiver;
-    };
-    const own: AppendedLog = {
-      state,
-      bytesMax: () => (isCompacted() ? wrappedBytesMax() : appendBytesMax(state.metadata)),
-      pendingBytesMax: () => (compactor() ?? this.#archiver)?.pendingBytesMax ?? Number.POSITIVE_INFINITY,
-    };
-    const newProducerId = (): number => (settings.producerIds === 'random' ? randomOpenedId(random) : 0);
+    const own: AppendedLog = { state, bytesMax: limits.own };
     const carriedProducers = new CarriedProducers(carried);
-    const onCarried = (id: string): void => {
-      carriedProducers.onChanged(id);
-      components.onCarried?.(id);
-    };
-    const expiry: ProducerExpiry = new ProducerExpiry(settings.producerExpiry ?? {}, {
-      state,
-      group,
-      clock,
-      isClockTrusted,
-      carried: carriedProducers,
-      isEnabled: canExpireProducers,
-      commit: (entry) => appender.expire(entry),
-    });
-    const ofAll = new Appender({
+    const ofGroup: Appender = new Appender({
       group,
       format,
-      pendingBytesMax,
-      newProducerId,
       turns,
       canExpireProducers,
-      isCrowded: (isNamed) => expiry.isCrowded(isNamed),
-      isHeld: () => this.#cleaner.holdsAppends,
+      pendingBytesMax: settings.pendingBytesMax ?? pendingBytesMaxDefault,
+      newProducerId: () => (settings.producerIds === 'random' ? randomOpenedId(random) : 0),
+      isCrowded: (isNamed) => jobs.expiry.isCrowded(isNamed),
+      admit: () => jobs.space.brake.admit(),
     });
-    const onRoom = (): void => ofAll.notify();
-    const appender = new LogAppender(ofAll, own);
-    const newest = new NewestBatches(cachedBytesMax);
-    const objects = components.archive?.objects;
-    const reader = new Reader({ log, newest, state, group, committed, reportDamage, isCompacted, objects });
+    const appender = new LogAppender(ofGroup, own);
+    const reader = new Reader({
+      log,
+      state,
+      group,
+      committed,
+      reportDamage,
+      objects,
+      newest: new NewestBatches(cachedBytesMax),
+      isCompacted: () => storage.isCompacted,
+    });
     const requireTrimmable = (): void => requireNoCarried(storage);
     const administration = new Administration({ log, state, group, appender, reportDamage, requireTrimmable });
-    // No record is too old at the time 0.
-    const nowMs = (): number => (isClockTrusted() ? clock.wallMs() : 0);
-    const measure = storage.measure.bind(storage);
+    const carrier = new Carrier({
+      group,
+      carried,
+      format,
+      reportDamage,
+      moves,
+      clock,
+      groupLog: log,
+      applied: committed,
+      appender: ofGroup,
+      bytesMax: limits.wrapped,
+      onCarried: (id) => {
+        carriedProducers.onChanged(id);
+        components.onCarried?.(id);
+      },
+    });
+    const jobs: LogJobs = new LogJobs(settings, components, {
+      storage,
+      group,
+      committed,
+      appender,
+      administration,
+      carrier,
+      carriedProducers,
+      reportDamage,
+      onRoom: () => ofGroup.notify(),
+    });
     super({
       state,
       group,
       appender,
       reader,
       administration,
-      compactor,
       objects,
-      archiveStatus: () => archiver()?.status,
+      compactor: () => jobs.compactor,
+      archiveStatus: () => jobs.archiver?.status,
     });
-    this.#newArchiver = () => {
-      const { archive: node, freeBytesOn } = components;
-      if (node === undefined || (node.policy() ?? state.archive) === undefined) return undefined;
-      const canArchive = (): boolean => !isCompacted() && !Number.isFinite(carried.firstNeeded);
-      const [confirm, commit] = [administration.confirm.bind(administration), appender.archive.bind(appender)];
-      const parts = { log, state, group, node, clock, nowMs, canArchive, confirm, commit, reportDamage };
-      return new Archiver({ ...settings.archive, batchBytesMax }, { ...parts, measure, freeBytesOn, onRoom });
-    };
-    this.#newCompactor = () =>
-      new Compactor(settings, {
-        ...{ log, state, group, applied: committed, clock, random, nowMs, reportDamage },
-        node: components.compaction,
-        confirm: () => administration.confirm(),
-        measure,
-        onRoom,
-      });
     this.#storage = storage;
     this.#host = host;
     this.#group = group;
     this.#committed = committed;
     this.#own = own;
     this.#carriedProducers = carriedProducers;
-    this.#expiry = expiry;
-    this.#appender = ofAll;
+    this.#appender = ofGroup;
     this.#reader = reader;
-    this.#carrier = new Carrier({
-      ...{ group, groupLog: log, applied: committed, appender: ofAll, carried, format, reportDamage, moves, onCarried },
-      bytesMax: wrappedBytesMax,
-      clock,
-    });
-    const trim = appender.trim.bind(appender);
-    const pace = scrubPace ?? new ScrubPace();
-    this.#scrub = new Scrub(scrub, { log, state, group, clock, pace, reportDamage, onProblem });
-    const policyOf = (id: string): RetentionPolicy => settings.carriedRetention?.(id) ?? {};
-    const { budget = new BackgroundBudget({ clock }), freeBytesOn } = components;
-    this.#cleaner = new CarrierCleaner(
-      { ...settings.cleaning, segmentBytes: storage.segmentBytes },
-      { log, state, carried, group, format, clock, budget, trim, policyOf, measure, freeBytesOn, reportDamage, onRoom },
-    );
-    this.#space = new TrimmedSpace(settings, {
-      log,
-      state,
-      group,
-      files,
-      pace,
-      clock,
-      onProblem,
-      reportDamage,
-      producerCount: () => this.producerCount,
-    });
-    this.#retention = new Retention(retention, {
-      ...{ log, state, group, clock, nowMs, trim },
-      firstNeeded: () => carried.firstNeeded,
-      isCurrent: (policy) => isRetentionCurrent(policy).catch(() => false),
-      archivedObjects: () => archiver()?.objects ?? [],
-      isPaused: () => compactor()?.isRunning === true,
-      afterCheck: async () => {
-        this.#cleaner.check();
-        if (!this.#isEnded) archiver()?.check();
-        await compactor()?.check();
-      },
-      beforeCheck: async () => {
-        this.#space.check();
-        expiry.check();
-        await this.#carrier.packIdle();
-        if (!group.isLeader) return;
-        await this.#carrier.retain({ nowMs, policyOf, isCurrent: isRetentionCurrent });
-      },
-    });
-    this.#scrub.start();
+    this.#carrier = carrier;
+    this.#jobs = jobs;
   }
 
   /**
@@ -257,7 +178,7 @@ export class ReplicatedLog extends ServedLog {
           random,
           onRole: (role, term, leader, cause) => {
             if (opened !== undefined) opened.#appender.onRole(role, term, leader);
-            if (opened !== undefined && role !== 'leader') opened.#archiver?.abort();
+            if (opened !== undefined && role !== 'leader') opened.#jobs.onDeposed();
             onRole?.(role, term, leader, cause);
           },
           onFailed: (error) => {
@@ -304,7 +225,7 @@ export class ReplicatedLog extends ServedLog {
    * @throws TypeError for another id, or if this log is compacted
    */
   carried(id: string): CarriedLog {
-    if (this.#compactor !== undefined) throw new TypeError('no other log can share the group of a compacted log');
+    if (this.#jobs.compactor !== undefined) throw new TypeError('no other log can share the group of a compacted log');
     return this.#carrier.log(id);
   }
 
@@ -348,7 +269,7 @@ export class ReplicatedLog extends ServedLog {
 
   /** What the logs that share this log's Raft group cost this member. */
   get carrierUsage(): CarrierUsage {
-    return this.#cleaner.usage;
+    return this.#jobs.cleaner?.usage ?? { parts: 0, unusedBytes: 0, missingBytes: 0, failure: undefined };
   }
 
   /** No log in this Raft group has a later append time, in ms since 1970. */
@@ -369,7 +290,18 @@ export class ReplicatedLog extends ServedLog {
    * @returns whether the group has decided to delete the files. Each member then does that
    */
   eraseRemoved(through: number): boolean {
-    return this.#cleaner.erase(through);
+    if (this.#storage.state.start.index >= through) return true;
+    this.#jobs.cleaner?.erase(through);
+    return false;
+  }
+
+  /**
+   * Runs a copy to the disk of this member, if it fits. See `DiskBudget.withSpace`.
+   *
+   * @internal
+   */
+  withSpace<T>(request: CopyRequest, copy: (onWritten: (bytes: number) => void) => Promise<T>): Promise<T> {
+    return this.#jobs.space.withSpace(request, copy);
   }
 
   /**
@@ -388,12 +320,12 @@ export class ReplicatedLog extends ServedLog {
 
   /** Whether this member has had to forget producers of carried logs early, in the last day. */
   get hasShedProducers(): boolean {
-    return this.#expiry.hasShed;
+    return this.#jobs.expiry.hasShed;
   }
 
   /** Progress of the search for damage since this member was opened. */
   get scrubbed(): ScrubProgress {
-    return this.#scrub.progress;
+    return this.#jobs.scrub.progress;
   }
 
   /**
@@ -403,7 +335,7 @@ export class ReplicatedLog extends ServedLog {
    * @throws LogError `settings` for an invalid value
    */
   changeRetention(policy: RetentionPolicy): void {
-    this.#retention.change(policy);
+    this.#jobs.retention.change(policy);
   }
 
   /**
@@ -413,11 +345,7 @@ export class ReplicatedLog extends ServedLog {
    * @throws TypeError if other logs share the group
    */
   enableCompaction(): void {
-    if (this.#compactor !== undefined || this.#isEnded) return;
-    this.#storage.enableCompaction();
-    const compactor = this.#newCompactor();
-    this.#compactor = compactor;
-    this.#storage.staysOut = (hasCopy) => compactor.staysOut(hasCopy);
+    this.#jobs.enableCompaction();
   }
 
   /**
@@ -438,12 +366,7 @@ export class ReplicatedLog extends ServedLog {
     this.#appender.onApplied(this.#own);
     this.#committed.set(this.#storage.state.applied.index);
     this.#carrier.onApplied();
-    this.#cleaner.onApplied();
-    this.#space.drop();
-    if (this.#storage.isCompacted) this.enableCompaction();
-    this.#compactor?.onApplied(entries);
-    this.#archiver ??= this.#newArchiver();
-    if (!this.#isEnded) this.#archiver?.onApplied(entries);
+    this.#jobs.onApplied(entries);
     this.#appender.notify();
   }
 
@@ -455,13 +378,7 @@ export class ReplicatedLog extends ServedLog {
   }
 
   #end(error: ReplicatedLogError): void {
-    this.#isEnded = true;
-    this.#retention.stop();
-    this.#compactor?.stop();
-    this.#archiver?.abort();
-    this.#cleaner.stop();
-    this.#space.stop();
-    void this.#scrub.stop();
+    this.#jobs.stop();
     this.#appender.end(error);
     this.#reader.end(error);
     this.#carrier.end(error);
@@ -470,9 +387,24 @@ export class ReplicatedLog extends ServedLog {
   async #close(): Promise<void> {
     this.#end(closed());
     await this.#host.close(this.#group.id);
-    await this.#scrub.stop();
+    await this.#jobs.scrub.stop();
     await this.#storage.close();
   }
+}
+
+/** The largest batches at present. A `wrapped` one must fit into another entry. */
+function batchLimitsOf(settings: ReplicatedLogSettings, storage: LogStorage): Record<'own' | 'wrapped', () => number> {
+  const { batchBytesMax = batchBytesMaxDefault, appendBytesMax = () => batchBytesMax } = settings;
+  const plain = (): number => appendBytesMax(storage.state.metadata);
+  const wrapped = (): number => Math.min(plain(), batchBytesMax - carriedOverheadBytes);
+  return { own: () => (storage.isCompacted ? wrapped() : plain()), wrapped };
+}
+
+/** Requests known damaged batches from other members. Returns whether all were included. */
+function reportUnreadable(storage: LogStorage, group: RaftGroup): boolean {
+  const unreadable = storage.unreadable(reportedMax);
+  group.reportUnreadable(unreadable);
+  return unreadable.length < reportedMax;
 }
 
 /** A trim of the group's log would remove the batches of the logs that it carries. */

@@ -3,14 +3,16 @@ import type { GroupInit, MemberId, Problem, RaftHost, Role, Term, TraceSink } fr
 import type { Random } from '@commitlog/runtime';
 import type { AppendTurns } from './append/append-turns.js';
 import type { ArchiveComponents, ArchiveLimits } from './archive/archive-types.js';
-import type { BackgroundBudget } from './background-budget.js';
 import type { CleaningSettings } from './cleaning/carrier-cleaner.js';
 import type { CompactionComponents, CompactionSettings } from './compaction/compactor.js';
+import type { BackgroundBudget, ScrubPace } from './deprecated-paces.js';
+import type { Housekeeper } from './housekeeping/housekeeper.js';
 import type { ProducerExpirySettings } from './retention/producer-expiry.js';
 import type { RetentionSettings } from './retention/retention.js';
 import type { LogMoves } from './serving/carried-replica.js';
+import type { DiskBudget } from './space/disk-budget.js';
 import type { LogStorage, LogStorageComponents, LogStorageSettings } from './storage/log-storage.js';
-import type { ScrubPace, ScrubProblem, ScrubSettings } from './storage/scrub.js';
+import type { ScrubProblem, ScrubSettings } from './storage/scrub.js';
 
 /**
  * Settings of a member of a replicated log. They should be the same on each member, except `dir`,
@@ -66,14 +68,25 @@ export interface ReplicatedLogComponents extends LogStorageComponents {
   /** Without a broker, pass the same one to all logs of a node that has hundreds. */
   // oxlint-disable-next-line typescript/no-deprecated -- released programs use it
   readonly turns?: AppendTurns;
-  /** Pass the same one to all logs on a disk, so that together they keep the rate of `scrub`. */
-  readonly scrubPace?: ScrubPace;
-  /** Pass the same one to all logs of a node, so that their background work takes turns. */
-  readonly budget?: BackgroundBudget;
+  /** Pass the same one to all logs of a node, so that their jobs take turns. */
+  readonly housekeeper?: Housekeeper | undefined;
   /**
-   * The free disk space of another node in bytes, or `undefined`. It must not reject. Without it,
-   * a leader assumes that other disks are like its own, until they are full.
+   * Pass the same one to all logs on a disk, so that no two jobs count on the same space. Without
+   * it, a leader assumes that other disks are like its own, until they are full.
    */
+  readonly diskBudget?: DiskBudget | undefined;
+  /**
+   * Names the log in the failures of its jobs, or a log that shares its Raft group. Default: the
+   * id.
+   */
+  readonly nameOf?: (carriedId?: string) => string;
+  /** @deprecated Use `housekeeper`. */
+  // oxlint-disable-next-line typescript/no-deprecated -- released programs use it
+  readonly scrubPace?: ScrubPace;
+  /** @deprecated Use `housekeeper`. */
+  // oxlint-disable-next-line typescript/no-deprecated -- released programs use it
+  readonly budget?: BackgroundBudget;
+  /** @deprecated Use `diskBudget`. */
   readonly freeBytesOn?: (node: string) => Promise<number | undefined>;
   /** Needed if logs that share this log's Raft group move to groups of their own. */
   readonly moves?: LogMoves;

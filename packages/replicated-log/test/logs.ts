@@ -6,12 +6,13 @@ import {
   type AppendTurns,
   type ArchiveComponents,
   type CompactionComponents,
+  DiskBudget,
+  Housekeeper,
   type LogMoves,
   type OpenedProducer,
   type ReadFrom,
   ReplicatedLog,
   type ReplicatedLogSettings,
-  type ScrubPace,
   type ServedLog,
 } from '../src/index.js';
 import type { Reserve } from '../src/storage/reserve.js';
@@ -34,15 +35,17 @@ export class Logs {
   /** Set this before the members start. */
   moves: LogMoves | undefined;
   /** Shared by all members. Set this before they start. */
-  scrubPace: ScrubPace | undefined;
+  housekeeper: Housekeeper | undefined;
   // oxlint-disable-next-line typescript/no-deprecated -- released programs use it
   turns: AppendTurns | undefined;
   /** Set this before the members start. */
   compaction: CompactionComponents | undefined;
   /** Called for each member that starts. */
   newArchive: (() => ArchiveComponents) | undefined;
-  /** Set this before the members start. */
-  freeBytesOn: ((node: string) => Promise<number | undefined>) | undefined;
+  /** Whether members ask each other for their disks. Set this before they start. */
+  asksForSpace: 'never' | 'freeBytes' | 'withClaims' = 'never';
+  readonly housekeepers: Housekeeper[] = [];
+  readonly budgets: DiskBudget[] = [];
   /** For the member that starts next. */
   reserve: Reserve | undefined;
   canExpireProducers = false;
@@ -70,6 +73,14 @@ export class Logs {
       ...this.#settings,
       raft: { electionTimeoutMs, readTimeoutMs: 2000, ...this.#settings.raft },
     };
+    const housekeeper = this.housekeeper ?? new Housekeeper({ clock });
+    const diskBudget = new DiskBudget({
+      clock,
+      housekeeper,
+      ask: (other, ...claim) => this.#ask(other, node, ...claim),
+    });
+    this.housekeepers[at] = housekeeper;
+    this.budgets[at] = diskBudget;
     let opened: ReplicatedLog | null = null;
     const log: ReplicatedLog = await ReplicatedLog.open(settings, {
       host,
@@ -78,11 +89,11 @@ export class Logs {
       random: this.random.fork(`start ${this.#starts}`),
       reserve: this.reserve,
       archive: this.newArchive?.(),
-      ...(this.freeBytesOn && { freeBytesOn: this.freeBytesOn }),
+      housekeeper,
+      diskBudget,
       canExpireProducers: () => this.canExpireProducers,
       ...(this.moves && { moves: this.moves }),
       ...(this.compaction && { compaction: this.compaction }),
-      ...(this.scrubPace && { scrubPace: this.scrubPace }),
       ...(this.turns && { turns: this.turns }),
       onFailed: (error) => {
         if (this.logs[at] === opened) this.failures.push(error);
@@ -97,6 +108,13 @@ export class Logs {
     this.#hosts[at] = host;
     this.logs[at] = log;
     return log;
+  }
+
+  async #ask(node: string, self: string, claimBytes: number, leftOutOf?: string) {
+    const at = ([...nodes, ...others] as string[]).indexOf(node);
+    if (this.asksForSpace === 'never') return undefined;
+    if (this.asksForSpace === 'withClaims') return await this.budgets[at]?.answer(self, claimBytes, leftOutOf);
+    return { freeBytes: await this.disks[at]!.files.freeBytes!('/') };
   }
 
   async startAll(): Promise<this> {

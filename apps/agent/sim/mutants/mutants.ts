@@ -59,8 +59,8 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'packages/catalog/src/replicas/replica-opener.ts',
-        find: 'storageId: replica.id, create: isNew }',
-        replace: 'storageId: replica.id, create: true }',
+        find: 'create: isNew,',
+        replace: 'create: true,',
       },
     ],
   },
@@ -69,7 +69,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'the replaced values of a few keys fill a small disk',
     patches: [
       {
-        file: 'packages/replicated-log/src/compaction/space.ts',
+        file: 'packages/replicated-log/src/space/disk-space.ts',
         find: 'return disk.uncompactedBytes >= roomOf(disk);',
         replace: 'return false;',
       },

@@ -52,7 +52,9 @@ export class AgeingRun extends HealthyRun {
     await world.pass(3 * world.plan.retentionCheckMs);
     await this.untilAnswered(Promise.all(lasting.map((writer) => writer.read())));
     for (const [at, kind] of kinds.entries()) {
-      const hasCopied = fleet.nodes.some(({ service }) => service!.logs.replicas.budget.costs[kind].bytes > 0);
+      const hasCopied = fleet.nodes.some(
+        ({ service }) => service!.logs.replicas.housekeeper.costs.get(kind)!.bytes > 0,
+      );
       if (hasCopied) this.sometimes.reached(ageingStates[at]!);
     }
   }

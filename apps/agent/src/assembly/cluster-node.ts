@@ -36,16 +36,15 @@ import {
 } from '@commitlog/cluster/internal';
 import type { GroupCoordinator } from '@commitlog/groups';
 import { cursorsAhead, type GroupLag, NodeGroups, type PendingLetters } from '@commitlog/groups/internal';
-import type { ReplicatedLog } from '@commitlog/replicated-log';
+import type { DiskBudget, ReplicatedLog } from '@commitlog/replicated-log';
 import type { Configuration } from '../configuration/settings.js';
 import { type ClientServices, clientServices } from '../grpc/client-services.js';
 import type { LogHandlers } from '../grpc/log-service.js';
 import { requestService } from '../grpc/request-service.js';
 import { ClusterStreams } from '../http/cluster-streams.js';
 import { archiveAlarms } from '../observability/archives.js';
-import { cleaningAlarms } from '../observability/background-work.js';
+import { backgroundAlarms } from '../observability/background-work.js';
 import type { LogRun } from '../observability/compaction-metrics.js';
-import { DiskGauge } from '../observability/disk-gauge.js';
 import type { LogSample } from '../observability/log-activity.js';
 import { batchBytesMaxUnder, foundingState, nodeSettings } from './group-settings.js';
 import { type NamedLogsComponents, namedLogsOf } from './named-logs.js';
@@ -84,7 +83,7 @@ export class ClusterNode implements ClientServices {
   /** Only that of the system group's leader is used. */
   readonly groups: GroupCoordinator;
   /** @internal */
-  readonly disk: DiskGauge;
+  readonly disk: DiskBudget;
   readonly #parts: NodeParts;
   readonly #local: LocalNode<NodeLogs>;
   readonly #nodeGroups: NodeGroups;
@@ -98,7 +97,7 @@ export class ClusterNode implements ClientServices {
     const { clusterId, clusterName, nodeId } = identity;
     const founding = foundingState(configuration, identity);
     this.view = local.view;
-    local.alarms.watch(() => [...logs.sealer.alarms, ...logs.catchUp.alarms(), ...cleaningAlarms(logs.replicas)]);
+    local.alarms.watch(() => [...logs.sealer.alarms, ...logs.catchUp.alarms(), ...backgroundAlarms(logs.replicas)]);
     local.alarms.watch(() => [...logs.zoneAlarms, ...archiveAlarms(logs)]);
     const namedLogs = () => (features.has('system') ? logs : undefined);
     const { forwarding, host } = parts;
@@ -121,7 +120,7 @@ export class ClusterNode implements ClientServices {
     );
     this.groups = this.#nodeGroups.coordinator;
     this.batchBytesMax = () => batchBytesMaxUnder(log.metadata, founding);
-    this.disk = new DiskGauge(configuration['data-dir'], components);
+    this.disk = parts.diskBudget;
     const ofServices = {
       ...{ broker, clusterId, features, gossip, tokens, clock },
       batchBytesMax: this.batchBytesMax,
@@ -175,7 +174,7 @@ export class ClusterNode implements ClientServices {
       listLedGroups: () => ({ groups: local.followers.report() }),
       // The field is a double, which may be NaN.
       claimSpace: async ({ node, bytes, leftOutOf }) => ({
-        disk: await parts.space.answer(node, Math.max(bytes || 0, 0), leftOutOf),
+        disk: await parts.diskBudget.answer(node, Math.max(bytes || 0, 0), leftOutOf),
       }),
     };
     this.membershipService = local.membershipService;

@@ -9,7 +9,6 @@ import {
 } from '@commitlog/catalog/internal';
 import type { NodeComponents, NodeParts } from '@commitlog/cluster/internal';
 import { rewindCursors } from '@commitlog/groups/internal';
-import { CompactionPace } from '@commitlog/replicated-log';
 import type { Configuration } from '../configuration/settings.js';
 import type { Metrics } from '../observability/metrics.js';
 import { batchBytesMaxUnder, defaultRetention, foundingState, sharedLogSettings } from './group-settings.js';
@@ -33,17 +32,20 @@ export interface NamedLogsComponents extends NodeComponents {
 
 /** The logs besides `default`. */
 export function namedLogsOf(configuration: Configuration, parts: NodeParts, components: NamedLogsComponents): NodeLogs {
-  const { identity, log, system, features, gossip, clocks, wakeup, forwarding, space } = parts;
+  const { identity, log, system, features, gossip, clocks, wakeup, forwarding } = parts;
   const { clock, metrics, directory, retention = {} } = components;
   const { nodeId: node, storageId: disk } = identity;
   const founding = foundingState(configuration, identity);
   const logs: NodeLogs = new NodeLogs(
     {
-      ...{ node, disk, dir: directory.logsPath },
+      node,
+      disk,
+      dir: directory.logsPath,
       settings: {
         ...sharedLogSettings(configuration, identity),
         ...components.carrierSettings,
         retention,
+        compaction: { bytesPerSecond: configuration['compaction.rate'] },
         ...(components.pendingBytesMax !== undefined && { pendingBytesMax: components.pendingBytesMax }),
         appendBytesMax: () => batchBytesMaxUnder(log.metadata, founding),
       },
@@ -58,12 +60,7 @@ export function namedLogsOf(configuration: Configuration, parts: NodeParts, comp
       ...parts,
       onLeader: () => wakeup.ring(),
       isClockTrusted: () => clocks.isTrusted,
-      nodeCompaction: {
-        pace: new CompactionPace({ bytesPerSecond: configuration['compaction.rate'] }),
-        features,
-        onRun: metrics.observeCompaction,
-        space,
-      },
+      nodeCompaction: { features, onRun: metrics.observeCompaction },
       archive: archiveOf(configuration, parts, components, (other) => logs.isRemoved(other)),
       rewindCursors: (ends) => rewindCursors(ends, { store: system.store, clock }),
       catalogClock: clocks.corrected,

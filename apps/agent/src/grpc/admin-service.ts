@@ -15,8 +15,8 @@ import {
   MemberService,
   type MemberServiceComponents,
 } from '@commitlog/cluster/internal';
+import type { DiskBudget } from '@commitlog/replicated-log';
 import type { Clock } from '@commitlog/runtime';
-import type { DiskGauge } from '../observability/disk-gauge.js';
 import { callOf } from './listener.js';
 
 type Definition = typeof adminV1.AdminServiceDefinition;
@@ -29,7 +29,7 @@ export interface AdminServiceComponents extends MemberServiceComponents {
     | undefined;
   readonly inSync: Pick<InSyncReplicas, 'current' | 'requireDispensable'>;
   readonly clock: Clock;
-  readonly disk: Pick<DiskGauge, 'measure'>;
+  readonly disk: Pick<DiskBudget, 'lookAhead'>;
   /** Asks another node, for a client whose permission this node has checked. */
   readonly statusOf: (node: string, context: CallContext) => Promise<adminV1.DecodedGetClusterStatusResponse>;
 }
@@ -61,7 +61,7 @@ export class AdminService extends MemberService implements CompleteHandlers<Defi
       // The other node names the leader's address inside the nodes' network.
       return { ...status, leaderAddress: view.addressOf(status.leaderId) ?? '' };
     }
-    const space = await disk.measure();
+    const space = await disk.lookAhead();
     return {
       ...this.ownStatus(),
       ledLogs: this.#with.logs()?.replicas.ledCount,

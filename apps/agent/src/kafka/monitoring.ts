@@ -14,7 +14,7 @@ export interface MonitoringComponents {
   readonly dataDir: string;
   readonly clock: Clock;
   readonly node: Pick<ClusterNode, 'logs' | 'system'>;
-  readonly disk: { measure(): Promise<DiskSpace | undefined> };
+  readonly disk: { lookAhead(): Promise<DiskSpace | undefined> };
 }
 
 /** Indexes of partitions, by the names of their topics. `null` stands for all of them. */
@@ -48,7 +48,7 @@ export function monitoringHandlers(client: KafkaClient, components: MonitoringCo
       });
       // As in the status of the cluster, only its administrators learn about the machine.
       if (!session.permissions.may('admin', '*')) return { results: [{ logDir: 'data-dir', topics }] };
-      const space = await disk.measure();
+      const space = await disk.lookAhead();
       const sizes = space && { totalBytes: space.usedBytes + space.freeBytes, usableBytes: space.freeBytes };
       return { results: [{ logDir: dataDir, topics, ...sizes }] };
     },

@@ -1,17 +1,24 @@
-import type { CarrierUsage } from '@commitlog/replicated-log';
+import type { CarrierUsage, JobFailure } from '@commitlog/replicated-log';
 import { Registry } from 'prom-client';
 import { expect, test } from 'vitest';
 import {
   type BackgroundWork,
-  cleaningAlarms,
+  backgroundAlarms,
   registerBackgroundMetrics,
 } from '../../src/observability/background-work.js';
 
+function failing(work: BackgroundWork, ...failures: Partial<JobFailure>[]): BackgroundWork {
+  const usual: JobFailure = { kind: 'retention', log: 'orders', error: new Error('EIO'), attempts: 2 };
+  return {
+    ...work,
+    housekeeper: { costs: new Map(), failures: failures.map((failure) => ({ ...usual, ...failure })) },
+  };
+}
+
 function workOf(...usages: Partial<CarrierUsage>[]): BackgroundWork {
-  const none = { ms: 0, bytes: 0 };
   const usual = { parts: 5, unusedBytes: 30e6, missingBytes: 0, failure: undefined };
   return {
-    budget: { costs: { moving: none, gathering: { ms: 1500, bytes: 70 }, cleaning: none, erasing: none } },
+    housekeeper: { costs: new Map([['gathering', { ms: 1500, bytes: 70 }]]), failures: [] },
     groups: () =>
       usages.map((usage) => [undefined, { carrierUsage: { ...usual, ...usage }, hasShedProducers: false }] as const),
   };
@@ -32,9 +39,9 @@ test('publishes the cost of each kind of work, and the sums of all carriers', as
 });
 
 test('asks for the space that all blocked carriers need, and reports a failure', () => {
-  expect([...cleaningAlarms(workOf({}))]).toEqual([]);
-  const work = workOf({ missingBytes: 2e6 }, { missingBytes: 3e6 }, { failure: new Error('EIO') });
-  expect(Array.from(cleaningAlarms(work), ({ message }) => message)).toEqual([
+  expect([...backgroundAlarms(workOf({}))]).toEqual([]);
+  const work = failing(workOf({ missingBytes: 2e6 }, { missingBytes: 3e6 }), { kind: 'erasing', attempts: 1 });
+  expect(Array.from(backgroundAlarms(work), ({ message }) => message)).toEqual([
     expect.stringMatching(/free 60 MB .* Add 5 MB of disk space/),
     expect.stringContaining('EIO'),
   ]);
@@ -44,5 +51,19 @@ test('warns when a carrier has forgotten producers early', () => {
   const work = workOf({});
   const groups = () =>
     Array.from(work.groups(), ([log, group]) => [log, { ...group, hasShedProducers: true }] as const);
-  expect([...cleaningAlarms({ ...work, groups })]).toMatchObject([{ kind: 'producers-forgotten', isWarning: true }]);
+  expect([...backgroundAlarms({ ...work, groups })]).toMatchObject([{ kind: 'producers-forgotten', isWarning: true }]);
+});
+
+test('names the jobs that keep failing, with their logs and last errors', () => {
+  const alarmsOf = (...failures: Partial<JobFailure>[]) => [...backgroundAlarms(failing(workOf({}), ...failures))];
+  expect(alarmsOf({ attempts: 1 }, { kind: 'upload' })).toEqual([]);
+  expect(alarmsOf({}, {}, {}, { kind: 'compaction', log: 'prices', attempts: 5 })).toEqual([
+    {
+      kind: 'job-failing',
+      isWarning: true,
+      message: expect.stringMatching(
+        /"compaction" of "prices" has failed 5 times: EIO\. .*"orders".* failing jobs: 1\.$/,
+      ),
+    },
+  ]);
 });

@@ -10,7 +10,7 @@ import { ApiError, adminV1, groupsV1, logsV1, logV1, manyLogsV1 } from '@commitl
 import { caller } from '@commitlog/broker/test/test-broker.js';
 import { errorCodes } from '@commitlog/kafka';
 import { encodeBatch, nullHeader } from '@commitlog/record';
-import { CompactionSpace } from '@commitlog/replicated-log';
+import { DiskBudget } from '@commitlog/replicated-log';
 import {
   deleteGroupsV2,
   describeGroupsV5,
@@ -473,7 +473,7 @@ describe('a compacted log', () => {
   it('is not compacted while the other nodes report too little space', async () => {
     const disk = { freeBytes: 12, reserveBytes: 0, claimedBytes: 0, headroomBytes: 0, uncompactedBytes: 0, logs: 1 };
     // The leader does not use this method for its own disk.
-    const spy = vi.spyOn(CompactionSpace.prototype, 'answer').mockResolvedValue(disk);
+    const spy = vi.spyOn(DiskBudget.prototype, 'answer').mockResolvedValue(disk);
     onTestFinished(() => spy.mockRestore());
     await until(async () => {
       const { problem } = (await logsOn(founder).describeLog({ log })).compactionStatus ?? {};

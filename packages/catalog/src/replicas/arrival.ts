@@ -4,13 +4,10 @@ import { type Logger, type NewFiles, sleep } from '@commitlog/runtime';
 import type { NodeState, Nodes } from '../placement/placement.js';
 import type { CatalogEntry, CatalogLog, CatalogReplica } from '../records/catalog-types.js';
 import type { ReplicaRegister } from '../records/replica-register.js';
-import type { ArrivalSpace } from './arrival-space.js';
 import { checkEveryMs, MoveCopy, type MoveCopyComponents } from './move-copy.js';
 import type { MoveRules } from './move-rules.js';
 
-export interface ArrivalComponents extends Pick<MoveCopyComponents, 'budget' | 'clock'> {
-  /** @internal */
-  readonly arrivalSpace: ArrivalSpace;
+export interface ArrivalComponents extends Pick<MoveCopyComponents, 'housekeeper' | 'clock'> {
   readonly logger: Logger;
   /** @internal */
   readonly rules: MoveRules;
@@ -40,6 +37,10 @@ const patiencesMax = 12;
 /** The leader may not take a log for short although this founder does. Then it needs a report. */
 const shortReportMs = 1000;
 const retryMs = 1000;
+/** Space that a new replica needs besides its records. */
+const replicaBytes = 2 * 1024 * 1024;
+/** A copy leaves as much space for appends as it takes, up to this size. */
+const spareBytesMax = 64 * 1024 * 1024;
 const runningStates: readonly NodeState[] = ['up', 'busy', 'full', 'draining'];
 
 /** Brings one log from its carrier to a replica of its own on this node. */
@@ -80,7 +81,7 @@ export class Arrival {
     replica: CatalogReplica,
     target: { readonly storage: LogStorage; readonly files: NewFiles },
   ): Promise<void> {
-    const { carrierOf, entry, register, rules, arrivalSpace, budget, clock } = this.#with;
+    const { carrierOf, entry, register, rules, housekeeper, clock } = this.#with;
     const carrier = carrierOf(described.carrier!);
     if (carrier === undefined) throw new Error('the shared group of the log is not open on this node');
     if (this.#isStopped) throw new Error('this node stops');
@@ -90,21 +91,23 @@ export class Arrival {
     if (replica.isCaughtUp) await register.setCaughtUp(replica, false);
     const log = carrier.carried(described.id);
     const writer = new MoveWriter(described.founders!, target.storage);
-    const copy = new MoveCopy(rules.limits, { log, writer, budget, clock, signal });
     const bytes = carrier.carriedSize(described.id)?.bytes ?? 0;
-    const run = async (): Promise<void> => {
+    const run = async (onWritten: (bytes: number) => void): Promise<void> => {
+      const copy = new MoveCopy(rules.limits, { log, writer, housekeeper, onWritten, clock, signal });
       // In memory, this saves dozens of disk operations.
       await copy.begin();
       await target.files.settle();
       const beganMs = clock.monotonicMs();
       const urgency = rules.reasonFor(described, carrier)?.urgency ?? 0;
-      await copy.catchUpInBudget(urgency, () => entry().replicas.some(({ isCaughtUp }) => isCaughtUp));
+      await copy.catchUpInTurns(urgency, () => entry().replicas.some(({ isCaughtUp }) => isCaughtUp));
       await copy.catchUp();
       await this.#followUntilFrozen(copy, replica, patienceMsMin + clock.monotonicMs() - beganMs);
       await copy.finish();
     };
+    // Appends wait for a frozen log, so that needs only its size.
+    const spareBytes = replicaBytes + (log.isFrozen ? 0 : Math.min(bytes, spareBytesMax));
     try {
-      await arrivalSpace.use({ bytes, isFrozen: log.isFrozen }, run);
+      await carrier.withSpace({ bytes, spareBytes, isUrgent: log.isFrozen }, run);
     } catch (error) {
       // If this fails, the next attempt withdraws the report.
       if (!signal.aborted) register.setCaughtUp(replica, false).catch(() => {});

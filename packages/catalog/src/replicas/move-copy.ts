@@ -1,4 +1,4 @@
-import type { BackgroundBudget, CarriedLog, MoveWriter } from '@commitlog/replicated-log';
+import type { CarriedLog, Housekeeper, MoveWriter } from '@commitlog/replicated-log';
 import { type Clock, sleep } from '@commitlog/runtime';
 import type { MoveLimits } from './move-rules.js';
 
@@ -7,7 +7,9 @@ export interface MoveCopyComponents {
   readonly log: CarriedLog;
   /** @internal */
   readonly writer: MoveWriter;
-  readonly budget: Pick<BackgroundBudget, 'run'>;
+  readonly housekeeper: Pick<Housekeeper, 'inTurn'>;
+  /** Called with the size of each step that is on the disk. */
+  readonly onWritten: (bytes: number) => void;
   readonly clock: Clock;
   readonly signal: AbortSignal;
 }
@@ -52,12 +54,12 @@ export class MoveCopy {
    *
    * @param isAwaited whether another founder waits for this one
    */
-  async catchUpInBudget(urgency: number, isAwaited: () => boolean): Promise<void> {
+  async catchUpInTurns(urgency: number, isAwaited: () => boolean): Promise<void> {
     let isLosing = false;
     const step = async (): Promise<void> => {
       const before = this.#stepsLeft;
-      if (isLosing || isAwaited()) await this.#stepInBudget(1, () => this.log.isFrozen);
-      else await this.#stepInBudget(urgency, () => this.log.isFrozen || isAwaited());
+      if (isLosing || isAwaited()) await this.#stepInTurn(1, () => this.log.isFrozen);
+      else await this.#stepInTurn(urgency, () => this.log.isFrozen || isAwaited());
       // Appends have added half as much as the step has copied.
       isLosing ||= this.#stepsLeft > before - 0.5;
     };
@@ -92,8 +94,8 @@ export class MoveCopy {
   }
 
   /** @param isOverdue ends the wait for a turn, without a step */
-  async #stepInBudget(urgency: number, isOverdue: () => boolean): Promise<void> {
-    const { budget, clock } = this.#with;
+  async #stepInTurn(urgency: number, isOverdue: () => boolean): Promise<void> {
+    const { housekeeper, clock } = this.#with;
     const waiting = new AbortController();
     const { signal } = waiting;
     const watch = async (): Promise<void> => {
@@ -104,7 +106,11 @@ export class MoveCopy {
     this.signal.addEventListener('abort', stop);
     void watch();
     try {
-      await budget.run({ kind: 'moving', urgency, signal }, () => this.#step());
+      await housekeeper.inTurn(
+        { kind: 'moving', urgency },
+        signal,
+        async ({ count }) => void count(await this.#step()),
+      );
     } catch (error) {
       if (error !== signal.reason) throw error;
     } finally {
@@ -118,6 +124,8 @@ export class MoveCopy {
   async #step(): Promise<number> {
     const { start, batches } = await this.#source.takeStep(this.#stepBytes);
     await this.#with.writer.write(start, batches);
-    return batches.reduce((sum, { length }) => sum + length, 0);
+    const bytes = batches.reduce((sum, { length }) => sum + length, 0);
+    this.#with.onWritten(bytes);
+    return bytes;
   }
 }

@@ -14,7 +14,6 @@ import { memberOf } from '../records/catalog-records.js';
 import type { CatalogEntry, CatalogLog, CatalogReplica } from '../records/catalog-types.js';
 import type { ReplicaRegister } from '../records/replica-register.js';
 import { Arrival, type ArrivalComponents } from './arrival.js';
-import type { ArrivalSpace } from './arrival-space.js';
 import type { CarriedIndex } from './carried-index.js';
 import { CarrierGauge } from './carrier-gauge.js';
 import { type ContinuationComponents, continuedLog } from './continuation.js';
@@ -52,7 +51,7 @@ export interface HostedLogInit {
 export type SmallLogLimits = Pick<HostedLogInit, 'moveLimits' | 'carrierCapacity'>;
 
 export interface ReplicaOpenerComponents
-  extends Pick<ArrivalComponents, 'carrierOf' | 'currentEntry' | 'budget' | 'features'>,
+  extends Pick<ArrivalComponents, 'carrierOf' | 'currentEntry' | 'housekeeper' | 'features'>,
     Pick<ContinuationComponents, 'store' | 'rewindCursors' | 'logger'>,
     Pick<LogCompactionComponents, 'nodeCompaction'> {
   /** What all replicated logs of this node share. */
@@ -61,8 +60,6 @@ export interface ReplicaOpenerComponents
   readonly carried: CarriedIndex;
   /** @internal */
   readonly rules: MoveRules;
-  /** @internal */
-  readonly arrivalSpace: ArrivalSpace;
   /** Without it, no replica archives. @internal */
   readonly archive?: ClusterArchive;
   /** The nodes of the cluster. */
@@ -137,7 +134,10 @@ export class ReplicaOpener {
     const replicated = await ReplicatedLog.open(
       {
         ...replicaSettings(log, settings, carried),
-        ...{ node, dir: this.directoryOf(replica), storageId: replica.id, create: isNew },
+        node,
+        dir: this.directoryOf(replica),
+        storageId: replica.id,
+        create: isNew,
         ...(isNew && !isCopied && founders && { founders: { voters: founders, learners: [] } }),
       },
       { ...this.#componentsOf(replica, log), ...(files && { files }), fill, beforeJoining },
@@ -153,7 +153,7 @@ export class ReplicaOpener {
   }
 
   #componentsOf(replica: CatalogReplica, log: CatalogLog): ReplicatedLogComponents {
-    const { shared, archive, logger, onLeader } = this.#with;
+    const { shared, archive, carried, logger, onLeader } = this.#with;
     const { entry, onRole, onCarried, onFailed } = this.#owner;
     const reportElection = electionReporter(() => entry().log, logger);
     return {
@@ -167,6 +167,7 @@ export class ReplicaOpener {
         onLeader?.();
       },
       onCarried,
+      nameOf: (id) => ((id === undefined ? undefined : carried.get(id)) ?? entry().log).name,
       isRetentionCurrent: (policy, id = entry().log.id) => this.#isRetentionCurrent(policy, id),
       onFailed: (error) => onFailed(replica, error),
     };

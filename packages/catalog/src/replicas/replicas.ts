@@ -4,6 +4,8 @@ import { handOverAll, leadsOthers } from '@commitlog/cluster/internal';
 import { KvError } from '@commitlog/kv';
 import {
   BackgroundBudget,
+  type Housekeeper,
+  ownersOf,
   type ReplicatedLog,
   type ReplicatedLogComponents,
   Reserve,
@@ -22,7 +24,6 @@ import {
 } from '../records/catalog-records.js';
 import type { Catalog, CatalogEntry, CatalogLog } from '../records/catalog-types.js';
 import { ReplicaRegister } from '../records/replica-register.js';
-import { ArrivalSpace } from './arrival-space.js';
 import { CarriedIndex } from './carried-index.js';
 import { HostedLog, type HostedLogComponents, type ReplicaQuarantine } from './hosted-log.js';
 import type { LogChanges } from './log-changes.js';
@@ -32,7 +33,7 @@ import { type HostedLogInit, ReplicaOpener, type ReplicaOpenerComponents } from 
 export interface ReplicasComponents
   extends Omit<
       ReplicaOpenerComponents,
-      'shared' | 'register' | 'carried' | 'rules' | 'arrivalSpace' | 'budget' | 'carrierOf' | 'currentEntry'
+      'shared' | 'register' | 'carried' | 'rules' | 'housekeeper' | 'carrierOf' | 'currentEntry'
     >,
     Pick<
       ReplicatedLogComponents,
@@ -41,6 +42,8 @@ export interface ReplicasComponents
       | 'clock'
       | 'random'
       | 'journal'
+      | 'housekeeper'
+      | 'diskBudget'
       | 'scrubPace'
       | 'freeBytesOn'
       | 'isClockTrusted'
@@ -84,7 +87,10 @@ const readersWaitMs = 500;
  * Opens the replicas that the catalog has assigned to this node, and deletes those that have left.
  */
 export class Replicas {
-  /** Paces the background work of all replicas. */
+  /** Runs the background work of all replicas. */
+  readonly housekeeper: Housekeeper;
+  /** @deprecated Use `housekeeper`. */
+  // oxlint-disable-next-line typescript/no-deprecated -- released programs use it
   readonly budget: BackgroundBudget;
   readonly #init: HostedLogInit;
   readonly #with: ReplicasComponents;
@@ -100,19 +106,24 @@ export class Replicas {
     // Each call of the store listens, and many logs may open at the same time.
     setMaxListeners(0, this.#closed.signal);
     this.#with = { ...components, store: endedBy(this.#closed.signal, components.store) };
-    const { host, files, clock, random, scrubPace, isClockTrusted, onProblem, quarantine, logger, metrics } =
-      components;
-    this.budget = new BackgroundBudget({ clock });
+    const { host, files, clock, random, isClockTrusted, onProblem, quarantine, logger, metrics } = components;
+    const { housekeeper, diskBudget } = ownersOf({ ...components, compaction: components.nodeCompaction });
+    this.housekeeper = housekeeper;
+    // oxlint-disable-next-line typescript/no-deprecated -- released programs use it
+    this.budget = new BackgroundBudget({ clock, housekeeper });
     const shared: ReplicatedLogComponents = {
-      ...{ host, files, clock, random, onProblem },
-      ...(scrubPace && { scrubPace }),
-      ...(components.freeBytesOn && { freeBytesOn: components.freeBytesOn }),
+      host,
+      files,
+      clock,
+      random,
+      onProblem,
+      housekeeper,
+      diskBudget,
       ...(isClockTrusted && { isClockTrusted }),
       // In the directory of `default`, which every node has on the disk of its replicas.
       reserve: new Reserve(`${init.dir}/${components.defaultLog.id}`, files, sharedReserve),
       journal: components.journal,
       canExpireProducers: components.canExpireProducers,
-      budget: this.budget,
       moves: {
         hasMoved: async (id) => (await this.#read(id, true))?.log.carrier === undefined,
         successorOf: (id) => this.#successorOf(id),
@@ -120,18 +131,25 @@ export class Replicas {
     };
     const register = new ReplicaRegister(this.#with);
     const ofOpeners: ReplicaOpenerComponents = {
-      ...{ ...this.#with, shared, register, carried: this.#carried },
-      budget: this.budget,
+      ...this.#with,
+      shared,
+      register,
+      housekeeper,
+      carried: this.#carried,
       rules: new MoveRules(
         { ...moveLimits, ...init.moveLimits, smallBytesMax: init.smallBytesMax ?? 0 },
         { groups: () => this.groups(), clock },
       ),
-      arrivalSpace: new ArrivalSpace(init.dir, files),
       carrierOf: (id) => this.groupOf(id),
       currentEntry: (id) => this.#read(id, true),
     };
     this.#ofLogs = {
-      ...{ register, quarantine, files, clock, logger, metrics },
+      register,
+      quarantine,
+      files,
+      clock,
+      logger,
+      metrics,
       newOpener: (owner) => new ReplicaOpener(init, owner, ofOpeners),
       limit: new TaskLimit(openingMax),
       newLimit: new TaskLimit(creatingMax),

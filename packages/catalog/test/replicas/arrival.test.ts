@@ -22,9 +22,11 @@ async function movingLog(busyNodes: string, busyMs: number): Promise<{ log: Cata
   const { log } = await system.result(system.catalog.activate(id, 'a'));
   for (const value of values) await nodes.append(log, value);
   for (const node of busyNodes) {
-    const { budget } = nodes.running.get(node)!.replicas;
+    const { housekeeper } = nodes.running.get(node)!.replicas;
     for (let ms = 0; ms < busyMs; ms += 1000) {
-      void budget.run({ kind: 'cleaning', urgency: 1 }, () => sleep(1000, system.clock).then(() => 0));
+      void housekeeper.inTurn({ kind: 'cleaning', urgency: 1 }, new AbortController().signal, () =>
+        sleep(1000, system.clock),
+      );
     }
   }
   await system.pass(500);
@@ -32,7 +34,7 @@ async function movingLog(busyNodes: string, busyMs: number): Promise<{ log: Cata
 }
 
 function movedBytesOf(node: string): number {
-  return nodes.running.get(node)!.replicas.budget.costs.moving.bytes;
+  return nodes.running.get(node)!.replicas.housekeeper.costs.get('moving')!.bytes;
 }
 
 it('takes appends until all founders have copied the log', async () => {

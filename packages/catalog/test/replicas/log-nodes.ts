@@ -5,7 +5,7 @@ import { CommitFile } from '@commitlog/cluster/test/internals.js';
 import type { Page, ReadOptions } from '@commitlog/kv';
 import { MemoryNetwork, RaftHost } from '@commitlog/raft';
 import { encodeBatch } from '@commitlog/record';
-import { CompactionPace, type ServedLog } from '@commitlog/replicated-log';
+import type { ServedLog } from '@commitlog/replicated-log';
 import { type Fault, SimulatedDisk } from '@commitlog/simulation';
 import type { NodeState } from '../../src/placement/placement.js';
 import { Placer } from '../../src/placer.js';
@@ -107,7 +107,6 @@ export class LogNodes {
         isClockTrusted: () => this.isClockTrusted,
         features: featuresOf(() => this.protocol),
         nodeCompaction: {
-          pace: new CompactionPace(),
           features: featuresOf(() => this.protocol),
           onRun: (outcome) => this.runs.push(outcome),
         },

@@ -2,10 +2,10 @@ import { checkHandshake, type Features, featuresOf, type peerV1 } from '@commitl
 import type { Journal } from '@commitlog/log';
 import { memberId, membersOf, nodeOf, type Problem, type RaftHost } from '@commitlog/raft';
 import {
-  CompactionSpace,
+  DiskBudget,
+  Housekeeper,
   ReplicatedLog,
   type ReplicatedLogSettings,
-  ScrubPace,
   type ScrubProblem,
 } from '@commitlog/replicated-log';
 import { type Clock, type Datagrams, type Files, type Logger, type Random, Wakeup } from '@commitlog/runtime';
@@ -29,7 +29,7 @@ import type { Quarantine } from '../quarantine/quarantine.js';
 import { GrpcSystemPeers } from '../system/grpc-system-peers.js';
 import { SystemGroup, type SystemGroupInit } from '../system/system-group.js';
 import { grpcNetwork, type Network, type NodeTransport } from './network.js';
-import { claimSender, freeBytesOn } from './space-claims.js';
+import { claimSender } from './space-claims.js';
 
 export interface NodeSettings {
   readonly identity: Identity;
@@ -81,9 +81,8 @@ export interface NodeParts {
   readonly host: RaftHost;
   readonly log: ReplicatedLog;
   readonly system: SystemGroup;
-  readonly space: CompactionSpace;
-  readonly freeBytesOn: (node: string) => Promise<number | undefined>;
-  readonly scrubPace: ScrubPace;
+  readonly housekeeper: Housekeeper;
+  readonly diskBudget: DiskBudget;
   readonly onProblem: (problem: Problem | ScrubProblem) => void;
   /** Whether gossip sees a node alive, or only suspects it. */
   readonly mayAnswer: (node: string) => boolean;
@@ -123,7 +122,9 @@ export async function openParts(
   });
   const prove = (node: string, target: string) => proved(node, target, self, components);
   const ofRoster: RosterComponents = {
-    ...{ prove, clock, logger },
+    prove,
+    clock,
+    logger,
     gossip: () => gossip.members(),
     gossipOf: (node) => gossip.member(node),
     savedAddressOf: (node) => gossip.savedAddressOf(node),
@@ -183,11 +184,27 @@ export async function openParts(
     },
   );
   const isClockTrusted = (): boolean => clocks.isTrusted;
-  const scrubPace = new ScrubPace();
+  const forwarding = new Forwarding({ ...dialer, clock, addressOf });
+  const mayAnswer = (other: string): boolean => ['alive', 'suspect'].includes(gossip.member(other)?.status ?? '');
+  const housekeeper = new Housekeeper({
+    clock,
+    onFailure: ({ kind: job, log, error, attempts }) => {
+      // A single failure is often that of a leader that has just been replaced.
+      if (attempts === 2) logger.warn({ job, log, error }, 'a background job keeps failing');
+    },
+  });
+  const diskBudget = new DiskBudget({
+    clock,
+    housekeeper,
+    place: { dir: directory.path, files: components.files },
+    ask: claimSender(identity.nodeId, { forwarding, features, isUp: mayAnswer }),
+  });
   const log = await ReplicatedLog.open(settings.log, {
     ...components,
     host,
-    scrubPace,
+    housekeeper,
+    diskBudget,
+    nameOf: () => 'default',
     isClockTrusted,
     canExpireProducers: () => features.has('producerExpiry'),
     onRole: (role, term, leader, cause) => {
@@ -211,7 +228,12 @@ export async function openParts(
   if (identity.state !== 'whole') await directory.change({ state: 'whole' }).catch(closeAndThrow);
   const system = await SystemGroup.open(settings.system, {
     ...components,
-    ...{ host, log, wakeup, self, onProblem },
+    host,
+    log,
+    wakeup,
+    self,
+    onProblem,
+    diskBudget,
     roster: new Roster({ self: member, group: 'system' }, ofRoster),
     hasSeriesReserves: () => features.has('deletionReserves'),
     onFailed: (error) => check.failed('system', error),
@@ -219,12 +241,6 @@ export async function openParts(
   })
     .catch(blame('system'))
     .catch(closeAndThrow);
-  const forwarding = new Forwarding({ ...dialer, clock, addressOf });
-  const mayAnswer = (other: string): boolean => ['alive', 'suspect'].includes(gossip.member(other)?.status ?? '');
-  const space = new CompactionSpace({
-    clock,
-    ask: claimSender(identity.nodeId, { forwarding, features, isUp: mayAnswer }),
-  });
   return {
     identity,
     self,
@@ -240,9 +256,8 @@ export async function openParts(
     host,
     log,
     system,
-    space,
-    freeBytesOn: (node) => freeBytesOn(node, { forwarding, isUp: mayAnswer }),
-    scrubPace,
+    housekeeper,
+    diskBudget,
     onProblem,
     mayAnswer,
     isFull: (node) => isDiskFull(gossip.member(node)),

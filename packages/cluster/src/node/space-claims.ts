@@ -1,6 +1,6 @@
 import { adminV1 } from '@commitlog/api';
 import { type Features, inspectionV1 } from '@commitlog/api/peer';
-import type { CompactionSpaceComponents } from '@commitlog/replicated-log';
+import type { DiskBudgetComponents } from '@commitlog/replicated-log';
 import { type Forwarding, ofThisNode } from '../peers/forwarding.js';
 
 export interface ClaimSenderComponents {
@@ -9,32 +9,33 @@ export interface ClaimSenderComponents {
   readonly isUp: (node: string) => boolean;
 }
 
+type AskForSpace = NonNullable<DiskBudgetComponents['ask']>;
+
 const timeoutMs = 2000;
 /** Nodes tell their status only in a call that is passed on, which needs a subject. */
 const principal = { kind: 'client', subject: 'compaction' } as const;
 
-/** Claims disk space for this node's compactions on other nodes, over gRPC. */
-export function claimSender(self: string, components: ClaimSenderComponents): CompactionSpaceComponents['ask'] {
+/** Asks other nodes for their disk space over gRPC, and claims some for this node's compaction. */
+export function claimSender(self: string, components: ClaimSenderComponents): AskForSpace {
   const { forwarding, features, isUp } = components;
-  const ask: CompactionSpaceComponents['ask'] = async (node, bytes, leftOutOf) => {
+  const ask: AskForSpace = async (node, bytes, leftOutOf) => {
     const { channel, release } = forwarding.open(node, { ...ofThisNode, principal });
     const client = channel.client(inspectionV1.InspectionServiceDefinition);
     return (await client.claimSpace({ node: self, bytes, leftOutOf }, { timeoutMs }).finally(release)).disk;
   };
   return async (node, ...claim) => {
+    if (!isUp(node)) return undefined;
     // After an error, the node is down or out of reach.
-    if (features.has('spaceClaims')) return isUp(node) ? await ask(node, ...claim).catch(() => undefined) : undefined;
+    const disk = features.has('spaceClaims') ? await ask(node, ...claim).catch(() => ({})) : undefined;
+    if (disk !== undefined) return disk;
+    // Up to release 0.3.0, only a node with a compacted log answers a claim.
     const freeBytes = await freeBytesOn(node, components);
     return freeBytes === undefined ? undefined : { freeBytes };
   };
 }
 
 /** The free disk space of another node; `undefined` if it does not answer. */
-export async function freeBytesOn(
-  node: string,
-  { forwarding, isUp }: Omit<ClaimSenderComponents, 'features'>,
-): Promise<number | undefined> {
-  if (!isUp(node)) return undefined;
+async function freeBytesOn(node: string, { forwarding }: ClaimSenderComponents): Promise<number | undefined> {
   try {
     const { channel, settings, release } = forwarding.open(node, { ...ofThisNode, principal });
     const client = channel.client(adminV1.AdminServiceDefinition);

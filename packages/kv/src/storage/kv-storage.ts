@@ -13,6 +13,7 @@ import {
 } from '@commitlog/raft';
 import {
   type BatchFormat,
+  DiskBudget,
   decodeState,
   encodeState,
   isNoSpace,
@@ -28,7 +29,7 @@ import { inSlices } from '../slices.js';
 import { requireDir } from '../validation.js';
 import { AppendClock } from './append-clock.js';
 import { ReceivedState } from './received-state.js';
-import { Room } from './room.js';
+import { SnapshotSpace } from './snapshot-space.js';
 import { StateFiles, StateFileWriter } from './state-files.js';
 
 /** The log frees whole segments, and it is much shorter than a commit log. */
@@ -48,7 +49,7 @@ export class KvStorage implements RaftStorage {
   readonly #log: LogStorage;
   readonly #states: StateFiles;
   readonly #received: ReceivedState;
-  readonly #room: Room;
+  readonly #space: SnapshotSpace;
   readonly #clock: Clock;
   #stateBytes = (): number => 0;
   #reservesForSeries = false;
@@ -65,12 +66,12 @@ export class KvStorage implements RaftStorage {
   #logWrite: Promise<void> = Promise.resolve();
   #isClosed = false;
 
-  private constructor(log: LogStorage, states: StateFiles, room: Room, clock: Clock) {
+  private constructor(log: LogStorage, states: StateFiles, space: SnapshotSpace, clock: Clock) {
     this.format = log.format;
     this.#log = log;
     this.#states = states;
     this.#received = new ReceivedState(states);
-    this.#room = room;
+    this.#space = space;
     this.#clock = clock;
   }
 
@@ -80,7 +81,10 @@ export class KvStorage implements RaftStorage {
    * @throws KvError `invalid` if `dir` is not a path
    * @throws LogError, RaftError, TypeError as `LogStorage.open` does
    */
-  static async open(settings: KvStorageSettings, components: LogStorageComponents): Promise<KvStorage> {
+  static async open(
+    settings: KvStorageSettings,
+    components: LogStorageComponents & { readonly diskBudget?: DiskBudget | undefined },
+  ): Promise<KvStorage> {
     const { files, clock } = components;
     requireDir(settings.dir);
     const dir = `${settings.dir}/raft`;
@@ -96,9 +100,13 @@ export class KvStorage implements RaftStorage {
       isEssentialData: isEssentialBatch,
       newAppendClock: (tail) => new AppendClock(clock, tail),
     });
-    const room = new Room(dir, files, ofLog.segmentBytes);
+    const space = new SnapshotSpace(
+      { dir, files },
+      ofLog.segmentBytes,
+      components.diskBudget ?? new DiskBudget({ clock }),
+    );
     try {
-      return new KvStorage(log, await StateFiles.open(`${settings.dir}/states`, files), room, clock);
+      return new KvStorage(log, await StateFiles.open(`${settings.dir}/states`, files), space, clock);
     } catch (error) {
       await log.close();
       throw error;
@@ -158,11 +166,11 @@ export class KvStorage implements RaftStorage {
   }
 
   async hasSpace(): Promise<boolean> {
-    const hasRoom = await this.#room.check(this.#stateBytes(), this.#writtenBytes);
+    const hasRoom = await this.#space.check(this.#stateBytes(), this.#writtenBytes);
     if (this.#reservesForSeries) {
       const wantedBytes = seriesReserveBytes(this.#stateBytes());
       // The reserve comes before data, which could otherwise become too large to delete.
-      const fittingBytes = this.#reservedBytes + this.#room.bytes;
+      const fittingBytes = this.#reservedBytes + this.#space.bytes;
       this.#reservedBytes = await this.#log.reserveSurplus(Math.min(wantedBytes, fittingBytes));
     }
     return (await this.#log.hasSpace()) && hasRoom;
@@ -232,7 +240,7 @@ export class KvStorage implements RaftStorage {
     let full: unknown;
     for (const operation of operations) {
       try {
-        this.#room.take(operation);
+        this.#space.take(operation);
         const installed = installedBy(operation);
         if (installed !== undefined) this.#received.requireWhole(installed.id);
         passed.push(operation.kind === 'stage-chunk' ? await this.#received.add(operation) : operation);

@@ -2,7 +2,7 @@ import { LogError } from '@commitlog/log';
 import type { StateMachine } from '@commitlog/raft';
 import { bufferOf } from '@commitlog/runtime';
 import {
-  CompactionPace,
+  DiskBudget,
   type ReplicatedLog,
   type ReplicatedLogComponents,
   ReplicatedLogError,
@@ -17,8 +17,9 @@ const checkMs = 250;
 
 /** A node with a compacted log. It passes the entries that it applies to the model. */
 export class CompactedMember extends Member {
+  /** Counts bytes against the rate of this member's compactions. */
+  #count: ((bytes: number) => void) | undefined;
   readonly #with: Checks;
-  #pace: CompactionPace | undefined;
 
   constructor(node: string, checks: Checks) {
     super(node, checks);
@@ -33,7 +34,9 @@ export class CompactedMember extends Member {
 
   /** Keeps runs from copying for a while, as another log of the node would. */
   delayCopies(ms: number): void {
-    this.#pace?.reserve((this.#with.plan.bytesPerSecond * ms) / 1000, this.world.nowMs);
+    const { bytesPerSecond } = this.#with.plan;
+    // The copies of another log use up the rate, also if the run of this one has the turn.
+    this.#count?.((bytesPerSecond * ms) / 1000);
   }
 
   override cutPower(): Promise<void> {
@@ -46,27 +49,42 @@ export class CompactedMember extends Member {
     return super.kill();
   }
 
-  protected override openLog(
+  protected override async openLog(
     settings: ReplicatedLogSettings,
     components: ReplicatedLogComponents,
   ): Promise<ReplicatedLog> {
     const { plan, world } = this.#with;
-    const { host, clock, onRole } = components;
-    this.#pace = new CompactionPace(plan);
+    const { host, clock, housekeeper, onRole } = components;
+    const { bytesPerSecond, tightBytes } = plan;
+    await housekeeper!.inTurn(
+      { kind: 'compaction', bytesPerSecond },
+      new AbortController().signal,
+      async ({ count }) => {
+        this.#count = count;
+      },
+    );
+    const ask = async (node: string) =>
+      node === 'c' && tightBytes !== undefined ? { freeBytes: tightBytes } : undefined;
     const open = host.open.bind(host);
     host.open = (id, init, parts) => open(id, init, { ...parts, machine: this.#watched(parts.machine) });
     // The catalog takes a while to confirm a policy.
     const isCurrent = () => new Promise<boolean>((resolve) => clock.after(world.random.below(60), () => resolve(true)));
-    return super.openLog(
-      { ...settings, isCompacted: true, compaction: plan.limits, retention: { ...plan.retention, checkMs } },
+    return await super.openLog(
+      {
+        ...settings,
+        isCompacted: true,
+        compaction: { ...plan.limits, bytesPerSecond },
+        retention: { ...plan.retention, checkMs },
+      },
       {
         ...components,
         files: slowFiles(components.files, plan.slowRate, { clock, random: world.random }),
         isRetentionCurrent: isCurrent,
+        diskBudget: new DiskBudget({ clock, housekeeper, ask }),
         compaction: {
-          ...{ pace: this.#pace, policy: () => plan.policy, isCurrent },
+          policy: () => plan.policy,
+          isCurrent,
           hasSteps: () => true,
-          freeBytesOn: async (node) => (node === 'c' ? plan.tightBytes : undefined),
           onRun: (outcome, error) => this.#ran(outcome, error),
         },
         onRole: (role, ...others) => {

@@ -5,7 +5,7 @@ import type { CompactionPolicy, ReplicatedLogSettings } from '../../src/index.js
 /** The random choices for a compacted log. Its limits are tiny, so that it has many runs. */
 export interface CompactionPlan {
   readonly policy: CompactionPolicy;
-  readonly limits: Required<NonNullable<ReplicatedLogSettings['compaction']>>;
+  readonly limits: Omit<Required<NonNullable<ReplicatedLogSettings['compaction']>>, 'bytesPerSecond'>;
   readonly retention: RetentionPolicy;
   /** Speed at which a run copies. */
   readonly bytesPerSecond: number;

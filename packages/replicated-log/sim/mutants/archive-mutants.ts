@@ -65,7 +65,7 @@ const ofUploads: readonly Mutant[] = [
   },
   planted('uploads-uncommitted', 'a leader uploads batches that its successor replaces', [
     'archiving/backlog.ts',
-    'await this.#retained.find({ ageMsMax: afterMs }, nowMs)',
+    'await this.#retained.find({ ageMsMax: afterMs }, nowMs, limit)',
     'this.#log.durable',
   ]),
   planted('index-omits-a-child', 'an index covers an object that it does not list', [

@@ -178,9 +178,9 @@ const uncompactedMutants: readonly Mutant[] = [
     trap: 'a group trims its log regardless of the other logs that need it',
     patches: [
       {
-        file: 'replicated-log/src/retention/retention.ts',
-        find: 'firstNeeded());',
-        replace: 'Number.POSITIVE_INFINITY);',
+        file: 'replicated-log/src/reclaimable.ts',
+        find: 'Math.min(firstCarried - 1, state.applied.index)',
+        replace: 'state.applied.index',
       },
     ],
   },
@@ -396,8 +396,8 @@ const uncompactedMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'replicated-log/src/storage/scrub.ts',
-        find: 'while (!this.#isStopped) {',
-        replace: '{',
+        find: 'this.#with.clock.monotonicMs() + this.#everyMs;',
+        replace: 'Number.POSITIVE_INFINITY;',
       },
     ],
   },

@@ -5,6 +5,7 @@ import { encodeExpiry, encodeMetadata, encodeRegistration, encodeTrim, type Trim
 import { closed, frozen, metadataMismatch, notLeader, outcomeError, ReplicatedLogError, removed } from '../errors.js';
 import { type Expiry, producersGranted } from '../producers/expiry.js';
 import { isShared, type ProducerOwner, type Registration } from '../producers/producer.js';
+import type { Go, Wait } from '../space/admission.js';
 import type { LogState } from '../state/log-state.js';
 import type { ChainLink } from './append-chain.js';
 import { type BatchPosition, InFlight } from './in-flight.js';
@@ -69,8 +70,8 @@ export interface AppenderComponents {
   readonly isCrowded: (isNamed: boolean) => boolean;
   /** Only for programs that pass the deprecated `AppendTurns`. */
   readonly turns?: { take(bytes: number): Promise<void> | undefined } | undefined;
-  /** Whether records must wait for the cleaner of the group. */
-  readonly isHeld?: () => boolean;
+  /** Whether the disks let records go on, and how many may be in flight. */
+  readonly admit: () => Go | Wait;
 }
 
 /** Cost of a proposal in addition to its bytes. */
@@ -119,9 +120,9 @@ export class Appender {
   }
 
   /** See `ServedLog.askForRoom`. */
-  askForRoom(log: AppendedLog, batchBytes: number): boolean {
+  askForRoom(batchBytes: number): boolean {
     const isLeading = this.#end === undefined && this.#with.group.isLeader;
-    return !isLeading || this.#shortageOf(log, true, feeBytes + batchBytes) === undefined;
+    return !isLeading || this.#shortageOf(true, feeBytes + batchBytes) === undefined;
   }
 
   /** Called when role, term or leader changed. */
@@ -164,7 +165,7 @@ export class Appender {
     const bytes = feeBytes + (wanted.kind === 'data' ? wanted.batch.length : 0);
     try {
       signal?.throwIfAborted();
-      this.#admit(log, wanted, bytes);
+      this.#admit(wanted, bytes);
     } catch (error) {
       linkOf(wanted)?.refuse();
       return Promise.reject(error);
@@ -183,21 +184,21 @@ export class Appender {
     while (this.#leadership !== undefined && this.#waiting.length > 0) this.#proposePart(this.#leadership);
   }
 
-  #admit(log: AppendedLog, wanted: Wanted, bytes: number): void {
+  #admit(wanted: Wanted, bytes: number): void {
     const { group, format } = this.#with;
     if (this.#end !== undefined) throw this.#end;
     if (!group.isLeader) throw notLeader(group.leader);
-    const shortage = this.#shortageOf(log, wanted.kind === 'data', bytes);
+    const shortage = this.#shortageOf(wanted.kind === 'data', bytes);
     if (shortage !== undefined) throw overloaded(shortage);
     if (this.#pendingBytes === 0 || bytes >= this.#refusedBytes) this.#refusedBytes = 0;
     if (wanted.kind === 'data') format.admitData(wanted.batch, wanted.isRequest);
   }
 
   /** Why there is no room for an entry, if there is none. */
-  #shortageOf(log: AppendedLog, isData: boolean, bytes: number): string | undefined {
-    const ofLog = (isData ? log.pendingBytesMax?.() : undefined) ?? Number.POSITIVE_INFINITY;
-    if (ofLog === 0) return 'an upload or a compaction must free disk space first';
-    if (isData && this.#with.isHeld?.() === true) return 'cleaning must free disk space or memory first';
+  #shortageOf(isData: boolean, bytes: number): string | undefined {
+    const admission = isData ? this.#with.admit() : undefined;
+    if (admission?.kind === 'wait') return admission.reason;
+    const ofLog = admission?.pendingBytesMax ?? Number.POSITIVE_INFINITY;
     const pendingBytesMax = Math.min(this.#with.pendingBytesMax, ofLog);
     // A log's own limit can be below one batch, which must fit into the quarter that others leave.
     const countedBytes = ofLog < this.#with.pendingBytesMax ? Math.min(bytes, ofLog / 4) : bytes;

@@ -10,8 +10,6 @@ export interface AppendedLog {
   readonly state: LogState;
   /** Returns the size of the largest batch that may be appended at present. */
   readonly bytesMax: () => number;
-  /** Returns a lower limit than the group's for the records that wait. 0 refuses all records. */
-  readonly pendingBytesMax?: () => number;
   /**
    * Encodes the group's entry for a batch, which it copies. Absent for the group's own log, whose
    * batches are entries themselves.

@@ -30,7 +30,7 @@ export class LogAppender {
   }
 
   askForRoom(batchBytes: number): boolean {
-    return this.#appender.askForRoom(this.#log, batchBytes);
+    return this.#appender.askForRoom(batchBytes);
   }
 
   async open(owner: ProducerOwner, signal?: AbortSignal): Promise<Opening> {

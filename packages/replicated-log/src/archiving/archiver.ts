@@ -1,12 +1,12 @@
-import type { Entry } from '@commitlog/raft';
-import { batchTypes, typeOf } from '@commitlog/record';
-import { bufferOf } from '@commitlog/runtime';
 import { referenceBytesMax } from '../archive/archive-changes.js';
 import type { ArchivedObject, ArchiveLimits, ArchiveStatus } from '../archive/archive-types.js';
+import type { Jobs } from '../housekeeping/housekeeper.js';
+import { type JobHandle, messageOf, type Step } from '../housekeeping/job.js';
+import { type Relief, uploadStepBytes } from '../space/admission.js';
+import type { Reliever, ReplicaSpace } from '../space/replica-space.js';
 import { withDefaults } from './object-limits.js';
 import { ServedObjects } from './served-objects.js';
 import { Sweeper } from './sweeper.js';
-import { Throttle, type ThrottleComponents } from './throttle.js';
 import { Uploader, type UploaderComponents } from './uploader.js';
 
 export interface ArchiverSettings extends ArchiveLimits {
@@ -14,31 +14,45 @@ export interface ArchiverSettings extends ArchiveLimits {
   readonly batchBytesMax: number;
 }
 
-type Task = 'load' | 'measure' | 'upload' | 'throttle' | 'sweep';
+export interface ArchiverComponents extends UploaderComponents {
+  readonly space: Pick<ReplicaSpace, 'brake' | 'disks'>;
+  readonly jobs: Pick<Jobs, 'add'>;
+  /** Retention goes first, so that no record is uploaded only to be removed. */
+  readonly retention: JobHandle;
+}
 
-/** Runs the background tasks of an archived log. Each may hang without delaying the others. */
-export class Archiver {
-  readonly #with: UploaderComponents;
+/** The jobs of an archived log. Each may hang without delaying the others. */
+export class Archiver implements Reliever {
+  readonly #objectBytes: number;
+  readonly #with: ArchiverComponents;
   readonly #served: ServedObjects;
   readonly #uploader: Uploader;
-  readonly #sweeper: Sweeper;
-  readonly #throttle: Throttle;
-  readonly #running: Map<Task, AbortController> = new Map();
-  /** Why the last run of a task has failed. */
-  readonly #problems: Map<Task, string> = new Map();
+  readonly #upload: JobHandle;
+  readonly #jobs: readonly JobHandle[];
+  /** Size of the records that were applied since the last look at the backlog. */
+  #grownBytes = 0;
 
-  constructor(settings: ArchiverSettings, components: UploaderComponents & ThrottleComponents) {
+  constructor(settings: ArchiverSettings, components: ArchiverComponents) {
+    const { state, group, node, space, jobs, retention: after } = components;
     const limits = withDefaults(settings);
     const entryObjects = Math.min(limits.entryObjects, Math.floor(settings.batchBytesMax / referenceBytesMax) - 1);
+    this.#objectBytes = limits.objectBytes;
     this.#with = components;
-    this.#served = new ServedObjects(components.state, components.node.objects);
+    this.#served = new ServedObjects(state, node.objects);
     this.#uploader = new Uploader({ ...limits, entryObjects }, components, {
-      needsSpace: () => this.#throttle.isSlowing || components.group.status.isRefusingData,
+      needsSpace: () => space.brake.isSlowing || space.disks.isFull,
       // After an outage, one run may take hours.
-      onStored: () => void this.#problems.delete('upload'),
+      onStored: () => this.#upload.forgetFailure(),
     });
-    this.#sweeper = new Sweeper(components);
-    this.#throttle = new Throttle(limits.objectBytes, components);
+    const sweeper = new Sweeper(components);
+    const sweep: Step = { run: ({ signal }) => sweeper.run(signal) };
+    const listing: Step = { run: ({ signal }) => this.#list(signal) };
+    this.#upload = jobs.add({ kind: 'upload', after, next: () => this.#nextUpload() });
+    this.#jobs = [
+      this.#upload,
+      jobs.add({ kind: 'listing', after, next: () => listing }),
+      jobs.add({ kind: 'sweep', after, next: () => (group.isLeader ? sweep : undefined) }),
+    ];
   }
 
   /** See {@link ServedObjects}. */
@@ -48,64 +62,52 @@ export class Archiver {
 
   get status(): ArchiveStatus {
     const { state, group } = this.#with;
-    const [problem] = this.#problems.values();
+    const problem = this.#jobs.find(({ failure }) => failure !== undefined)?.failure;
     return {
       bytes: this.objects.reduce((sum, { bytes }) => sum + bytes, 0),
       endOffset: Math.max(state.start.nextOffset, state.firstOffset),
       backlogBytes: group.isLeader ? this.#uploader.backlogBytes : 0,
-      ...(problem !== undefined && { problem }),
+      ...(problem !== undefined && { problem: messageOf(problem) }),
     };
   }
 
-  /** The limit for the appends in flight. 0 while they must wait for the uploads. */
-  get pendingBytesMax(): number {
-    const unlimited = Number.POSITIVE_INFINITY;
+  get relief(): Relief | undefined {
+    if (this.#upload.failure !== undefined) return undefined;
     const { horizonMs, isFreeingSpace } = this.#uploader;
-    if (this.#problems.has('upload') || (horizonMs === 0 && !isFreeingSpace)) return unlimited;
-    if (this.#with.group.status.isRefusingData) return isFreeingSpace ? 0 : unlimited;
-    return horizonMs > 0 ? this.#throttle.pendingBytesMax : unlimited;
-  }
-
-  /** Starts the tasks that are not running. Call this regularly. */
-  check(): void {
-    this.#with.node.objects.reviewDamageFrom(this.#with.state.firstOffset);
-    this.#start('load', (signal) => this.#served.load(signal));
-    if (!this.#with.group.isLeader) return;
-    // The upload meets the same errors, and reports them.
-    this.#start('measure', () => this.#uploader.measure().catch(() => {}));
-    this.#start('upload', (signal) => this.#uploader.run(signal));
-    this.#start('sweep', (signal) => this.#sweeper.run(signal));
+    if (horizonMs === 0 && !isFreeingSpace) return undefined;
+    return { job: 'upload', objectBytes: this.#objectBytes, horizonMs, isFreeingSpace };
   }
 
   /** A growing log does not wait for the next check, because it could fill a disk before. */
-  onApplied(entries: readonly Entry[]): void {
+  onRecords(bytes: number): void {
+    const { group, space } = this.#with;
     // Only regular checks retry, because each failed upload may leave an object behind.
-    if (!this.#with.group.isLeader || this.#problems.has('upload')) return;
-    for (const { data } of entries) if (typeOf(bufferOf(data)) === batchTypes.data) this.#throttle.onGrown(data.length);
-    if (!this.#throttle.needsAdjusting) return;
-    this.#start('upload', (signal) => this.#uploader.run(signal));
-    // The next write reports a failed disk.
-    this.#start('throttle', (signal) => this.#throttle.adjust(this.#uploader.horizonMs, signal).catch(() => {}));
+    if (bytes === 0 || !group.isLeader || this.#upload.failure !== undefined) return;
+    space.brake.onGrown(bytes);
+    this.#grownBytes += bytes;
+    if (this.#grownBytes >= uploadStepBytes(space.disks.free.leastBytes, this.#objectBytes)) this.#upload.wake();
   }
 
-  /** Call this when the member loses its leadership, or ends. */
+  /** Call this when the member loses its leadership. */
   abort(): void {
-    for (const running of this.#running.values()) running.abort();
-    this.#problems.clear();
-    this.#throttle.resume();
+    for (const job of this.#jobs) {
+      void job.interrupt();
+      job.forgetFailure();
+    }
+    this.#with.space.brake.resume();
   }
 
-  #start(task: Task, run: (signal: AbortSignal) => Promise<void>): void {
-    if (this.#running.has(task)) return;
-    const running = new AbortController();
-    this.#running.set(task, running);
-    void run(running.signal)
-      .then(
-        () => this.#problems.delete(task),
-        (error: unknown) => {
-          if (!running.signal.aborted) this.#problems.set(task, error instanceof Error ? error.message : String(error));
-        },
-      )
-      .finally(() => this.#running.delete(task));
+  async #nextUpload(): Promise<Step | undefined> {
+    if (!this.#with.group.isLeader) return undefined;
+    this.#grownBytes = 0;
+    // The status shows the backlog also while an upload hangs. The upload meets the same errors.
+    await this.#uploader.measure().catch(() => {});
+    return { run: ({ signal }) => this.#uploader.run(signal) };
+  }
+
+  #list(signal: AbortSignal): Promise<void> {
+    const { node, state } = this.#with;
+    node.objects.reviewDamageFrom(state.firstOffset);
+    return this.#served.load(signal);
   }
 }

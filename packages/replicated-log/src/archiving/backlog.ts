@@ -1,11 +1,13 @@
 import type { CompleteLog, LogPosition } from '@commitlog/log';
 import { appendTimeOf } from '@commitlog/record';
+import type { ReclaimableEnd } from '../reclaimable.js';
 import { RetainedStart } from '../retention/retained-start.js';
 import type { LogState } from '../state/log-state.js';
 
 export interface BacklogComponents {
   readonly log: CompleteLog;
   readonly state: LogState;
+  readonly reclaimableEnd: ReclaimableEnd;
 }
 
 /** Committed batches on this disk, with at least one record. */
@@ -20,11 +22,13 @@ export interface DueBatches {
 /** Finds the batches that are old enough for the archive. An idle log causes no disk operation. */
 export class Backlog {
   readonly #log: CompleteLog;
+  readonly #reclaimableEnd: ReclaimableEnd;
   readonly #retained: RetainedStart;
   #last: DueBatches | undefined;
 
   constructor(components: BacklogComponents) {
     this.#log = components.log;
+    this.#reclaimableEnd = components.reclaimableEnd;
     this.#retained = new RetainedStart(components);
   }
 
@@ -33,7 +37,8 @@ export class Backlog {
    * @throws LogError for damage, or if the log is trimmed or closed meanwhile
    */
   async after(start: LogPosition, afterMs: number, nowMs: number): Promise<DueBatches | undefined> {
-    const end = await this.#retained.find({ ageMsMax: afterMs }, nowMs);
+    const limit = this.#reclaimableEnd('upload');
+    const end = limit && (await this.#retained.find({ ageMsMax: afterMs }, nowMs, limit));
     if (end === undefined || end.nextOffset <= start.nextOffset) return undefined;
     if (this.#last?.start.index === start.index && this.#last.end.index === end.index) return this.#last;
     const first = await this.#log.read({ from: { offset: start.nextOffset }, maxBytes: 1 });

@@ -1,4 +1,4 @@
-import { LogError, type LogPosition, positionAfter } from '@commitlog/log';
+import { type LogPosition, positionAfter } from '@commitlog/log';
 import type { RaftGroup } from '@commitlog/raft';
 import { batchBytesMaxLargest, batches, batchTypes, typeOf } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
@@ -13,13 +13,9 @@ export interface UploaderComponents extends BacklogComponents {
   readonly clock: Clock;
   /** The time from which ages are counted. */
   readonly nowMs: () => number;
-  /** False for a compacted log, and for one whose group other logs share. */
-  readonly canArchive: () => boolean;
   /** Waits until everything that is committed now is applied here. */
   readonly confirm: () => Promise<void>;
   readonly commit: (start: LogPosition, archiving: Archiving) => Promise<void>;
-  /** Requests known damaged batches from other members. */
-  readonly reportDamage: () => void;
 }
 
 export interface UploaderOwner {
@@ -102,18 +98,14 @@ export class Uploader {
     this.#beganMs = this.#with.nowMs();
     try {
       while (await this.#archiveSome(signal)) await this.measure();
-    } catch (error) {
-      if (error instanceof LogError && error.damage !== undefined) this.#with.reportDamage();
-      // Otherwise a trim has removed the batches meanwhile.
-      if (!(error instanceof LogError && error.code === 'out-of-range')) throw error;
     } finally {
       this.#objectBeganMs = undefined;
     }
   }
 
   get #afterMs(): number | undefined {
-    const { node, canArchive } = this.#with;
-    return canArchive() ? node.policy()?.afterMs : undefined;
+    const { node, reclaimableEnd } = this.#with;
+    return reclaimableEnd('upload') && node.policy()?.afterMs;
   }
 
   /** @returns whether more may be due */

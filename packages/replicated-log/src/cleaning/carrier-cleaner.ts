@@ -1,9 +1,11 @@
-import { LogError, type RetentionPolicy } from '@commitlog/log';
+import type { RetentionPolicy } from '@commitlog/log';
 import { type Index, RaftError, type RaftGroup } from '@commitlog/raft';
-import type { Timer } from '@commitlog/runtime';
-import type { BackgroundBudget } from '../background-budget.js';
 import { ReplicatedLogError } from '../errors.js';
-import { VoterDisks, type VoterDisksComponents } from '../storage/voter-disks.js';
+import type { Jobs } from '../housekeeping/housekeeper.js';
+import { type Check, Interrupted, type JobHandle, type Step } from '../housekeeping/job.js';
+import { isInterruption } from '../housekeeping/scheduled-job.js';
+import type { Relief } from '../space/admission.js';
+import type { Reliever, ReplicaSpace } from '../space/replica-space.js';
 import { cleanShortDisk, isTight, nextTask, type Situation, type Task } from './cleaning-rules.js';
 import { Erasure } from './erasure.js';
 import { selectGathering } from './gathering.js';
@@ -33,14 +35,13 @@ export interface CarrierUsage {
   readonly failure: unknown;
 }
 
-export interface CarrierCleanerComponents extends OldestSegmentComponents, VoterDisksComponents {
-  /** Called when `holdsAppends` has ended. */
-  readonly onRoom?: () => void;
+export interface CarrierCleanerComponents extends OldestSegmentComponents {
   readonly group: Pick<RaftGroup, 'isLeader' | 'status' | 'proposeAll' | 'read'>;
-  readonly budget: BackgroundBudget;
+  readonly space: Pick<ReplicaSpace, 'disks' | 'brake' | 'measure' | 'availableBytes' | 'withSpace'>;
+  readonly jobs: Pick<Jobs, 'add'>;
+  /** Retention goes first, so that no record is copied only to be removed. */
+  readonly retention: JobHandle;
   readonly policyOf: (id: string) => RetentionPolicy;
-  /** Requests known damaged entries from other members. */
-  readonly reportDamage: () => void;
 }
 
 const hourMs = 3_600_000;
@@ -52,32 +53,30 @@ const retryAfterMs = 1000;
 const holdMsMax = 10_000;
 /** A member counts as far behind if it lacks this many segments. */
 const lagSegments = 8;
+/** A step frees more than it writes, and appends may wait for it. */
+const ofCopies = { isUrgent: true, mayBorrow: true } as const;
 
 /**
  * Keeps the cost of a carrier in line with its live records, by copying batches to the end of the
  * group's log: to free unused space, to erase removed records, and to gather scattered batches. The
- * leader takes one step at a time, within its node's budget. `cleaning-rules.ts` chooses each step
+ * leader takes one step at a time, at its node's pace. `cleaning-rules.ts` chooses each step
  * from the present state alone, so any leader continues.
  */
-export class CarrierCleaner {
+export class CarrierCleaner implements Reliever {
   readonly #settings: { readonly segmentBytes: number; readonly surplusParts: number };
   readonly #with: CarrierCleanerComponents;
   readonly #oldest: OldestSegment;
   readonly #erasure: Erasure;
-  readonly #disks: VoterDisks;
+  readonly #job: JobHandle;
   /** The state at the last check that entries have caused. */
   #seen = { writtenBytes: 0, lastDropped: 0, term: 0 };
-  #nextCheck: { readonly timer: Timer; readonly afterMs: number } | undefined;
-  /** The step that waits for its turn, or runs. */
-  #step: { readonly task: Task; readonly waiting: AbortController } | undefined;
   #previous: Task['kind'] | undefined;
   #isReviewDue = false;
   /** Gathering has found nothing to do, and waits until the group has written this much. */
   #gathersFromBytes = 0;
-  #holdsUntilMs: number | undefined;
+  /** Set while appends may have to wait for the steps. */
+  #relief: { readonly relief: Relief; untilMs: number } | undefined;
   #missingBytes = 0;
-  #failure: unknown;
-  #isStopped = false;
 
   constructor(settings: CleaningSettings & { readonly segmentBytes: number }, components: CarrierCleanerComponents) {
     const { segmentBytes, surplusParts = 32_768, eraseAfterMs = 23 * hourMs } = settings;
@@ -85,11 +84,13 @@ export class CarrierCleaner {
     this.#with = components;
     this.#oldest = new OldestSegment(components);
     this.#erasure = new Erasure(eraseAfterMs, components);
-    this.#disks = new VoterDisks(components);
+    const { jobs, retention: after } = components;
+    this.#job = jobs.add({ kind: 'cleaning', after, next: (check) => this.#retrying(() => this.#next(check)) });
   }
 
-  get holdsAppends(): boolean {
-    return this.#holdsUntilMs !== undefined && this.#with.clock.monotonicMs() < this.#holdsUntilMs;
+  get relief(): Relief | undefined {
+    if (this.#relief === undefined || this.#job.failure !== undefined) return undefined;
+    return this.#with.clock.monotonicMs() < this.#relief.untilMs ? this.#relief.relief : undefined;
   }
 
   get usage(): CarrierUsage {
@@ -98,17 +99,8 @@ export class CarrierCleaner {
       parts: carried.totals.parts,
       unusedBytes: carried.writtenBytes === 0 ? 0 : Math.max(0, sizeOf(log.segments) - carried.neededBytes),
       missingBytes: group.status.isStorageRefusing ? this.#missingBytes : 0,
-      failure: group.isLeader ? this.#failure : undefined,
+      failure: group.isLeader ? this.#job.failure?.error : undefined,
     };
-  }
-
-  /** Call this regularly, on each member. */
-  check(): void {
-    const { state, clock, carried } = this.#with;
-    const canGather = carried.writtenBytes > carried.totals.rangeBytes;
-    // After an hour without entries, the earlier reviews have found everything.
-    this.#isReviewDue ||= canGather && clock.wallMs() - state.applied.appendTime < hourMs;
-    this.#checkAfter(checkAfterMs);
   }
 
   /** Appends can fill a disk between two regular checks. */
@@ -118,63 +110,60 @@ export class CarrierCleaner {
     const hasGrown = writtenBytes - this.#seen.writtenBytes >= this.#settings.segmentBytes / 8;
     if (!hasGrown && lastDropped === this.#seen.lastDropped && term === this.#seen.term) return;
     this.#seen = { writtenBytes, lastDropped, term };
-    this.#checkAfter(hasGrown ? checkAfterMs : checkRemovalsAfterMs);
+    this.#job.wake(hasGrown ? checkAfterMs : checkRemovalsAfterMs);
   }
 
   /** See `ReplicatedLog.eraseRemoved`. */
-  erase(through: Index): boolean {
-    if (this.#with.state.start.index >= through) return true;
+  erase(through: Index): void {
     this.#erasure.request(through);
-    this.#checkAfter(checkAfterMs);
-    return false;
+    this.#job.wake(checkAfterMs);
   }
 
-  stop(): void {
-    this.#isStopped = true;
-    this.#nextCheck?.timer.cancel();
-    this.#step?.waiting.abort();
+  #planReview(): void {
+    const { state, clock, carried } = this.#with;
+    const canGather = carried.writtenBytes > carried.totals.rangeBytes;
+    // After an hour without entries, the earlier reviews have found everything.
+    this.#isReviewDue ||= canGather && clock.wallMs() - state.applied.appendTime < hourMs;
   }
 
-  #checkAfter(afterMs: number): void {
-    const { carried, clock } = this.#with;
-    const isPlanned = this.#nextCheck !== undefined && this.#nextCheck.afterMs <= afterMs;
-    if (this.#isStopped || carried.writtenBytes === 0 || isPlanned) return;
-    this.#nextCheck?.timer.cancel();
-    const timer = clock.after(afterMs, () => {
-      this.#nextCheck = undefined;
-      this.#check().catch((error: unknown) => this.#failed(error));
-    });
-    this.#nextCheck = { timer, afterMs };
-  }
-
-  /** Begins the next step. A step that still waits for its turn gives way to a more urgent one. */
-  async #check(): Promise<void> {
-    const { group, clock } = this.#with;
+  async #next({ isRegular }: Check): Promise<Step | undefined> {
+    const { group } = this.#with;
+    if (isRegular) this.#planReview();
     if (!group.isLeader) this.#erasure.endRun();
-    if (!group.isLeader && !group.status.isStorageRefusing) return;
+    if (!group.isLeader && !group.status.isStorageRefusing) return undefined;
     const situation = await this.#situation();
     const task = this.#taskFor(situation);
-    // Appends keep waiting while the next step does not fit: the last one will free its space.
-    const mustHold = nextTask(situation, this.#previous)?.holdsAppends === true && this.#failure === undefined;
-    if (!mustHold && this.#holdsUntilMs !== undefined) this.#with.onRoom?.();
-    if (!mustHold) this.#holdsUntilMs = undefined;
-    else if (task !== undefined) this.#holdsUntilMs ??= clock.monotonicMs() + holdMsMax;
-    if (this.#step !== undefined) {
-      if (task !== undefined && task.urgency > this.#step.task.urgency) this.#step.waiting.abort();
-    } else if (task !== undefined) {
-      await this.#takeStep(task);
-    } else if (group.isLeader && !this.#isStopped) {
-      this.#failure = undefined;
-      const isErased = (await this.#erasure.reasonAfter(this.#with.state.start)) !== undefined;
-      // Otherwise retention removes the freed segments.
-      if (isErased || isTight(situation)) await this.#oldest.trim();
+    this.#noteRelief(situation, task !== undefined);
+    if (task !== undefined) {
+      return {
+        kind: task.kind,
+        urgency: task.urgency,
+        run: ({ count }) => this.#retrying(() => this.#step(task, count)),
+      };
     }
+    if (!group.isLeader || this.#job.isActive) return undefined;
+    const isErased = (await this.#erasure.reasonAfter(this.#with.state.start)) !== undefined;
+    // Otherwise retention removes the freed segments.
+    if (!isErased && !isTight(situation)) return undefined;
+    return { kind: 'retention', run: () => this.#retrying(() => this.#oldest.trim()) };
+  }
+
+  /** Appends keep waiting while the next step does not fit: the last one will free its space. */
+  #noteRelief(situation: Situation, fits: boolean): void {
+    const { clock, space } = this.#with;
+    const relieves = nextTask(situation, this.#previous)?.relieves;
+    const untilMs = this.#relief?.untilMs ?? (fits ? clock.monotonicMs() + holdMsMax : undefined);
+    const { segmentBytes } = situation;
+    const relief: Relief = relieves === 'memory' ? { job: 'gathering' } : { job: 'cleaning', segmentBytes };
+    this.#relief = relieves === undefined || untilMs === undefined ? undefined : { relief, untilMs };
+    space.brake.review();
   }
 
   async #situation(): Promise<Situation> {
-    const { log, carried, group } = this.#with;
+    const { log, carried, group, space } = this.#with;
     const { segmentBytes, surplusParts } = this.#settings;
-    const free = await this.#disks.measure();
+    await space.measure();
+    const { free } = space.disks;
     const unusedBytes = await this.#oldest.unusedBytes();
     const { base, bytes } = this.#oldest.held[0]!;
     const recent = log.segments.at(-lagSegments)?.base.index ?? 0;
@@ -194,43 +183,37 @@ export class CarrierCleaner {
 
   /** The next task, unless its copies would not fit. They would only use up the reserve. */
   #taskFor(situation: Situation): Task | undefined {
-    const { free, segmentBytes } = situation;
+    const { group, space } = this.#with;
     const task = nextTask(situation, this.#previous);
     const copiesSegment = task !== undefined && task.kind !== 'gathering';
     const copyBytes = copiesSegment && isTight(situation) ? this.#oldest.copyBytes : 0;
+    const availableBytes = Math.max(0, space.availableBytes(ofCopies));
     this.#missingBytes = 0;
-    if (copyBytes <= free.forCopiesBytes) return this.#with.group.isLeader && !this.#isStopped ? task : undefined;
+    if (copyBytes <= availableBytes) return group.isLeader ? task : undefined;
     // Later steps may copy more than this one.
     if (cleanShortDisk(situation) !== undefined)
-      this.#missingBytes = Math.ceil(copyBytes + segmentBytes - free.forCopiesBytes);
-    this.#checkAfter(retryAfterMs);
+      this.#missingBytes = Math.ceil(copyBytes + situation.segmentBytes - availableBytes);
+    this.#job.wake(retryAfterMs);
     return undefined;
   }
 
-  async #takeStep(task: Task): Promise<void> {
-    const { budget, clock } = this.#with;
-    const waiting = new AbortController();
-    const { signal } = waiting;
-    this.#step = { task, waiting };
-    try {
-      await budget.run({ kind: task.kind, urgency: task.urgency, signal }, () => this.#run(task));
-      this.#failure = undefined;
-      if (this.#holdsUntilMs !== undefined) this.#holdsUntilMs = clock.monotonicMs() + holdMsMax;
-    } catch (error) {
-      if (error !== signal.reason) throw error;
-    } finally {
-      this.#step = undefined;
+  async #step({ kind }: Task, count: (bytes: number) => void): Promise<void> {
+    const { space, clock } = this.#with;
+    // The wait for the turn may have been long.
+    const situation = await this.#situation();
+    if (this.#taskFor(situation)?.kind === kind) {
+      this.#previous = kind;
+      const isExact = kind !== 'gathering' && isTight(situation);
+      const bytes = isExact ? this.#oldest.copyBytes : Math.min(situation.segmentBytes, situation.neededBytes);
+      count(await space.withSpace({ ...ofCopies, bytes }, () => this.#copy(kind, situation)));
     }
-    this.#checkAfter(checkAfterMs);
+    if (this.#relief !== undefined) this.#relief.untilMs = clock.monotonicMs() + holdMsMax;
+    this.#job.wake(checkAfterMs);
   }
 
   /** @returns the size of the copies */
-  async #run({ kind }: Task): Promise<number> {
+  async #copy(kind: Task['kind'], situation: Situation): Promise<number> {
     const { state, log } = this.#with;
-    // The wait for the turn may have been long.
-    const situation = await this.#situation();
-    if (this.#taskFor(situation)?.kind !== kind) return 0;
-    this.#previous = kind;
     if (kind === 'gathering') return await this.#gather(situation.partPressure > 1 ? 'memory' : 'reads');
     await this.#oldest.catchUp();
     if (this.#erasure.isRunDue()) {
@@ -264,13 +247,14 @@ export class CarrierCleaner {
     return bytes;
   }
 
-  #failed(error: unknown): void {
-    // Without a repair, each later step would stop at the same entry.
-    if (error instanceof LogError && error.damage !== undefined) this.#with.reportDamage();
-    const isOvertaken = error instanceof LogError && error.code === 'out-of-range';
-    // The leader has changed or is overloaded, or a trim has come first.
-    const isPassing = isOvertaken || error instanceof ReplicatedLogError || error instanceof RaftError;
-    if (isPassing) this.#checkAfter(retryAfterMs);
-    else this.#failure = error;
+  /** Appends may wait, so a change of leader, an overload or a trim delays a step only briefly. */
+  async #retrying<T>(work: () => Promise<T>): Promise<T> {
+    try {
+      return await work();
+    } catch (error) {
+      if (!isInterruption(error) && !(error instanceof ReplicatedLogError || error instanceof RaftError)) throw error;
+      this.#job.wake(retryAfterMs);
+      throw new Interrupted();
+    }
   }
 }

@@ -1,4 +1,5 @@
-import type { FreeSpace } from '../storage/voter-disks.js';
+import { lastFreeSegments } from '../space/admission.js';
+import type { FreeSpace } from '../space/member-disks.js';
 
 /** What the leader of a carrier knows when it chooses its next step. */
 export interface Situation {
@@ -23,10 +24,10 @@ export interface Situation {
 /** `erasing` and `cleaning` both copy what the logs need of the oldest segment. */
 export interface Task {
   readonly kind: 'erasing' | 'cleaning' | 'gathering';
-  /** See `BackgroundRequest.urgency`. */
+  /** See `StepRequest.urgency`. */
   readonly urgency: number;
-  /** Whether appends wait for the task, because they would exhaust the disk or the memory. */
-  readonly holdsAppends?: boolean;
+  /** What appends would exhaust without the task. `admission.ts` decides whether they wait. */
+  readonly relieves?: 'disk' | 'memory' | undefined;
 }
 
 /** Numbers of segments. */
@@ -35,9 +36,7 @@ const segments = {
   unusedMin: 1 / 16,
   /** The same while the disk has plenty of space. */
   tolerated: 2,
-  /** With less free space, appends wait for the cleaner. */
-  lastFree: 4,
-  /** With less, nothing is gathered. */
+  /** With less free space, nothing is gathered. */
   freeForGathering: 8,
 } as const;
 /** The unused share of the needed bytes for which these are copied, if disks are short of space. */
@@ -55,7 +54,7 @@ export function nextTask(situation: Situation, previous: Task['kind'] | undefine
   return {
     kind: tasks.at(previous === 'gathering' ? 0 : -1)!.kind,
     urgency: Math.max(...tasks.map(({ urgency }) => urgency)),
-    holdsAppends: tasks.some(({ holdsAppends }) => holdsAppends),
+    relieves: tasks.find(({ relieves }) => relieves !== undefined)?.relieves,
   };
 }
 
@@ -80,10 +79,9 @@ export function cleanShortDisk({
     const isCheap = hasRemovals && neededBytes <= segmentBytes;
     return isCheap && free.quorumBytes === 0 ? { kind: 'cleaning', urgency: 1 } : undefined;
   }
-  const isNearlyFull = free.quorumBytes < segments.lastFree * segmentBytes;
   // On a full disk, any gain is worth the work.
   const pays = unusedBytes >= gainMin.quorum * neededBytes || free.quorumBytes === 0;
-  if (pays && 2 * unusedBytes > free.quorumBytes) return { kind: 'cleaning', urgency: 1, holdsAppends: isNearlyFull };
+  if (pays && 2 * unusedBytes > free.quorumBytes) return { kind: 'cleaning', urgency: 1, relieves: 'disk' };
   const helpsMinority = unusedBytes >= gainMin.minority * neededBytes && 2 * unusedBytes > free.leastBytes;
   return helpsMinority && unusedBytes >= segmentBytes ? { kind: 'cleaning', urgency: 1 } : undefined;
 }
@@ -100,10 +98,14 @@ function cleanMostlyUnused({ unusedBytes, neededBytes, segmentBytes, hasLaggard 
 
 function gatherForMemory(situation: Situation): Task | undefined {
   const { partPressure, hasLaggard, free, segmentBytes } = situation;
-  if (free.quorumBytes < segments.lastFree * segmentBytes) return undefined;
+  if (free.quorumBytes < lastFreeSegments * segmentBytes) return undefined;
   const excess = partPressure - 1;
   if (excess <= (hasLaggard || isTight(situation) ? 1 : 0)) return undefined;
-  return { kind: 'gathering', urgency: Math.min(1, excess), holdsAppends: partPressure >= pressureMax };
+  return {
+    kind: 'gathering',
+    urgency: Math.min(1, excess),
+    relieves: partPressure >= pressureMax ? 'memory' : undefined,
+  };
 }
 
 function gatherForReads(situation: Situation): Task | undefined {

@@ -2,6 +2,7 @@ import type { CompleteLog, LogPart, LogPosition } from '@commitlog/log';
 import type { RaftGroup } from '@commitlog/raft';
 import { type Clock, sleep } from '@commitlog/runtime';
 import { overheadBytesOf } from '../entries/carried-batch.js';
+import type { ReclaimableEnd } from '../reclaimable.js';
 import type { LogState } from '../state/log-state.js';
 import { copyingMax } from '../storage/carrier-files.js';
 import { copyParts, type LogParts, type PartCopierComponents, paddingBytesFor } from './part-copier.js';
@@ -11,6 +12,7 @@ export interface OldestSegmentComponents extends PartCopierComponents {
   readonly state: LogState;
   readonly group: Pick<RaftGroup, 'proposeAll' | 'read'>;
   readonly clock: Clock;
+  readonly reclaimableEnd: ReclaimableEnd;
   /** Moves the start of the group's log. Each member begins a new segment then. */
   readonly trim: (start: LogPosition) => Promise<void>;
 }
@@ -33,9 +35,9 @@ export class OldestSegment {
 
   /** That segment and the later ones. Without needed entries, it is the last applied one. */
   get held(): readonly LogPart[] {
-    const { log, state, carried } = this.#with;
+    const { log, reclaimableEnd } = this.#with;
     const { segments } = log;
-    const unneeded = Math.min(carried.firstNeeded - 1, state.applied.index);
+    const unneeded = reclaimableEnd('remove')?.index ?? 0;
     return segments.slice(
       Math.max(
         0,

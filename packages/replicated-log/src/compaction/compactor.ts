@@ -1,16 +1,21 @@
 import { inspect, isDeepStrictEqual } from 'node:util';
 import { LogError } from '@commitlog/log';
-import type { Entry, Index, RaftGroup, Term } from '@commitlog/raft';
-import { batchBytesMaxDefault, batchTypes, typeOf } from '@commitlog/record';
-import { bufferOf, untilAborted } from '@commitlog/runtime';
+import type { Index, RaftGroup, Term } from '@commitlog/raft';
+import { batchBytesMaxDefault } from '@commitlog/record';
+import { untilAborted } from '@commitlog/runtime';
+import type { CompactionPace, CompactionSpace } from '../deprecated-paces.js';
 import { carriedOverheadBytes } from '../entries/carried-batch.js';
 import type { CompactionRun } from '../entries/switch-batch.js';
 import { notLeader, ReplicatedLogError } from '../errors.js';
-import { MemberDisks } from './member-disks.js';
-import type { CompactionPace } from './pace.js';
-import { type CompactionPolicy, Run, type RunComponents, RunInterrupted } from './run.js';
-import { type Occasion, Schedule, type ScheduleComponents } from './schedule.js';
-import { CompactionSpace, type SpaceUser } from './space.js';
+import type { Jobs } from '../housekeeping/housekeeper.js';
+import { type Check, Interrupted, type JobHandle, messageOf, type Step, type Turn } from '../housekeeping/job.js';
+import { isInterruption } from '../housekeeping/scheduled-job.js';
+import type { Relief } from '../space/admission.js';
+import type { Usage } from '../space/disk-budget.js';
+import type { Reliever, ReplicaSpace } from '../space/replica-space.js';
+import { RunSpace } from '../space/run-space.js';
+import { type CompactionPolicy, Run, type RunComponents } from './run.js';
+import { Schedule, type ScheduleComponents } from './schedule.js';
 
 /** When and how a log with `isCompacted` is compacted. Members may differ. */
 export interface CompactionSettings {
@@ -28,22 +33,23 @@ export interface CompactionSettings {
   readonly entryBytes?: number;
   /** Free disk space that a run never takes. Default: 0, or 64 MiB without `hasSteps`. */
   readonly spareBytes?: number;
+  /** The rate at which the runs of a node copy together. Default: no limit. */
+  readonly bytesPerSecond?: number;
 }
 
 /** What the compaction of a log needs from its node. `policy` and `onRun` must not throw. */
 export interface CompactionComponents {
-  /** Pass the same one to all logs of a node. */
-  readonly pace: CompactionPace;
+  /** @deprecated Pass `housekeeper` to the log. */
+  // oxlint-disable-next-line typescript/no-deprecated -- released programs use it
+  readonly pace?: CompactionPace;
   /** Returns `undefined` while no run may begin. */
   readonly policy: () => CompactionPolicy | undefined;
   /** Asked before a run, because a member may have an outdated policy. */
   readonly isCurrent: (policy: CompactionPolicy) => Promise<boolean>;
-  /** Pass the same one to all logs of a node. Default: runs know nothing of each other. */
+  /** @deprecated Pass `diskBudget` to the log. */
+  // oxlint-disable-next-line typescript/no-deprecated -- released programs use it
   readonly space?: CompactionSpace;
-  /**
-   * Without `space`: the free disk space of another node in bytes, or `undefined` if it is unknown.
-   * Must not throw. Default: only the leader's disk is watched.
-   */
+  /** @deprecated Pass `diskBudget` to the log. */
   readonly freeBytesOn?: (node: string) => Promise<number | undefined>;
   /**
    * Whether all members run a release after 0.1.0. Then a run that lacks space for its whole copy
@@ -76,22 +82,21 @@ export interface CompactionProgress extends CompactionStatus {
 }
 
 export interface CompactorComponents
-  extends Omit<RunComponents, 'log' | 'group' | 'pace' | 'disks' | 'signal' | 'isPolicyUnchanged'> {
+  extends Pick<RunComponents, 'state' | 'applied' | 'clock' | 'random' | 'nowMs'>,
+    Pick<ScheduleComponents, 'reclaimableEnd'> {
   readonly log: RunComponents['log'] & ScheduleComponents['log'];
-  readonly measure: SpaceUser['measure'];
-  readonly group: RunComponents['group'] & Pick<RaftGroup, 'id' | 'leader' | 'appliedIndex'>;
+  readonly group: RunComponents['group'] & Pick<RaftGroup, 'leader' | 'appliedIndex'>;
   readonly node: CompactionComponents | undefined;
+  readonly space: ReplicaSpace;
+  readonly jobs: Pick<Jobs, 'add'>;
+  /** Retention goes first, because it must wait for the end of a run. */
+  readonly retention: JobHandle;
   /** Waits until everything that is committed now is applied here. */
   readonly confirm: () => Promise<void>;
-  /** Requests known damaged entries from other members. */
-  readonly reportDamage: () => void;
-  /** Called when a run no longer keeps appends waiting. */
-  readonly onRoom?: () => void;
 }
 
-/** Lasts from the decision for a run to its end. */
+/** Lasts while the log has the node's turn. */
 interface Attempt {
-  /** Set once the log has the node's turn. */
   run?: Run;
   totalBytes: number;
 }
@@ -105,25 +110,24 @@ const defaults: Required<CompactionSettings> = {
   keyBytesMax: 64 * mib,
   entryBytes: mib / 8,
   spareBytes: 0,
+  bytesPerSecond: Number.POSITIVE_INFINITY,
 };
 /** Each failed run may leave a copy on the disks. So the pauses double, up to this many checks. */
 const skippedChecksMax = 120;
+const noPolicy = 'this log cannot be compacted at present: it is being deleted, or a node needs an upgrade';
 
 /** Begins the runs of a compacted log on its leader, and reports on them. */
-export class Compactor {
+export class Compactor implements Reliever {
   readonly #settings: Required<CompactionSettings> & { readonly batchBytesMax: number };
   readonly #with: CompactorComponents;
-  readonly #disks: MemberDisks;
+  readonly #disks: RunSpace;
   readonly #schedule: Schedule;
-  readonly #stopping = new AbortController();
+  readonly #job: JobHandle;
   #attempt: Attempt | undefined;
   /** A caller waits until the log is compacted up to this index. */
   #requested: Index = 0;
-  #problem: string | undefined;
   /** The end of the log when a run gave up waiting for its entry, which may still be committed. */
   #abandoned: { readonly term: Term; readonly index: Index } | undefined;
-  #failures = 0;
-  #checksToSkip = 0;
   /** Size of the records that were applied since the last look at the schedule. */
   #grownBytes = 0;
 
@@ -144,22 +148,33 @@ export class Compactor {
       entryBytes: Math.min(all.entryBytes, batchBytesMax - carriedOverheadBytes),
     };
     this.#with = components;
-    const { log, state, group, clock, nowMs, measure } = components;
-    const disks = new MemberDisks(
+    const { log, state, group, clock, nowMs, space, jobs, retention, reclaimableEnd } = components;
+    const disks = new RunSpace(
       { segmentBytes, spareBytes: settings.compaction?.spareBytes },
-      { log, state, group, clock, measure, space: spaceOf(components), onShortage: () => this.#relieve() },
+      { log, state, group, clock, space },
     );
     this.#disks = disks;
     const hasSteps = (): boolean => components.node?.hasSteps?.() === true;
-    this.#schedule = new Schedule(all, { log, state, disks, clock, nowMs, hasSteps });
+    this.#schedule = new Schedule(all, { log, state, disks, clock, nowMs, hasSteps, reclaimableEnd });
+    this.#job = jobs.add({
+      kind: 'compaction',
+      after: retention,
+      skippedChecksMax,
+      next: (check) => this.#next(check),
+    });
   }
 
-  /** The limit for the appends in flight. 0 while they would take the space that a run needs. */
-  get pendingBytesMax(): number {
-    return this.#attempt !== undefined && this.#disks.isCritical ? 0 : this.#disks.pendingBytesMax;
+  /** @internal */
+  get relief(): Relief {
+    return { job: 'compaction', isUnderWay: this.#job.isActive, leftOut: this.#disks.leftOut };
   }
 
-  /** See `MemberDisks.staysOut`. */
+  /** @internal */
+  spaceUsage(): Usage {
+    return this.#disks.usage();
+  }
+
+  /** See `RunSpace.staysOut`. */
   staysOut(hasCopy: boolean): boolean {
     return this.#disks.staysOut(hasCopy);
   }
@@ -170,13 +185,18 @@ export class Compactor {
   }
 
   get status(): CompactionStatus {
-    const { last } = this.#with.state.history ?? {};
+    const { state, group, node } = this.#with;
+    const { last } = state.history ?? {};
     const { run, totalBytes = 0 } = this.#attempt ?? {};
     const doneBytes = Math.min(run?.doneBytes ?? 0, totalBytes);
+    const failure = group.isLeader && !this.#isEmpty ? this.#job.failure : undefined;
+    const isAwaited = group.isLeader && this.#isRequested;
+    const problem = isAwaited && node?.policy() === undefined ? noPolicy : failure && messageOf(failure);
+    const isUnderWay = this.#job.isActive || (isAwaited && problem === undefined);
     return {
       ...(last && { last }),
-      ...(this.#problem !== undefined && { problem: this.#problem }),
-      ...(this.#attempt && { running: { phase: run?.phase ?? 'waiting', doneBytes, totalBytes } }),
+      ...(problem !== undefined && { problem }),
+      ...(isUnderWay && { running: { phase: run?.phase ?? 'waiting', doneBytes, totalBytes } }),
     };
   }
 
@@ -194,45 +214,36 @@ export class Compactor {
       const { problem: _ofLaterRun, ...status } = this.status;
       return { ...status, since: index, isDone: true };
     }
-    if (since === undefined || index > this.#requested) this.#problem = undefined;
+    if (since === undefined || index > this.#requested) this.#job.forgetFailure();
     this.#requested = Math.max(this.#requested, index);
-    if (this.#problem === undefined) this.#start();
+    if (this.#job.failure === undefined && !this.#job.isActive) this.#job.wake();
     return { ...this.status, since: index, isDone: false };
   }
 
-  /** Call this regularly. Begins a run if one is due. */
-  async check(): Promise<void> {
-    this.#disks.changed();
-    if (!this.#with.group.isLeader || this.#isEmpty) this.#problem = undefined;
-    if (!this.#mayStart) return;
-    if (this.#checksToSkip > 0) {
-      this.#checksToSkip -= 1;
-      if (this.#checksToSkip === 0) this.#schedule.forget();
-    } else await this.#startIfDue();
-  }
-
   /** A log can fill its disk between two checks. */
-  onApplied(entries: readonly Entry[]): void {
-    let [bytes, recordBytes] = [0, 0];
-    for (const { data } of entries) {
-      bytes += data.length;
-      if (typeOf(bufferOf(data)) === batchTypes.data) recordBytes += data.length;
-    }
-    this.#schedule.appended(recordBytes);
-    this.#disks.changed(bytes);
-    this.#grownBytes += recordBytes;
+  onRecords(bytes: number): void {
+    this.#schedule.appended(bytes);
+    this.#grownBytes += bytes;
     const hasGrown = 4 * this.#grownBytes > this.#settings.newBytesMin;
-    if (hasGrown && this.#checksToSkip === 0 && this.#mayStart) void this.#startIfDue();
+    if (hasGrown && this.#job.failure === undefined && this.#mayStart) this.#job.wake();
   }
 
-  stop(): void {
-    this.#stopping.abort(new RunInterrupted());
-    this.#disks.stop();
+  /** A shortage does not wait for the pause after a failure. */
+  onShortage(): void {
+    if (this.#mayStart && this.#schedule.urgent() !== undefined) this.#job.wake();
   }
 
   get #mayStart(): boolean {
+    return !this.#job.isActive && this.#mayRun;
+  }
+
+  get #mayRun(): boolean {
     const { group, node } = this.#with;
-    return group.isLeader && this.#attempt === undefined && !this.#isEmpty && node?.policy() !== undefined;
+    return group.isLeader && !this.#isEmpty && node?.policy() !== undefined;
+  }
+
+  get #isRequested(): boolean {
+    return !this.#isCompactedThrough(this.#requested);
   }
 
   get #isEmpty(): boolean {
@@ -244,121 +255,87 @@ export class Compactor {
     return this.#with.state.compactedIndex >= index || this.#isEmpty;
   }
 
-  /** A shortage does not wait for the pause after a failure. */
-  #relieve(): void {
-    if (this.#mayStart && this.#schedule.urgent() !== undefined) this.#start();
-  }
-
-  async #startIfDue(): Promise<void> {
+  async #next({ isRegular }: Check): Promise<Step | undefined> {
+    // Only a request may call for another run before the present one has ended.
+    if (!this.#mayRun || (this.#job.isActive && !this.#isRequested)) return undefined;
     this.#grownBytes = 0;
-    if (!this.#isCompactedThrough(this.#requested) || (await this.#regular()) !== undefined) this.#start();
+    // The pause after a failure is over.
+    if (isRegular && this.#job.failure !== undefined) this.#schedule.forget();
+    const isDue = this.#isRequested || (this.#schedule.urgent() ?? (await this.#schedule.regular())) !== undefined;
+    if (!isDue) return undefined;
+    // A run limits its own rate, and needs no rest before it.
+    return { urgency: 1, bytesPerSecond: this.#settings.bytesPerSecond, run: (turn) => this.#attemptRun(turn) };
   }
 
-  async #regular(): Promise<Occasion | undefined> {
-    try {
-      return await this.#schedule.regular();
-    } catch (error) {
-      // Otherwise the log was trimmed or closed meanwhile. The next check tries again.
-      if (error instanceof LogError && error.damage !== undefined) this.#with.reportDamage();
-      return undefined;
-    }
-  }
-
-  #start(): void {
-    const { node } = this.#with;
-    const { signal } = this.#stopping;
-    if (this.#attempt !== undefined || signal.aborted) return;
-    if (node?.policy() === undefined) {
-      this.#problem = 'this log cannot be compacted at present: it is being deleted, or a node needs an upgrade';
-      return;
-    }
+  async #attemptRun(turn: Turn): Promise<void> {
+    const { node, group } = this.#with;
     const attempt = { totalBytes: 0 };
     this.#attempt = attempt;
-    // A closed log gives up the turn at once, also if its disk hangs.
-    const ended = node.pace.inTurn(() => untilAborted(this.#run(node, attempt), signal));
-    void ended
-      .finally(() => {
-        this.#attempt = undefined;
-        this.#with.onRoom?.();
-      })
-      .then(
-        (isSwitched) => this.#done(isSwitched),
-        (error: unknown) => this.#failed(error),
-      );
+    try {
+      // A closed log gives up the turn at once, also if its disk hangs.
+      if (await untilAborted(this.#run(node!, attempt, turn), turn.signal)) node?.onRun?.('done');
+      // A request may have come during the run.
+      if (this.#isRequested) this.#job.wake();
+    } catch (error) {
+      if (isInterruption(error)) throw error;
+      if (error instanceof ReplicatedLogError && error.code === 'unknown') {
+        this.#abandoned = { term: group.status.term, index: group.status.lastIndex };
+      }
+      this.#schedule.seen();
+      node?.onRun?.('failed', error);
+      throw error;
+    } finally {
+      this.#attempt = undefined;
+    }
   }
 
-  async #run(node: CompactionComponents, attempt: Attempt): Promise<boolean> {
-    const { state, group } = this.#with;
+  async #run(node: CompactionComponents, attempt: Attempt, { signal, count }: Turn): Promise<boolean> {
+    const { log, state, group, applied, clock, random, nowMs } = this.#with;
     const policy = node.policy();
     const { term } = group.status;
-    if (policy === undefined || !group.isLeader) throw new RunInterrupted();
-    if (!(await node.isCurrent(policy).catch(() => false))) throw new RunInterrupted();
+    if (policy === undefined || !group.isLeader) throw new Interrupted();
+    if (!(await node.isCurrent(policy).catch(() => false))) throw new Interrupted();
     attempt.totalBytes = await this.#schedule.totalBytes();
-    const regular = this.#isCompactedThrough(this.#requested) ? await this.#regular() : undefined;
+    // A shortage needs no search, and otherwise the next check reports the error.
+    const regular = this.#isRequested ? undefined : await this.#schedule.regular().catch(() => undefined);
     // Afterwards the entries of earlier leaders are applied, also those of their runs.
     const isConfirmed = await group.read().then(
       () => group.isLeader && group.status.term === term,
       () => false,
     );
-    if (!isConfirmed || this.#isEmpty || state.history?.generation === 0) throw new RunInterrupted();
+    if (!isConfirmed || this.#isEmpty || state.history?.generation === 0) throw new Interrupted();
     // After the boundary, that entry would keep its replaced values on the disks.
     if (this.#abandoned?.term === term && group.appliedIndex < this.#abandoned.index) {
       throw new Error('an entry of the previous compaction is not committed yet: check the other replicas');
     }
     // The log may have waited long for its turn, so the occasion is chosen only now.
-    const occasion: Occasion | undefined = this.#isCompactedThrough(this.#requested)
-      ? (this.#schedule.urgent() ?? regular)
-      : { reason: 'request', boundary: state.applied };
-    if (occasion === undefined || !this.#schedule.isPossible(occasion.boundary)) throw new RunInterrupted();
+    const occasion = this.#isRequested ? this.#schedule.requested() : (this.#schedule.urgent() ?? regular);
+    if (occasion === undefined || !this.#schedule.isPossible(occasion.boundary)) throw new Interrupted();
     if (occasion !== regular) this.#schedule.seen();
     attempt.run = new Run(
       { ...this.#settings, policy, occasion, hasSteps: node.hasSteps?.() === true },
       {
-        ...{ ...this.#with, pace: node.pace, disks: this.#disks, signal: this.#stopping.signal },
+        log,
+        state,
+        group,
+        applied,
+        clock,
+        random,
+        nowMs,
+        signal,
+        count,
+        disks: this.#disks,
         isPolicyUnchanged: () => isDeepStrictEqual(node.policy(), policy),
       },
     );
     const isSwitched = await attempt.run.complete().catch((error: unknown) => {
-      if (error instanceof RunInterrupted) this.#schedule.forget();
+      if (error instanceof Interrupted) this.#schedule.forget();
       throw error;
     });
     if (attempt.run.heldBack > 0) this.#schedule.heldBack(policy.minAgeMs);
     if (!isSwitched && occasion.reason === 'age') this.#schedule.idle();
     return isSwitched;
   }
-
-  #done(isSwitched: boolean): void {
-    const { node } = this.#with;
-    this.#problem = undefined;
-    this.#failures = 0;
-    this.#checksToSkip = 0;
-    if (isSwitched) node?.onRun?.('done');
-    // A request may have come during the run.
-    if (!this.#isCompactedThrough(this.#requested)) this.#start();
-  }
-
-  #failed(error: unknown): void {
-    const { node, group, reportDamage } = this.#with;
-    if (error instanceof RunInterrupted || this.#stopping.signal.aborted) return;
-    // Without a repair, each later run would stop at the same entry.
-    if (error instanceof LogError && error.damage !== undefined) reportDamage();
-    if (error instanceof ReplicatedLogError && error.code === 'unknown') {
-      this.#abandoned = { term: group.status.term, index: group.status.lastIndex };
-    }
-    this.#problem = error instanceof Error ? error.message : String(error);
-    this.#schedule.seen();
-    this.#failures += 1;
-    this.#checksToSkip = Math.min(2 ** this.#failures, skippedChecksMax);
-    node?.onRun?.('failed', error);
-  }
-}
-
-function spaceOf({ node, clock }: CompactorComponents): CompactionSpace {
-  const ask = async (other: string) => {
-    const freeBytes = await node?.freeBytesOn?.(other);
-    return freeBytes === undefined ? undefined : { freeBytes };
-  };
-  return node?.space ?? new CompactionSpace({ clock, ask });
 }
 
 /** @throws LogError `settings` for an invalid value */
@@ -367,8 +344,9 @@ export function checkedCompaction(settings: CompactionSettings = {}): Required<C
   for (const name of Object.keys(defaults) as (keyof CompactionSettings)[]) {
     const value = settings[name] ?? defaults[name];
     const min = name === 'entryBytes' ? 1 : 0;
-    if (!Number.isSafeInteger(value) || value < min) {
-      const message = `setting compaction.${name}: expected a whole number from ${min} up, got ${inspect(value)}`;
+    if (name === 'bytesPerSecond' ? !(value > 0) : !Number.isSafeInteger(value) || value < min) {
+      const expected = name === 'bytesPerSecond' ? 'a number above 0' : `a whole number from ${min} up`;
+      const message = `setting compaction.${name}: expected ${expected}, got ${inspect(value)}`;
       throw new LogError('settings', message);
     }
     all[name] = value;

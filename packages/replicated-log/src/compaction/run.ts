@@ -5,12 +5,12 @@ import { KeptWriter, keepableBatches } from '@commitlog/record';
 import { type Clock, type Random, type Timer, untilAborted } from '@commitlog/runtime';
 import { encodeSwitch, type SwitchFields } from '../entries/switch-batch.js';
 import { outcomeError, ReplicatedLogError } from '../errors.js';
+import { Interrupted, type Turn } from '../housekeeping/job.js';
+import type { RunSpace } from '../space/run-space.js';
 import { fieldsOf, type History } from '../state/history.js';
 import type { LogState } from '../state/log-state.js';
 import { KeyTable, shardCount } from './key-table.js';
 import { markedBefore, neededMarks } from './marks.js';
-import type { MemberDisks } from './member-disks.js';
-import type { CompactionPace } from './pace.js';
 import { Passes } from './passes.js';
 import { type Piece, piecesOf, type Step, stepsFrom } from './pieces.js';
 import type { Occasion } from './schedule.js';
@@ -35,7 +35,7 @@ export interface RunSettings {
   readonly batchBytesMax: number;
 }
 
-export interface RunComponents {
+export interface RunComponents extends Turn {
   readonly log: Pick<Log, 'read' | 'segments' | 'reached'>;
   readonly state: LogState;
   readonly group: Pick<RaftGroup, 'isLeader' | 'status' | 'propose' | 'read'>;
@@ -43,17 +43,11 @@ export interface RunComponents {
   readonly applied: Watermark;
   readonly clock: Clock;
   readonly random: Random;
-  readonly pace: CompactionPace;
   /** The time from which ages are counted. */
   readonly nowMs: () => number;
-  readonly disks: Pick<MemberDisks, 'claim' | 'release' | 'canTake' | 'isCritical' | 'hasLeftOut'>;
+  readonly disks: Pick<RunSpace, 'claim' | 'release' | 'canTake' | 'isCritical' | 'leftOut'>;
   readonly isPolicyUnchanged: () => boolean;
-  /** Ends the run. */
-  readonly signal: AbortSignal;
 }
-
-/** Another leader, a trim, a new policy or a step that is too large has ended a run. Try again. */
-export class RunInterrupted extends Error {}
 
 const overloadedPauseMs = 100;
 /** A run that waits for a quorum must not keep the other logs of its node waiting. */
@@ -133,7 +127,7 @@ export class Run {
 
   /**
    * @returns whether the log has a new history. If not, that would have gained too little
-   * @throws RunInterrupted; LogError for damage; ReplicatedLogError if an entry is not committed
+   * @throws Interrupted; LogError for damage; ReplicatedLogError if an entry is not committed
    */
   async complete(): Promise<boolean> {
     try {
@@ -148,7 +142,7 @@ export class Run {
         await this.#switch(step.end, await this.#copy(step));
       }
       // The run is complete, even if this pause is interrupted.
-      if (this.#with.disks.hasLeftOut) await this.#wait(leftOutMs).catch(() => {});
+      if (this.#with.disks.leftOut.length > 0) await this.#wait(leftOutMs).catch(() => {});
       return true;
     } catch (error) {
       // A trim or a new leader explains the error.
@@ -159,12 +153,12 @@ export class Run {
     }
   }
 
-  /** @throws RunInterrupted unless this member still leads the log that the run has read */
+  /** @throws Interrupted unless this member still leads the log that the run has read */
   #requireCurrent(): void {
     const { state, group, signal } = this.#with;
     const isLeading = !signal.aborted && group.isLeader && group.status.term === this.#term;
     // Each switch moves the start too. A trim within the history outlasts this run's switch.
-    if (!isLeading || state.start.index !== this.#start.index) throw new RunInterrupted();
+    if (!isLeading || state.start.index !== this.#start.index) throw new Interrupted();
   }
 
   get #isWorthCopying(): boolean {
@@ -230,7 +224,7 @@ export class Run {
     const keep = async (entry: Buffer | undefined): Promise<void> => {
       if (entry === undefined) return;
       // Other writers have taken the space. The next run frees this copy, in smaller steps.
-      if (!(await this.#with.disks.canTake(Math.max(restBytes, entry.length)))) throw new RunInterrupted();
+      if (!(await this.#with.disks.canTake(Math.max(restBytes, entry.length)))) throw new Interrupted();
       await this.#keep(entry);
       parts += 1;
       restBytes -= entry.length;
@@ -260,9 +254,8 @@ export class Run {
   }
 
   async #keep(entry: Buffer): Promise<void> {
-    const { pace, disks, clock } = this.#with;
-    // Appends wait for the run then, so a limit of its rate would not help them.
-    const waitMs = disks.isCritical ? 0 : pace.reserve(entry.length, clock.monotonicMs());
+    // If appends wait for the run, a limit on its rate would not help them.
+    const waitMs = this.#with.count(entry.length, { isExempt: this.#with.disks.isCritical });
     if (waitMs > 0) await this.#wait(waitMs);
     await this.#commit(entry);
     this.#bytesAfter += entry.length;
@@ -270,7 +263,7 @@ export class Run {
 
   async #switch(boundary: LogPosition, parts: number): Promise<void> {
     const { state, applied, isPolicyUnchanged } = this.#with;
-    if (!isPolicyUnchanged()) throw new RunInterrupted();
+    if (!isPolicyUnchanged()) throw new Interrupted();
     const { purgedOffset } = this.#survivors;
     const isLast = boundary.index === this.#boundary.index;
     const step = {
@@ -290,7 +283,7 @@ export class Run {
     });
     const index = await this.#commit(entry);
     await this.#inTime(applied.reached(index));
-    if (state.history?.generation !== index) throw new RunInterrupted();
+    if (state.history?.generation !== index) throw new Interrupted();
     this.#start = boundary;
     this.#steps += 1;
   }
@@ -317,7 +310,7 @@ export class Run {
       const outcome = await this.#inTime(group.propose(Buffer.from(entry)));
       if (outcome.kind === 'committed') return outcome.index;
       if (outcome.kind === 'unknown' || !['overloaded', 'no-space'].includes(outcome.reason)) {
-        throw new RunInterrupted();
+        throw new Interrupted();
       }
       if (outcome.reason === 'no-space' || clock.monotonicMs() >= untilMs) throw outcomeError(outcome);
       await this.#wait(overloadedPauseMs);

@@ -1,9 +1,10 @@
 import type { CompleteLog, LogPosition } from '@commitlog/log';
 import { appendTimeOf, indexOf } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
+import type { ReclaimableEnd } from '../reclaimable.js';
+import type { RunSpace } from '../space/run-space.js';
 import { servedBytes } from '../state/history.js';
 import type { LogState } from '../state/log-state.js';
-import type { MemberDisks } from './member-disks.js';
 import { NewBytes } from './new-bytes.js';
 
 /** See `CompactionSettings`. */
@@ -17,7 +18,8 @@ export interface ScheduleSettings {
 export interface ScheduleComponents {
   readonly log: Pick<CompleteLog, 'read' | 'sizeOf' | 'segments' | 'positionAt' | 'durable'>;
   readonly state: LogState;
-  readonly disks: Pick<MemberDisks, 'usage' | 'isShortOf'>;
+  readonly disks: Pick<RunSpace, 'usage' | 'isShortOf'>;
+  readonly reclaimableEnd: ReclaimableEnd;
   readonly clock: Clock;
   /** The time from which ages are counted. */
   readonly nowMs: () => number;
@@ -57,13 +59,20 @@ export class Schedule {
 
   /** The run that a shortage of space calls for. It does not spare the head. */
   urgent(): Occasion | undefined {
-    const { state, disks, clock } = this.#with;
+    const { state, disks, clock, reclaimableEnd } = this.#with;
     const isRipe = clock.monotonicMs() >= this.#ripeMs;
     if (this.#unseenBytes === 0 && !isRipe) return undefined;
     const { uncompactedBytes } = disks.usage();
     const newBytes = Math.min(this.#unseenBytes, uncompactedBytes);
     if (!disks.isShortOf(isRipe ? uncompactedBytes + servedBytes(state.history) : newBytes)) return undefined;
-    return { reason: 'shortage', boundary: state.applied, gainBytesMin: Math.max(1, gainShareMin * newBytes) };
+    const boundary = reclaimableEnd('replace');
+    return boundary && { reason: 'shortage', boundary, gainBytesMin: Math.max(1, gainShareMin * newBytes) };
+  }
+
+  /** The run for a request. */
+  requested(): Occasion | undefined {
+    const boundary = this.#with.reclaimableEnd('replace');
+    return boundary && { reason: 'request', boundary };
   }
 
   /**
@@ -73,13 +82,14 @@ export class Schedule {
    * @throws LogError for damage, or if the log is trimmed or closed meanwhile
    */
   async regular(): Promise<Occasion | undefined> {
-    const { log, state } = this.#with;
-    const { applied, hasLeftovers } = state;
+    const { log, state, reclaimableEnd } = this.#with;
+    const [{ hasLeftovers }, limit] = [state, reclaimableEnd('replace')];
+    if (limit === undefined) return undefined;
     const excessBytes =
       (await this.#newBytes.measure()) - Math.max(servedBytes(state.history), this.#settings.newBytesMin, 1);
     if (!hasLeftovers && excessBytes < 0 && !(await this.#isOld())) return undefined;
-    // A leader may apply a batch before its own disk has it.
-    const end = log.durable.index < applied.index ? log.durable : applied;
+    // The search for the head reads this member's disk, which may be behind.
+    const end = log.durable.index < limit.index ? log.durable : limit;
     const boundary = await this.#beforeHead(end);
     if (!this.isPossible(boundary)) return undefined;
     if (hasLeftovers) return { reason: 'leftovers', boundary };

@@ -1,11 +1,12 @@
 import type { CompleteLog } from '@commitlog/log';
 import type { Index } from '@commitlog/raft';
-import type { Clock, Files } from '@commitlog/runtime';
+import type { Clock } from '@commitlog/runtime';
+import type { Jobs } from '../housekeeping/housekeeper.js';
+import type { JobHandle, Step } from '../housekeeping/job.js';
+import type { ReplicaSpace } from '../space/replica-space.js';
 import type { LogState } from '../state/log-state.js';
-import type { ScrubPace } from '../storage/scrub.js';
 
 export interface FirstSegmentInit {
-  readonly dir: string;
   /** Such a log is trimmed rarely, and possibly to erase records. So it delays nothing. */
   readonly carriesLogs?: boolean;
 }
@@ -13,8 +14,8 @@ export interface FirstSegmentInit {
 export interface FirstSegmentComponents {
   readonly log: CompleteLog;
   readonly state: LogState;
-  readonly files: Pick<Files, 'freeBytes'>;
-  readonly pace: Pick<ScrubPace, 'inTurn'>;
+  readonly space: Pick<ReplicaSpace, 'withSpace'>;
+  readonly jobs: Pick<Jobs, 'add'>;
   readonly clock: Clock;
   /** Requests known damaged batches from other members. */
   readonly reportDamage: () => void;
@@ -29,18 +30,18 @@ const spareBytes = 16 * 1024 * 1024;
 
 /** Replaces the segment that contains the log's start with a copy of its rest. */
 export class FirstSegment {
+  readonly job: JobHandle;
   readonly #init: FirstSegmentInit;
   readonly #with: FirstSegmentComponents;
   /** The first segment, since it contains removed batches. */
   #partial: { readonly id: number; readonly sinceMs: number } | undefined;
   /** The size of its batches after a start. */
   #rest: { readonly start: Index; readonly bytes: number } | undefined;
-  #isShortening = false;
-  #isStopped = false;
 
   constructor(init: FirstSegmentInit, components: FirstSegmentComponents) {
     this.#init = init;
     this.#with = components;
+    this.job = components.jobs.add({ kind: 'shortening', next: () => this.#next() });
   }
 
   /** Whether the disk may have values that a compaction has removed. They must go at once. */
@@ -49,37 +50,21 @@ export class FirstSegment {
     return state.history !== undefined && log.firstOnDisk.index < state.history.generation;
   }
 
-  /** Starts the copy if it is due. */
-  check(): void {
-    if (this.#isShortening) return;
-    this.#isShortening = true;
-    void this.#shorten()
-      // The segment is damaged, or was removed meanwhile. The next write reports a failed disk.
-      .catch(() => {})
-      .finally(() => {
-        this.#isShortening = false;
-      });
-  }
-
-  stop(): void {
-    this.#isStopped = true;
-  }
-
-  async #shorten(): Promise<void> {
-    const { log, clock, pace, reportDamage } = this.#with;
+  async #next(): Promise<Step | undefined> {
+    const { log, clock, reportDamage } = this.#with;
     const start = log.start.index;
-    if (start <= log.firstOnDisk.index) return;
+    if (start <= log.firstOnDisk.index) return undefined;
     const { id, end, bytes } = log.segments[0]!;
-    if (start >= end.index) return;
+    if (start >= end.index) return undefined;
     // A copy may have been the first to meet the damage. The repair shortens the segment too.
     if (log.damage.some((hole) => hole.segmentId === id && hole.lastIndex > start)) {
       reportDamage();
-      return;
+      return undefined;
     }
     if (this.#partial?.id !== id) {
       // In a busy log, the next trim removes the whole segment.
       this.#partial = { id, sinceMs: clock.monotonicMs() };
-      if (!this.isErasing) return;
+      if (!this.isErasing) return undefined;
     }
     // Damage among the removed batches may hide the size, and must not keep them on the disk.
     if (this.#rest?.start !== start)
@@ -87,18 +72,20 @@ export class FirstSegment {
     const restBytes = this.#rest.bytes;
     const isOld = clock.monotonicMs() - this.#partial.sinceMs >= shortenedAfterMs;
     // The next step of the compaction removes the whole segment, and needs the space.
-    if (this.#with.state.history?.unfinishedSince !== undefined && !isOld) return;
+    if (this.#with.state.history?.unfinishedSince !== undefined && !isOld) return undefined;
     const isUrgent = this.#init.carriesLogs || this.isErasing || isOld;
-    if (!isUrgent && bytes - restBytes < gainMin * restBytes) return;
-    // One at a time, so that the copies of many logs cannot fill the disk.
-    await pace.inTurn(() => this.#copy(id, restBytes));
+    if (!isUrgent && bytes - restBytes < gainMin * restBytes) return undefined;
+    return { urgency: isUrgent ? 1 : 0, run: ({ count }) => this.#copy(id, restBytes, count) };
   }
 
-  async #copy(id: number, bytes: number): Promise<void> {
-    const { log, files } = this.#with;
-    const freeBytes = (await files.freeBytes?.(this.#init.dir)) ?? Number.POSITIVE_INFINITY;
+  async #copy(id: number, bytes: number, count: (bytes: number) => void): Promise<void> {
+    const { log, space } = this.#with;
+    // A trim may have removed the segment during the wait for a turn.
+    if (log.segments[0]!.id !== id) return;
     // Compaction and cleaning must erase records on a small disk, too.
-    if (this.#isStopped || freeBytes < 2 * bytes + (this.isErasing || this.#init.carriesLogs ? 0 : spareBytes)) return;
-    await log.shorten(id);
+    const isUrgent = this.isErasing || this.#init.carriesLogs === true;
+    const request = { bytes, spareBytes: bytes + (isUrgent ? 0 : spareBytes), isUrgent };
+    await space.withSpace(request, () => log.shorten(id));
+    count(bytes);
   }
 }

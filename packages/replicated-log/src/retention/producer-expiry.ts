@@ -1,6 +1,8 @@
 import type { RaftGroup, Term } from '@commitlog/raft';
 import type { Clock } from '@commitlog/runtime';
 import type { CarriedProducers } from '../carried/carried-producers.js';
+import type { Jobs } from '../housekeeping/housekeeper.js';
+import type { Step } from '../housekeeping/job.js';
 import { type Expiry, hasExpired } from '../producers/expiry.js';
 import type { LogState } from '../state/log-state.js';
 
@@ -21,6 +23,7 @@ export interface ProducerExpiryComponents {
   readonly carried: CarriedProducers;
   readonly group: Pick<RaftGroup, 'isLeader' | 'term'>;
   readonly clock: Clock;
+  readonly jobs: Pick<Jobs, 'add'>;
   readonly isClockTrusted: () => boolean;
   /** Whether all members understand an expiry. */
   readonly isEnabled: () => boolean;
@@ -48,7 +51,6 @@ export class ProducerExpiry {
   #reading: { readonly term: Term; readonly wallMs: number; readonly monotonicMs: number } | undefined;
   #searchedMs = Number.NEGATIVE_INFINITY;
   #shedMs = Number.NEGATIVE_INFINITY;
-  #isRunning = false;
 
   /** @throws TypeError for an invalid setting */
   constructor(settings: ProducerExpirySettings, components: ProducerExpiryComponents) {
@@ -59,6 +61,7 @@ export class ProducerExpiry {
       throw new TypeError(`producerExpiry.${name} must be a positive integer, got ${value}`);
     }
     this.#with = components;
+    components.jobs.add({ kind: 'expiry', next: () => this.#next() });
   }
 
   /** Whether this member has recently made logs forget producers that do not expire. */
@@ -75,20 +78,10 @@ export class ProducerExpiry {
     return state.applied.appendTime <= clock.wallMs() + this.#settings.temporaryMs;
   }
 
-  /** Call this regularly. It does not wait for its entries, which a full disk may delay. */
-  check(): void {
+  #next(): Step | undefined {
     const { group, isEnabled, isClockTrusted } = this.#with;
-    if (this.#isRunning || !group.isLeader || !isEnabled() || !isClockTrusted()) return;
-    const nowMs = this.#settledMs();
-    if (nowMs === undefined) return;
-    this.#isRunning = true;
-    this.#expire(nowMs)
-      .then(() => this.#shed(nowMs))
-      // The leader has changed, or is busy. The next check tries again.
-      .catch(() => {})
-      .finally(() => {
-        this.#isRunning = false;
-      });
+    const nowMs = group.isLeader && isEnabled() && isClockTrusted() ? this.#settledMs() : undefined;
+    return nowMs === undefined ? undefined : { run: () => this.#expire(nowMs).then(() => this.#shed(nowMs)) };
   }
 
   /**

@@ -6,7 +6,7 @@ import type { LogState } from '../state/log-state.js';
 
 export interface RetainedStartComponents {
   readonly log: ReadableLog;
-  readonly state: Pick<LogState, 'start' | 'applied'> & Partial<Pick<LogState, 'copiedBytes'>>;
+  readonly state: Pick<LogState, 'start'> & Partial<Pick<LogState, 'copiedBytes'>>;
 }
 
 /**
@@ -25,13 +25,16 @@ export class RetainedStart {
   }
 
   /**
+   * @param end from `reclaimableEnd`
    * @returns the new start; `undefined` if it would remove no record
    * @throws LogError if the log is trimmed or closed meanwhile
    */
-  async find({ ageMsMax, bytesMax }: RetentionPolicy, nowMs: number): Promise<LogPosition | undefined> {
+  async find(
+    { ageMsMax, bytesMax }: RetentionPolicy,
+    nowMs: number,
+    end: LogPosition,
+  ): Promise<LogPosition | undefined> {
     const { log, state } = this.#with;
-    // A leader may apply a batch before its own disk has it.
-    const end = log.durable.index < state.applied.index ? log.durable : state.applied;
     if (end.nextOffset <= state.start.nextOffset) return undefined;
     const last = Math.max(
       ageMsMax === undefined ? 0 : await this.#lastBefore(nowMs - ageMsMax, end),

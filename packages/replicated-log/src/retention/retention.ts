@@ -5,8 +5,10 @@ import {
   type RetentionPolicy,
   retentionStart,
 } from '@commitlog/log';
-import type { Index, RaftGroup } from '@commitlog/raft';
-import type { Clock, Timer } from '@commitlog/runtime';
+import type { RaftGroup } from '@commitlog/raft';
+import type { Jobs } from '../housekeeping/housekeeper.js';
+import type { JobHandle, Step } from '../housekeeping/job.js';
+import type { ReclaimableEnd } from '../reclaimable.js';
 import type { LogState } from '../state/log-state.js';
 import { RetainedArchive, type RetainedArchiveComponents } from './retained-archive.js';
 import { RetainedHistory } from './retained-history.js';
@@ -16,25 +18,20 @@ export interface RetentionComponents extends RetainedArchiveComponents {
   readonly log: CompleteLog;
   readonly state: LogState;
   readonly group: RaftGroup;
-  readonly clock: Clock;
+  readonly jobs: Jobs;
   /** The time from which ages are counted. */
   readonly nowMs: () => number;
   /** Moves the logical start, on every member. */
   readonly trim: (start: LogPosition) => Promise<void>;
-  /** The first index that must be kept, regardless of the policy. */
-  readonly firstNeeded: () => Index;
-  /** Awaited before each check. */
-  readonly beforeCheck: () => Promise<void>;
-  /** Awaited after each check. */
-  readonly afterCheck: () => Promise<void>;
-  /** While this returns true, nothing is removed. A trim would end the compaction in progress. */
-  readonly isPaused: () => boolean;
+  readonly reclaimableEnd: ReclaimableEnd;
+  /** Whether other logs need entries of this one's Raft group. */
+  readonly isShared: () => boolean;
+  /** Applies the policies of those logs. */
+  readonly retainCarried: () => Promise<void>;
   /** Whether a policy still holds. Asked before it removes records. */
   readonly isCurrent: (policy: RetentionPolicy) => Promise<boolean>;
 }
 
-/** Default interval between checks. A record is removed within a minute, also by a slow check. */
-const checkMsDefault = 30_000;
 /** Delay of the check after a change of the policy. Changes in quick succession share one check. */
 const changedMs = 1000;
 
@@ -44,26 +41,22 @@ const changedMs = 1000;
  * `TrimmedSpace` frees their space afterwards.
  */
 export class Retention {
+  readonly job: JobHandle;
   #policy: RetentionPolicy;
-  readonly #checkMs: number;
   readonly #with: RetentionComponents;
   readonly #retained: RetainedStart;
   readonly #retainedHistory: RetainedHistory;
   readonly #retainedArchive: RetainedArchive;
-  #timer: Timer | undefined;
-  #isChecking = false;
-  /** Whether the policy has changed since the last check began. */
-  #isChanged = false;
-  #isStopped = false;
 
-  constructor({ checkMs = checkMsDefault, ...policy }: RetentionSettings, components: RetentionComponents) {
+  constructor(policy: RetentionPolicy, components: RetentionComponents) {
     this.#with = components;
     this.#retained = new RetainedStart(components);
     this.#retainedHistory = new RetainedHistory(components);
     this.#retainedArchive = new RetainedArchive(components);
     this.#policy = this.#checked(policy);
-    this.#checkMs = checkMs;
-    this.#arm();
+    const { jobs, group } = components;
+    const step: Step = { run: ({ signal }) => this.#retain(signal) };
+    this.job = jobs.add({ kind: 'retention', next: () => (group.isLeader ? step : undefined) });
   }
 
   /**
@@ -75,13 +68,7 @@ export class Retention {
     const { ageMsMax, bytesMax } = this.#policy;
     this.#policy = this.#checked(policy);
     if (policy.ageMsMax === ageMsMax && policy.bytesMax === bytesMax) return;
-    this.#isChanged = true;
-    this.#arm();
-  }
-
-  stop(): void {
-    this.#isStopped = true;
-    this.#timer?.cancel();
+    this.#with.jobs.checkAfter(changedMs);
   }
 
   /** Checks the settings now, not when data is to be deleted. */
@@ -90,52 +77,40 @@ export class Retention {
     return policy;
   }
 
-  #arm(): void {
-    if (this.#isStopped || this.#isChecking) return;
-    this.#timer?.cancel();
-    const delayMs = this.#isChanged ? Math.min(changedMs, this.#checkMs) : this.#checkMs;
-    this.#timer = this.#with.clock.after(delayMs, () => {
-      this.#isChanged = false;
-      this.#isChecking = true;
-      void this.#check().finally(() => {
-        this.#isChecking = false;
-        this.#arm();
-      });
-    });
+  async #retain(signal: AbortSignal): Promise<void> {
+    try {
+      await this.#with.retainCarried();
+    } finally {
+      // One of those logs must not keep the space that the others have freed.
+      await this.#remove(signal);
+    }
   }
 
-  async #check(): Promise<void> {
-    // Leadership may change meanwhile. Then the new leader continues.
-    await this.#with.beforeCheck().catch(() => {});
-    if (!this.#with.isPaused()) await this.#remove();
-    await this.#with.afterCheck().catch(() => {});
-  }
-
-  async #remove(): Promise<void> {
+  async #remove(signal: AbortSignal): Promise<void> {
+    const { reclaimableEnd, isCurrent, trim } = this.#with;
     const policy = this.#policy;
-    // The log may be trimmed or closed during the search. The next check tries again.
-    const start = await this.#decided(policy).catch(() => undefined);
-    if (start === undefined || !(await this.#with.isCurrent(policy)) || this.#isStopped) return;
-    // Leadership may have changed meanwhile. Then the new leader decides.
-    await this.#with.trim(start).catch(() => {});
+    const start = await this.#decided(policy);
+    if (start === undefined || !(await isCurrent(policy))) return;
+    // A compaction may have begun meanwhile.
+    if (!signal.aborted && reclaimableEnd('remove') !== undefined) await trim(start);
   }
 
   /** The new start of the log, if it is later than the present one. */
   async #decided(policy: RetentionPolicy): Promise<LogPosition | undefined> {
-    const { log, state, group, nowMs, firstNeeded } = this.#with;
-    if (!group.isLeader) return undefined;
+    const { log, state, group, nowMs, reclaimableEnd, isShared } = this.#with;
+    const end = reclaimableEnd('remove');
+    if (!group.isLeader || end === undefined) return undefined;
     const hasRecords = state.applied.nextOffset > state.firstOffset;
-    if (hasRecords && !Number.isFinite(firstNeeded())) {
+    if (hasRecords && !isShared()) {
       // A trim after the history or the archive removes that too.
       const earlier = state.archive === undefined ? this.#retainedHistory : this.#retainedArchive;
-      return (await this.#retained.find(policy, nowMs())) ?? (await earlier.find(policy, nowMs()));
+      return (await this.#retained.find(policy, nowMs(), end)) ?? (await earlier.find(policy, nowMs()));
     }
     // The kept entries of a compaction have copies of the removed records.
-    if (state.copiedBytes > 0) return state.applied;
+    if (state.copiedBytes > 0) return end;
     // Other entries only take space, so they are removed in whole segments.
     const { segments } = log;
-    const first = Math.min(retentionStart(segments, policy, nowMs()), firstNeeded());
-    const last = Math.min(first - 1, state.applied.index);
+    const last = Math.min(retentionStart(segments, policy, nowMs()) - 1, end.index);
     const base = segments.findLast((segment) => segment.base.index <= last)?.base;
     return base !== undefined && base.index > state.start.index ? base : undefined;
   }
@@ -145,6 +120,6 @@ export class Retention {
  * What to keep; see `RetentionPolicy`. Members may differ, but those that can lead should agree.
  */
 export interface RetentionSettings extends RetentionPolicy {
-  /** Interval between checks in ms. Default: 30,000. */
+  /** Interval between the checks of this and all other jobs of the log, in ms. Default: 30,000. */
   readonly checkMs?: number;
 }

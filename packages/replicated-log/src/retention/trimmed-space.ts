@@ -1,4 +1,5 @@
 import type { Index, ProblemSink, RaftGroup } from '@commitlog/raft';
+import type { JobHandle, Step } from '../housekeeping/job.js';
 import { FirstSegment, type FirstSegmentComponents, type FirstSegmentInit } from './first-segment.js';
 
 export interface TrimmedSpaceComponents extends FirstSegmentComponents {
@@ -23,60 +24,54 @@ export class TrimmedSpace {
   readonly #init: FirstSegmentInit;
   readonly #with: TrimmedSpaceComponents;
   readonly #first: FirstSegment;
-  #isDropping = false;
+  readonly #job: JobHandle;
   #droppedMs = Number.NEGATIVE_INFINITY;
   /** The start whose snapshot has failed or is delayed. The next check tries again. */
   #postponed: Index | undefined;
   /** The highest number of producers that the newest snapshot may contain. */
   #savedProducersMax = 0;
-  #isStopped = false;
 
   constructor(init: FirstSegmentInit, components: TrimmedSpaceComponents) {
     this.#init = init;
     this.#with = components;
     this.#first = new FirstSegment(init, components);
+    this.#job = components.jobs.add({ kind: 'snapshot', next: () => this.#next() });
   }
 
   /** The logical start may have moved: delete the segments before it. */
   drop(): void {
-    const { log, state, group, clock, onProblem, producerCount } = this.#with;
-    const { index } = state.start;
-    this.#savedProducersMax = Math.max(this.#savedProducersMax, producerCount());
-    if (this.#isDropping || this.#isStopped || this.#postponed === index) return;
-    if (log.start.index >= index && !this.#isSnapshotOutdated) return;
-    if (!this.#isSnapshotDue) {
+    this.#savedProducersMax = Math.max(this.#savedProducersMax, this.#with.producerCount());
+    if (!this.#job.isActive && this.#postponed !== this.#with.state.start.index && this.#needsSnapshot)
+      this.#job.wake();
+  }
+
+  #next(): Step | undefined {
+    if (!this.#needsSnapshot) return undefined;
+    if (this.#isSnapshotDue) return { run: ({ signal }) => this.#save(signal) };
+    this.#postponed = this.#with.state.start.index;
+    return undefined;
+  }
+
+  async #save(signal: AbortSignal): Promise<void> {
+    const { state, group, clock, onProblem, producerCount } = this.#with;
+    const [{ index }, producers] = [state.start, producerCount()];
+    try {
+      await group.snapshot();
+    } catch (error) {
       this.#postponed = index;
-      return;
+      if (!signal.aborted) onProblem({ group: group.id, kind: 'snapshot-failed', error });
+      throw error;
     }
-    this.#isDropping = true;
-    const producers = producerCount();
-    group
-      .snapshot()
-      .then(() => {
-        this.#savedProducersMax = producers;
-        this.#droppedMs = clock.monotonicMs();
-        if (this.#first.isErasing) this.#first.check();
-      })
-      .catch((error: unknown) => {
-        this.#postponed = index;
-        if (!this.#isStopped) onProblem({ group: group.id, kind: 'snapshot-failed', error });
-      })
-      .finally(() => {
-        this.#isDropping = false;
-        if (state.start.index > index) this.drop();
-      });
-  }
-
-  /** Call this regularly. */
-  check(): void {
     this.#postponed = undefined;
-    this.drop();
-    this.#first.check();
+    this.#savedProducersMax = producers;
+    this.#droppedMs = clock.monotonicMs();
+    if (this.#first.isErasing) this.#first.job.wake();
+    if (state.start.index > index) this.#job.wake();
   }
 
-  stop(): void {
-    this.#isStopped = true;
-    this.#first.stop();
+  get #needsSnapshot(): boolean {
+    const { log, state } = this.#with;
+    return log.start.index < state.start.index || this.#isSnapshotOutdated;
   }
 
   /** The newest snapshot stays in memory, so it is replaced when half of its producers are gone. */

@@ -7,6 +7,7 @@ import { frozen, moved, notLeader, outcomeError, type ReplicatedLogError, remove
 import { encodeRequest } from '../producers/log-request.js';
 import type { DataSlice } from '../read/data-slices.js';
 import type { ReadOptions } from '../read/read.js';
+import { reclaimableEnd } from '../reclaimable.js';
 import { RetainedStart } from '../retention/retained-start.js';
 import type { LogDescription } from './administration.js';
 import { type CarriedLogComponents, CarriedReplica } from './carried-replica.js';
@@ -157,9 +158,11 @@ export class CarriedLog extends ServedLog {
    */
   async retain(policy: RetentionPolicy, nowMs: number, isCurrent?: () => Promise<boolean>): Promise<void> {
     checkRetention(policy, nowMs);
-    if (this.isFrozen) return;
+    const { log, state } = this.#replica;
+    const end = reclaimableEnd('remove', { log, state, isFrozen: this.isFrozen });
+    if (end === undefined) return;
     this.#retained ??= new RetainedStart(this.#replica);
-    const start = await this.#retained.find(policy, nowMs);
+    const start = await this.#retained.find(policy, nowMs, end);
     if (start === undefined) return;
     if (isCurrent === undefined || ((await isCurrent()) && !this.isFrozen)) await this.#replica.appender.trim(start);
   }

@@ -3,6 +3,8 @@ import { type Clock, visitInTurns } from '@commitlog/runtime';
 import type { CarriedLogState, CarriedLogs } from '../carried/carried-logs.js';
 import { requireCarriedId } from '../entries/carried-batch.js';
 import { closed, type ReplicatedLogError } from '../errors.js';
+import { CarriedFailure } from '../housekeeping/job.js';
+import { isInterruption } from '../housekeeping/scheduled-job.js';
 import { DueLogs, type DueLogsComponents } from '../retention/due-logs.js';
 import { CarriedLog } from './carried-log.js';
 import type { CarriedLogComponents } from './carried-replica.js';
@@ -83,16 +85,23 @@ export class Carrier {
   /**
    * Applies the policy of each log. Ends early if this member does not lead, or if `isCurrent`
    * rejects, because each further question may wait for the same timeout.
+   *
+   * @throws CarriedFailure for the first log that has failed, after the others have had their turn
    */
   async retain({ nowMs, policyOf, isCurrent }: CarriedRetention): Promise<void> {
     const { group, carried } = this.#with;
+    let failure: CarriedFailure | undefined;
+    const failed = (id: string, error: unknown): void => {
+      if (!isInterruption(error)) failure ??= new CarriedFailure(id, error);
+    };
     let isAnswered = true;
     let first: Promise<boolean> | undefined;
     const ask = async (policy: RetentionPolicy, id: string): Promise<boolean> => {
       // The first question shows whether there are answers at all.
       if (first !== undefined) await first;
       if (!isAnswered) return false;
-      const answer = isCurrent(policy, id).catch(() => {
+      const answer = isCurrent(policy, id).catch((error: unknown) => {
+        failed(id, error);
         isAnswered = false;
         return false;
       });
@@ -109,8 +118,8 @@ export class Carrier {
     await this.#visit((log) => {
       try {
         if (this.#due.mayBeDue(log, policyOf(log.id), beganMs)) ids.push(log.id);
-      } catch {
-        // A missing policy must not hold up the other logs.
+      } catch (error) {
+        failed(log.id, error);
       }
     });
     const waiting = ids.values();
@@ -119,12 +128,11 @@ export class Carrier {
         if (!group.isLeader || !isAnswered) return;
         // The log may have been removed meanwhile. Asking for it would create it again.
         if (!carried.has(id)) continue;
-        // A damaged batch or an invalid policy must not hold up the other logs. The next check
-        // tries again.
-        await retain(id).catch(() => {});
+        await retain(id).catch((error: unknown) => failed(id, error));
       }
     };
     await Promise.all(Array.from({ length: Math.min(parallelMax, ids.length) }, work));
+    if (failure !== undefined) throw failure;
   }
 
   /** Packs the states of the logs that have not changed since the last call. */

@@ -1,8 +1,10 @@
 import { inspect } from 'node:util';
 import { type Cursor, type Log, LogError } from '@commitlog/log';
 import type { Index, RaftGroup } from '@commitlog/raft';
-import type { Clock, Timer } from '@commitlog/runtime';
+import type { Clock } from '@commitlog/runtime';
 import { ReplicatedLogError } from '../errors.js';
+import type { Jobs } from '../housekeeping/housekeeper.js';
+import type { JobHandle, Step, Turn } from '../housekeeping/job.js';
 import type { LogState } from '../state/log-state.js';
 
 /** Settings of the search for undetected damage. */
@@ -36,39 +38,12 @@ export interface ScrubProblem {
   readonly error: unknown;
 }
 
-/** Lets the searches of several logs share one rate. Without it, each reads at the full rate. */
-export class ScrubPace {
-  #busyUntilMs = Number.NEGATIVE_INFINITY;
-  #lastWork: Promise<void> = Promise.resolve();
-
-  /**
-   * Runs other background work on the disk, after that of other logs.
-   *
-   * @internal
-   */
-  inTurn(work: () => Promise<void>): Promise<void> {
-    this.#lastWork = this.#lastWork.then(work, work);
-    return this.#lastWork;
-  }
-
-  /**
-   * Adds a pause after those that other logs have asked for.
-   *
-   * @returns the time until it ends, in ms
-   * @internal
-   */
-  reserve(pauseMs: number, nowMs: number): number {
-    this.#busyUntilMs = Math.max(this.#busyUntilMs, nowMs) + pauseMs;
-    return this.#busyUntilMs - nowMs;
-  }
-}
-
 export interface ScrubComponents {
   readonly log: Log;
   readonly state: LogState;
   readonly group: Pick<RaftGroup, 'id'>;
   readonly clock: Clock;
-  readonly pace: ScrubPace;
+  readonly jobs: Pick<Jobs, 'add'>;
   /**
    * Requests known damaged batches from other members. Returns whether all were included, because
    * the number per request is limited.
@@ -86,8 +61,6 @@ const firstMsMax = 60_000;
 const chunkBytes = 256 * 1024;
 /** Time to wait if there is more damage than one request can include. */
 const mendingMs = 1000;
-/** A clock accepts delays of up to 2^31−1 ms. */
-const pauseMsMax = 2 ** 30;
 
 /**
  * Reads the committed part of the sealed segments slowly, oldest first, again and again. Bytes
@@ -98,12 +71,13 @@ export class Scrub {
   readonly #bytesPerSecond: number;
   readonly #everyMs: number;
   readonly #with: ScrubComponents;
-  #running: Promise<void> | undefined;
+  readonly #job: JobHandle | undefined;
+  /** Where the present round goes on, and where it ends. */
+  #round: { next: Cursor; readonly last: Index } | undefined;
+  #resumesMs: number;
   #progress: ScrubProgress = { bytes: 0, rounds: 0, damagedBatches: 0 };
   /** Position at which there was more damage than one request can include. */
   #stuckAt: Index | undefined;
-  #isStopped = false;
-  #wake: () => void = () => {};
 
   /** @throws ReplicatedLogError `invalid` for settings out of range */
   constructor({ bytesPerSecond, everyMs = everyMsDefault }: ScrubSettings, components: ScrubComponents) {
@@ -112,10 +86,10 @@ export class Scrub {
     this.#bytesPerSecond = bytesPerSecond;
     this.#everyMs = everyMs;
     this.#with = components;
-  }
-
-  start(): void {
-    if (this.#bytesPerSecond > 0) this.#running ??= this.#run();
+    this.#resumesMs = components.clock.monotonicMs() + Math.min(firstMsMax, everyMs);
+    if (bytesPerSecond === 0) return;
+    this.#job = components.jobs.add({ kind: 'scrub', next: () => this.#next() });
+    this.#job.wake();
   }
 
   get progress(): ScrubProgress {
@@ -124,47 +98,55 @@ export class Scrub {
 
   /** Resolves when the current read has ended. */
   async stop(): Promise<void> {
-    this.#isStopped = true;
-    this.#wake();
-    await this.#running;
+    await this.#job?.interrupt();
   }
 
-  async #run(): Promise<void> {
-    await this.#pause(Math.min(firstMsMax, this.#everyMs));
-    while (!this.#isStopped) {
-      await this.#round();
-      await this.#pause(this.#everyMs);
+  #next(): Step | undefined {
+    const { log, state, clock } = this.#with;
+    const waitMs = this.#resumesMs - clock.monotonicMs();
+    if (waitMs > 0) {
+      this.#job?.wake(waitMs);
+      return undefined;
     }
+    this.#round ??= { next: { index: 0 }, last: Math.min(log.segments.at(-1)!.base.index, state.applied.index) };
+    // A log without sealed segments needs no turn.
+    if (this.#round.last > log.start.index)
+      return { bytesPerSecond: this.#bytesPerSecond, run: (turn) => this.#step(turn) };
+    this.#endRound();
+    return undefined;
   }
 
-  async #round(): Promise<void> {
-    const { log, state } = this.#with;
-    const last = Math.min(log.segments.at(-1)!.base.index, state.applied.index);
-    let next: Cursor = { index: 0 };
-    for (;;) {
-      // Batches that were trimmed meanwhile need not be readable.
-      if (next.index <= log.start.index) next = { index: log.start.index + 1 };
-      if (this.#isStopped) return;
-      if (next.index > last) break;
-      next = await this.#step(next, last);
-    }
-    this.#count({ rounds: 1 });
-  }
-
-  /** @returns the position to continue from */
-  async #step(from: Cursor, last: Index): Promise<Cursor> {
+  async #step({ signal, count }: Turn): Promise<void> {
+    const { log, clock } = this.#with;
+    const round = this.#round;
+    if (round === undefined) return;
+    // Batches that were trimmed meanwhile need not be readable.
+    const from = round.next.index > log.start.index ? round.next : { index: log.start.index + 1 };
+    if (from.index > round.last) return this.#endRound();
     try {
-      const request = { from, maxBytes: chunkBytes, throughIndex: last, isBackground: true };
-      const { bytes, next } = await this.#with.log.read(request);
+      const { bytes, next } = await log.read({
+        from,
+        maxBytes: chunkBytes,
+        throughIndex: round.last,
+        isBackground: true,
+      });
       this.#count({ bytes: bytes.length });
-      await this.#pauseAfter(bytes.length);
-      return next;
+      count(bytes.length);
+      round.next = next;
     } catch (error) {
-      if (this.#isStopped) return from;
-      const index = this.#behind(from.index, last, error);
-      await (index === from.index ? this.#pause(mendingMs) : this.#pauseAfter(chunkBytes));
-      return { index };
+      signal.throwIfAborted();
+      round.next = { index: this.#behind(from.index, round.last, error) };
+      if (round.next.index === from.index) this.#resumesMs = clock.monotonicMs() + mendingMs;
+      else count(chunkBytes);
     }
+    this.#job?.wake();
+  }
+
+  #endRound(): void {
+    this.#round = undefined;
+    this.#count({ rounds: 1 });
+    this.#resumesMs = this.#with.clock.monotonicMs() + this.#everyMs;
+    this.#job?.wake(this.#everyMs);
   }
 
   /** The position after a batch that could not be read. */
@@ -190,23 +172,6 @@ export class Scrub {
       rounds: rounds + (more.rounds ?? 0),
       damagedBatches: damagedBatches + (more.damagedBatches ?? 0),
     };
-  }
-
-  #pauseAfter(readBytes: number): Promise<void> {
-    const { pace, clock } = this.#with;
-    return this.#pause(pace.reserve((readBytes * 1000) / this.#bytesPerSecond, clock.monotonicMs()));
-  }
-
-  async #pause(ms: number): Promise<void> {
-    for (let left = ms; left > 0 && !this.#isStopped; left -= pauseMsMax) {
-      await new Promise<void>((resolve) => {
-        const timer: Timer = this.#with.clock.after(Math.min(left, pauseMsMax), resolve);
-        this.#wake = () => {
-          timer.cancel();
-          resolve();
-        };
-      });
-    }
   }
 }
 

@@ -24,7 +24,7 @@ export class ArchivedLogs extends Logs {
       retention: { checkMs: 100 },
       ...settings,
     });
-    this.freeBytesOn = async (node) => await this.disks['abc'.indexOf(node)]!.files.freeBytes?.('/');
+    this.asksForSpace = 'freeBytes';
     this.newArchive = () => ({
       objects: this.newObjects(),
       policy: () => this.policy,

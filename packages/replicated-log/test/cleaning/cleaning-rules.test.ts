@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { nextTask, type Situation } from '../../src/cleaning/cleaning-rules.js';
+import { admissionOf, type Relief } from '../../src/space/admission.js';
 
-const free = (quorumBytes: number, leastBytes = quorumBytes) => ({ quorumBytes, leastBytes, forCopiesBytes: 1e6 });
+const free = (quorumBytes: number, leastBytes = quorumBytes) => ({ quorumBytes, leastBytes });
 const calm: Situation = {
   segmentBytes: 16,
   neededBytes: 1600,
@@ -32,7 +33,9 @@ test.each<[string, Partial<Situation>, string | undefined]>([
   ['a review and a short voter', { isReviewDue: true, free: free(1e6, 100) }, undefined],
 ])('chooses the task for: %s', (_, situation, expected) => {
   const task = nextTask({ ...calm, ...situation }, undefined);
-  expect(task && `${task.kind} ${task.urgency}${task.holdsAppends ? ', appends wait' : ''}`).toBe(expected);
+  const relief: Relief = task?.relieves === 'memory' ? { job: 'gathering' } : { job: 'cleaning', segmentBytes: 16 };
+  const { kind } = admissionOf(task?.relieves && relief, { ...calm, ...situation } as never);
+  expect(task && `${task.kind} ${task.urgency}${kind === 'wait' ? ', appends wait' : ''}`).toBe(expected);
 });
 
 test('lets gathering and erasing take turns', () => {

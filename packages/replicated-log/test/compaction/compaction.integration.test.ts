@@ -1,15 +1,15 @@
 import { randomBytes } from 'node:crypto';
 import { compressBatch, encodeBatch, mayHaveMissedDeletion, sourceHeaderOf } from '@commitlog/record';
 import { afterEach, expect, test } from 'vitest';
-import { CompactionPace, type DataSlice, type ReplicatedLogSettings } from '../../src/index.js';
+import type { DataSlice, ReplicatedLogSettings } from '../../src/index.js';
 import { Logs } from '../logs.js';
 import { KeyedLogs, keyed, textOf } from './keyed-logs.js';
 
 let logs: KeyedLogs;
 afterEach(() => logs.finish());
 
-async function start(settings: Partial<ReplicatedLogSettings> = {}, pace?: CompactionPace): Promise<void> {
-  logs = await new KeyedLogs('compaction', settings, pace).startAll();
+async function start(settings: Partial<ReplicatedLogSettings> = {}): Promise<void> {
+  logs = await new KeyedLogs('compaction', settings).startAll();
 }
 
 /** One batch for each of the keys `k0`, `k1` … */
@@ -205,7 +205,7 @@ test('a member that was away never serves a part of the history', async () => {
 });
 
 test('the next leader completes a request, and ignores the copies of the first one', async () => {
-  await start({}, new CompactionPace({ bytesPerSecond: 2000 }));
+  await start({ compaction: { bytesPerSecond: 2000 } });
   await logs.write(...round('1'), ...round('2'));
   const first = await logs.leader();
   const { since } = await logs.settled(logs.logs[first]!.compact());

@@ -1,6 +1,5 @@
 import { sleep } from '@commitlog/runtime';
 import { afterEach, expect, test } from 'vitest';
-import { CompactionPace } from '../../src/index.js';
 import { KeyedLogs, textOf } from './keyed-logs.js';
 
 let logs: KeyedLogs;
@@ -68,8 +67,8 @@ test('a read from a time continues if a run removes the segment that it searches
 });
 
 test('kept entries between new records do not count for a size limit twice', async () => {
-  const pace = new CompactionPace({ bytesPerSecond: 4000 });
-  logs = await new KeyedLogs('size', { retention: { checkMs: 100 } }, pace).startAll();
+  const compaction = { bytesPerSecond: 4000 };
+  logs = await new KeyedLogs('size', { retention: { checkMs: 100 }, compaction }).startAll();
   await logs.write(
     ...Array.from({ length: 20 }, (_, at) => `k${at}=${Buffer.from(logs.random.bytes(50)).toString('hex')}`),
   );

@@ -1,11 +1,10 @@
 import { encodeBatch, isTombstone, nullHeader, type RecordInput } from '@commitlog/record';
-import {
-  CompactionPace,
-  type CompactionPolicy,
-  type CompactionProgress,
-  type ReadOptions,
-  type ReplicatedLogSettings,
-  type ServedLog,
+import type {
+  CompactionPolicy,
+  CompactionProgress,
+  ReadOptions,
+  ReplicatedLogSettings,
+  ServedLog,
 } from '../../src/index.js';
 import { Logs } from '../logs.js';
 
@@ -14,14 +13,13 @@ export class KeyedLogs extends Logs {
   policy: CompactionPolicy | undefined = { minAgeMs: 0, tombstoneMs: 60_000 };
   readonly runs: string[] = [];
 
-  constructor(seed: string, settings: Partial<ReplicatedLogSettings> = {}, pace = new CompactionPace()) {
+  constructor(seed: string, settings: Partial<ReplicatedLogSettings> = {}) {
     const compaction = { entryBytes: 400, headMs: 0, ...settings.compaction };
     super(seed, { isCompacted: true, ...settings, compaction });
+    this.asksForSpace = 'freeBytes';
     this.compaction = {
-      pace,
       policy: () => this.policy,
       isCurrent: async () => true,
-      freeBytesOn: async (node) => await this.disks['abcd'.indexOf(node)]!.files.freeBytes?.('/'),
       onRun: (outcome) => void this.runs.push(outcome),
     };
   }

@@ -2,24 +2,20 @@ import { encodeBatch } from '@commitlog/record';
 import { afterEach, expect, test } from 'vitest';
 import { checkedCompaction } from '../../src/compaction/compactor.js';
 import { storedExtent } from '../../src/copies/stored-log.js';
-import { CompactionPace, CompactionSpace, type ReplicatedLogSettings } from '../../src/index.js';
+import type { ReplicatedLogSettings } from '../../src/index.js';
 import { Reserve } from '../../src/storage/reserve.js';
 import { KeyedLogs, keyed, textOf } from './keyed-logs.js';
 
 let logs: KeyedLogs;
-let spaces: CompactionSpace[];
 afterEach(() => logs.finish());
 
 /** Each member has the space and the reserve of a node. */
 async function start(settings: Partial<ReplicatedLogSettings> = {}, bytesPerSecond = 1e9): Promise<void> {
-  const compaction = { entryBytes: 4000, ...settings.compaction };
-  logs = new KeyedLogs('space', { ...settings, compaction }, new CompactionPace({ bytesPerSecond }));
-  spaces = [];
-  for (const [at, self] of ['a', 'b', 'c'].entries()) {
-    const ask = async (node: string, bytes: number, leftOutOf?: string) =>
-      await spaces['abc'.indexOf(node)]?.answer(self, bytes, leftOutOf);
-    spaces.push(new CompactionSpace({ clock: logs.clock, ask }));
-    logs.compaction = { ...logs.compaction!, space: spaces[at]!, hasSteps: () => true };
+  const compaction = { entryBytes: 4000, bytesPerSecond, ...settings.compaction };
+  logs = new KeyedLogs('space', { ...settings, compaction });
+  logs.asksForSpace = 'withClaims';
+  logs.compaction = { ...logs.compaction!, hasSteps: () => true };
+  for (const at of [0, 1, 2]) {
     logs.reserve = new Reserve('/', logs.disks[at]!.files, { bytes: 2 ** 19 });
     await logs.start(at);
   }
@@ -131,15 +127,15 @@ test("a run waits for another node's claim on a follower until it expires, and s
   await startWithHistory(100_000);
   const follower = ((await logs.leader()) + 1) % 3;
   leave(1_000_000);
-  await spaces[follower]!.answer('x', 600_000);
+  await logs.budgets[follower]!.answer('x', 600_000);
   const leader = await logs.leading();
   await logs.settled(leader.compact());
   await logs.pass(5000);
   expect(leader.compactionStatus?.running?.phase).toBe('waiting');
   await logs.until('the copy begins', () => leader.compactionStatus?.running?.phase === 'copying');
-  expect((await spaces[follower]!.answer('x', 0))?.claimedBytes).toBeGreaterThan(100_000);
+  expect((await logs.budgets[follower]!.answer('x', 0))?.claimedBytes).toBeGreaterThan(100_000);
   await logs.until('the run ends', () => logs.runs.length === 2);
-  expect(await spaces[follower]!.answer('x', 0)).toMatchObject({ claimedBytes: 0 });
+  expect(await logs.budgets[follower]!.answer('x', 0)).toMatchObject({ claimedBytes: 0 });
 });
 
 test.each([

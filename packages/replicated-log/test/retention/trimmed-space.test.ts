@@ -2,8 +2,9 @@ import { setImmediate } from 'node:timers/promises';
 import { openLog } from '@commitlog/log';
 import { SimulatedClock, SimulatedDisk } from '@commitlog/simulation';
 import { expect, test, vi } from 'vitest';
+import { Housekeeper } from '../../src/index.js';
 import { TrimmedSpace, type TrimmedSpaceComponents } from '../../src/retention/trimmed-space.js';
-import { ScrubPace } from '../../src/storage/scrub.js';
+import { DiskBudget, type SpaceUser } from '../../src/space/disk-budget.js';
 import { batchOf } from '../logs.js';
 
 /** A log with 20 batches in one segment, whose derived state has the given size. */
@@ -15,32 +16,42 @@ async function opened(encodedBytesMax: number) {
   const disk = { freeBytes: 2 ** 30 };
   const producers = { count: 0 };
   const snapshot = vi.fn<() => Promise<void>>(() => log.trimBefore(state.start.index + 1));
-  const space = new TrimmedSpace({ dir: '/log' }, {
-    ...{ log, state, clock, pace: new ScrubPace() },
-    files: { freeBytes: async () => disk.freeBytes },
+  const housekeeper = new Housekeeper({ clock });
+  const budget = new DiskBudget({ clock });
+  const user = { measure: async () => ({ ...disk, reserveBytes: 0 }) } as SpaceUser;
+  const jobs = housekeeper.open(2 ** 30);
+  const space = new TrimmedSpace({}, {
+    log,
+    state,
+    clock,
+    jobs,
+    space: { withSpace: budget.withSpace.bind(budget, user) },
     group: { snapshot },
     producerCount: () => producers.count,
   } as unknown as TrimmedSpaceComponents);
   const checkAfter = async (ms: number): Promise<void> => {
     clock.advance(ms);
-    space.check();
+    space.drop();
+    jobs.checkAfter(0);
+    clock.advance(0);
     await setImmediate();
   };
   const trim = async (index: number): Promise<void> => {
     state.start = await log.positionAt(index);
     await checkAfter(0);
   };
-  return { log, disk, producers, snapshot, trim, checkAfter };
+  return { log, housekeeper, disk, producers, snapshot, trim, checkAfter };
 }
 
 test('frees a small part of a segment within a day, if the disk has space for the copy', async () => {
-  const { log, disk, trim, checkAfter } = await opened(100);
+  const { log, housekeeper, disk, trim, checkAfter } = await opened(100);
   await trim(2);
   await checkAfter(30_000);
   await checkAfter(3_600_000);
   disk.freeBytes = 1000;
   await checkAfter(22 * 3_600_000);
   expect(log.firstOnDisk.index).toBe(0);
+  expect(housekeeper.failures).toMatchObject([{ kind: 'shortening', error: { code: 'no-space' } }]);
   disk.freeBytes = 2 ** 30;
   await checkAfter(30_000);
   expect(log.firstOnDisk.index).toBe(2);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type ReplicatedLog, ScrubPace, type ScrubSettings } from '../../src/index.js';
+import { Housekeeper, type ReplicatedLog, type ScrubSettings } from '../../src/index.js';
 import { batchOf, Logs, valuesIn } from '../logs.js';
 
 /** About eight batches fill a segment. */
@@ -7,9 +7,9 @@ const batchBytes = 1000;
 const batchCount = 60;
 const quick: ScrubSettings = { bytesPerSecond: 2 ** 20, everyMs: 1000 };
 
-async function withBatches(seed: string, scrub: ScrubSettings, pace?: ScrubPace): Promise<Logs> {
+async function withBatches(seed: string, scrub: ScrubSettings, { isShared = false } = {}): Promise<Logs> {
   const logs = new Logs(seed, { scrub });
-  logs.scrubPace = pace;
+  if (isShared) logs.housekeeper = new Housekeeper(logs);
   await logs.startAll();
   for (let at = 0; at < batchCount; at += 1) {
     await logs.settled((await logs.leading()).append(batchOf([`${at}`.padEnd(batchBytes, '.')])));
@@ -130,9 +130,9 @@ test('keeps the configured rate, and finishes a round in the expected time', asy
   await logs.stop();
 });
 
-test('logs with the same pace keep the rate together', async () => {
+test('logs with the same housekeeper keep the rate together', async () => {
   const bytesPerSecond = 10_000;
-  const logs = await withBatches('shared', { bytesPerSecond, everyMs: 3_600_000 }, new ScrubPace());
+  const logs = await withBatches('shared', { bytesPerSecond, everyMs: 3_600_000 }, { isShared: true });
   const bytes = (): number => logs.logs.reduce((sum, log) => sum + log!.scrubbed.bytes, 0);
   await logs.pass(40_000);
   await logs.until('it has begun', () => bytes() > 0);

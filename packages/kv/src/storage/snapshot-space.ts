@@ -1,6 +1,7 @@
 import { LogError } from '@commitlog/log';
 import type { StorageOperation } from '@commitlog/raft';
-import { bufferOf, type Files } from '@commitlog/runtime';
+import type { DiskBudget, DiskPlace } from '@commitlog/replicated-log';
+import { bufferOf } from '@commitlog/runtime';
 import { isEssentialBatch } from '../command-batch.js';
 
 /** With less room for data than this, or than a segment if that is smaller, the disk is full. */
@@ -11,19 +12,19 @@ const stateFactor = 1.25;
 const spareBytes = 64 * 1024;
 
 /**
- * The space that data may take. The next state must still fit, because only its snapshot frees the
- * space of the log.
+ * Has the disk's budget keep space for the next state, because only its snapshot frees the space of
+ * the log. Data may take the rest.
  */
-export class Room {
-  readonly #dir: string;
-  readonly #files: Files;
+export class SnapshotSpace {
+  readonly #place: DiskPlace;
+  readonly #budget: DiskBudget;
   readonly #bytesMin: number;
   /** Room at the last check, without the data since then. */
   #bytes = Number.POSITIVE_INFINITY;
 
-  constructor(dir: string, files: Files, segmentBytes: number) {
-    this.#dir = dir;
-    this.#files = files;
+  constructor(place: DiskPlace, segmentBytes: number, budget: DiskBudget) {
+    this.#place = place;
+    this.#budget = budget;
     this.#bytesMin = Math.min(segmentBytes, roomBytesMax);
   }
 
@@ -34,8 +35,8 @@ export class Room {
    * @param writtenBytes the part of it that is already on the disk
    */
   async check(stateBytes: number, writtenBytes: number): Promise<boolean> {
-    const freeBytes = (await this.#files.freeBytes?.(this.#dir)) ?? Number.POSITIVE_INFINITY;
-    this.#bytes = freeBytes - Math.max(0, stateFactor * stateBytes - writtenBytes) - spareBytes;
+    const keptBytes = Math.max(0, stateFactor * stateBytes - writtenBytes) + spareBytes;
+    this.#bytes = await this.#budget.keepFree(keptBytes, this.#place);
     return this.#bytes >= this.#bytesMin;
   }
 

@@ -1,9 +1,11 @@
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, test, vi } from 'vitest';
-import { MemberDisks, type MemberDisksComponents } from '../../src/compaction/member-disks.js';
-import { CompactionSpace, type DiskSpace } from '../../src/compaction/space.js';
+import { Claims } from '../../src/space/claims.js';
+import type { DiskSpace } from '../../src/space/disk-space.js';
+import { MemberDisks } from '../../src/space/member-disks.js';
+import { RunSpace, type RunSpaceComponents } from '../../src/space/run-space.js';
 
-const claim = vi.fn<(user: unknown, claim: object) => Promise<void>>(async () => {});
+const claim = vi.fn<(bytes: number, leftOut: readonly string[]) => Promise<void>>(async () => {});
 const clock = new SimulatedClock();
 const mib = 2 ** 20;
 const ample: DiskSpace = {
@@ -17,19 +19,20 @@ function disksOf(
   hasLeftovers = false,
   ofB = {},
   copiedBytes = 0,
-): MemberDisks {
+): RunSpace {
   const healthy = { isCaughtUp: true, steadyMs: 1000 };
   const members = [Object.assign(ofB, { member: 'b@1', ...healthy, ...ofB }), { member: 'c@1', ...healthy }];
   const configuration = { voters: ['a@1', 'b@1', 'c@1'], outgoing: [], learners: [] };
   const diskOf = (node = 'a'): DiskSpace => ({ ...ample, ...disks[node] });
+  const group = { status: { self: 'a@1', members, configuration: { configuration } } };
   const components: unknown = {
     clock,
     log: { segments: [] },
     state: { hasLeftovers, copiedBytes, history: { firstOffset: 0, parts: [[1, 1, 0, 1, 1000 * mib]] } },
-    group: { isLeader: true, status: { self: 'a@1', members, configuration: { configuration } } },
-    space: { diskOf, add: () => {}, claim, release: () => {} },
+    group,
+    space: { disks: new MemberDisks(group as never, { diskOf }), claimForRun: claim, releaseRun: () => {} },
   };
-  return new MemberDisks({ segmentBytes: 16 * mib, spareBytes: undefined }, components as MemberDisksComponents);
+  return new RunSpace({ segmentBytes: 16 * mib, spareBytes: undefined }, components as RunSpaceComponents);
 }
 
 test.each([
@@ -65,7 +68,7 @@ test.each([
   const disks = disksOf({ c: { freeBytes: 20 * mib } }, false, ofB);
   await disks.claim([0], true);
   expect(await disks.canTake(16 * mib)).toBe(true);
-  expect(claim.mock.lastCall?.[1]).toMatchObject({ leftOut });
+  expect(claim.mock.lastCall?.[1]).toEqual(leftOut);
 });
 
 test('a follower that was left out is taken back when the other one fails', async () => {
@@ -74,10 +77,10 @@ test('a follower that was left out is taken back when the other one fails', asyn
   await disks.claim([0], true);
   await disks.canTake(16 * mib);
   clock.advance(1000);
-  expect(claim.mock.lastCall?.[1]).toMatchObject({ leftOut: ['c'] });
+  expect(claim.mock.lastCall?.[1]).toEqual(['c']);
   b.isLost = true;
   clock.advance(100);
-  expect(claim.mock.lastCall?.[1]).toMatchObject({ leftOut: [] });
+  expect(claim.mock.lastCall?.[1]).toEqual([]);
   expect(await disks.canTake(mib)).toBe(false);
 });
 
@@ -88,15 +91,15 @@ test('a follower stays out if the copy so far would fill its disk', async () => 
   await disks.canTake(16 * mib);
   b.isLost = true;
   clock.advance(1000);
-  expect(claim.mock.lastCall?.[1]).toMatchObject({ leftOut: ['c'] });
+  expect(claim.mock.lastCall?.[1]).toEqual(['c']);
   disks.release();
 });
 
-test('a node is left out of one log only, and only until the claim changes', async () => {
-  const space = new CompactionSpace({ clock, ask: async () => undefined });
-  await space.answer('a', 0, 'orders');
+test('a node is left out of one log only, and only until the claim changes', () => {
+  const space = new Claims(clock);
+  space.lease('a', { bytes: 0, leftOutOf: 'orders' });
   expect([space.isLeftOutBy('a', 'orders'), space.isLeftOutBy('a', 'prices')]).toEqual([true, false]);
-  await space.answer('a', 0);
+  space.lease('a', { bytes: 0, leftOutOf: undefined });
   expect(space.isLeftOutBy('a', 'orders')).toBe(false);
 });
 

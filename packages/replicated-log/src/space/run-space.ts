@@ -1,26 +1,30 @@
 import type { Log } from '@commitlog/log';
-import { membersOf, nodeOf, type RaftGroup } from '@commitlog/raft';
+import { nodeOf, type RaftGroup } from '@commitlog/raft';
 import type { Clock, Timer } from '@commitlog/runtime';
 import { ReplicatedLogError } from '../errors.js';
 import { servedBytes } from '../state/history.js';
 import type { LogState } from '../state/log-state.js';
-import { type CompactionSpace, type DiskSpace, isShort, roomOf, type SpaceUser, type Usage } from './space.js';
+import { isCritical } from './admission.js';
+import type { Usage } from './disk-budget.js';
+import { type DiskSpace, isShort, roomOf } from './disk-space.js';
+import type { MemberDisks } from './member-disks.js';
+import type { ReplicaSpace } from './replica-space.js';
 
-export interface MemberDisksSettings {
+export interface RunSpaceSettings {
   readonly segmentBytes: number;
   /** Free space that a run must leave. The default depends on `hasSteps`. */
   readonly spareBytes: number | undefined;
 }
 
-export interface MemberDisksComponents extends Pick<SpaceUser, 'measure' | 'onShortage'> {
+export interface RunSpaceComponents {
   readonly log: Pick<Log, 'segments'>;
   readonly state: Pick<LogState, 'start' | 'history' | 'hasLeftovers' | 'copiedBytes'>;
-  readonly group: Pick<RaftGroup, 'id' | 'isLeader' | 'status'>;
-  readonly space: CompactionSpace;
+  readonly group: Pick<RaftGroup, 'status'>;
+  readonly space: Pick<ReplicaSpace, 'disks' | 'claimForRun' | 'releaseRun' | 'isLeftOutBy'>;
   readonly clock: Clock;
 }
 
-export type Claim =
+export type StepClaim =
   /** The space for the size at this position is claimed. */
   | { readonly kind: 'granted'; readonly at: number }
   /** `busy`: other runs have the space. `full`: there is none. */
@@ -34,8 +38,6 @@ const shares = {
   smallest: 1 / 2,
   /** For such a step, if no other run uses the disk. */
   alone: 3 / 4,
-  /** For the appends to compacted logs that are not written yet. */
-  pending: 1 / 4,
 } as const;
 /** However short a disk is, a run waits for new records of this share of the log's headroom. */
 const newShareMin = 1 / 32;
@@ -46,16 +48,14 @@ const unclaimedSpareBytes = 64 * 1024 * 1024;
 /** How often a run checks that it can still do without the members that it has left out. */
 const recallCheckMs = 100;
 
-/** The rules for the space of one compacted log, on the disks of all of its members. */
-export class MemberDisks {
-  readonly #settings: MemberDisksSettings;
-  readonly #with: MemberDisksComponents;
-  readonly #user: SpaceUser;
+/** Chooses how much of its members' disks the compaction of one log claims from their budgets. */
+export class RunSpace {
+  readonly #settings: RunSpaceSettings;
+  readonly #with: RunSpaceComponents;
+  readonly #disks: MemberDisks;
   /** Whether the claimed step may use the reserve, because no smaller one exists. */
   #mayBorrow = false;
-  #wasLeader = false;
   #claimedBytes = 0;
-  /** The nodes that the present run goes on without. */
   #leftOut: readonly string[] = [];
   #recallTimer: Timer | undefined;
   /** The present run has taken them back, and so must end. */
@@ -63,42 +63,37 @@ export class MemberDisks {
   /** On a follower: it has refused a copy, and takes no entries. */
   #isOut = false;
 
-  constructor(settings: MemberDisksSettings, components: MemberDisksComponents) {
-    const { space, measure, onShortage } = components;
+  constructor(settings: RunSpaceSettings, components: RunSpaceComponents) {
     this.#settings = settings;
     this.#with = components;
-    this.#user = { measure, onShortage, usage: () => this.usage() };
-    space.add(this.#user);
+    this.#disks = components.space.disks;
   }
 
-  /** Whether appends are about to take the space that runs need. A minority does not count. */
+  /** Whether appends wait for the present run. */
   get isCritical(): boolean {
-    return !this.#holdsForQuorum((disk) => disk.uncompactedBytes < 3 * roomOf(disk));
+    return isCritical(this.#disks, this.#leftOut);
   }
 
-  /** No measurement shows the appends in flight, so they must not be able to fill the disk. */
-  get pendingBytesMax(): number {
-    const { freeBytes, logs } = this.#with.space.diskOf();
-    // A full disk refuses them with its own error.
-    return freeBytes > 0 ? Math.ceil((shares.pending * freeBytes) / logs) : Number.POSITIVE_INFINITY;
+  /** The nodes that the present run goes on without. */
+  get leftOut(): readonly string[] {
+    return this.#leftOut;
   }
 
   usage(): Usage {
-    const { log, state, group } = this.#with;
+    const { log, state } = this.#with;
     const needed = log.segments.filter(({ end }) => end.index > state.start.index);
     const bytes = needed.reduce((sum, segment) => sum + segment.bytes, 0);
     return {
       // The smallest step copies one segment. A member with other segments frees it one step later.
       headroomBytes: 2 * Math.min(bytes, this.#settings.segmentBytes),
       uncompactedBytes: Math.max(0, bytes - servedBytes(state.history)),
-      peers: group.isLeader ? this.#peers : [],
     };
   }
 
   /** Whether a disk is short of space, and a size is at least this log's share of the rest. */
   isShortOf(bytes: number): boolean {
     const isOverShare = (disk: DiskSpace): boolean => isShort(disk) && bytes >= roomOf(disk) / disk.logs;
-    if (!this.#disks.some(isOverShare) || bytes < newShareMin * this.usage().headroomBytes) return false;
+    if (!this.#disks.all.some(isOverShare) || bytes < newShareMin * this.usage().headroomBytes) return false;
     // Other data may keep one disk full, and each run copies the whole history on all of them.
     const isMinority = this.#holdsForQuorum((disk) => !isOverShare(disk));
     return !isMinority || bytes >= minorityShareMin * servedBytes(this.#with.state.history);
@@ -114,13 +109,8 @@ export class MemberDisks {
     if (!hasCopy && !this.#isOut) return false;
     const { space, group } = this.#with;
     const { leader } = group.status;
-    this.#isOut = leader !== null && space.isLeftOutBy(nodeOf(leader), group.id);
+    this.#isOut = leader !== null && space.isLeftOutBy(nodeOf(leader));
     return this.#isOut;
-  }
-
-  /** Whether the present run goes on without a follower. */
-  get hasLeftOut(): boolean {
-    return this.#leftOut.length > 0;
   }
 
   /**
@@ -129,7 +119,7 @@ export class MemberDisks {
    */
   async canTake(bytes: number): Promise<boolean> {
     if (this.#hasRecalled) return false;
-    const out = this.#peers.filter((node) => this.#leftOut.includes(node) || !this.#fitsOn(node, bytes));
+    const out = this.#disks.peers.filter((node) => this.#leftOut.includes(node) || !this.#fitsOn(node, bytes));
     if (out.length > this.#leftOut.length && this.#hasQuorumWithout(out, { mustKeepUp: true })) {
       this.#leftOut = out;
       this.#recallWhenNeeded();
@@ -145,7 +135,7 @@ export class MemberDisks {
    * @param sizes of the possible steps in bytes, ascending
    * @param hasSteps if false, the only size is that of the whole copy
    */
-  async claim(sizes: readonly number[], hasSteps: boolean): Promise<Claim> {
+  async claim(sizes: readonly number[], hasSteps: boolean): Promise<StepClaim> {
     await this.#claim(0);
     if (!hasSteps) return this.#checkWhole(sizes[0]!);
     const wanted = this.#choose(sizes);
@@ -153,7 +143,7 @@ export class MemberDisks {
     await this.#claim(sizes[wanted.at]!);
     const claim = this.#choose(sizes.slice(0, wanted.at + 1));
     if (claim.kind === 'granted') this.#mayBorrow = sizes[claim.at] === sizes[0];
-    else this.#with.space.release(this.#user);
+    else this.#with.space.releaseRun();
     return claim;
   }
 
@@ -162,39 +152,26 @@ export class MemberDisks {
     this.#leftOut = [];
     this.#hasRecalled = false;
     this.#recallTimer?.cancel();
-    this.#with.space.release(this.#user);
-  }
-
-  /** Call this when the log has grown, or its start or leader may have changed. */
-  changed(grownBytes = 0): void {
-    const { group, space } = this.#with;
-    // A new leader may know nothing of the other disks, so they are measured at once.
-    const isNewLeader = group.isLeader && !this.#wasLeader;
-    this.#wasLeader = group.isLeader;
-    space.changed(this.#user, isNewLeader ? Number.POSITIVE_INFINITY : grownBytes);
-  }
-
-  stop(): void {
-    this.#with.space.remove(this.#user);
+    this.#with.space.releaseRun();
   }
 
   #claim(bytes: number): Promise<void> {
     this.#claimedBytes = bytes;
-    const { space, group } = this.#with;
-    return space.claim(this.#user, { group: group.id, peers: this.#peers, bytes, leftOut: this.#leftOut });
+    return this.#with.space.claimForRun(bytes, this.#leftOut);
   }
 
   #hasQuorumWithout(out: readonly string[], { mustKeepUp }: { readonly mustKeepUp: boolean }): boolean {
     const { self, members, configuration } = this.#with.group.status;
     const { voters, outgoing } = configuration.configuration;
     const able = members.filter(({ isCaughtUp, isFull }) => !isFull && (isCaughtUp || !mustKeepUp));
-    const isAble = (voter: string): boolean => able.some(({ member }) => member === voter) && !this.#isSilent(voter);
+    const isAble = (voter: string): boolean =>
+      able.some(({ member }) => member === voter) && !this.#disks.isSilent(voter);
     const rest = voters.filter((voter) => voter === self || (isAble(voter) && !out.includes(nodeOf(voter))));
     return outgoing.length === 0 && 2 * rest.length > voters.length;
   }
 
   #fitsOn(node: string, bytes: number): boolean {
-    return bytes <= shares.alone * this.#with.space.diskOf(node).freeBytes;
+    return bytes <= shares.alone * this.#disks.of(node).freeBytes;
   }
 
   /**
@@ -209,13 +186,14 @@ export class MemberDisks {
       if (!isNeeded || !fits) return this.#recallWhenNeeded();
       this.#leftOut = [];
       this.#hasRecalled = true;
-      void this.#claim(this.#claimedBytes);
+      // The claim is replaced before the disk is measured, and the next write reports a failed disk.
+      this.#claim(this.#claimedBytes).catch(() => {});
     });
   }
 
-  #choose(sizes: readonly number[]): Claim {
+  #choose(sizes: readonly number[]): StepClaim {
     const { spareBytes = 0 } = this.#settings;
-    const disks = this.#disks;
+    const disks = this.#disks.all;
     const left = (disk: DiskSpace, share: number): number => share * (disk.freeBytes - spareBytes) - disk.claimedBytes;
     const at = sizes.findLastIndex((bytes) => disks.every((disk) => bytes <= left(disk, shares.usual)));
     if (at >= 0) return { kind: 'granted', at };
@@ -232,40 +210,19 @@ export class MemberDisks {
   }
 
   /** The factor leaves space for appends, and for the runs of other nodes. */
-  #checkWhole(bytes: number): Claim {
+  #checkWhole(bytes: number): StepClaim {
     const expected = 2 * bytes + (this.#settings.spareBytes ?? unclaimedSpareBytes);
     if (this.#holdsForQuorum((disk) => disk.freeBytes >= expected)) return { kind: 'granted', at: 0 };
     return { kind: 'full', error: this.#noSpace(expected) };
   }
 
   #noSpace(expected: number): ReplicatedLogError {
-    const actual = Math.max(0, Math.min(...this.#disks.map((disk) => disk.freeBytes - disk.claimedBytes)));
+    const actual = Math.max(0, Math.min(...this.#disks.all.map((disk) => disk.freeBytes - disk.claimedBytes)));
     const message = `a compaction of this log needs ${expected} bytes of free disk space on its leader and on most of its nodes, found ${actual}: free some space`;
     return new ReplicatedLogError('no-space', message, { expected, actual });
   }
 
-  /** The quorum must include this member. A silent member cannot stand in for another one. */
   #holdsForQuorum(holds: (disk: DiskSpace) => boolean): boolean {
-    const { group, space } = this.#with;
-    const { self, configuration } = group.status;
-    const { voters } = configuration.configuration;
-    const heard = voters.filter((voter) => voter !== self && !this.#isSilent(voter)).map(nodeOf);
-    const fit = heard.filter((node) => !this.#leftOut.includes(node) && holds(space.diskOf(node)));
-    return holds(space.diskOf()) && (fit.length === heard.length || 2 * (fit.length + 1) > voters.length);
-  }
-
-  #isSilent(voter: string): boolean {
-    return this.#with.group.status.members.some(
-      ({ member, isLost, steadyMs }) => member === voter && (isLost || steadyMs === 0),
-    );
-  }
-
-  get #peers(): readonly string[] {
-    const { self, configuration } = this.#with.group.status;
-    return Array.from(membersOf(configuration.configuration), nodeOf).filter((node) => node !== nodeOf(self));
-  }
-
-  get #disks(): readonly DiskSpace[] {
-    return [undefined, ...this.#peers].map((node) => this.#with.space.diskOf(node));
+    return this.#disks.holdsForQuorum(holds, this.#leftOut);
   }
 }
