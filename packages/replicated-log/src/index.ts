@@ -60,9 +60,6 @@ export {
   storedExtent,
 } from './copies/stored-log.js';
 export { continueAlone, type SurvivingEnds, type SurvivorSettings } from './copies/survivor.js';
-// oxlint-disable typescript/no-deprecated -- released programs use them
-// oxlint-enable typescript/no-deprecated
-/** @internal */
 export {
   BackgroundBudget,
   type BackgroundCost,
@@ -71,7 +68,6 @@ export {
   CompactionPace,
   CompactionSpace,
   type CompactionSpaceComponents,
-  ownersOf,
   ScrubPace,
 } from './deprecated-paces.js';
 export { BatchFormat, type BatchFormatComponents } from './entries/batch-format.js';
@@ -82,6 +78,8 @@ export type { JobCost, JobFailure, JobKind, StepRequest, Turn } from './housekee
 /** @internal */
 export { NodeArchive } from './objects/node-archive.js';
 export { archivedBatches } from './objects/stored-archive.js';
+/** @internal */
+export { ownersOf } from './owners.js';
 export { encodeRequest, type LogRequest, type RequestChange, type RequestProducer } from './producers/log-request.js';
 export { producersMaxDefault } from './producers/producer-table.js';
 export { batchesMax as producerBatchesMax } from './producers/producer-window.js';

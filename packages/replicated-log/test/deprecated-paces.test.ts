@@ -1,8 +1,8 @@
 // oxlint-disable typescript/no-deprecated -- released programs use them
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, test } from 'vitest';
-import { compactionSettingsOf, ownersOf } from '../src/deprecated-paces.js';
 import { BackgroundBudget, CompactionPace, CompactionSpace, ScrubPace } from '../src/index.js';
+import { compactionSettingsOf, ownersOf } from '../src/owners.js';
 
 const clock = new SimulatedClock();
 
@@ -14,6 +14,12 @@ test.each([
   const { housekeeper } = ownersOf({ clock, ...pace });
   expect(ownersOf({ clock, ...pace }).housekeeper).toBe(housekeeper);
   expect(ownersOf({ clock }).housekeeper).not.toBe(housekeeper);
+});
+
+test('logs with the same pace of compaction take turns, also if only one has a budget', () => {
+  const compaction = { pace: new CompactionPace() };
+  const { housekeeper } = ownersOf({ clock, compaction });
+  expect(ownersOf({ clock, compaction, budget: new BackgroundBudget({ clock }) }).housekeeper).toBe(housekeeper);
 });
 
 test('a budget runs steps, and counts their costs', async () => {

@@ -11,8 +11,6 @@ export interface BackgroundWork {
   groups(): Iterable<readonly [log: unknown, group: Group]>;
 }
 
-/** A single failure is often that of a leader that has just been replaced. */
-const attemptsMin = 2;
 /** The status names this many failing jobs, and counts the others. */
 const namedMax = 3;
 const ofCleaning: readonly JobKind[] = ['cleaning', 'gathering', 'erasing'];
@@ -60,7 +58,7 @@ export function* backgroundAlarms(work: BackgroundWork): Generator<Alarm, void, 
     const message = `It cannot free or erase the removed records of small logs. ${failuresText(cleaning)} Check its disk.`;
     yield { kind: 'cleaning-failed', message, isWarning: true };
   }
-  const others = failures.filter(({ kind, attempts }) => !ofCleaning.includes(kind) && attempts >= attemptsMin);
+  const others = failures.filter(({ kind, keepsFailing }) => keepsFailing && !ofCleaning.includes(kind));
   if (others.length > 0) {
     const message = `Its background work keeps failing, and is retried. ${failuresText(others)}`;
     yield { kind: 'job-failing', message, isWarning: true };
@@ -74,10 +72,10 @@ export function* backgroundAlarms(work: BackgroundWork): Generator<Alarm, void, 
 
 function failuresText(failures: readonly JobFailure[]): string {
   const worst = failures.toSorted((one, other) => other.attempts - one.attempts).slice(0, namedMax);
-  const sentences = worst.map(({ kind, log, error, attempts }) => {
+  const sentences = worst.map(({ kind, log, message, attempts }) => {
     const job = log === undefined ? `The job "${kind}"` : `The job "${kind}" of "${log}"`;
     const times = attempts === 1 ? '' : ` ${attempts} times`;
-    return `${job} has failed${times}: ${error instanceof Error ? error.message : String(error)}.`;
+    return `${job} has failed${times}: ${message}.`;
   });
   if (failures.length > namedMax) sentences.push(`Other failing jobs: ${failures.length - namedMax}.`);
   return sentences.join(' ');

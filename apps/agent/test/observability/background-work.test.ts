@@ -8,7 +8,14 @@ import {
 } from '../../src/observability/background-work.js';
 
 function failing(work: BackgroundWork, ...failures: Partial<JobFailure>[]): BackgroundWork {
-  const usual: JobFailure = { kind: 'retention', log: 'orders', error: new Error('EIO'), attempts: 2 };
+  const usual: JobFailure = {
+    kind: 'retention',
+    log: 'orders',
+    error: undefined,
+    message: 'EIO',
+    attempts: 2,
+    keepsFailing: true,
+  };
   return {
     ...work,
     housekeeper: { costs: new Map(), failures: failures.map((failure) => ({ ...usual, ...failure })) },
@@ -40,7 +47,11 @@ test('publishes the cost of each kind of work, and the sums of all carriers', as
 
 test('asks for the space that all blocked carriers need, and reports a failure', () => {
   expect([...backgroundAlarms(workOf({}))]).toEqual([]);
-  const work = failing(workOf({ missingBytes: 2e6 }, { missingBytes: 3e6 }), { kind: 'erasing', attempts: 1 });
+  const work = failing(workOf({ missingBytes: 2e6 }, { missingBytes: 3e6 }), {
+    kind: 'erasing',
+    attempts: 1,
+    keepsFailing: false,
+  });
   expect(Array.from(backgroundAlarms(work), ({ message }) => message)).toEqual([
     expect.stringMatching(/free 60 MB .* Add 5 MB of disk space/),
     expect.stringContaining('EIO'),
@@ -56,7 +67,7 @@ test('warns when a carrier has forgotten producers early', () => {
 
 test('names the jobs that keep failing, with their logs and last errors', () => {
   const alarmsOf = (...failures: Partial<JobFailure>[]) => [...backgroundAlarms(failing(workOf({}), ...failures))];
-  expect(alarmsOf({ attempts: 1 }, { kind: 'upload' })).toEqual([]);
+  expect(alarmsOf({ attempts: 1, keepsFailing: false }, { kind: 'upload' })).toEqual([]);
   expect(alarmsOf({}, {}, {}, { kind: 'compaction', log: 'prices', attempts: 5 })).toEqual([
     {
       kind: 'job-failing',

@@ -188,10 +188,7 @@ export async function openParts(
   const mayAnswer = (other: string): boolean => ['alive', 'suspect'].includes(gossip.member(other)?.status ?? '');
   const housekeeper = new Housekeeper({
     clock,
-    onFailure: ({ kind: job, log, error, attempts }) => {
-      // A single failure is often that of a leader that has just been replaced.
-      if (attempts === 2) logger.warn({ job, log, error }, 'a background job keeps failing');
-    },
+    onFailing: ({ kind: job, log, error }) => logger.warn({ job, log, error }, 'a background job keeps failing'),
   });
   const diskBudget = new DiskBudget({
     clock,

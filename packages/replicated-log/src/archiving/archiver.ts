@@ -1,7 +1,7 @@
 import { referenceBytesMax } from '../archive/archive-changes.js';
 import type { ArchivedObject, ArchiveLimits, ArchiveStatus } from '../archive/archive-types.js';
 import type { Jobs } from '../housekeeping/housekeeper.js';
-import { type JobHandle, messageOf, type Step } from '../housekeeping/job.js';
+import type { JobHandle, Step } from '../housekeeping/job.js';
 import { type Relief, uploadStepBytes } from '../space/admission.js';
 import type { Reliever, ReplicaSpace } from '../space/replica-space.js';
 import { withDefaults } from './object-limits.js';
@@ -62,12 +62,12 @@ export class Archiver implements Reliever {
 
   get status(): ArchiveStatus {
     const { state, group } = this.#with;
-    const problem = this.#jobs.find(({ failure }) => failure !== undefined)?.failure;
+    const problem = this.#jobs.find(({ failure }) => failure !== undefined)?.failure?.message;
     return {
       bytes: this.objects.reduce((sum, { bytes }) => sum + bytes, 0),
       endOffset: Math.max(state.start.nextOffset, state.firstOffset),
       backlogBytes: group.isLeader ? this.#uploader.backlogBytes : 0,
-      ...(problem !== undefined && { problem: messageOf(problem) }),
+      ...(problem !== undefined && { problem }),
     };
   }
 
@@ -102,7 +102,7 @@ export class Archiver implements Reliever {
     this.#grownBytes = 0;
     // The status shows the backlog also while an upload hangs. The upload meets the same errors.
     await this.#uploader.measure().catch(() => {});
-    return { run: ({ signal }) => this.#uploader.run(signal) };
+    return this.#with.group.isLeader ? { run: ({ signal }) => this.#uploader.run(signal) } : undefined;
   }
 
   #list(signal: AbortSignal): Promise<void> {

@@ -49,6 +49,8 @@ const hourMs = 3_600_000;
 const checkAfterMs = 10;
 const checkRemovalsAfterMs = 100;
 const retryAfterMs = 1000;
+/** After this many refusals in a row, the job counts as failing. */
+const refusalsMax = 30;
 /** Appends wait no longer for a step that does not end. */
 const holdMsMax = 10_000;
 /** A member counts as far behind if it lacks this many segments. */
@@ -77,6 +79,7 @@ export class CarrierCleaner implements Reliever {
   /** Set while appends may have to wait for the steps. */
   #relief: { readonly relief: Relief; untilMs: number } | undefined;
   #missingBytes = 0;
+  #refusals = 0;
 
   constructor(settings: CleaningSettings & { readonly segmentBytes: number }, components: CarrierCleanerComponents) {
     const { segmentBytes, surplusParts = 32_768, eraseAfterMs = 23 * hourMs } = settings;
@@ -207,6 +210,7 @@ export class CarrierCleaner implements Reliever {
       const bytes = isExact ? this.#oldest.copyBytes : Math.min(situation.segmentBytes, situation.neededBytes);
       count(await space.withSpace({ ...ofCopies, bytes }, () => this.#copy(kind, situation)));
     }
+    this.#refusals = 0;
     if (this.#relief !== undefined) this.#relief.untilMs = clock.monotonicMs() + holdMsMax;
     this.#job.wake(checkAfterMs);
   }
@@ -254,7 +258,8 @@ export class CarrierCleaner implements Reliever {
     } catch (error) {
       if (!isInterruption(error) && !(error instanceof ReplicatedLogError || error instanceof RaftError)) throw error;
       this.#job.wake(retryAfterMs);
-      throw new Interrupted();
+      this.#refusals = isInterruption(error) ? 0 : this.#refusals + 1;
+      throw this.#refusals < refusalsMax ? new Interrupted() : error;
     }
   }
 }

@@ -8,7 +8,7 @@ import { carriedOverheadBytes } from '../entries/carried-batch.js';
 import type { CompactionRun } from '../entries/switch-batch.js';
 import { notLeader, ReplicatedLogError } from '../errors.js';
 import type { Jobs } from '../housekeeping/housekeeper.js';
-import { type Check, Interrupted, type JobHandle, messageOf, type Step, type Turn } from '../housekeeping/job.js';
+import { type Check, Interrupted, type JobHandle, type Step, type Turn } from '../housekeeping/job.js';
 import { isInterruption } from '../housekeeping/scheduled-job.js';
 import type { Relief } from '../space/admission.js';
 import type { Usage } from '../space/disk-budget.js';
@@ -189,9 +189,8 @@ export class Compactor implements Reliever {
     const { last } = state.history ?? {};
     const { run, totalBytes = 0 } = this.#attempt ?? {};
     const doneBytes = Math.min(run?.doneBytes ?? 0, totalBytes);
-    const failure = group.isLeader && !this.#isEmpty ? this.#job.failure : undefined;
     const isAwaited = group.isLeader && this.#isRequested;
-    const problem = isAwaited && node?.policy() === undefined ? noPolicy : failure && messageOf(failure);
+    const problem = isAwaited && node?.policy() === undefined ? noPolicy : this.#job.failure?.message;
     const isUnderWay = this.#job.isActive || (isAwaited && problem === undefined);
     return {
       ...(last && { last }),
@@ -222,6 +221,8 @@ export class Compactor implements Reliever {
 
   /** A log can fill its disk between two checks. */
   onRecords(bytes: number): void {
+    // The pause after a failure may last an hour, and must not outlast the reason for a run.
+    if (this.#job.failure !== undefined && !this.#mayRun) this.#job.forgetFailure();
     this.#schedule.appended(bytes);
     this.#grownBytes += bytes;
     const hasGrown = 4 * this.#grownBytes > this.#settings.newBytesMin;

@@ -6,7 +6,7 @@ import { type JobOwner, ScheduledJob, type ScheduledJobComponents } from './sche
 /** The jobs of one Raft group, or of the node itself. */
 export interface Jobs {
   add(job: Job): JobHandle;
-  /** Brings the next regular check forward to this time. Calls in quick succession share one. */
+  /** Moves the next regular check to this time, so that calls in quick succession share one. */
   checkAfter(afterMs: number): void;
   /** Aborts all steps. None begins afterwards. */
   stop(): void;
@@ -14,8 +14,8 @@ export interface Jobs {
 
 export interface HousekeeperComponents {
   readonly clock: Clock;
-  /** Called after each failed attempt of a job. It must not throw. */
-  readonly onFailure?: (failure: JobFailure) => void;
+  /** Called once when a job begins to keep failing. It must not throw. */
+  readonly onFailing?: (failure: JobFailure) => void;
 }
 
 /**
@@ -57,8 +57,8 @@ export class Housekeeper {
    * @internal
    */
   open(checkMs: number, owner: JobOwner = {}): Jobs {
-    const { clock, onFailure = () => {} } = this.#with;
-    return new CheckedJobs(checkMs, { clock, onFailure, pace: this.#pace, failing: this.#failing, owner });
+    const { clock, onFailing = () => {} } = this.#with;
+    return new CheckedJobs(checkMs, { clock, onFailing, pace: this.#pace, failing: this.#failing, owner });
   }
 }
 

@@ -82,12 +82,12 @@ export interface JobFailure {
   /** The name of the log. Absent for a job of the whole node. */
   readonly log: string | undefined;
   readonly error: unknown;
+  /** That of the error. */
+  readonly message: string;
   /** Number of attempts that have failed in a row. */
   readonly attempts: number;
-}
-
-export function messageOf({ error }: JobFailure): string {
-  return error instanceof Error ? error.message : String(error);
+  /** False after a single failure, which is often that of a leader that has just been replaced. */
+  readonly keepsFailing: boolean;
 }
 
 /** What one kind of work has cost so far. */
@@ -96,7 +96,7 @@ export interface JobCost {
   readonly bytes: number;
 }
 
-/** Another leader, a trim or a new policy has ended a step. That is no failure. */
+/** A step was overtaken, for example by another leader, or it can wait. That is no failure. */
 export class Interrupted extends Error {}
 
 /** A job of a carrier has failed for one of its logs. The error is the `cause`. */

@@ -1,13 +1,20 @@
 import type { Clock, Timer } from '@commitlog/runtime';
 import type { JobCost, JobKind, StepRequest, Turn } from './job.js';
 
-/** Steps that run one at a time. */
-interface Queue {
+interface TurnRules {
+  /** Without urgency, the rest before a step is this many times as long as the previous step. */
+  readonly restFactor: number;
   /** A longer step no longer delays the others. */
   readonly turnMsMax: number;
+}
+
+/** Steps that run one at a time. */
+interface Queue extends TurnRules {
   /** In the order of their arrival. */
   readonly waiting: Set<Waiting>;
   isBusy: boolean;
+  /** Whether the last step went first only because it had waited for long. */
+  wasOverdue: boolean;
   lastTurn: { readonly endMs: number; readonly durationMs: number };
   rest: Timer | undefined;
 }
@@ -19,17 +26,19 @@ interface Waiting {
   readonly begin: () => void;
 }
 
-/** Without urgency, the rest before a step is this many times as long as the previous step. */
-const restFactor = 9;
 /** After this wait, a step goes before more urgent ones. Otherwise they could starve it. */
 const patienceMs = 30_000;
-/** A longer step on the disk probably waits for another node. */
-const diskTurnMsMax = 5000;
+/** A longer step probably waits for another node. */
+const ofCopies: TurnRules = { restFactor: 9, turnMsMax: 5000 };
+/** Its rate is its rest. */
+const ofScrub: TurnRules = { restFactor: 0, turnMsMax: 5000 };
+/** A run keeps its turn to the end, because a node has memory for the keys of only one. */
+const ofCompaction: TurnRules = { restFactor: 0, turnMsMax: Number.POSITIVE_INFINITY };
 /** A clock accepts delays of up to 2^31−1 ms. */
 export const delayMsMax: number = 2 ** 30;
 
 /**
- * Shares a node's time between its clients and its background work. Steps that read or copy much
+ * Shares a node's time between its clients and its background work. Steps that copy records
  * take turns, with a rest before each. The rest follows the duration of the steps, so a busy node
  * does less. A kind of work may also have a rate.
  */
@@ -41,19 +50,17 @@ export class Pace {
   readonly #paidMs: Map<JobKind, number> = new Map();
 
   constructor(clock: Clock) {
-    const disk = newQueue(diskTurnMsMax);
-    // A run keeps its turn to the end, because a node has memory for the keys of only one.
-    const compaction = newQueue(Number.POSITIVE_INFINITY);
+    const copies = newQueue(ofCopies);
     this.#clock = clock;
     // The other kinds are cheap, or mostly wait for a network, so they need no turn.
     this.#queues = {
-      moving: disk,
-      gathering: disk,
-      cleaning: disk,
-      erasing: disk,
-      shortening: disk,
-      scrub: disk,
-      compaction,
+      moving: copies,
+      gathering: copies,
+      cleaning: copies,
+      erasing: copies,
+      shortening: copies,
+      scrub: newQueue(ofScrub),
+      compaction: newQueue(ofCompaction),
     };
   }
 
@@ -139,7 +146,7 @@ export class Pace {
     for (const waiting of queue.waiting) {
       // A limit on the rate of a kind must not delay its urgent steps, which limit themselves.
       const unpaidMs = waiting.urgency === 1 ? 0 : (this.#paidMs.get(waiting.kind) ?? nowMs) - nowMs;
-      const waitMs = Math.max(unpaidMs, endMs + restFactor * (1 - waiting.urgency) * durationMs - nowMs);
+      const waitMs = Math.max(unpaidMs, endMs + queue.restFactor * (1 - waiting.urgency) * durationMs - nowMs);
       delayMs = Math.min(delayMs, waitMs);
       if (waitMs < 1 && (next === undefined || waiting.urgency > next.urgency)) next = waiting;
       if (unpaidMs < 1 && nowMs - waiting.sinceMs >= patienceMs) overdue ??= waiting;
@@ -148,14 +155,16 @@ export class Pace {
       queue.rest = this.#clock.after(Math.min(delayMs, delayMsMax), () => this.#schedule(queue));
       return;
     }
-    const chosen = overdue ?? next;
+    // Many overdue steps must not hold up an urgent one, so they get every second turn.
+    const chosen = queue.wasOverdue ? next : (overdue ?? next);
+    queue.wasOverdue = chosen !== next;
     queue.waiting.delete(chosen);
     queue.isBusy = true;
     chosen.begin();
   }
 }
 
-function newQueue(turnMsMax: number): Queue {
+function newQueue({ restFactor, turnMsMax }: TurnRules): Queue {
   const lastTurn = { endMs: Number.NEGATIVE_INFINITY, durationMs: 0 };
-  return { turnMsMax, waiting: new Set(), isBusy: false, lastTurn, rest: undefined };
+  return { restFactor, turnMsMax, waiting: new Set(), isBusy: false, wasOverdue: false, lastTurn, rest: undefined };
 }

@@ -22,7 +22,7 @@ export interface ScheduledJobComponents {
   readonly pace: Pace;
   /** The jobs of the node whose last attempt has failed. */
   readonly failing: Set<ScheduledJob>;
-  readonly onFailure: (failure: JobFailure) => void;
+  readonly onFailing: (failure: JobFailure) => void;
 }
 
 interface ActiveStep {
@@ -157,16 +157,18 @@ export class ScheduledJob implements JobHandle {
   }
 
   #failed(thrown: unknown, { kind }: Pick<Job, 'kind'>): void {
-    const { failing, owner, onFailure } = this.#with;
+    const { failing, owner, onFailing } = this.#with;
     const carried = thrown instanceof CarriedFailure ? thrown : undefined;
     const error = carried === undefined ? thrown : carried.cause;
     if (this.#isStopped || isInterruption(error)) return;
     const attempts = (this.#failure?.attempts ?? 0) + 1;
-    this.#failure = { kind, log: owner.nameOf?.(carried?.id), error, attempts };
+    const message = error instanceof Error ? error.message : String(error);
+    const hasKeptFailing = this.#failure?.keepsFailing === true;
+    this.#failure = { kind, log: owner.nameOf?.(carried?.id), error, message, attempts, keepsFailing: attempts > 1 };
     this.#checksToSkip = Math.min(2 ** attempts, this.job.skippedChecksMax ?? 0);
     failing.add(this);
     owner.onError?.(error);
-    onFailure(this.#failure);
+    if (this.#failure.keepsFailing && !hasKeptFailing) onFailing(this.#failure);
   }
 }
 

@@ -1,8 +1,9 @@
 import type { CompleteLog } from '@commitlog/log';
 import type { Index } from '@commitlog/raft';
 import type { Clock } from '@commitlog/runtime';
+import { ReplicatedLogError } from '../errors.js';
 import type { Jobs } from '../housekeeping/housekeeper.js';
-import type { JobHandle, Step } from '../housekeeping/job.js';
+import { Interrupted, type JobHandle, type Step } from '../housekeeping/job.js';
 import type { ReplicaSpace } from '../space/replica-space.js';
 import type { LogState } from '../state/log-state.js';
 
@@ -73,19 +74,33 @@ export class FirstSegment {
     const isOld = clock.monotonicMs() - this.#partial.sinceMs >= shortenedAfterMs;
     // The next step of the compaction removes the whole segment, and needs the space.
     if (this.#with.state.history?.unfinishedSince !== undefined && !isOld) return undefined;
-    const isUrgent = this.#init.carriesLogs || this.isErasing || isOld;
-    if (!isUrgent && bytes - restBytes < gainMin * restBytes) return undefined;
-    return { urgency: isUrgent ? 1 : 0, run: ({ count }) => this.#copy(id, restBytes, count) };
+    const isOptional = !this.#mustErase && !isOld;
+    if (isOptional && bytes - restBytes < gainMin * restBytes) return undefined;
+    return {
+      urgency: isOptional ? 0 : 1,
+      run: async ({ count }) => {
+        // A trim may have removed the segment during the wait for a turn.
+        if (log.segments[0]!.id !== id) return;
+        await this.#copy(id, restBytes, isOptional);
+        count(restBytes);
+      },
+    };
   }
 
-  async #copy(id: number, bytes: number, count: (bytes: number) => void): Promise<void> {
+  /** Compaction and cleaning must erase records on a small disk, too. */
+  get #mustErase(): boolean {
+    return this.isErasing || this.#init.carriesLogs === true;
+  }
+
+  async #copy(id: number, bytes: number, isOptional: boolean): Promise<void> {
     const { log, space } = this.#with;
-    // A trim may have removed the segment during the wait for a turn.
-    if (log.segments[0]!.id !== id) return;
-    // Compaction and cleaning must erase records on a small disk, too.
-    const isUrgent = this.isErasing || this.#init.carriesLogs === true;
-    const request = { bytes, spareBytes: bytes + (isUrgent ? 0 : spareBytes), isUrgent };
-    await space.withSpace(request, () => log.shorten(id));
-    count(bytes);
+    const isUrgent = this.#mustErase;
+    try {
+      await space.withSpace({ bytes, spareBytes: bytes + (isUrgent ? 0 : spareBytes), isUrgent }, () =>
+        log.shorten(id),
+      );
+    } catch (error) {
+      throw isOptional && error instanceof ReplicatedLogError && error.code === 'no-space' ? new Interrupted() : error;
+    }
   }
 }

@@ -72,7 +72,10 @@ const askEveryMs = {
   usual: { growing: 10_000, idle: 600_000 },
   withCompaction: { growing: 1000, idle: 5000 },
 } as const;
-/** All disks are also measured whenever the logs have grown by this share of the free space. */
+/**
+ * The disk is also measured whenever the logs have grown by this share of its free space. With a
+ * compacted log, that applies to the disks of other nodes too.
+ */
 const growthShare = 1 / 32;
 /** The status of a node must not wait for a disk that hangs. */
 const lookMsMax = 200;
@@ -152,7 +155,7 @@ export class DiskBudget {
   }
 
   /**
-   * Keeps space for the next snapshot of a store. Only jobs that free space may borrow it.
+   * Keeps space for the next snapshot of a store. Only cleaning and compaction may borrow it.
    *
    * @returns the free space besides it, which is negative if the snapshot would not fit
    * @internal
@@ -205,7 +208,7 @@ export class DiskBudget {
     this.#hasGrown = true;
     // The first append after a pause must not rely on old measurements.
     if (!this.#isIdle && this.#grownBytes < this.#growthBytesMax) return;
-    if (this.#grownBytes >= this.#growthBytesMax) this.#askedMs = Number.NEGATIVE_INFINITY;
+    if (this.#grownBytes >= this.#growthBytesMax && this.#sum().logs > 0) this.#askedMs = Number.NEGATIVE_INFINITY;
     this.#grownBytes = 0;
     this.#isIdle = false;
     this.#measuring?.job.wake();
@@ -334,7 +337,9 @@ export class DiskBudget {
   }
 
   async #measureOwn(user: SpaceUser): Promise<void> {
-    this.#measured = await user.measure();
+    const { freeBytes, reserveBytes } = await user.measure();
+    // The logs whose jobs borrow share one reserve. Another log may have its own.
+    this.#measured = { freeBytes, reserveBytes: this.#users.has(user) ? reserveBytes : this.#measured.reserveBytes };
     this.#sum();
     this.#tell(this.diskOf());
   }
@@ -378,7 +383,8 @@ export class DiskBudget {
   }
 
   #tell(measured: DiskSpace): void {
-    const free = [this.#measured, ...Array.from(this.#reports.values(), ({ disk }) => disk)];
+    const others = this.#sum().logs > 0 ? Array.from(this.#reports.values(), ({ disk }) => disk) : [];
+    const free = [this.#measured, ...others];
     // A full disk cannot get fuller.
     this.#growthBytesMax = growthShare * Math.min(...free.map(({ freeBytes }) => freeBytes).filter((each) => each > 0));
     const isShortOfSpace = isShort(measured);

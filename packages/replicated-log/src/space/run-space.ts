@@ -203,7 +203,8 @@ export class RunSpace {
       this.#with.state.hasLeftovers ? left(disk, 1) + disk.reserveBytes : left(disk, shares.alone);
     const fits = (disk: DiskSpace): boolean => least <= Math.max(limitOf(disk), disk.reserveBytes - spareBytes);
     const busy = disks.filter((disk) => disk.claimedBytes > 0 && least > Math.max(0, left(disk, shares.smallest)));
-    const isWorthWaiting = busy.some((disk) => fits({ ...disk, claimedBytes: 0 }));
+    // While appends wait for the run, it takes what the other claims leave.
+    const isWorthWaiting = !this.isCritical && busy.some((disk) => fits({ ...disk, claimedBytes: 0 }));
     if (!isWorthWaiting && this.#holdsForQuorum(fits)) return { kind: 'granted', at: 0 };
     const error = this.#noSpace(Math.ceil(least / shares.alone) + spareBytes);
     return { kind: busy.length > 0 ? 'busy' : 'full', error };

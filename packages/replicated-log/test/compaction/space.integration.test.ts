@@ -1,5 +1,5 @@
 import { encodeBatch } from '@commitlog/record';
-import { afterEach, expect, test } from 'vitest';
+import { afterEach, expect, test, vi } from 'vitest';
 import { checkedCompaction } from '../../src/compaction/compactor.js';
 import { storedExtent } from '../../src/copies/stored-log.js';
 import type { ReplicatedLogSettings } from '../../src/index.js';
@@ -177,6 +177,18 @@ test('a run on full disks uses the reserve, and appends go on', async () => {
   await logs.pass(5000);
   await logs.write('a=1');
   expect(withoutOffsets(await logs.served())).toHaveLength(21);
+});
+
+test('a leader that has failed to compact forgets that when another member leads', async () => {
+  await startWithHistory();
+  const at = await logs.leader();
+  vi.spyOn(logs.budgets[at]!, 'claimForRun').mockRejectedValue(new Error('EIO'));
+  expect(await logs.compact()).toMatchObject({ problem: 'EIO' });
+  expect(logs.housekeepers[at]!.failures).toMatchObject([{ kind: 'compaction' }]);
+  logs.cutOff(at);
+  await logs.leader(at);
+  logs.heal();
+  await logs.until('the failure is forgotten', () => logs.housekeepers[at]!.failures.length === 0);
 });
 
 test('a shortage copies no log whose records are all live', async () => {

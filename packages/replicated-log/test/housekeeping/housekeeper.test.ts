@@ -41,7 +41,9 @@ test('a failing job is visible until it succeeds, and holds up no other', async 
   });
   const second = add({ kind: 'upload', after: first.handle });
   await pass(2000);
-  expect(housekeeper.failures).toEqual([{ kind: 'retention', log: 'orders', error, attempts: 2 }]);
+  expect(housekeeper.failures).toMatchObject([
+    { kind: 'retention', log: 'orders', error, attempts: 2, keepsFailing: true },
+  ]);
   expect(second.beganMs).toEqual([1000, 2000]);
   isBroken = false;
   await pass(1000);

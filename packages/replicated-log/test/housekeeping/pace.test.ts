@@ -54,6 +54,14 @@ test('does not starve a step behind urgent ones', async () => {
   expect(began[1]).toBe(30_000);
 });
 
+test('does not let many overdue steps hold up an urgent one', async () => {
+  const housekeeper = new Housekeeper({ clock });
+  const backlog = Array.from({ length: 50 }, () => beginningOf(housekeeper, { kind: 'shortening' }, 1000));
+  const urgent = sleep(45_000, clock).then(() => beginningOf(housekeeper, { kind: 'cleaning', urgency: 1 }));
+  const [beganMs] = await all([urgent, ...backlog]);
+  expect(beganMs).toBe(46_000);
+});
+
 test('goes on after a step that hangs, fails or is aborted', async () => {
   const housekeeper = new Housekeeper({ clock });
   const request = { kind: 'moving', urgency: 1 } as const;

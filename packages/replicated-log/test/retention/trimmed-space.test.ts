@@ -57,6 +57,17 @@ test('frees a small part of a segment within a day, if the disk has space for th
   expect(log.firstOnDisk.index).toBe(2);
 });
 
+test('does not report a copy that can wait for free space', async () => {
+  const { log, housekeeper, disk, trim, checkAfter } = await opened(100);
+  disk.freeBytes = 1000;
+  await trim(18);
+  for (let checks = 0; checks < 3; checks += 1) await checkAfter(30_000);
+  expect([log.firstOnDisk.index, housekeeper.failures]).toEqual([0, []]);
+  disk.freeBytes = 2 ** 30;
+  await checkAfter(30_000);
+  expect(log.firstOnDisk.index).toBe(18);
+});
+
 test('does not save a large state after each trim', async () => {
   const { log, trim, checkAfter } = await opened(10_000_000);
   await trim(1);
