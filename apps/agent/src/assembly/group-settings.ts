@@ -16,6 +16,8 @@ const reconcileEveryMs = 1000;
  * checks often while it is idle: another log may fill the disk.
  */
 const defaultLogIdleCheckMs = 3000;
+/** The lag of a follower from which its leader throttles appends. */
+const followerLagBytesMax = 256 * 2 ** 20;
 
 /** The settings of the parts that every node has. @param dir the directory of `default` */
 export function nodeSettings(configuration: Configuration, identity: Identity, dir: string): NodeSettings {
@@ -107,12 +109,14 @@ function raftSettings(configuration: Configuration): {
   readonly electionTimeoutMs: number;
   readonly diskStallMs: number;
   readonly heartbeatMs: number;
+  readonly lagBytesMax: number;
 } {
   return {
     electionTimeoutMs: configuration['raft.election-timeout'],
     // A leader whose disk stalls for this long is replaced, like one that does not respond.
     diskStallMs: configuration['raft.disk-timeout'] ?? configuration['raft.election-timeout'],
     heartbeatMs: configuration['raft.heartbeat'],
+    lagBytesMax: configuration['raft.wait-for-followers'] ? followerLagBytesMax : Number.MAX_SAFE_INTEGER,
   };
 }
 

@@ -72,6 +72,7 @@ interface Settings {
   readonly 'raft.election-timeout': Defaulted<number>;
   readonly 'raft.heartbeat': Defaulted<number>;
   readonly 'raft.disk-timeout': Setting<number>;
+  readonly 'raft.wait-for-followers': Defaulted<boolean>;
   readonly 'auto-create': Defaulted<boolean>;
   readonly 'segment.max-bytes': Defaulted<number>;
   readonly 'segment.max-age': Defaulted<number>;
@@ -246,6 +247,11 @@ export const settings: Settings = {
   'raft.disk-timeout': {
     kind: duration(200, 60_000),
     what: 'time with a stalled disk until a leader hands over; if not set, the election timeout',
+  },
+  'raft.wait-for-followers': {
+    kind: boolean,
+    what: 'throttle appends to a log while a running follower is 256 MiB behind; false lets it fall further behind; the same on all nodes',
+    default: 'true',
   },
   'auto-create': {
     kind: boolean,

@@ -3,7 +3,7 @@ import { MemoryNetwork, RaftHost } from '@commitlog/raft';
 import { ReplicatedLog } from '@commitlog/replicated-log';
 import { SeededRandom, SimulatedClock, SimulatedDisk } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
-import { defaultLogSettings } from '../../src/assembly/group-settings.js';
+import { defaultLogSettings, nodeSettings, sharedLogSettings } from '../../src/assembly/group-settings.js';
 import { resolveConfiguration } from '../../src/configuration/configuration.js';
 import { AdminService, type AdminServiceComponents } from '../../src/grpc/admin-service.js';
 
@@ -49,4 +49,12 @@ it('reports a full disk, and free space, within seconds while `default` is idle'
   disk.capacityBytes = Number.POSITIVE_INFINITY;
   await pass(1200);
   expect(admin.ownStatus()).toMatchObject({ isDiskFull: false, isRefusingAppends: false });
+});
+
+it.each([
+  [configuration, 256 * 2 ** 20],
+  [{ ...configuration, 'raft.wait-for-followers': false }, Number.MAX_SAFE_INTEGER],
+])('gives all Raft groups the lag limit that raft.wait-for-followers selects (%#)', (given, lagBytesMax) => {
+  const { log, system } = nodeSettings(given, identity, '/data/default');
+  for (const { raft } of [log, system, sharedLogSettings(given, identity)]) expect(raft).toMatchObject({ lagBytesMax });
 });

@@ -5,6 +5,7 @@ import { Alarms } from '../alarms.js';
 import { Followers } from '../health/followers.js';
 import { InSyncReplicas } from '../health/in-sync-replicas.js';
 import type { SyncReport } from '../health/sync-survey.js';
+import { throttleAlarms } from '../health/throttle-alarms.js';
 import type { Identity } from '../identity/data-directory.js';
 import { openRepaired } from '../identity/member-repair.js';
 import { clockAlarms, type NamedLog } from '../members/clock-alarms.js';
@@ -100,6 +101,8 @@ export class LocalNode<Logs extends NamedLogs> {
       clock,
     });
     this.alarms.watch(() => this.followers.alarms());
+    const allLogs = (): NamedLog[] => [[{ name: defaultLog }, log], ...logs.replicas.open()];
+    this.alarms.watch(() => throttleAlarms({ groups: parts.host.awakeGroups, logs: allLogs, isUp }));
     this.#reconciler = new Reconciler(settings.system.reconciler, {
       ...{ group: log, log, roster, clock, logger, wakeup },
       zones: () => logs.nodeRecords.zones,

@@ -1,4 +1,5 @@
 import { isVoter } from './configuration.js';
+import { isThrottling } from './lag.js';
 import { type MemberId, nodeOf } from './member.js';
 import type { Progress } from './progress.js';
 import type { Raft } from './raft.js';
@@ -25,15 +26,23 @@ export interface MemberSync {
   readonly isVoter: boolean;
   /** `unknown`: the leader or the member is new. This lasts for ten election timeouts at most. */
   readonly state: 'in-sync' | 'out-of-sync' | 'unknown';
+  /**
+   * Set while the leader keeps refusing proposals because this member lags (`lagBytesMax`): from
+   * when they have waited for two election timeouts in total, until none has waited for ten.
+   */
+  readonly isThrottling?: true;
 }
 
 /** @param nowMs the present time: `raft.nowMs` stands still while the group sleeps */
 export function syncOfMembers(raft: Raft, nowMs: number): MemberSync[] {
-  return Array.from(raft.progress, ([member, progress]) => ({
-    member,
-    isVoter: isVoter(raft.configuration, member),
-    state: member === raft.self || isSleeping(raft, member, progress) ? 'in-sync' : stateOf(raft, progress, nowMs),
-  }));
+  return Array.from(raft.progress, ([member, progress]) => {
+    const sync: MemberSync = {
+      member,
+      isVoter: isVoter(raft.configuration, member),
+      state: member === raft.self || isSleeping(raft, member, progress) ? 'in-sync' : stateOf(raft, progress, nowMs),
+    };
+    return isThrottling(raft, progress, nowMs) ? { isThrottling: true, ...sync } : sync;
+  });
 }
 
 function isSleeping(raft: Raft, member: MemberId, progress: Progress): boolean {

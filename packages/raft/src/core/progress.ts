@@ -68,6 +68,11 @@ export class Progress {
   advancedAtMs: number = Number.NEGATIVE_INFINITY;
   /** How much it has fallen behind while it was working (`lag.ts`). */
   lagBytes = 0;
+  /** Whether a refused proposal waits for it to reduce that lag. */
+  isAwaited = false;
+  /** How long proposals have waited for it recently, counted until `awaitedAtMs`. */
+  awaitedMs = 0;
+  awaitedAtMs: number = Number.NEGATIVE_INFINITY;
   /** How much a learner may receive from the disk, and when that was computed (`copy-rate.ts`). */
   copyBytes = 0;
   copyCheckedAtMs: number = Number.NEGATIVE_INFINITY;

@@ -3,7 +3,7 @@ import { isVoter } from './configuration.js';
 import type { RefusalReason } from './effect.js';
 import { type Entry, entryFeeBytes } from './entry.js';
 import { isEssential } from './full-disk.js';
-import { isVoterLagging } from './lag.js';
+import { beginWait, isVoterLagging } from './lag.js';
 import type { Raft } from './raft.js';
 import { refuse } from './refusal.js';
 import { addUncommitted } from './replication.js';
@@ -16,6 +16,7 @@ import { postponeBeat } from './rounds.js';
 export function propose(raft: Raft, data: readonly Uint8Array[]): void {
   const reason = whyNot(raft, data);
   if (reason !== null) {
+    if (reason === 'overloaded') beginWait(raft);
     refuse(raft, reason);
     return;
   }
