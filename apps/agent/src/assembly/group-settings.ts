@@ -7,6 +7,7 @@ import { groupKeys } from '@commitlog/groups/internal';
 import { memberId } from '@commitlog/raft';
 import { batchBytesMaxFor, batchBytesMaxLargest, recordBytesMaxLargest } from '@commitlog/record';
 import type { ReplicatedLogSettings } from '@commitlog/replicated-log';
+import { retentionIn } from '../configuration/retention.js';
 import type { Configuration } from '../configuration/settings.js';
 
 /** Maximum interval between two checks of the members. */
@@ -74,8 +75,7 @@ export function defaultLogSettings(
 
 /** The retention of `default`, in the form of the catalog. */
 export function defaultRetention(configuration: Configuration): LogSettings['retention'] {
-  const { 'retention.max-bytes': maxBytes, 'retention.max-age': maxAgeMs } = configuration;
-  return { ...(maxBytes !== undefined && { maxBytes }), ...(maxAgeMs !== undefined && { maxAgeMs }) };
+  return retentionIn(configuration, 'retention');
 }
 
 /** The settings of the other logs. The learners of `default` are permanent, and have no limit. */

@@ -9,6 +9,7 @@ import {
 } from '@commitlog/catalog/internal';
 import type { NodeComponents, NodeParts } from '@commitlog/cluster/internal';
 import { rewindCursors } from '@commitlog/groups/internal';
+import { retentionIn } from '../configuration/retention.js';
 import type { Configuration } from '../configuration/settings.js';
 import type { Metrics } from '../observability/metrics.js';
 import { batchBytesMaxUnder, defaultRetention, foundingState, sharedLogSettings } from './group-settings.js';
@@ -54,6 +55,7 @@ export function namedLogsOf(configuration: Configuration, parts: NodeParts, comp
       graceMs: configuration['voter.replace-after'],
       zone: configuration.zone,
       defaultRetention: defaultRetention(configuration),
+      newLogRetention: retentionIn(configuration, 'new-log-retention'),
     },
     {
       ...components,

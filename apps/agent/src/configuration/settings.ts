@@ -79,6 +79,8 @@ interface Settings {
   readonly 'direct-write.min-rate': Defaulted<number>;
   readonly 'retention.max-bytes': Setting<number>;
   readonly 'retention.max-age': Setting<number>;
+  readonly 'new-log-retention.max-bytes': Setting<number>;
+  readonly 'new-log-retention.max-age': Setting<number>;
   readonly 'small-log.max-bytes': Defaulted<number>;
   readonly 'move.rate': Defaulted<number>;
   readonly 'compaction.rate': Defaulted<number>;
@@ -276,6 +278,14 @@ export const settings: Settings = {
   'retention.max-age': {
     kind: duration(1000, 36_600 * day),
     what: 'age after which records of the log "default" are deleted; unlimited if not set',
+  },
+  'new-log-retention.max-bytes': {
+    kind: bytes(2 ** 20, 1024 * tebibyte),
+    what: 'size limit of a new log or partition whose creator gives no retention; unlimited if not set; the same on all nodes',
+  },
+  'new-log-retention.max-age': {
+    kind: duration(1000, 36_600 * day),
+    what: 'age limit of a new log whose creator gives no retention; unlimited if not set; the same on all nodes',
   },
   'small-log.max-bytes': {
     kind: bytes(0, 2 ** 30),

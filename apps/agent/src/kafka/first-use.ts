@@ -1,4 +1,5 @@
 import { ApiError, type ApiErrorCode } from '@commitlog/api';
+import type { LogSettings } from '@commitlog/broker';
 import { KafkaError } from '@commitlog/kafka';
 import { type Clock, type Logger, sleep } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
@@ -10,6 +11,8 @@ export interface TopicCreation {
   readonly atFirstUse: 'partitioned' | 'plain' | 'nothing';
   /** Number of partitions, unless the client chooses it. */
   readonly partitions: number;
+  /** The retention of a topic, unless the client chooses one. */
+  readonly retention: LogSettings['retention'];
 }
 
 type Client = Pick<KafkaClient, 'session' | 'topics'>;

@@ -8,6 +8,7 @@ import { type Address, type Logger, type Random, TaskLimit, type Timer, Wakeup }
 import type { ClusterNode } from '../assembly/cluster-node.js';
 import { brokerIdOf } from '../assembly/kafka-id.js';
 import { kafkaAddressOf, kafkaSides, type Side } from '../configuration/kafka-sides.js';
+import { retentionIn } from '../configuration/retention.js';
 import type { Configuration } from '../configuration/settings.js';
 import { connectionLimitWarning } from '../connection-limits.js';
 import type { Metrics } from '../observability/metrics.js';
@@ -239,7 +240,8 @@ export class KafkaListener {
 function creationOf(configuration: Configuration): TopicCreation {
   const otherwise = configuration['auto-create'] ? 'plain' : 'nothing';
   const atFirstUse = configuration['kafka.auto-create'] ? 'partitioned' : otherwise;
-  return { atFirstUse, partitions: configuration['kafka.partitions'] };
+  const retention = retentionIn(configuration, 'new-log-retention');
+  return { atFirstUse, partitions: configuration['kafka.partitions'], retention };
 }
 
 function isSocketError(error: unknown): boolean {

@@ -7,7 +7,7 @@ import { kafkaErrorOf } from './errors.js';
 import { Pace } from './pace.js';
 import { type TopicConfigsComponents, topicEntries } from './topic-configs.js';
 import { outcomesOf, waitMsOf, withDeadline } from './topic-requests.js';
-import { checkedConfigs, configsOf, policiesIn, settingsOf } from './topic-settings.js';
+import { checkedConfigs, configsOf, policiesIn, settingsOf, withDefaultRetention } from './topic-settings.js';
 import { logOf, requireTopicName, type Topic } from './topics.js';
 
 type NewTopic = RequestOf<'CreateTopics'>['topics'][number];
@@ -75,7 +75,9 @@ async function create(
   const numbers = numbersOf(wanted);
   const count = partitionsOf(numbers, components.creation.partitions);
   logs.partitioned.require('admin', { name, count });
-  const settings = { replicas: replicasOf(numbers), ...settingsOf(checkedConfigs(wanted.configs)) };
+  const replicas = replicasOf(numbers);
+  const configs = withDefaultRetention(checkedConfigs(wanted.configs), components.creation.retention);
+  const settings = { replicas, ...settingsOf(configs) };
   // The creation decides between racing callers.
   const exists = (await names.resolve(name, 'current')) !== undefined;
   if (exists) throw new KafkaError('TOPIC_ALREADY_EXISTS', `the topic "${name}" already exists`);

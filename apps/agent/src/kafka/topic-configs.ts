@@ -13,6 +13,7 @@ import {
   settingsOf,
   type TopicConfigs,
   type TopicSettings,
+  withRestoredLimits,
 } from './topic-settings.js';
 import type { Topic } from './topics.js';
 
@@ -58,6 +59,22 @@ export function topicConfigsHandlers(client: KafkaClient, components: TopicConfi
     const message = `expected the resource type of topics (2), found ${resourceType}: a node has its other settings in its configuration`;
     throw new KafkaError('INVALID_REQUEST', message);
   };
+
+  const alter = (
+    topic: Topic,
+    change: (before: TopicConfigs) => TopicConfigs,
+    isDryRun: boolean,
+    session: Session,
+  ): Promise<void> =>
+    session.logs.update(topic, (settings) => {
+      const configs = withRestoredLimits(
+        change(configsOf(settings)),
+        settings.retention,
+        components.creation.retention,
+      );
+      const changed = differences(topic.name, settings, settingsOf(configs));
+      return isDryRun || Object.keys(changed).length === 0 ? undefined : changed;
+    });
 
   return {
     async DescribeConfigs({ resources, includeSynonyms }) {
@@ -128,8 +145,8 @@ function brokerEntries(
     ['delete.topic.enable', 'boolean', true],
     ['log.cleanup.policy', 'list', 'delete'],
     ['log.message.timestamp.type', 'string', 'CreateTime'],
-    ['log.retention.bytes', 'long', -1],
-    ['log.retention.ms', 'long', -1],
+    ['log.retention.bytes', 'long', components.creation.retention.maxBytes ?? -1],
+    ['log.retention.ms', 'long', components.creation.retention.maxAgeMs ?? -1],
     ['message.max.bytes', 'int', components.batchBytesMax()],
     ['min.insync.replicas', 'int', 1],
     ['node.id', 'int', id],
@@ -143,18 +160,6 @@ function brokerEntries(
 function withSynonym(entry: ConfigEntry): ConfigEntry & { readonly synonyms: readonly object[] } {
   const { name, value, configSource: source } = entry;
   return { ...entry, synonyms: [{ name, value, source }] };
-}
-
-function alter(
-  topic: Topic,
-  change: (before: TopicConfigs) => TopicConfigs,
-  isDryRun: boolean,
-  session: Session,
-): Promise<void> {
-  return session.logs.update(topic, (settings) => {
-    const changed = differences(topic.name, settings, settingsOf(change(configsOf(settings))));
-    return isDryRun || Object.keys(changed).length === 0 ? undefined : changed;
-  });
 }
 
 /** Only these fields are written, so that a partition keeps its own values of the others. */

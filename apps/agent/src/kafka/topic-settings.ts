@@ -16,13 +16,19 @@ export interface RecordRules {
   readonly usesLogAppendTime: boolean;
 }
 
+type Retention = LogSettings['retention'];
+
+const limits = [
+  { name: 'retention.ms', policy: 'delete', group: 'retention', field: 'maxAgeMs', numberOf: limitOf },
+  { name: 'retention.bytes', policy: 'delete', group: 'retention', field: 'maxBytes', numberOf: limitOf },
+] as const;
+
 /**
  * Kafka's settings that have a field in the catalog. Each applies only under its cleanup policy:
  * compacted topics often carry a retention, which would remove live keys.
  */
 const fields = [
-  { name: 'retention.ms', policy: 'delete', group: 'retention', field: 'maxAgeMs', numberOf: limitOf },
-  { name: 'retention.bytes', policy: 'delete', group: 'retention', field: 'maxBytes', numberOf: limitOf },
+  ...limits,
   { name: 'min.compaction.lag.ms', policy: 'compact', group: 'compaction', field: 'minAgeMs', numberOf: timeOf },
   { name: 'delete.retention.ms', policy: 'compact', group: 'compaction', field: 'tombstoneMs', numberOf: timeOf },
 ] as const;
@@ -71,6 +77,30 @@ export function settingsOf(configs: TopicConfigs): TopicSettings {
     ...(policies.includes('compact') && { compaction: numbers.compaction }),
     ...(others.size > 0 && { kafka: Object.fromEntries(others) }),
   };
+}
+
+/** Adds the default retention to the settings of a new topic, unless they name a limit or −1. */
+export function withDefaultRetention(configs: TopicConfigs, byDefault: Retention): TopicConfigs {
+  return limits.some(({ name }) => configs.has(name)) ? configs : withLimits(configs, byDefault);
+}
+
+/**
+ * Returns each limit that a change has removed to its default, as Kafka does. But the topic stays
+ * without that limit if the default would delete records that it has kept so far.
+ */
+export function withRestoredLimits(configs: TopicConfigs, before: Retention, byDefault: Retention): TopicConfigs {
+  const harmless = limits.filter(({ field }) => (before[field] ?? Number.POSITIVE_INFINITY) <= (byDefault[field] ?? 0));
+  return withLimits(configs, Object.fromEntries(harmless.map(({ field }) => [field, byDefault[field]])));
+}
+
+/** Adds the limits that are missing, if the cleanup policy uses them. */
+function withLimits(configs: TopicConfigs, retention: Retention): TopicConfigs {
+  if (!policiesIn(configs).includes('delete')) return configs;
+  const completed = new Map(configs);
+  for (const { name, field } of limits) {
+    if (!configs.has(name) && retention[field] !== undefined) completed.set(name, `${retention[field]}`);
+  }
+  return completed;
 }
 
 /** Reverses {@link settingsOf}. The fields decide, because other protocols change only them. */

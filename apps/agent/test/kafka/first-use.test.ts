@@ -8,7 +8,7 @@ import { FirstUse } from '../../src/kafka/first-use.js';
 it('does not hold up a connection for names whose deletion is pending', async () => {
   const clock = new SimulatedClock();
   const logger = { debug() {}, info() {}, warn: vi.fn<(fields: object, text: string) => void>(), error() {} };
-  const firstUse = new FirstUse({ atFirstUse: 'partitioned', partitions: 1 }, { clock, logger });
+  const firstUse = new FirstUse({ atFirstUse: 'partitioned', partitions: 1, retention: {} }, { clock, logger });
   const createForAppend = vi.fn<() => Promise<never>>(async () => {
     await sleep(5000, clock);
     throw new ApiError('DELETION_PENDING', 'use --force');

@@ -1,5 +1,11 @@
 import { expect, it } from 'vitest';
-import { checkedConfigs, configsOf, settingsOf } from '../../src/kafka/topic-settings.js';
+import {
+  checkedConfigs,
+  configsOf,
+  settingsOf,
+  withDefaultRetention,
+  withRestoredLimits,
+} from '../../src/kafka/topic-settings.js';
 
 const checked = (given: Record<string, string | null>) =>
   checkedConfigs(Object.entries(given).map(([name, value]) => ({ name, value })));
@@ -36,6 +42,31 @@ it.each([
   ],
 ])('after %j, shows a retention of %j that the SDK has set', (given, retention, expected) => {
   expect(Object.fromEntries(configsOf({ ...settingsOf(checked(given)), retention }))).toEqual(expected);
+});
+
+const byDefault = { maxAgeMs: 7000, maxBytes: 5000 };
+
+it.each([
+  [{}, byDefault],
+  [{ 'cleanup.policy': 'compact,delete' }, byDefault],
+  [{ 'cleanup.policy': 'compact' }, {}],
+  [{ 'retention.ms': '-1' }, {}],
+  [{ 'retention.bytes': '9' }, { maxBytes: 9 }],
+])('gives a new topic with %j the retention %j', (given, expected) => {
+  expect(settingsOf(withDefaultRetention(checked(given), byDefault)).retention).toEqual(expected);
+  expect(withDefaultRetention(checked(given), {})).toEqual(checked(given));
+});
+
+it.each([
+  [byDefault, {}, byDefault],
+  [{ maxAgeMs: 1 }, {}, { maxAgeMs: 7000 }],
+  [{ maxAgeMs: 7001 }, {}, {}],
+  [{}, {}, {}],
+  [byDefault, { 'retention.ms': '-1' }, { maxBytes: 5000 }],
+  [byDefault, { 'cleanup.policy': 'compact' }, {}],
+])('changes a retention of %j with %j to %j', (before, given, expected) => {
+  expect(settingsOf(withRestoredLimits(checked(given), before, byDefault)).retention).toEqual(expected);
+  expect(withRestoredLimits(checked(given), before, {})).toEqual(checked(given));
 });
 
 it('reads values as Kafka does', () => {

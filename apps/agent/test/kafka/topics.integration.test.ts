@@ -60,7 +60,7 @@ function handlersOn(name: string, mayUse: (log: string, actions?: readonly strin
     clock: nodeClock,
   });
   const client = { caller, topics, session, host: '', brokers: {} as Brokers };
-  const creation = { atFirstUse: 'nothing', partitions: 1 } as const;
+  const creation = { atFirstUse: 'nothing', partitions: 1, retention: {} } as const;
   const components = { broker: node.broker, clock: nodeClock, batchBytesMax: () => 1000, creation };
   const handlers = { ...topicAdministrationHandlers(client, components), ...topicConfigsHandlers(client, components) };
   return async (api: keyof typeof handlers, request: object) =>

@@ -77,7 +77,7 @@ export function logsCommands(parent: Command, invocation: Invocation): void {
   const { print } = invocation;
   const defaults = {
     replicas: '; default: 3',
-    limit: ' (default: unlimited)',
+    limit: ", or unlimited (default: the nodes' new-log-retention)",
     archive: ' (default: off)',
     minAge: ' (default: 0)',
     tombstoneAge: ` (default: ${exactText(tombstoneMsDefault, timeUnits)})`,

@@ -169,7 +169,10 @@ export interface LogChange extends LogSettings {
 export interface LogSettings {
   /** Number of servers that store the log. Default 3, or 1 in a cluster with fewer servers. */
   readonly replicas?: 1 | 3 | 5;
-  /** `maxAge` is the same as `maxAgeMs`, as text. Default: all records are kept. */
+  /**
+   * `maxAge` is the same as `maxAgeMs`, as text. `{}` keeps all records. Default: the servers'
+   * setting `new-log-retention`, or else no limits.
+   */
   readonly retention?: Retention & { readonly maxAge?: Duration };
   /**
    * Whether the log removes records whose key has a newer one. `logs.change` turns that on with

@@ -27,9 +27,7 @@ import type { LogCount } from './log-count.js';
 import type { LogNames } from './log-names.js';
 import {
   changedSettings,
-  defaultSettings,
   hasPurpose,
-  mergedSettings,
   requireForkable,
   requireName,
   requireSettings,
@@ -39,6 +37,7 @@ import {
   startsArchiving,
 } from './log-settings.js';
 import type { LookupComponents } from './lookup.js';
+import { forkRetention, newLogSettings } from './new-log-retention.js';
 
 interface CreationComponents extends LookupComponents, SettingsComponents {
   readonly random: Random;
@@ -87,7 +86,7 @@ export class Creation {
       seemsFree = false;
       if (found !== undefined) return { result: { entry: await servedEntry(store, entryOf(found)), isNew: false } };
       const placed = options.mayReplacePartition ? await this.#placed(wanted) : wanted;
-      const { result, transaction } = await this.plan([placed], options);
+      const { result, transaction } = await this.plan([await this.#withForkRetention(placed)], options);
       return { result: { entry: result[0]!, isNew: true }, transaction };
     };
     return await transact(store, attempt, options);
@@ -114,12 +113,12 @@ export class Creation {
   }
 
   newLog({ name, settings, ...purpose }: WantedLog): CatalogLog {
-    const { clock, random } = this.#with;
+    const { clock, random, newLogRetention } = this.#with;
     return {
       id: newId(random),
       name,
       group: newId(random),
-      settings: mergedSettings(defaultSettings, settings),
+      settings: newLogSettings(settings, newLogRetention),
       state: 'created',
       createdMs: clock.wallMs(),
       ...purpose,
@@ -138,6 +137,16 @@ export class Creation {
       'exists',
       `${partitionsText(all)}: create "${wanted.name}" without a type or a time to live`,
     );
+  }
+
+  /** A fork's default retention depends on its source. `#forking` refuses a missing source. */
+  async #withForkRetention(wanted: WantedLog): Promise<WantedLog> {
+    const { store, newLogRetention = {} } = this.#with;
+    const fork = wanted.stream?.fork;
+    if (fork === undefined || Object.keys(newLogRetention).length === 0) return wanted;
+    const source = await readEntry(store, fork.source, { isCurrent: true });
+    const retention = forkRetention(source?.log.settings.retention ?? {}, newLogRetention);
+    return { ...wanted, settings: { retention, ...wanted.settings } };
   }
 
   async #writing(log: CatalogLog, options: OpenOptions): Promise<Part & { readonly entry: CatalogEntry }> {

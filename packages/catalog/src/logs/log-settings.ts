@@ -22,6 +22,8 @@ const kafkaCharactersMax = 2048;
 const reservedPrefix = '__ds/';
 
 export interface SettingsComponents {
+  /** The retention of a new log whose creator gives none. Default: no limits. */
+  readonly newLogRetention?: LogSettings['retention'] | undefined;
   /** Whether all nodes know the names and the settings of Kafka's topics. Default: true. */
   readonly hasTopics?: () => boolean;
   /** Whether all nodes accept `-` after a slash in a name. Default: true. */

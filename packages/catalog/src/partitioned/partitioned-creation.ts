@@ -10,15 +10,14 @@ import { newId } from '@commitlog/cluster/internal';
 import type { Random } from '@commitlog/runtime';
 import type { LogCount } from '../logs/log-count.js';
 import {
-  defaultSettings,
   existing,
-  mergedSettings,
   requireName,
   requireSettings,
   requireType,
   type SettingsComponents,
   startsArchiving,
 } from '../logs/log-settings.js';
+import { newLogSettings } from '../logs/new-log-retention.js';
 import { findPartitions, otherCount, partitionNames } from '../logs/partitions.js';
 import { unreserved } from '../logs/reserved-names.js';
 import { CatalogError, needsUpgrade } from '../records/catalog-error.js';
@@ -229,10 +228,13 @@ export class PartitionedCreation {
   }
 
   #newLog(name: string, { count, hash = 'crc32', settings, contentType }: WantedPartitions): PartitionedLog {
-    const { random, clock } = this.#with;
+    const { random, clock, newLogRetention } = this.#with;
     return {
-      ...{ id: newId(random), name, count, hash: hash as PartitionHash },
-      settings: mergedSettings(defaultSettings, settings),
+      id: newId(random),
+      name,
+      count,
+      hash: hash as PartitionHash,
+      settings: newLogSettings(settings ?? {}, newLogRetention),
       ...(contentType !== undefined && { contentType }),
       createdMs: clock.wallMs(),
     };

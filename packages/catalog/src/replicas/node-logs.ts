@@ -45,6 +45,8 @@ export interface NodeLogsInit extends HostedLogInit {
   readonly zone?: string | undefined;
   /** Retention of `default`, which the settings of the nodes decide. */
   readonly defaultRetention: LogSettings['retention'];
+  /** Retention of a new log whose creator gives none. Default: no limits. */
+  readonly newLogRetention?: LogSettings['retention'];
 }
 
 export interface NodeLogsComponents
@@ -115,7 +117,10 @@ export class NodeLogs {
   #timer: Timer | undefined;
   readonly #closed = new AbortController();
 
-  constructor({ graceMs, defaultRetention, zone, ...init }: NodeLogsInit, components: NodeLogsComponents) {
+  constructor(
+    { graceMs, defaultRetention, newLogRetention, zone, ...init }: NodeLogsInit,
+    components: NodeLogsComponents,
+  ) {
     const { log, system, isUp, isFull, clock, random, logger } = components;
     // Applications create many logs at once.
     const store = new JoinedStore(system.store, { clock });
@@ -165,6 +170,7 @@ export class NodeLogs {
     const catalog = new SystemCatalog({
       ...{ store, random, nodes, zones, defaultEntry, isSharing, isSealing, completeSeal },
       ...{ clock: catalogClock, latestMs, isClockTrusted },
+      newLogRetention,
       isPartitioning: () => features.has('partitionedLogs'),
       hasHyphenParts: () => features.has('hyphenParts'),
       hasGrowth: () => features.has('growth'),

@@ -3,7 +3,7 @@ import { TestStore } from '@commitlog/cluster/test/system/test-store.js';
 import type { KvStoreSettings } from '@commitlog/kv';
 import { SystemCatalog } from '../../src/catalog.js';
 import type { Nodes, Zones } from '../../src/placement/placement.js';
-import type { CatalogEntry } from '../../src/records/catalog-types.js';
+import type { CatalogEntry, LogSettings } from '../../src/records/catalog-types.js';
 
 export const defaultEntry: CatalogEntry = {
   log: {
@@ -33,11 +33,14 @@ export class TestSystem extends TestStore {
   requireBucket: () => Promise<void> = async () => {};
   readonly catalog: SystemCatalog = this.catalogOn(this.store);
 
-  catalogOn(store: SystemStore): SystemCatalog {
+  catalogOn(store: SystemStore, newLogRetention?: LogSettings['retention']): SystemCatalog {
     const { clock, random } = this;
+    // Catalogs with the same label draw the same ids.
+    const label = newLogRetention === undefined ? 'catalog' : `catalog ${JSON.stringify(newLogRetention)}`;
     return new SystemCatalog({
-      ...{ store, clock, random: random.fork('catalog') },
+      ...{ store, clock, random: random.fork(label) },
       ...{ defaultEntry: () => defaultEntry, nodes: () => this.nodes, zones: () => this.zones },
+      newLogRetention,
       isSharing: () => this.smallBytesMax > 0,
       isPartitioning: () => this.isPartitioning,
       hasHyphenParts: () => this.hasHyphenParts,

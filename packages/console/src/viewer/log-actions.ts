@@ -35,8 +35,8 @@ export function createLog(prefix: string): Action {
       { option: 'content-type', label: 'Content type', controls: [type, list], value: () => type.value.trim() },
       choiceField('replicas', 'Replication factor', { '': 'default', ...replicas }),
       compact,
-      limitField('retention', 'Retention time'),
-      limitField('max-bytes', 'Retention size per replica'),
+      limitField('retention', 'Retention time', { none: 'default' }),
+      limitField('max-bytes', 'Retention size per replica', { none: 'default' }),
       { ...archiveField(), isHidden: () => compact.value() !== '' },
       {
         ...limitField('ttl', 'Delete log if idle for (TTL)', { none: 'never' }),

@@ -241,7 +241,7 @@ export interface CreateLogRequest {
   replicas?:
     | number
     | undefined;
-  /** Absent: all records are kept. */
+  /** Empty: no limits. Absent: the limits of the setting `new-log-retention`, if the node has it. */
   retention:
     | Retention
     | undefined;
