@@ -36,22 +36,26 @@ interface Observed {
 interface Candidate {
   readonly log: LogSample;
   readonly rank: number;
+  readonly sizeRank: number;
   /** Records that this node has appended since the last scrape. */
   readonly added: number;
 }
 
-/** Maximum number of logs that have metrics of their own. */
-const namedMax = 100;
+/** Number of logs that have metrics of their own because they are busy, or large. */
+const busiestMax = 100;
+const largestMax = 20;
 /** No log can have this name. */
 const otherLogs = '(others)';
 /** After this time, an append counts half as much. */
 const halfLifeMs = 3_600_000;
 /** A log replaces a named one only if it is more than twice as busy, so that few names change. */
 const lead = 2;
+/** The same for its size. */
+const sizeLead = 1.1;
 
 /**
- * Sums up the logs of this node for metrics: the busiest ones have a name, and the others are added
- * up. So thousands of logs need few time series.
+ * Sums up the logs of this node for metrics: the busiest and the largest ones have a name, and the
+ * others are added up. So thousands of logs need few time series.
  */
 export class LogActivity {
   readonly #clock: Clock;
@@ -76,18 +80,20 @@ export class LogActivity {
     this.#observedMs = nowMs;
     this.#scrapes += 1;
     const candidates: Candidate[] = [];
+    const largest: Candidate[] = [];
     let bytes = 0;
     for (const log of samples) {
       const candidate = this.#note(log, weight);
       bytes += log.bytes;
       // An idle log gets a name only if too few others are there.
-      if (candidate.rank > 0 || candidates.length < namedMax) candidates.push(candidate);
+      if (candidate.rank > 0 || candidates.length < busiestMax) candidates.push(candidate);
+      keepIfLarge(largest, candidate);
     }
     for (const [id, { scrape }] of this.#logs) if (scrape !== this.#scrapes) this.#logs.delete(id);
     candidates.sort((one, other) => other.rank - one.rank);
-    const named = candidates.splice(0, namedMax);
+    const named = [...new Set([...candidates.slice(0, busiestMax), ...largest])];
     this.#named = new Map(named.map(({ log: { id }, added }) => [id, (this.#named.get(id) ?? 0) + added]));
-    for (const { added } of candidates) this.#appendedToOthers += added;
+    for (const { log, added } of candidates) if (!this.#named.has(log.id)) this.#appendedToOthers += added;
     const values = named.map(({ log }) => ({ log: log.name, appended: this.#named.get(log.id)!, bytes: log.bytes }));
     if (this.#logs.size === named.length && this.#appendedToOthers === 0) return values;
     for (const { log } of named) bytes -= log.bytes;
@@ -105,6 +111,15 @@ export class LogActivity {
     // In place, so that a scrape leaves no garbage in the old generation of the heap.
     if (known === undefined) this.#logs.set(log.id, observed);
     else Object.assign(known, observed);
-    return { log, rank: busyness * (this.#named.has(log.id) ? lead : 1), added: hasLed ? grown : 0 };
+    const isNamed = this.#named.has(log.id);
+    const sizeRank = log.bytes * (isNamed ? sizeLead : 1);
+    return { log, rank: busyness * (isNamed ? lead : 1), sizeRank, added: hasLed ? grown : 0 };
   }
+}
+
+/** @param largest is sorted, the largest first. Most logs cost only one comparison */
+function keepIfLarge(largest: Candidate[], candidate: Candidate): void {
+  if (candidate.sizeRank <= (largest[largestMax - 1]?.sizeRank ?? 0)) return;
+  largest.splice(largest.findLastIndex(({ sizeRank }) => sizeRank >= candidate.sizeRank) + 1, 0, candidate);
+  if (largest.length > largestMax) largest.pop();
 }

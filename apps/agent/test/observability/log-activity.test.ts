@@ -35,7 +35,9 @@ it('names the 100 busiest logs, and adds up the others', () => {
   const scrape = (added: (at: number) => number) => {
     clock.advance(minuteMs);
     for (const at of ends.keys()) ends[at]! += added(at);
-    return activity.observe(ends.map((end, at) => sampleOf(`log-${at}`, end)));
+    return activity.observe(
+      ends.map((end, at) => sampleOf(`log-${at}`, end, { bytes: at % 3 === 0 && at < 60 ? 20 : 10 })),
+    );
   };
   scrape(() => 0);
   const isBusy = (at: number) => at % 3 === 0;
@@ -51,4 +53,23 @@ it('names the 100 busiest logs, and adds up the others', () => {
   expect(later[0]).toEqual({ log: 'log-1', appended: 1000, bytes: 10 });
   expect(later).toHaveLength(101);
   expect(later.at(-1)!.appended).toBe(200 + 200 * 15);
+});
+
+it('also names the 20 largest logs, although they are idle', () => {
+  const activity = new LogActivity(new SimulatedClock());
+  const scrape = (endOffset: number, smallBytes: number) =>
+    activity.observe([
+      ...Array.from({ length: 150 }, (_, at) => sampleOf(`busy-${at}`, endOffset)),
+      sampleOf('small', 0, { bytes: smallBytes }),
+      ...Array.from({ length: 20 }, (_, at) => sampleOf(`large-${at}`, 0, { bytes: 1000 + at })),
+    ]);
+  scrape(0, 500);
+  const values = scrape(1, 500);
+  expect(values).toHaveLength(121);
+  expect(values[100]).toEqual({ log: 'large-19', appended: 0, bytes: 1019 });
+  expect(values.at(-1)).toEqual({ log: '(others)', appended: 50, bytes: 50 * 10 + 500 });
+
+  // A log that is only a little larger takes no name from another one.
+  expect(scrape(1, 1050).map(({ log }) => log)).not.toContain('small');
+  expect(scrape(1, 2000)[100]).toMatchObject({ log: 'small' });
 });
