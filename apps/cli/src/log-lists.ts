@@ -21,9 +21,9 @@ export async function listLogs(logs: Logs, options: ListOptions): Promise<LogDes
 }
 
 /** The deleted logs that forks still read. They keep their names, and other lists lack them. */
-export async function deletedSources(logs: Logs, prefix = ''): Promise<LogDescription[]> {
+export async function deletedSources(logs: Logs, prefix = '', sizes = false): Promise<LogDescription[]> {
   const found: LogDescription[] = [];
-  for await (const log of logs.list({ prefix, forkSources: true })) if (log.state === 'deleted') found.push(log);
+  for await (const log of logs.list({ prefix, forkSources: true, sizes })) if (log.state === 'deleted') found.push(log);
   return found;
 }
 
@@ -42,6 +42,26 @@ export function folded(
   return [...others, ...partitioned].sort(
     (one, other) => Number(one.name > other.name) - Number(one.name < other.name),
   );
+}
+
+/** Gives each partitioned log the size of its listed partitions, unless one of those is unknown. */
+export function withSummedSizes(
+  partitioned: readonly LogDescription[],
+  logs: readonly LogDescription[],
+): readonly LogDescription[] {
+  const sums = new Map<string, number>();
+  for (const { partition, bytes = Number.NaN } of logs) {
+    if (partition !== undefined) sums.set(partition.id, (sums.get(partition.id) ?? 0) + bytes);
+  }
+  return partitioned.map((log) => {
+    const bytes = sums.get(log.id) ?? Number.NaN;
+    return Number.isNaN(bytes) ? log : { ...log, bytes };
+  });
+}
+
+/** Logs of the same size keep their order, and those of unknown size come last. */
+export function largestFirst(logs: readonly LogDescription[]): readonly LogDescription[] {
+  return logs.toSorted((one, other) => (other.bytes ?? -1) - (one.bytes ?? -1));
 }
 
 /** Whether a call for one log fails in this way for the name of a partitioned log. */

@@ -40,6 +40,7 @@ import type { DiskBudget, ReplicatedLog } from '@commitlog/replicated-log';
 import type { Configuration } from '../configuration/settings.js';
 import { type ClientServices, clientServices } from '../grpc/client-services.js';
 import type { LogHandlers } from '../grpc/log-service.js';
+import { LogSizes } from '../grpc/log-sizes.js';
 import { requestService } from '../grpc/request-service.js';
 import { ClusterStreams } from '../http/cluster-streams.js';
 import { archiveAlarms } from '../observability/archives.js';
@@ -121,11 +122,14 @@ export class ClusterNode implements ClientServices {
     this.groups = this.#nodeGroups.coordinator;
     this.batchBytesMax = () => batchBytesMaxUnder(log.metadata, founding);
     this.disk = parts.diskBudget;
+    const peers = (): string[] => this.view.nodes().filter((node) => node !== nodeId && parts.mayAnswer(node));
+    const sizes = new LogSizes({ replicas: logs.replicas, peers, forwarding });
     const ofServices = {
       ...{ broker, clusterId, features, gossip, tokens, clock },
       batchBytesMax: this.batchBytesMax,
       observeAppend: components.metrics.observeAppend,
       followers: local.followers,
+      sizes,
       legacyClients: configuration['legacy-clients'],
       groups: {
         ...{ self: nodeId, coordinator: this.groups, deadLetters: this.#nodeGroups.deadLetters, forwarding },
@@ -172,6 +176,7 @@ export class ClusterNode implements ClientServices {
       ...inspector,
       checkBucket: async ({ probe }) => ({ problem: await logs.archive!.access.answer(probe) }),
       listLedGroups: () => ({ groups: local.followers.report() }),
+      getLogSizes: ({ logIds }) => ({ sizes: sizes.own(logIds) }),
       // The field is a double, which may be NaN.
       claimSpace: async ({ node, bytes, leftOutOf }) => ({
         disk: await parts.diskBudget.answer(node, Math.max(bytes || 0, 0), leftOutOf),

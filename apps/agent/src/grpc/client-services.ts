@@ -9,6 +9,7 @@ import { AdminService, type AdminServiceComponents } from './admin-service.js';
 import { type GroupsServiceComponents, groupsService } from './groups-service.js';
 import { type AddressOf, type Listener, serversOf } from './listener.js';
 import { LogHandlers } from './log-service.js';
+import type { LogSizes } from './log-sizes.js';
 import { logsService } from './logs-service.js';
 import { ManyLogsService } from './many-logs-service.js';
 
@@ -26,6 +27,7 @@ export interface ClientServicesComponents extends Omit<Listener, 'addressOf'> {
   readonly gossip: Pick<Gossip, 'members'>;
   readonly followers: Pick<Followers, 'report'>;
   readonly tokens: Pick<Tokens, 'create'>;
+  readonly sizes: Pick<LogSizes, 'of'>;
   readonly observeAppend: AppendObserver;
   readonly legacyClients: boolean;
   readonly clock: Clock;

@@ -7,9 +7,11 @@ import { statusOf } from './compaction-messages.js';
 import { type CreateTokenComponents, createToken } from './create-token.js';
 import type { AddressOf } from './listener.js';
 import { growthOf } from './log-messages.js';
+import type { LogSizes } from './log-sizes.js';
 
 export interface LogsServiceComponents extends CreateTokenComponents {
   readonly addressOf: AddressOf;
+  readonly sizes: Pick<LogSizes, 'of'>;
 }
 
 const { LogState } = logsV1;
@@ -38,13 +40,15 @@ export function logsService(components: LogsServiceComponents): CompleteHandlers
       return { log: described(created) };
     },
 
-    async listLogs({ prefix, after, limit, deleted: isDeleted, forkSources: hasForksOnly = false }, context) {
+    async listLogs({ prefix, after, limit, deleted: isDeleted, forkSources: hasForksOnly = false, sizes }, context) {
       const { logs, next } = await logsOf(context).list({ prefix, after, limit, isDeleted, hasForksOnly });
+      const bytesById = sizes ? await components.sizes.of(logs) : undefined;
       const page: logsV1.LogDescription[] = [];
       for (const log of logs) {
         // A deleted log has no other description.
         const forks = isForksOnly(log) ? await logsOf(context).forksOf([log], listedForksMax) : undefined;
-        page.push({ ...described(log), forks });
+        const bytes = bytesById?.get(log.id);
+        page.push({ ...described(log), forks, bytes: bytes === undefined ? undefined : BigInt(bytes) });
       }
       return { logs: page, next };
     },

@@ -11,6 +11,7 @@ import { logsService } from '../../src/grpc/logs-service.js';
 
 const tokens = new Tokens({ cluster: 'shop' }, { clock, random, keys: TokenKeys.random(random) });
 const addressOf = () => undefined;
+const sizes = { of: async () => new Map<string, number>() };
 
 /** @param mayUse the logs that the caller may use */
 function contextOf(mayUse: CallContext['mayUse'] = () => true): CallContext {
@@ -27,7 +28,7 @@ function serviceWith(
     logs: () => catalog && { catalog },
     features,
   });
-  return logsService({ broker, features, tokens, addressOf, clock });
+  return logsService({ broker, features, tokens, addressOf, sizes, clock });
 }
 
 const listed = { prefix: '', after: '', limit: 0, deleted: false };
@@ -132,6 +133,7 @@ describe('the service that manages logs', () => {
 
   it('explains why a cluster with older nodes has one log', async () => {
     const service = logsService({
+      sizes,
       broker: brokerWith({ features: featuresOf(() => 1) }),
       features: featuresOf(() => 1),
       tokens,

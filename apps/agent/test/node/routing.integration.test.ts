@@ -76,6 +76,7 @@ class Front {
     const services = clientServices(addressOf, {
       ...{ broker, features, clock, clusterId: 'test', legacyClients: false, gossip: { members: () => [] } },
       ...{ followers: { report: () => [] }, tokens: {} as never, groups: {} as never, admin: { log } as never },
+      sizes: {} as never,
       observeAppend: () => () => {},
       batchBytesMax: () => 1_048_576,
     });

@@ -21,7 +21,7 @@ import { CommandError } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { bytes, duration, durationOrZero, integer, nonEmpty } from '../kinds.js';
 import { withChange, withClient, withRequests } from '../log-client.js';
-import { deletedSources, findPartitioned, folded, listLogs } from '../log-lists.js';
+import { deletedSources, findPartitioned, folded, largestFirst, listLogs, withSummedSizes } from '../log-lists.js';
 import { warnOfMissingUnit } from '../missing-unit.js';
 import { awaitChange } from '../pause.js';
 import type { CompactionOfLog } from '../presentation/compaction.js';
@@ -57,6 +57,7 @@ interface CreateOptions extends SettingsOptions, NameOptions {
 
 interface ListOptions extends ConnectionOptions {
   readonly deleted?: boolean;
+  readonly sort: 'name' | 'size';
 }
 
 interface DeleteOptions extends ConnectionOptions {
@@ -162,12 +163,18 @@ Examples:
       }),
     );
   withConnection(parent.command('list'))
-    .description('list the logs that you may append to, read or manage')
+    .description('list the logs that you may append to, read or manage, with their sizes')
     .argument('[prefix]', 'only logs whose names begin with this text; orders/ shows the partitions of orders')
     .option('--deleted', 'list the deleted logs that can be undeleted')
-    .addHelpText('after', '\nExamples:\n  commitlog log list\n  commitlog log list shops/')
-    .action((prefix: string | undefined, { deleted = false, ...options }: ListOptions) =>
-      withRequests(options, invocation, ({ logs }) => list(logs, { ...(prefix && { prefix }), deleted }, invocation)),
+    .addOption(
+      new Option('--sort <order>', 'size puts the largest log first').choices(['name', 'size']).default('name'),
+    )
+    .addHelpText(
+      'after',
+      '\nExamples:\n  commitlog log list\n  commitlog log list shops/\n  commitlog log list --sort size',
+    )
+    .action((prefix: string | undefined, options: ListOptions) =>
+      withRequests(options, invocation, ({ logs }) => list(logs, prefix ?? '', options, invocation)),
     );
   withConnection(parent.command('describe'))
     .description('print the settings of a log, the nodes that store it, and the leader of each partition')
@@ -430,16 +437,25 @@ function settingsOf(options: SettingsOptions, before?: LogDescription): LogSetti
   };
 }
 
-async function list(logs: Logs, options: { prefix?: string; deleted: boolean }, { print }: Invocation): Promise<void> {
-  const found = await listLogs(logs, options);
-  if (options.deleted) found.push(...(await deletedSources(logs, options.prefix)));
+async function list(logs: Logs, prefix: string, options: ListOptions, { print, world }: Invocation): Promise<void> {
+  const { deleted = false, sort } = options;
+  const found = await listLogs(logs, { prefix, deleted, sizes: true });
+  if (deleted) found.push(...(await deletedSources(logs, prefix, true)));
   const notes = found.flatMap((log) => (log.forks ? `"${log.name}" is kept for its forks: ${forksText(log)}\n` : []));
-  const partitioned = await listLogs(logs, { ...options, partitioned: true });
+  const partitioned = withSummedSizes(await listLogs(logs, { prefix, deleted, partitioned: true }), found);
+  const sorted = (listed: readonly LogDescription[]): readonly LogDescription[] =>
+    sort === 'size' ? largestFirst(listed) : listed;
+  const rows = sorted(folded(found, partitioned));
   // Programs get every log, also the partitions.
-  const lines = found.map(shown);
+  const lines = sorted(found).map(shown);
   print({
-    json: { logs: lines, ...(partitioned.length > 0 && { partitioned: partitioned.map(shown) }) },
+    json: partitioned.length > 0 ? { logs: lines, partitioned: sorted(partitioned).map(shown) } : { logs: lines },
     lines,
-    text: [logTable(folded(found, partitioned), options.deleted ? 'deleted' : 'created'), ...notes].join(''),
+    text: [logTable(rows, deleted ? 'deleted' : 'created'), ...notes].join(''),
   });
+  const unknown = rows.filter(({ bytes }) => bytes === undefined).length;
+  if (sort !== 'size' || unknown === 0) return;
+  world.err.write(
+    `commitlog: warning: the size is unknown for ${some(unknown, 'log')} at the end of the list. Their nodes are down, or run an earlier release\n`,
+  );
 }

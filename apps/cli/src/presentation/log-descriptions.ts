@@ -25,6 +25,7 @@ export function shown({ createTimeMs, expireTimeMs, deleteTimeMs, ...log }: LogD
   const { name, id, state, replicas, retention, contentType, ttlMs, partitions, hash, partition } = log;
   return {
     ...{ name, id, state, replicas, retention, contentType, created: moment(createTimeMs) },
+    bytes: log.bytes,
     ...(log.compaction && { compaction: log.compaction }),
     ...(log.archive && { archive: log.archive }),
     ...(log.kafka && { kafka: log.kafka }),
@@ -144,6 +145,7 @@ export function logTable(logs: readonly LogDescription[], time: 'created' | 'del
     log.state,
     ...(hasPartitions ? [log.partitions === undefined ? '-' : count(log.partitions)] : []),
     `${log.replicas}`,
+    log.bytes === undefined ? '-' : size(log.bytes),
     kept(log),
     moment(log.deleteTimeMs ?? log.createTimeMs),
   ]);
@@ -152,6 +154,7 @@ export function logTable(logs: readonly LogDescription[], time: 'created' | 'del
     'state',
     ...(hasPartitions ? [numeric('partitions')] : []),
     numeric('replicas'),
+    numeric('size'),
     'records',
     time,
   ];

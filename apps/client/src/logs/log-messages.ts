@@ -167,7 +167,7 @@ export function described(log: logsV1.LogDescription | undefined): LogDescriptio
   if (log === undefined) throw new CommitlogError('INTERNAL', 'the server sent a response without a log');
   const { log: name, id, state, replicas, retention, createTimeMs, deleteTimeMs, deadLettersOf } = log;
   const { contentType = 'application/octet-stream', ttlMs, expireTimeMs, fork, partition } = log;
-  return {
+  const description: LogDescription = {
     ...{ name, id, replicas },
     state: states[state] ?? 'active',
     retention: retentionOf(retention),
@@ -182,6 +182,7 @@ export function described(log: logsV1.LogDescription | undefined): LogDescriptio
     ...(deadLettersOf !== undefined && { deadLettersOf }),
     ...(partition !== undefined && { partition: placeOf(partition) }),
   };
+  return log.bytes === undefined ? description : { ...description, bytes: Number(log.bytes) };
 }
 
 function placeOf({ hash, growth, ...place }: logsV1.LogPartition): LogPartition {

@@ -38,6 +38,9 @@ import {
 } from './log-messages.js';
 import { adoptPartitions, createPartitioned, describePartitioned, isMissingOrDenied } from './partitions-client.js';
 
+/** Number of logs on a page with sizes. */
+const sizedPageLogs = 500;
+
 type Call<T, C = Condition> = (client: LogsService, how: CallTimeout, condition: C) => Promise<T>;
 
 /** A log or a partitioned log, and the revision of the catalog at which it was read. */
@@ -106,9 +109,11 @@ export class LogsClient implements Logs {
   async *list(options: ListOptions = {}): AsyncGenerator<LogDescription, void, undefined> {
     requireOptions(options);
     this.#scope.components.unknownOptions?.check('logs.list', options);
-    const { prefix = '', deleted = false, forkSources, partitioned = false } = options;
+    const { prefix = '', deleted = false, forkSources, partitioned = false, sizes } = options;
+    // For each page with sizes, the server may have to ask the other nodes.
+    const limit = sizes ? sizedPageLogs : 0;
     for (let after = '', isFirst = true; isFirst || after !== ''; isFirst = false) {
-      const request = { prefix, deleted, after, limit: 0, forkSources };
+      const request = { prefix, deleted, after, limit, forkSources, sizes };
       const kind = partitioned ? partitionedLogs : plainLogs;
       const { logs, next } = await this.#call((client, how) => kind.list(client, request, how), { isShortRead: true });
       yield* logs;

@@ -221,6 +221,11 @@ export interface LogDescription {
    * `describe` and `delete`, and up to 5 for a deleted log from `list` with `forkSources`.
    */
   readonly forks?: { readonly names: readonly string[]; readonly hasMore: boolean };
+  /**
+   * Size of one replica on its disk, without the archive. Only from `list` with `sizes`. Absent if
+   * no node with the log answers, or the servers run an earlier release.
+   */
+  readonly bytes?: number;
   /** Only for a deleted log. */
   readonly deleteTimeMs?: number;
   /** Only for a dead-letter log: the id of the log that its records come from. */
@@ -265,6 +270,8 @@ export interface ListOptions {
   readonly forkSources?: boolean;
   /** List the partitioned logs, instead of plain logs and partitions. */
   readonly partitioned?: boolean;
+  /** Add `bytes` to each plain log and partition. */
+  readonly sizes?: boolean;
 }
 
 /**

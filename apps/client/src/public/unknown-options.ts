@@ -155,7 +155,7 @@ const known: { readonly [Call in keyof OptionsOf]: Record<keyof NonNullable<Opti
   },
   'logs.compact': { signal: true, onProgress: true },
   'logs.adopt': { partitions: true, hash: true },
-  'logs.list': { prefix: true, deleted: true, forkSources: true, partitioned: true },
+  'logs.list': { prefix: true, deleted: true, forkSources: true, partitioned: true, sizes: true },
   'logs.trim': { before: true },
   'logs.purge': { id: true },
   'logs.undelete': { as: true, force: true },

@@ -152,7 +152,14 @@ export interface LogDescription {
     | KafkaSettings
     | undefined;
   /** Only if the archive is on, or has ever been. */
-  archive?: Archive | undefined;
+  archive?:
+    | Archive
+    | undefined;
+  /**
+   * Size of one replica on its disk, without the archive. Only from ListLogs with `sizes`, and if
+   * a node with the log answers within a second.
+   */
+  bytes?: bigint | undefined;
 }
 
 /** The logs that read records of another one: its forks, and their forks. */
@@ -291,7 +298,11 @@ export interface ListLogsRequest {
    * Lists deleted logs whose records forks still read, too. They are read with
    * ReadRequest.fork_source.
    */
-  forkSources?: boolean | undefined;
+  forkSources?:
+    | boolean
+    | undefined;
+  /** Adds `bytes` to each log. Servers of earlier releases ignore it. */
+  sizes?: boolean | undefined;
 }
 
 export interface ListLogsResponse {
@@ -1438,6 +1449,7 @@ function createBaseLogDescription(): LogDescription {
     compaction: undefined,
     kafka: undefined,
     archive: undefined,
+    bytes: undefined,
   };
 }
 
@@ -1505,6 +1517,12 @@ export const LogDescription: MessageFns<LogDescription> = {
     }
     if (message.archive !== undefined) {
       Archive.encode(message.archive, writer.uint32(210).fork()).join();
+    }
+    if (message.bytes !== undefined) {
+      if (BigInt.asUintN(64, message.bytes) !== message.bytes) {
+        throw new globalThis.Error("value provided for field message.bytes of type uint64 too large");
+      }
+      writer.uint32(216).uint64(message.bytes);
     }
     return writer;
   },
@@ -1658,6 +1676,14 @@ export const LogDescription: MessageFns<LogDescription> = {
             message.archive = Archive.decode(reader, reader.uint32());
             continue;
           }
+          case 27: {
+            if (tag !== 216) {
+              break;
+            }
+
+            message.bytes = reader.uint64() as bigint;
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1710,6 +1736,7 @@ export const LogDescription: MessageFns<LogDescription> = {
     message.archive = (object.archive !== undefined && object.archive !== null)
       ? Archive.fromPartial(object.archive)
       : undefined;
+    message.bytes = (object.bytes !== undefined && object.bytes !== null) ? BigInt(object.bytes) : undefined;
     return message;
   },
 };
@@ -2532,7 +2559,7 @@ export const CreateLogResponse: MessageFns<CreateLogResponse> = {
 };
 
 function createBaseListLogsRequest(): ListLogsRequest {
-  return { prefix: "", after: "", limit: 0, deleted: false, forkSources: undefined };
+  return { prefix: "", after: "", limit: 0, deleted: false, forkSources: undefined, sizes: undefined };
 }
 
 export const ListLogsRequest: MessageFns<ListLogsRequest> = {
@@ -2551,6 +2578,9 @@ export const ListLogsRequest: MessageFns<ListLogsRequest> = {
     }
     if (message.forkSources !== undefined) {
       writer.uint32(112).bool(message.forkSources);
+    }
+    if (message.sizes !== undefined) {
+      writer.uint32(120).bool(message.sizes);
     }
     return writer;
   },
@@ -2608,6 +2638,14 @@ export const ListLogsRequest: MessageFns<ListLogsRequest> = {
             message.forkSources = reader.bool();
             continue;
           }
+          case 15: {
+            if (tag !== 120) {
+              break;
+            }
+
+            message.sizes = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2630,6 +2668,7 @@ export const ListLogsRequest: MessageFns<ListLogsRequest> = {
     message.limit = object.limit ?? 0;
     message.deleted = object.deleted ?? false;
     message.forkSources = object.forkSources ?? undefined;
+    message.sizes = object.sizes ?? undefined;
     return message;
   },
 };

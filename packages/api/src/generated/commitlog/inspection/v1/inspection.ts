@@ -142,6 +142,20 @@ export interface CheckArchiveResponse {
   missing: string[];
 }
 
+export interface GetLogSizesRequest {
+  logIds: string[];
+}
+
+export interface GetLogSizesResponse {
+  /** Only of the logs that have an open replica on this node. */
+  sizes: LogSize[];
+}
+
+export interface LogSize {
+  logId: string;
+  bytes: number;
+}
+
 function createBaseGetChecksumsRequest(): GetChecksumsRequest {
   return { logId: "", startOffset: 0, endOffset: 0, bytesMax: 0 };
 }
@@ -1391,6 +1405,183 @@ export const CheckArchiveResponse: MessageFns<CheckArchiveResponse> = {
   },
 };
 
+function createBaseGetLogSizesRequest(): GetLogSizesRequest {
+  return { logIds: [] };
+}
+
+export const GetLogSizesRequest: MessageFns<GetLogSizesRequest> = {
+  encode(message: GetLogSizesRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.logIds) {
+      writer.uint32(10).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetLogSizesRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetLogSizesRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.logIds.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<GetLogSizesRequest>, I>>(base?: I): GetLogSizesRequest {
+    return GetLogSizesRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<GetLogSizesRequest>, I>>(object: I): GetLogSizesRequest {
+    const message = createBaseGetLogSizesRequest();
+    message.logIds = object.logIds?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseGetLogSizesResponse(): GetLogSizesResponse {
+  return { sizes: [] };
+}
+
+export const GetLogSizesResponse: MessageFns<GetLogSizesResponse> = {
+  encode(message: GetLogSizesResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.sizes) {
+      LogSize.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetLogSizesResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetLogSizesResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.sizes.push(LogSize.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<GetLogSizesResponse>, I>>(base?: I): GetLogSizesResponse {
+    return GetLogSizesResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<GetLogSizesResponse>, I>>(object: I): GetLogSizesResponse {
+    const message = createBaseGetLogSizesResponse();
+    message.sizes = object.sizes?.map((e) => LogSize.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseLogSize(): LogSize {
+  return { logId: "", bytes: 0 };
+}
+
+export const LogSize: MessageFns<LogSize> = {
+  encode(message: LogSize, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.logId !== "") {
+      writer.uint32(10).string(message.logId);
+    }
+    if (message.bytes !== 0) {
+      writer.uint32(16).uint64(message.bytes);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): LogSize {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseLogSize();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.logId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.bytes = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<LogSize>, I>>(base?: I): LogSize {
+    return LogSize.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<LogSize>, I>>(object: I): LogSize {
+    const message = createBaseLogSize();
+    message.logId = object.logId ?? "";
+    message.bytes = object.bytes ?? 0;
+    return message;
+  },
+};
+
 export type InspectionServiceDefinition = typeof InspectionServiceDefinition;
 export const InspectionServiceDefinition = {
   name: "InspectionService",
@@ -1434,6 +1625,16 @@ export const InspectionServiceDefinition = {
       requestType: ListLedGroupsRequest as typeof ListLedGroupsRequest,
       requestStream: false,
       responseType: ListLedGroupsResponse as typeof ListLedGroupsResponse,
+      responseStream: false,
+      options: { _unknownFields: { 407290: [new Uint8Array([4, 110, 111, 100, 101]) as Uint8Array] } },
+    },
+    /** Returns the sizes of this node's replicas of some logs. Wakes no group. */
+    getLogSizes: {
+      isAddedLater: true,
+      name: "GetLogSizes",
+      requestType: GetLogSizesRequest as typeof GetLogSizesRequest,
+      requestStream: false,
+      responseType: GetLogSizesResponse as typeof GetLogSizesResponse,
       responseStream: false,
       options: { _unknownFields: { 407290: [new Uint8Array([4, 110, 111, 100, 101]) as Uint8Array] } },
     },

@@ -1,0 +1,74 @@
+import { ApiError } from '@commitlog/api';
+import { inspectionV1 } from '@commitlog/api/peer';
+import type { CatalogLog, NodeLogs } from '@commitlog/broker';
+import type { Forwarding } from '@commitlog/cluster';
+import { ofThisNode } from '@commitlog/cluster/internal';
+
+export interface LogSizesComponents {
+  readonly replicas: Pick<NodeLogs['replicas'], 'openReplicaOf'>;
+  /** The other nodes that are up. */
+  readonly peers: () => readonly string[];
+  readonly forwarding: Pick<Forwarding, 'open'>;
+}
+
+/** How long a page of a list waits for a node that does not answer. */
+const timeoutMs = 1000;
+
+/** Finds the sizes of many logs, with at most one call to each other node. */
+export class LogSizes {
+  readonly #with: LogSizesComponents;
+
+  constructor(components: LogSizesComponents) {
+    this.#with = components;
+  }
+
+  /** The sizes of those logs that have an open replica on this node. */
+  own(logIds: readonly string[]): inspectionV1.LogSize[] {
+    return logIds.flatMap((logId) => {
+      const replica = this.#with.replicas.openReplicaOf({ id: logId });
+      // After a start, a replica does not know its records until it has applied them.
+      if (replica === undefined || replica.member.appliedIndex === 0) return [];
+      return { logId, bytes: replica.describe().bytes };
+    });
+  }
+
+  /**
+   * The size of one replica of each log, by the log's id. A log is absent if none of its nodes
+   * answers in time.
+   */
+  async of(logs: readonly Pick<CatalogLog, 'id' | 'state'>[]): Promise<ReadonlyMap<string, number>> {
+    const sizes = new Map<string, number>();
+    const missing = new Set<string>();
+    for (const { id, state } of logs) {
+      if (state === 'created') sizes.set(id, 0);
+      else missing.add(id);
+    }
+    const add = (found: readonly inspectionV1.LogSize[]): void => {
+      for (const { logId, bytes } of found) if (missing.delete(logId)) sizes.set(logId, bytes);
+    };
+    add(this.own([...missing]));
+    if (missing.size === 0) return sizes;
+    const logIds = [...missing];
+    await new Promise<unknown>((resolve, reject) => {
+      const calls = this.#with.peers().map(async (node) => {
+        add(await this.#ask(node, logIds));
+        // A silent node delays the answer only if no other one has its logs.
+        if (missing.size === 0) resolve(undefined);
+      });
+      Promise.all(calls).then(resolve, reject);
+    });
+    return sizes;
+  }
+
+  async #ask(node: string, logIds: string[]): Promise<readonly inspectionV1.LogSize[]> {
+    try {
+      const { channel, release } = this.#with.forwarding.open(node, ofThisNode);
+      const client = channel.client(inspectionV1.InspectionServiceDefinition);
+      return (await client.getLogSizes({ logIds }, { timeoutMs }).finally(release)).sizes;
+    } catch (error) {
+      // The node is out of reach, or runs an earlier release.
+      if (error instanceof ApiError) return [];
+      throw error;
+    }
+  }
+}
