@@ -23,6 +23,7 @@ import { clusterRecords } from './http/cluster-records.js';
 import { HttpGateway } from './http/http-gateway.js';
 import type { KafkaListener } from './kafka/listener.js';
 import type { KafkaSockets } from './kafka/sockets.js';
+import { DiskSpaceWatch } from './observability/disk-space.js';
 import { DiskSpeedWatch } from './observability/disk-speed.js';
 import { type EndpointAnswer, type EndpointRequest, Endpoints } from './observability/endpoints.js';
 import { LogActivity } from './observability/log-activity.js';
@@ -258,6 +259,7 @@ export class Agent {
     await this.#serveStreams(this.#node, metrics);
     this.#watchExpiry(this.#node);
     this.#watchSyncs(this.#node, metrics);
+    this.#watchSpace(this.#node);
     this.#kafka = newKafkaListener?.(this.#node, metrics);
     this.#closing.add("the listener for Kafka's clients", () => this.#kafka?.stop());
     await this.#kafka?.start();
@@ -299,6 +301,16 @@ export class Agent {
     this.#closing.add('the watch of syncs', () => unwatch?.());
   }
 
+  #watchSpace(node: ClusterNode): void {
+    const { clock, logger } = this.#with;
+    const space = new DiskSpaceWatch({ replicas: () => node.storedReplicas(), clock, logger });
+    node.watchAlarms(() => space.alarms());
+    const unwatch = node.disk.watchOutlook((outlook) => {
+      space.observe(outlook).catch((error: unknown) => logger.error({ error }, 'cannot find the largest logs'));
+    });
+    this.#closing.add('the watch of disk space', unwatch);
+  }
+
   #newMetrics({ nodeId, tls, audit }: NodeSecurity): Metrics {
     const { clock, version } = this.#with;
     const activity = new LogActivity(clock);
@@ -319,6 +331,7 @@ export class Agent {
         alarms: () => this.#node?.alarms,
         underReplicatedLogs: () => this.#node?.logs.underReplicated,
         outOfSync: () => this.#node?.followers.outOfSync(),
+        disk: () => this.#node?.disk.outlook,
         traceViewers: () => this.#trace.viewers,
         logs: async () => activity.observe(await collectInTurns(this.#node?.logSamples() ?? [], clock)),
         lastRuns: () => this.#node?.lastRuns() ?? [],

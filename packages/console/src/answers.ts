@@ -190,6 +190,8 @@ export interface NodesAnswer {
   readonly isWell: boolean;
   /** Whether the sentence warns of a certificate or revocation list that expires. */
   readonly needsRenewal?: boolean;
+  /** Whether it warns of a disk that is running out of space. */
+  readonly needsSpace?: boolean;
   readonly nodes: readonly ShownNode[];
   /** Names of some logs that lack nodes, and the number of all of them. Absent if it is unknown. */
   readonly atRisk?: { readonly logs: readonly string[]; readonly count: number };

@@ -46,6 +46,7 @@ import { ClusterStreams } from '../http/cluster-streams.js';
 import { archiveAlarms } from '../observability/archives.js';
 import { backgroundAlarms } from '../observability/background-work.js';
 import type { LogRun } from '../observability/compaction-metrics.js';
+import type { StoredReplica } from '../observability/disk-space.js';
 import type { LogSample } from '../observability/log-activity.js';
 import { batchBytesMaxUnder, foundingState, nodeSettings } from './group-settings.js';
 import { type NamedLogsComponents, namedLogsOf } from './named-logs.js';
@@ -273,6 +274,12 @@ export class ClusterNode implements ClientServices {
         yield { id, name, createdMs, isLeader, endOffset: log.endOffset, bytes: log.describe().bytes };
       }
     }
+  }
+
+  /** The logs that this node stores, with their replicas. @internal */
+  *storedReplicas(): Generator<StoredReplica, void, undefined> {
+    yield [{ name: defaultLog }, this.log];
+    yield* this.logs.replicas.open();
   }
 
   /** The last runs of compaction on the logs that this node leads, for metrics. */

@@ -58,7 +58,8 @@ export async function nodesOf(request: ConsoleRequest): Promise<NodesAnswer> {
   const url = timelineUrl(host, timeline);
   const atRisk = logs === undefined ? {} : { atRisk: { logs: logs.examples, count: logs.atRisk ?? 0 } };
   const needsRenewal = alarms.some(({ kind }) => kind.endsWith('-expiry'));
-  return { sentence, isWell, needsRenewal, nodes, ...atRisk, ...(url !== undefined && { timeline: url }) };
+  const needsSpace = alarms.some(({ kind }) => kind === 'low-disk-space');
+  return { sentence, isWell, needsRenewal, needsSpace, nodes, ...atRisk, ...(url !== undefined && { timeline: url }) };
 }
 
 /** The URL at which a visitor can open the timeline; `undefined` if only this machine can. */

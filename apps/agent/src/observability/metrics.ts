@@ -7,12 +7,13 @@ import type { GroupLag, PendingLetters } from '@commitlog/groups/internal';
 import type { EndedRequest } from '@commitlog/http';
 import type { KvStore } from '@commitlog/kv';
 import type { Member as GossipMember, Membership } from '@commitlog/membership';
-import type { ReplicatedLog, ScrubProgress } from '@commitlog/replicated-log';
+import type { DiskOutlook, ReplicatedLog, ScrubProgress } from '@commitlog/replicated-log';
 import type { Clock, SyncTiming } from '@commitlog/runtime';
 import { Counter, Gauge, Registry } from 'prom-client';
 import { type Archives, registerArchiveMetrics } from './archives.js';
 import { type BackgroundWork, registerBackgroundMetrics } from './background-work.js';
 import { type CompactionObserver, type LogRun, registerCompactionMetrics } from './compaction-metrics.js';
+import { registerDiskSpaceMetrics } from './disk-space.js';
 import { registerSyncMetrics } from './disk-speed.js';
 import type { LogValues } from './log-activity.js';
 import { processMetrics } from './process-metrics.js';
@@ -52,8 +53,10 @@ export interface MetricsComponents {
   readonly underReplicatedLogs: () => number | undefined;
   /** For each running node, the number of groups led by this one in which it is not in sync. */
   readonly outOfSync?: () => ReadonlyMap<string, number> | undefined;
+  /** The last measurement of the disk. */
+  readonly disk?: () => DiskOutlook | undefined;
   readonly traceViewers: () => number;
-  /** The busiest logs of this node, and the others together. */
+  /** The busiest and the largest logs of this node, and the others together. */
   readonly logs: () => readonly LogValues[] | Promise<readonly LogValues[]>;
   /** The last runs of compaction on the logs that this node leads. */
   readonly lastRuns: () => Iterable<LogRun>;
@@ -106,6 +109,7 @@ export class Metrics {
     registerArchiveMetrics(this.registry, () => components.archives?.());
     this.observeHttp = registerHttpMetrics(this.registry);
     this.observeSync = registerSyncMetrics(this.registry);
+    registerDiskSpaceMetrics(this.registry, () => components.disk?.());
     this.#problems = new Counter({
       name: 'commitlog_problems_total',
       help: 'Problems that the node recovered from, by kind. Its log has the details.',

@@ -6,8 +6,9 @@ import { ApiError, groupsV1, partitionOf } from '@commitlog/api';
 import { brokerWith, caller } from '@commitlog/broker/test/test-broker.js';
 import type { CatalogEntry } from '@commitlog/catalog';
 import type { LogAnswer, LogsAnswer, NodesAnswer, RecordsAnswer } from '@commitlog/console';
+import { nodeFiles } from '@commitlog/runtime/node';
 import { SimulatedClock } from '@commitlog/simulation';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { groupOf } from '../../src/console/groups.js';
 import { logOf, logsOf } from '../../src/console/logs.js';
 import type { ConsoleRequest } from '../../src/console/request.js';
@@ -70,6 +71,9 @@ async function startAgent() {
 }
 
 it('the console shows and changes the logs of a running server', async () => {
+  // The disk of this machine may be full enough for a warning.
+  const space = vi.spyOn(nodeFiles, 'space').mockResolvedValue({ usedBytes: 1e9, freeBytes: 99e9 });
+  onTestFinished(() => space.mockRestore());
   const { agent, get, act } = await startAgent();
   const headers = { 'content-type': 'application/json' };
   const stream = `${agent.httpUrl}/streams/chat/42`;
@@ -89,6 +93,7 @@ it('the console shows and changes the logs of a running server', async () => {
       sentence: 'The only voter is up: appends stop if it fails.',
       isWell: true,
       needsRenewal: false,
+      needsSpace: false,
       atRisk: { logs: [], count: 0 },
       nodes: [expect.objectContaining({ id: 'n1', role: 'voter', health: 'alive', isLeader: true, isDiskFull: false })],
       timeline: `http://${agent.adminAddress}/timeline`,

@@ -3,6 +3,7 @@ import { batchBytesMaxDefault } from '@commitlog/record';
 import { sleep } from '@commitlog/runtime';
 import { Argument, type Command, Option } from 'commander';
 import { Admin, type AdminClient } from '../cluster/admin.js';
+import { diskFact, disksOf } from '../cluster/disks.js';
 import { shownMember } from '../cluster/member.js';
 import { type ConnectionOptions, connectionOf, withConnection } from '../connection.js';
 import { exitStatus } from '../errors.js';
@@ -250,7 +251,7 @@ async function statusOf(admin: Admin) {
   const nodes = listed.map(shownMember);
   const voters = nodes.filter(({ role }) => role === 'voter');
   const learning = nodes.filter(({ role }) => role === 'learner');
-  const { standing, alarms } = await surveyCluster(
+  const { standing, alarms, answers } = await surveyCluster(
     { cluster, members: listed, logs },
     async ({ address }) => early.get(address) ?? (await admin.one(address)),
     (node) => admin.through(asked, node),
@@ -259,6 +260,7 @@ async function statusOf(admin: Admin) {
   const [term, commitIndex] = [Number(cluster.term), Number(cluster.commitIndex)];
   const { protocol = 1, upgradeHeldBackBy, recordBytesMax = batchBytesMaxDefault, store } = cluster;
   const { sentence, ...figures } = standing;
+  const disks = disksOf(answers);
   const told = facts([
     ['cluster', clusterId],
     ['leader', leaderId === '' ? 'none' : `${leaderId} at ${leaderAddress}, term ${count(term)}`],
@@ -267,6 +269,7 @@ async function statusOf(admin: Admin) {
     ['committed', `up to index ${count(commitIndex)}`],
     ...(store ? [['catalog', `leader ${store.leaderId || 'none'}, ${some(store.voters, 'voter')}`] as const] : []),
     ...(logs?.examples.length ? [['at risk', atRisk(logs)] as const] : []),
+    ...disks.map(diskFact),
     ['change', isChanging ? 'of members, in progress' : 'none in progress'],
     ['records', `up to ${count(recordBytesMax)} bytes`],
     ['protocol', `${protocol}${heldBack(upgradeHeldBackBy)}`],
@@ -291,6 +294,7 @@ async function statusOf(admin: Admin) {
     store: store ?? null,
     logs: logs ?? null,
     alarms,
+    disks,
     ...figures,
     sentence,
   };

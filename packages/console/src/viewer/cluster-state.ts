@@ -17,8 +17,8 @@ export class ClusterState {
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       try {
-        const { sentence, isWell, needsRenewal } = await this.#server.get('nodes', {}, signal);
-        this.#show(isWell && !needsRenewal ? '' : sentence);
+        const { sentence, isWell, needsRenewal, needsSpace } = await this.#server.get('nodes', {}, signal);
+        this.#show(isWell && !needsRenewal && !needsSpace ? '' : sentence);
       } catch (error) {
         if (error instanceof AccessError) return;
         // The view says that the server does not answer.

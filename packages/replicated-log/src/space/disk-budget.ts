@@ -90,6 +90,7 @@ export class DiskBudget {
   readonly #housekeeper: Housekeeper;
   readonly #claims: Claims;
   readonly #trend = new DiskTrend();
+  readonly #listeners: Set<(outlook: DiskOutlook) => void> = new Set();
   /** The replicas whose jobs need free space. */
   readonly #users: Map<SpaceUser, { readonly usage: Usage | undefined; readonly peers: readonly string[] }> = new Map();
   readonly #changed: Set<SpaceUser> = new Set();
@@ -120,6 +121,17 @@ export class DiskBudget {
     return this.#trend.outlook;
   }
 
+  /**
+   * Calls `listener` with the present outlook, if any, and with each new one.
+   *
+   * @returns a function that ends the calls
+   */
+  watchOutlook(listener: (outlook: DiskOutlook) => void): () => void {
+    this.#listeners.add(listener);
+    if (this.outlook !== undefined) listener(this.outlook);
+    return () => void this.#listeners.delete(listener);
+  }
+
   /** Measures the whole disk now. Returns `undefined` if it fails, or does not answer in time. */
   async lookAhead(): Promise<DiskOutlook | undefined> {
     const { place, clock } = this.#with;
@@ -129,6 +141,7 @@ export class DiskBudget {
       void place.files.space!(place.dir)
         .then((space) => {
           this.#trend.add(space, clock.monotonicMs());
+          for (const listener of this.#listeners) listener(this.outlook!);
           return this.outlook;
         })
         // The next write reports a failed disk.

@@ -111,3 +111,16 @@ test('does not wait for a disk that hangs, and asks it again only after its answ
   calls[1]!({ usedBytes: 2, freeBytes: 8 });
   expect(await next).toMatchObject({ usedBytes: 2, freeBytes: 8 });
 });
+
+test('tells a listener the present outlook and each new one, until it stops listening', async () => {
+  let usedBytes = 0;
+  const space = async (): Promise<DiskSpace> => ({ usedBytes: ++usedBytes, freeBytes: 9 });
+  const budget = new DiskBudget({ clock: new SimulatedClock(), place: { dir: '/data', files: { space } } });
+  const seen: number[] = [];
+  await budget.lookAhead();
+  const unwatch = budget.watchOutlook((outlook) => seen.push(outlook.usedBytes));
+  await budget.lookAhead();
+  unwatch();
+  await budget.lookAhead();
+  expect(seen).toEqual([1, 2]);
+});
