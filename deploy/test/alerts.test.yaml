@@ -185,6 +185,29 @@ tests:
               summary: Logs of the cluster a would stop if one zone failed
               description: "Take no zone down. `commitlog cluster status` names the zone and the remedy."
 
+  - name: a disk runs out of space, and another one only for a moment
+    interval: 1m
+    input_series:
+      - series: commitlog_disk_space_low{job="a", instance="n1"}
+        values: 0 1 1 1 0
+      - series: commitlog_disk_free_bytes{job="a", instance="n1"}
+        values: 11e9 9e9 8e9 7e9 50e9
+      - series: commitlog_disk_space_low{job="a", instance="n2"}
+        values: 0 1 0 1 0
+      - series: commitlog_disk_free_bytes{job="a", instance="n2"}
+        values: 11e9 9e9 11e9 9e9 11e9
+    alert_rule_test:
+      - alertname: CommitlogDiskSpaceLow
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: a, instance: n1 }
+            exp_annotations:
+              summary: "n1 is running out of disk space: 7GB are free"
+              description: '`commitlog cluster status` names the largest logs. See "A disk is full".'
+      - alertname: CommitlogDiskSpaceLow
+        eval_time: 4m
+        exp_alerts: []
+
   - name: disks are full and damaged
     interval: 1m
     input_series:

@@ -109,6 +109,16 @@ groups:
           summary: An fsync on {{ $labels.instance }} takes {{ $value | humanizeDuration }} on average
           description: Appends wait for it. Use a faster disk, or raise its limit of operations per second.
 
+      # The node judges the used share and the growth, and ignores the sawtooth of retention.
+      - alert: CommitlogDiskSpaceLow
+        expr: commitlog_disk_free_bytes and commitlog_disk_space_low == 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} is running out of disk space: {{ $value | humanize }}B are free"
+          description: '`commitlog cluster status` names the largest logs. See "A disk is full".'
+
       - alert: CommitlogDiskFull
         expr: commitlog_log_storage_refusing == 1
         for: 30s
