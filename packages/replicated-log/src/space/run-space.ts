@@ -186,7 +186,7 @@ export class RunSpace {
       if (!isNeeded || !fits) return this.#recallWhenNeeded();
       this.#leftOut = [];
       this.#hasRecalled = true;
-      // The claim is replaced before the disk is measured, and the next write reports a failed disk.
+      // The claim is replaced in any case, and the next write reports a failed disk.
       this.#claim(this.#claimedBytes).catch(() => {});
     });
   }
