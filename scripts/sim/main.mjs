@@ -17,6 +17,7 @@ const folders = {
   groups: 'apps/client/sim',
   'kafka-groups': 'apps/client/sim/kafka',
   cluster: 'apps/agent/sim',
+  housekeeping: 'apps/agent/sim/housekeeping',
   appends: 'apps/client/sim/appends',
   backup: 'apps/cli/sim',
 };

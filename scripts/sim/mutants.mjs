@@ -16,6 +16,7 @@ const simulations = [
   'groups',
   'kafka-groups',
   'cluster',
+  'housekeeping',
   'appends',
   'backup',
 ];

@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { mutants as housekeeping } from '../../apps/agent/sim/housekeeping/mutants.js';
 import { mutants as cluster } from '../../apps/agent/sim/mutants/mutants.js';
 import { mutants as backup } from '../../apps/cli/sim/mutants.js';
 import { mutants as appends } from '../../apps/client/sim/appends/mutants.js';
@@ -23,6 +24,7 @@ const simulations = [
   { simulation: 'groups', mutants: groups, minimum: 8, sources: '.' },
   { simulation: 'kafka-groups', mutants: kafkaGroups, minimum: 8, sources: 'packages/groups/src' },
   { simulation: 'cluster', mutants: cluster, minimum: 15, sources: '.' },
+  { simulation: 'housekeeping', mutants: housekeeping, minimum: 2, sources: '.' },
   { simulation: 'appends', mutants: appends, minimum: 6, sources: '.' },
   { simulation: 'backup', mutants: backup, minimum: 14, sources: '.' },
 ];

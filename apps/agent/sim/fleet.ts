@@ -26,6 +26,8 @@ export class Fleet {
   readonly channels: Channels;
   readonly raftLinks: RaftLinks;
   readonly bucket: SimulatedBucket;
+  /** A change applies to the bucket's next request. */
+  readonly bucketSettings: { latencyMs: number; readonly pageSize: number } = { latencyMs: 10, pageSize: 3 };
   readonly #cluster = { id: 'c'.repeat(32) };
   readonly #with: FleetComponents;
 
@@ -33,7 +35,7 @@ export class Fleet {
     const { world, mayBeGone = (group) => !this.#serves(group) } = components;
     this.#with = components;
     this.gossip = new Gossip(world, () => this.nodes);
-    this.bucket = new SimulatedBucket({ latencyMs: 10, pageSize: 3 }, world);
+    this.bucket = new SimulatedBucket(this.bucketSettings, world);
     this.raftLinks = new RaftLinks(world.clock);
     this.channels = new Channels(world, components.sometimes);
     const hosts = () => this.nodes.flatMap(({ service }) => service?.host ?? []);

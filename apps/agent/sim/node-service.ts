@@ -157,8 +157,14 @@ function configurationOf({ node, plan, zone }: NodeServiceInit): Configuration {
   const settings = {
     ...{ 'node-id': node, insecure: true, zone, 'target-voters': plan.targetVoters },
     ...{ 'voter.stable-for': 500, 'voter.replace-after': plan.graceMs, 'small-log.max-bytes': plan.smallBytesMax },
-    ...{ 'raft.election-timeout': electionTimeoutMs, 'raft.heartbeat': heartbeatMs, 'scrub.rate': 0 },
+    ...{ 'raft.election-timeout': electionTimeoutMs, 'raft.heartbeat': heartbeatMs },
   };
-  // Segments are smaller than the setting allows.
-  return { ...resolveConfiguration({ settings }).configuration, 'segment.max-bytes': plan.segmentBytes };
+  const { configuration } = resolveConfiguration({ settings });
+  // Segments are smaller, and scrubs more frequent, than the settings allow.
+  return {
+    ...configuration,
+    'segment.max-bytes': plan.segmentBytes,
+    'scrub.rate': plan.scrub?.bytesPerSecond ?? 0,
+    'scrub.every': plan.scrub?.everyMs ?? configuration['scrub.every'],
+  };
 }

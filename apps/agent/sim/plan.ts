@@ -1,5 +1,6 @@
 import type { SharedLogSettings, SmallLogLimits } from '@commitlog/catalog/internal';
 import type { JournalSettings } from '@commitlog/log';
+import type { ScrubSettings } from '@commitlog/replicated-log';
 import type { CallerPlan } from '@commitlog/replicated-log/conformance';
 import { SeededRandom } from '@commitlog/simulation';
 import type { ChannelsPlan } from './network/channels.js';
@@ -35,6 +36,8 @@ export interface Plan extends ChannelsPlan {
   readonly pendingBytesMax?: number;
   /** Time between two claims on the archive. Default: that of the product. */
   readonly archiveRoundMs?: number;
+  /** Default: no scrub. */
+  readonly scrub?: Required<ScrubSettings>;
   /** Whether nodes are removed without being drained, and added again with their disks. */
   readonly hasReturns: boolean;
   /** Interval between the checks of retention, in ms. A carrier compacts its segments then. */
