@@ -28,6 +28,7 @@ jobs:
           - { name: newest, run: "pnpm test:node 26 packages/runtime/ packages/api/ packages/auth/ packages/http/" }
           - { name: crash, run: "pnpm --filter @commitlog/log test:crash" }
           - { name: clusters, run: "pnpm sim cluster --seeds 100" }
+          - { name: housekeeping, run: "pnpm sim housekeeping --seeds 100" }
           - { name: appends, run: "pnpm sim appends --seeds 100" }
           - { name: backup, run: "pnpm sim backup --seeds 100" }
           - { name: stores, run: "pnpm sim kv --seeds 100" }

@@ -94,6 +94,9 @@ const kafkaGroupSeeds = 30;
 const clusterSeeds = 1;
 const appendSeeds = 2;
 
+/** Each takes about 12 s. So few do not reach every rare state. */
+const housekeepingSeeds = 3;
+
 const gossipSeeds = 15;
 
 /**
@@ -358,6 +361,14 @@ const unstaged = [
     what: 'simulated clusters with many logs, whose nodes join, leave, are drained and fail',
     command: `${pnpm} sim cluster --seeds ${clusterSeeds} --cores 1 --json`,
     judged: everyRunHeld(clusterSeeds),
+    isBackground: true,
+  },
+  {
+    name: 'housekeeping',
+    of: 'agent',
+    what: 'simulated nodes with small disks, on which all kinds of background work run together',
+    command: `${pnpm} sim housekeeping --seeds ${housekeepingSeeds} --cores 1 --json`,
+    judged: everyRunHeld(housekeepingSeeds),
     isBackground: true,
   },
   {
