@@ -3,7 +3,7 @@ import type { Bucket } from '@commitlog/bucket';
 import type { SystemStore } from '@commitlog/cluster';
 import { type ArchiveComponents, type ArchiveObjects, NodeArchive } from '@commitlog/replicated-log';
 import type { Clock, Logger, Random } from '@commitlog/runtime';
-import { readEntry } from '../records/catalog-records.js';
+import { readCurrentLog } from '../records/catalog-records.js';
 import type { CatalogLog, LogArchive } from '../records/catalog-types.js';
 import { AccessCheck, type SendProbe } from './access-check.js';
 import { ArchiveUse } from './archive-use.js';
@@ -103,7 +103,7 @@ export class ClusterArchive {
    */
   componentsOf({ id, group }: Pick<CatalogLog, 'id' | 'group'>, described: () => CatalogLog): ArchiveComponents {
     const current = async (): Promise<LogArchive | undefined> => {
-      const log = (await readEntry(this.#store, id, { isCurrent: true }))?.log;
+      const log = await readCurrentLog(this.#store, id);
       return log?.group === group ? policyOf(log) : undefined;
     };
     return {

@@ -221,6 +221,15 @@ export async function readEntry(
 }
 
 /**
+ * The present settings and state of a log. A job that frees space asks this before it removes
+ * records, so it also works on a node whose disk is too full to follow the catalog.
+ */
+export async function readCurrentLog(store: SystemStore, id: string): Promise<CatalogLog | undefined> {
+  const found = await store.get(keys.log(id), { mayAskLeader: true });
+  return found && decodeLog(found);
+}
+
+/**
  * Finds a log by its name, also one that only forks read. `isCurrent`: as in {@link readEntry}.
  */
 export async function findStored(

@@ -1,7 +1,9 @@
 import type { Features } from '@commitlog/api/peer';
+import type { SystemStore } from '@commitlog/cluster';
 import type { CompactionComponents, ReplicatedLogComponents } from '@commitlog/replicated-log';
 import type { Logger } from '@commitlog/runtime';
-import type { CatalogEntry, CatalogLog } from '../records/catalog-types.js';
+import { readCurrentLog } from '../records/catalog-records.js';
+import type { CatalogLog } from '../records/catalog-types.js';
 import { compactionOf, hasCompaction } from './replica-settings.js';
 
 /** What the compacted logs of a node share. */
@@ -13,8 +15,7 @@ interface NodeCompaction extends Pick<CompactionComponents, 'pace' | 'space' | '
 export interface LogCompactionComponents {
   /** Without it, this node starts no runs. */
   readonly nodeCompaction?: NodeCompaction;
-  /** A log as the leader of the catalog has it. */
-  readonly currentEntry: (id: string) => Promise<CatalogEntry | undefined>;
+  readonly store: SystemStore;
   readonly logger: Logger;
 }
 
@@ -25,7 +26,7 @@ export interface LogCompactionComponents {
  */
 export function logCompaction(
   described: () => CatalogLog,
-  { nodeCompaction, currentEntry, logger }: LogCompactionComponents,
+  { nodeCompaction, store, logger }: LogCompactionComponents,
 ): Pick<ReplicatedLogComponents, 'compaction'> {
   if (nodeCompaction === undefined) return {};
   const { features, onRun, ...shared } = nodeCompaction;
@@ -37,8 +38,8 @@ export function logCompaction(
       hasSteps: () => features.has('compactionSteps'),
       // This node's copy may have ages that were raised long ago.
       isCurrent: async (policy) => {
-        const current = await currentEntry(described().id);
-        return current !== undefined && hasCompaction(current.log, policy);
+        const current = await readCurrentLog(store, described().id);
+        return current !== undefined && hasCompaction(current, policy);
       },
       onRun: (outcome, error) => {
         onRun(outcome);

@@ -10,7 +10,7 @@ import { NewFiles } from '@commitlog/runtime';
 import type { ClusterArchive } from '../archive/cluster-archive.js';
 import { type CarrierContent, carrierCapacity } from '../logs/carriers.js';
 import type { Nodes } from '../placement/placement.js';
-import { memberOf } from '../records/catalog-records.js';
+import { memberOf, readCurrentLog } from '../records/catalog-records.js';
 import type { CatalogEntry, CatalogLog, CatalogReplica } from '../records/catalog-types.js';
 import type { ReplicaRegister } from '../records/replica-register.js';
 import { Arrival, type ArrivalComponents } from './arrival.js';
@@ -201,13 +201,13 @@ export class ReplicaOpener {
 
   /** This node's copy of the catalog may have a limit that was lifted long ago. */
   async #isRetentionCurrent(policy: RetentionPolicy, id: string): Promise<boolean> {
-    const { currentEntry, metrics, logger } = this.#with;
+    const { store, metrics, logger } = this.#with;
     const { log } = this.#owner.entry();
     // A carrier's own policy never changes, so it frees space also without the catalog.
     if (log.isCarrier && id === log.id) return true;
     try {
-      const current = await currentEntry(id);
-      return current !== undefined && hasRetention(current.log, policy);
+      const current = await readCurrentLog(store, id);
+      return current !== undefined && hasRetention(current, policy);
     } catch (error) {
       metrics.problem('retention-paused');
       logger.warn({ error, log: log.name }, 'retention pauses until the catalog confirms the limit');

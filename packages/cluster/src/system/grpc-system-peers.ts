@@ -3,7 +3,7 @@ import { type peerV1, systemV1 } from '@commitlog/api/peer';
 import { KvError, type KvErrorCode } from '@commitlog/kv';
 import { type Dialer, openChannel } from '../peers/open-channel.js';
 import type { SystemPeer, SystemPeers } from './system-leader.js';
-import { decodeResult, encodeTransaction } from './transaction-codec.js';
+import { decodeKeyValue, decodeResult, encodeTransaction } from './transaction-codec.js';
 
 export interface GrpcSystemPeersComponents extends Dialer {
   /** This node's handshake. */
@@ -51,6 +51,10 @@ function peerWith(client: Client, handshake: peerV1.Handshake): SystemPeer {
     transact: async (transaction, request, signal) => {
       const encoded = { handshake, ...encodeTransaction(transaction, request) };
       return decodeResult(answerOf(await asked(client.transact(encoded, settings(signal)))));
+    },
+    get: async (key, signal) => {
+      const { found } = answerOf(await asked(client.get({ handshake, key }, settings(signal))));
+      return found && decodeKeyValue(found);
     },
     reportUse: async (logIds) => {
       const { failure } = await asked(client.reportUse({ handshake, logIds: [...logIds] }, settings()));

@@ -5,22 +5,21 @@ import {
   type KvErrorCode,
   type Page,
   type RangeOptions,
-  type ReadOptions,
   type Store,
   type Transaction,
   type TransactionResult,
   type WatchOptions,
 } from '@commitlog/kv';
 import { type Clock, untilAborted, type Wakeup } from '@commitlog/runtime';
-import { requireOpen, type SystemLeader } from './system-leader.js';
-import type { SystemStore } from './system-store.js';
+import { requireOpen, type SystemLeader, type SystemPeer } from './system-leader.js';
+import type { SystemReadOptions, SystemStore } from './system-store.js';
 
 export interface SystemClientComponents {
   /** This node's member; `undefined` until it is open. */
   readonly store: () => Pick<Store, 'get' | 'range' | 'version' | 'watch'> | undefined;
   /** Whether that member is a follower whose disk is full. Default: never. */
   readonly isFullFollower?: () => boolean;
-  readonly leader: SystemLeader;
+  readonly leader: SystemLeader & Partial<Pick<SystemPeer, 'get'>>;
   readonly clock: Clock;
   /** Rung when the leader changes, and when the member has been opened. */
   readonly wakeup: Wakeup;
@@ -53,8 +52,15 @@ export class SystemClient implements SystemStore {
     this.#with = components;
   }
 
-  get(key: string, options: ReadOptions = {}): Promise<KeyValue | undefined> {
-    return this.#read(() => requireOpen(this.#with.store()).get(key, options), options.signal);
+  get(key: string, options: SystemReadOptions = {}): Promise<KeyValue | undefined> {
+    const { leader, isFullFollower } = this.#with;
+    const own = this.#read(() => requireOpen(this.#with.store()).get(key, options), options.signal);
+    if (options.mayAskLeader !== true) return own;
+    return own.catch((error: unknown) => {
+      if (!(error instanceof KvError) || !isFullFollower?.() || leader.get === undefined) throw error;
+      // The first error says why, also if the leader's release does not know this call.
+      return leader.get(key, options.signal).catch(() => Promise.reject(error));
+    });
   }
 
   range(options: RangeOptions = {}): Promise<Page> {

@@ -1,4 +1,11 @@
-import { KvError, type KvStore, type RequestId, type Transaction, type TransactionResult } from '@commitlog/kv';
+import {
+  type KeyValue,
+  KvError,
+  type KvStore,
+  type RequestId,
+  type Transaction,
+  type TransactionResult,
+} from '@commitlog/kv';
 import { nodeOf } from '@commitlog/raft';
 import type { Clock } from '@commitlog/runtime';
 import { isReplaced, PendingAnswers } from '../peers/pending-answers.js';
@@ -15,6 +22,8 @@ export interface SystemLeader {
 
 /** The store's member on another node. Its calls fail with `not-leader` if it does not lead. */
 export interface SystemPeer extends SystemLeader {
+  /** A linearizable read. */
+  get(key: string, signal?: AbortSignal): Promise<KeyValue | undefined>;
   /** Tells the leader that clients have used these logs. */
   reportUse(logIds: readonly string[]): Promise<void>;
 }
@@ -58,6 +67,10 @@ export class CurrentSystemLeader implements SystemPeer {
     const store = requireOpen(this.#with.store());
     if (store.member.isLeader) return await store.transact(transaction, request);
     return await this.#ask(store.member, (leader) => leader.transact(transaction, request, signal));
+  }
+
+  async get(key: string, signal?: AbortSignal): Promise<KeyValue | undefined> {
+    return await this.#ask(requireOpen(this.#with.store()).member, (leader) => leader.get(key, signal));
   }
 
   async reportUse(logIds: readonly string[]): Promise<void> {

@@ -9,11 +9,11 @@ export interface SystemServiceComponents {
   /** This node's handshake. */
   readonly self: peerV1.Handshake;
   /** This node's member; `undefined` until it is open. */
-  readonly store: () => (Pick<Store, 'openSession' | 'transact'> & Pick<KvStore, 'member'>) | undefined;
+  readonly store: () => (Pick<Store, 'get' | 'openSession' | 'transact'> & Pick<KvStore, 'member'>) | undefined;
   readonly uses: LastUses;
 }
 
-/** Writes of other nodes to the cluster's key-value store. Only its leader accepts them. */
+/** Calls of other nodes to the cluster's key-value store. Only its leader accepts writes. */
 export function systemService({
   self,
   store,
@@ -30,6 +30,11 @@ export function systemService({
       const { transaction, request } = decoded(encoded);
       const result = async () => encodeResult(await requireOpen(store()).transact(transaction, request));
       return { outcome: await result().then((value) => ({ $case: 'result', value }) as const, failureOf) };
+    },
+    get: async ({ handshake, key }, { principal }) => {
+      checkHandshake(handshake, { self, principal });
+      const read = async () => ({ $case: 'result', value: { found: await requireOpen(store()).get(key) } }) as const;
+      return { outcome: await read().catch(failureOf) };
     },
     reportUse: async ({ handshake, logIds }, { principal }) => {
       checkHandshake(handshake, { self, principal });

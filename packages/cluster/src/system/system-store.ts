@@ -1,10 +1,19 @@
-import type { Store, Transaction, TransactionResult } from '@commitlog/kv';
+import type { KeyValue, ReadOptions, Store, Transaction, TransactionResult } from '@commitlog/kv';
+
+export interface SystemReadOptions extends ReadOptions {
+  /**
+   * Whether the leader answers if a full disk keeps this node's member behind. Later reads of this
+   * node's own copy may then be older than the answer. Default: false.
+   */
+  readonly mayAskLeader?: boolean;
+}
 
 /**
  * The key-value store of the cluster, as every node offers it. Reads and watches are answered by
  * this node's member, and are linearizable by default. Writes go to the leader.
  */
-export type SystemStore = Pick<Store, 'get' | 'range' | 'watch'> & {
+export type SystemStore = Pick<Store, 'range' | 'watch'> & {
+  get(key: string, options?: SystemReadOptions): Promise<KeyValue | undefined>;
   /** See {@link Store.version}. Without it, no read is cached. */
   version?(): symbol | undefined;
   /**

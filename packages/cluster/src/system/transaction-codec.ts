@@ -94,6 +94,6 @@ function decodeOperation({ kind, key, value, lease }: systemV1.Operation): Opera
   }
 }
 
-function decodeKeyValue({ lease, ...entry }: systemV1.KeyValue): KeyValue {
+export function decodeKeyValue({ lease, ...entry }: systemV1.KeyValue): KeyValue {
   return { ...entry, ...(lease !== undefined && { lease }) };
 }

@@ -82,3 +82,17 @@ it('refuses a read soon if a full disk keeps its member behind', async () => {
   expect(clock.monotonicMs() - beganMs).toBeLessThan(2000);
   expect(await system.result(client.range())).toHaveProperty('entries');
 });
+
+it('asks the leader if a full disk keeps its member behind, and the caller allows that', async () => {
+  const system = await TestStore.open('full');
+  const { clock, member } = system;
+  await system.result(member.transact(put('a')));
+  const store = () => ({ ...system.store, version: () => undefined, get: () => new Promise<never>(() => {}) });
+  const get = (key: string) =>
+    key === 'a' ? member.get(key) : Promise.reject(new KvError('unknown', 'an old leader'));
+  const leader = { get } as unknown as SystemLeader;
+  const client = new SystemClient({ store, isFullFollower: () => true, leader, clock, wakeup: new Wakeup({ clock }) });
+  expect(await system.result(client.get('a', { mayAskLeader: true }))).toMatchObject({ key: 'a', modRevision: 1 });
+  await expect(system.result(client.get('a'))).rejects.toThrow('the disk of this node is full');
+  await expect(system.result(client.get('b', { mayAskLeader: true }))).rejects.toThrow('the disk of this node is full');
+});
