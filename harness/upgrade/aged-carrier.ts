@@ -7,6 +7,7 @@ import { dirname, join } from 'node:path';
 import { logV1 } from '@commitlog/api';
 import type { Commitlog } from '@commitlog/client';
 import { batches, encodeBatch, records } from '@commitlog/record';
+import { hasErrorCode } from '@commitlog/runtime';
 import type { NodeProcess, ProcessCluster } from '../cluster/process-cluster.js';
 import { eventually, until } from '../cluster/waiting.js';
 import type { BackedUpData } from './old-backup.js';
@@ -168,7 +169,12 @@ export class AgedCarrier implements BackedUpData {
     const found = new Set<string>();
     for (const path of await readdir(dir, { recursive: true })) {
       if (!path.endsWith('.log')) continue;
-      if ((await readFile(join(dir, path))).includes(markOf(prefix))) found.add(dirname(path));
+      const segment = await readFile(join(dir, path)).catch((error: unknown) => {
+        if (!hasErrorCode(error, 'ENOENT')) throw error;
+      });
+      // The node has removed the segment meanwhile, and its records may be in a new one.
+      if (segment === undefined) return await this.#directoriesWith(prefix);
+      if (segment.includes(markOf(prefix))) found.add(dirname(path));
     }
     return found;
   }
