@@ -60,16 +60,7 @@ export {
   storedExtent,
 } from './copies/stored-log.js';
 export { continueAlone, type SurvivingEnds, type SurvivorSettings } from './copies/survivor.js';
-export {
-  BackgroundBudget,
-  type BackgroundCost,
-  type BackgroundKind,
-  type BackgroundRequest,
-  CompactionPace,
-  CompactionSpace,
-  type CompactionSpaceComponents,
-  ScrubPace,
-} from './deprecated-paces.js';
+export * from './deprecated-paces.js';
 export { BatchFormat, type BatchFormatComponents } from './entries/batch-format.js';
 export type { CompactionRun } from './entries/switch-batch.js';
 export { ReplicatedLogError, type ReplicatedLogErrorCode, type ReplicatedLogErrorFields } from './errors.js';

@@ -13,7 +13,7 @@ export interface SystemReadOptions extends ReadOptions {
  * this node's member, and are linearizable by default. Writes go to the leader.
  */
 export type SystemStore = Pick<Store, 'range' | 'watch'> & {
-  get(key: string, options?: SystemReadOptions): Promise<KeyValue | undefined>;
+  get: (key: string, options?: SystemReadOptions) => Promise<KeyValue | undefined>;
   /** See {@link Store.version}. Without it, no read is cached. */
   version?(): symbol | undefined;
   /**
