@@ -19,7 +19,7 @@ export interface SystemClientComponents {
   readonly store: () => Pick<Store, 'get' | 'range' | 'version' | 'watch'> | undefined;
   /** Whether that member is a follower whose disk is full. Default: never. */
   readonly isFullFollower?: () => boolean;
-  readonly leader: SystemLeader & Partial<Pick<SystemPeer, 'get'>>;
+  readonly leader: SystemLeader & Pick<SystemPeer, 'get'>;
   readonly clock: Clock;
   /** Rung when the leader changes, and when the member has been opened. */
   readonly wakeup: Wakeup;
