@@ -7,6 +7,7 @@
 export const layers = {
   // apps
   cli: [
+    'backup',
     'agent',
     'client',
     'kv',
@@ -21,6 +22,7 @@ export const layers = {
     'timeline',
     'runtime',
   ],
+  backup: ['agent', 'client', 'log', 'bucket', 'api', 'record', 'runtime'],
   agent: [
     'groups',
     'broker',

@@ -205,6 +205,46 @@ importers:
         specifier: 1.10.8
         version: 1.10.8
 
+  apps/backup:
+    dependencies:
+      '@commitlog/agent':
+        specifier: workspace:^
+        version: link:../agent
+      '@commitlog/api':
+        specifier: workspace:^
+        version: link:../../packages/api
+      '@commitlog/bucket':
+        specifier: workspace:^
+        version: link:../../packages/bucket
+      '@commitlog/client':
+        specifier: workspace:^
+        version: link:../client
+      '@commitlog/log':
+        specifier: workspace:^
+        version: link:../../packages/log
+      '@commitlog/record':
+        specifier: workspace:^
+        version: link:../../packages/record
+      '@commitlog/runtime':
+        specifier: workspace:^
+        version: link:../../packages/runtime
+    devDependencies:
+      '@commitlog/simulation':
+        specifier: workspace:^
+        version: link:../../packages/simulation
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+      tsup:
+        specifier: 'catalog:'
+        version: 8.5.1(jiti@2.7.0)(postcss@8.5.35)(tsx@4.23.15)(typescript@6.0.3)(yaml@2.9.1)
+      tsx:
+        specifier: 'catalog:'
+        version: 4.23.15
+      vitest:
+        specifier: 'catalog:'
+        version: 4.1.12(@opentelemetry/api@1.9.1)(@types/node@20.19.25)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.25)(esbuild@0.27.7)(jiti@2.7.0)(tsx@4.23.15)(yaml@2.9.1))
+
   apps/cli:
     dependencies:
       '@commitlog/agent':
@@ -216,6 +256,9 @@ importers:
       '@commitlog/auth':
         specifier: workspace:^
         version: link:../../packages/auth
+      '@commitlog/backup':
+        specifier: workspace:^
+        version: link:../backup
       '@commitlog/bucket':
         specifier: workspace:^
         version: link:../../packages/bucket

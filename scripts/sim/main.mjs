@@ -19,7 +19,7 @@ const folders = {
   cluster: 'apps/agent/sim',
   housekeeping: 'apps/agent/sim/housekeeping',
   appends: 'apps/client/sim/appends',
-  backup: 'apps/cli/sim',
+  backup: 'apps/backup/sim',
 };
 const main = fileURLToPath(new URL(`../../${folders[name]}/main.ts`, import.meta.url));
 if (!Object.hasOwn(folders, name)) {

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { mutants as housekeeping } from '../../apps/agent/sim/housekeeping/mutants.js';
 import { mutants as cluster } from '../../apps/agent/sim/mutants/mutants.js';
-import { mutants as backup } from '../../apps/cli/sim/mutants.js';
+import { mutants as backup } from '../../apps/backup/sim/mutants.js';
 import { mutants as appends } from '../../apps/client/sim/appends/mutants.js';
 import { mutants as kafkaGroups } from '../../apps/client/sim/kafka/mutants.js';
 import { mutants as groups } from '../../apps/client/sim/mutants/mutants.js';

@@ -1,5 +1,6 @@
 import { ApiError, type ApiErrorCode, TlsHandshakeError, TlsMaterialError } from '@commitlog/api';
 import type { AuthError } from '@commitlog/auth';
+import type { BackupError } from '@commitlog/backup';
 import type { CommitlogError, CommitlogErrorCode } from '@commitlog/client';
 import { LogError } from '@commitlog/log';
 
@@ -56,23 +57,22 @@ export class CommandError extends Error {
   }
 }
 
-export type ExpectedError = CommandError | LogError | AuthError | ApiError | TlsMaterialError | CommitlogError;
+export type ExpectedError =
+  | CommandError
+  | BackupError
+  | LogError
+  | AuthError
+  | ApiError
+  | TlsMaterialError
+  | CommitlogError;
 
 /** Whether to print this error as one line. Any other error is a bug in this program. */
 export function isExpected(error: unknown): error is ExpectedError {
   return (
     [CommandError, LogError, ApiError, TlsMaterialError].some((kind) => error instanceof kind) ||
-    isAuthError(error) ||
-    isCommitlogError(error)
+    // By name: their packages take long to load, and most commands never need them.
+    (error instanceof Error && ['AuthError', 'BackupError', 'CommitlogError'].includes(error.name))
   );
-}
-
-/**
- * Recognised by its name: its package takes longer to load than the rest of the program, and most
- * commands never need it.
- */
-function isAuthError(error: unknown): error is AuthError {
-  return error instanceof Error && error.name === 'AuthError';
 }
 
 function isCommitlogError(error: unknown): error is CommitlogError {

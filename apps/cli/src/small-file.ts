@@ -1,4 +1,12 @@
-import { createFile, decodeText, type Files, hasErrorCode, type OpenFile } from '@commitlog/runtime';
+import {
+  createFile,
+  decodeText,
+  type Files,
+  fileProblemOf,
+  hasErrorCode,
+  isFileError,
+  type OpenFile,
+} from '@commitlog/runtime';
 import { CommandError } from './errors.js';
 import type { World } from './world.js';
 
@@ -116,7 +124,10 @@ export async function makeDirectory(path: string, { files }: { readonly files: F
 
 /** Turns an error of the file system into a sentence. */
 export function unwritable(error: unknown, path: string): CommandError {
-  return new CommandError('unwritable-file', `${path} cannot be written: ${wordsOf(error)}`, { path, cause: error });
+  return new CommandError('unwritable-file', `${path} cannot be written: ${fileProblemOf(error)}`, {
+    path,
+    cause: error,
+  });
 }
 
 /** @throws CommandError `file-exists` */
@@ -145,18 +156,6 @@ function fileExists(path: string): CommandError {
 
 /** Turns an error of the file system into a sentence. Returns other errors unchanged. */
 export function unreadable(error: unknown, path: string): unknown {
-  if (!(error instanceof Error) || !('code' in error) || !/^E[A-Z]+$/.test(String(error.code))) return error;
-  return new CommandError('unreadable-file', `${path} cannot be read: ${wordsOf(error)}`, { path, cause: error });
-}
-
-function wordsOf(error: unknown): string {
-  if (hasErrorCode(error, 'ENOENT')) return 'it does not exist';
-  if (hasErrorCode(error, 'EACCES', 'EPERM')) return 'this user has no permission';
-  if (hasErrorCode(error, 'EISDIR')) return 'it is a directory';
-  if (hasErrorCode(error, 'EEXIST', 'ENOTDIR')) return 'there is a file in its place';
-  if (hasErrorCode(error, 'ENOSPC')) return 'the disk is full';
-  if (hasErrorCode(error, 'EDQUOT')) return 'the disk quota is used up';
-  if (hasErrorCode(error, 'EROFS')) return 'the file system is read-only';
-  if (hasErrorCode(error, 'ESPIPE')) return 'it is a pipe, but a regular file is expected';
-  return error instanceof Error ? error.message : String(error);
+  if (!isFileError(error)) return error;
+  return new CommandError('unreadable-file', `${path} cannot be read: ${fileProblemOf(error)}`, { path, cause: error });
 }

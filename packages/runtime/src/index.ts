@@ -5,10 +5,12 @@
  *
  * @packageDocumentation
  */
+export { mapAtOnce } from './at-once.js';
 export { bufferOf } from './buffer-of.js';
 export { BufferPool } from './buffer-pool.js';
 export { childController } from './child-controller.js';
 export { type Clock, sleep, type Timer } from './clock.js';
+export { fileProblemOf, isFileError } from './file-problem.js';
 export { createFile, type FileReplacement, replaceFile, type StagedFile, stageFile } from './file-replacement.js';
 export {
   type DiskSpace,

@@ -1,3 +1,5 @@
+import type { BackupPlace } from '@commitlog/backup/internal';
+import { DirectoryPlace } from '@commitlog/backup/internal';
 import { type Bucket, BucketError, isBucketAddress, withRetries } from '@commitlog/bucket';
 import { type Command, Option } from 'commander';
 import { CommandError } from '../errors.js';
@@ -5,8 +7,6 @@ import type { Invocation } from '../invocation.js';
 import { nonEmpty } from '../kinds.js';
 import { whenAborted } from '../pause.js';
 import type { World } from '../world.js';
-import type { BackupPlace } from './backup-place.js';
-import { DirectoryPlace } from './directory/directory-place.js';
 
 export interface PlaceOptions {
   readonly s3Endpoint?: string;
@@ -61,7 +61,7 @@ export async function placeOf(named: string, options: PlaceOptions, invocation: 
   if (!isBucketAddress(named)) return new DirectoryPlace(pathOf(named), world);
   const bucket = await openBucket(named, options, invocation);
   // Loaded on demand: most commands never need it.
-  const { BucketPlace } = await import('./bucket/bucket-place.js');
+  const { BucketPlace } = await import('@commitlog/backup/internal');
   return new BucketPlace({ signal: interruptionOf(world) }, { bucket, clock: world.clock, random: world.random });
 }
 

@@ -1,11 +1,10 @@
 import type { RestoreInit } from '@commitlog/agent';
+import type { RestoreSource, SourceArchive } from '@commitlog/backup/internal';
+import { backupError } from '@commitlog/backup/internal';
 import { checkAccess } from '@commitlog/bucket';
 import type { Invocation } from '../invocation.js';
 import { count } from '../presentation/quantity.js';
-import type { SourceArchive } from './archived-copy.js';
-import { commandError } from './bucket-error.js';
 import { interruptionOf, openBucket, type PlaceOptions } from './place-options.js';
-import type { RestoreSource } from './restore-source.js';
 
 export interface ArchiveOptions extends PlaceOptions {
   readonly archive?: string;
@@ -26,7 +25,7 @@ export async function openArchives(options: ArchiveOptions, invocation: Invocati
     const bucket = await openBucket(url, options, invocation);
     const signal = interruptionOf(world);
     await checkAccess(bucket, { access, signal }, world).catch((error: unknown) => {
-      throw commandError(error, access === 'read' ? 'unreadable-file' : 'unwritable-file');
+      throw backupError(error, access === 'read' ? 'unreadable-file' : 'unwritable-file');
     });
     return { bucket, signal };
   };

@@ -1,10 +1,8 @@
 import type { RestoredDirectory } from '@commitlog/agent';
+import type { Loss, OffsetRange, RestorePlan, RestoreSource } from '@commitlog/backup/internal';
 import type { Result } from '../invocation.js';
 import { count, moment, range, some } from '../presentation/quantity.js';
 import { numeric, table } from '../presentation/table.js';
-import type { OffsetRange } from './history-parts.js';
-import type { Loss, RestorePlan } from './restore-plan.js';
-import type { RestoreSource } from './restore-source.js';
 
 interface Outcome {
   readonly sources: readonly string[];

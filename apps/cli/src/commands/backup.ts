@@ -1,12 +1,15 @@
+import type { BackupChange, BackupPlace, Repair } from '@commitlog/backup/internal';
+import {
+  deleteCopies,
+  identify,
+  returnTo,
+  type UpdatedBackup,
+  updateBackup,
+  updateOneLog,
+} from '@commitlog/backup/internal';
 import type { Commitlog } from '@commitlog/client';
 import { untilAborted } from '@commitlog/runtime';
 import { type Command, Option } from 'commander';
-import { deleteCopies, returnTo } from '../backup/backup-edits.js';
-import type { Repair } from '../backup/backup-log.js';
-import type { BackupChange, BackupPlace } from '../backup/backup-place.js';
-import { type UpdatedBackup, updateBackup } from '../backup/cluster-backup.js';
-import { identify } from '../backup/log-identity.js';
-import { updateOneLog } from '../backup/one-log-backup.js';
 import { type PlaceOptions, placeOf, requireBucketForFlags, withPlaceOptions } from '../backup/place-options.js';
 import { type ConnectionOptions, withConnection } from '../connection.js';
 import { CommandError, exitStatus, statusOf } from '../errors.js';

@@ -1,7 +1,7 @@
+import { identify } from '@commitlog/backup/internal';
 import type { LogRecord, PartitionedReadOptions, ReadFrom } from '@commitlog/client';
 import { untilAborted } from '@commitlog/runtime';
 import { type Command, Option } from 'commander';
-import { identify } from '../backup/log-identity.js';
 import { connectionOf, withConnection } from '../connection.js';
 import { CommandError } from '../errors.js';
 import { consumeGroup, type MemberOptions } from '../groups/consume-group.js';

@@ -1,13 +1,10 @@
 import { basename, dirname, join } from 'node:path';
 import type { SavedRanges } from '@commitlog/agent';
+import type { OffsetRange } from '@commitlog/backup/internal';
+import { copyInBackup, isCompactedBackup, logDirectoryIn, readContents, storedIn } from '@commitlog/backup/internal';
 import { inspectLog, type LogDescription, LogError } from '@commitlog/log';
 import type { Command } from 'commander';
-import { isCompactedBackup } from '../backup/compacted-copy.js';
-import { readContents } from '../backup/directory/list-files.js';
-import type { OffsetRange } from '../backup/history-parts.js';
-import { copyInBackup, storedIn } from '../backup/log-copy.js';
 import type { Invocation } from '../invocation.js';
-import { logDirectoryIn } from '../log-directory.js';
 import { filesTable, segmentsTable } from '../presentation/log-files.js';
 import { count, range } from '../presentation/quantity.js';
 import type { World } from '../world.js';

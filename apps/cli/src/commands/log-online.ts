@@ -1,6 +1,6 @@
 import { type adminV1, offsetOutOfRange, sumArchives } from '@commitlog/api';
+import { mapAtOnce } from '@commitlog/runtime';
 import type { Command } from 'commander';
-import { mapAtOnce } from '../backup/at-once.js';
 import type { Admin } from '../cluster/admin.js';
 import { confirmName } from '../confirmation.js';
 import { type ConnectionOptions, withConnection } from '../connection.js';

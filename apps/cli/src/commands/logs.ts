@@ -11,9 +11,8 @@ import type {
   PartitionHash,
 } from '@commitlog/client';
 import { tombstoneMsDefault } from '@commitlog/record';
-import { exactText, timeUnits } from '@commitlog/runtime';
+import { exactText, mapAtOnce, timeUnits } from '@commitlog/runtime';
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { mapAtOnce } from '../backup/at-once.js';
 import { placementsOf } from '../cluster/placements.js';
 import { confirmName } from '../confirmation.js';
 import { type ConnectionOptions, withConnection } from '../connection.js';

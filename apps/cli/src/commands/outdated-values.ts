@@ -1,6 +1,6 @@
 import { outdatedByTrim, partitionName } from '@commitlog/api';
 import type { Logs } from '@commitlog/client';
-import { mapAtOnce } from '../backup/at-once.js';
+import { mapAtOnce } from '@commitlog/runtime';
 import type { ConnectionOptions } from '../connection.js';
 import type { Invocation } from '../invocation.js';
 import { withRequests } from '../log-client.js';

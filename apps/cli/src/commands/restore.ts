@@ -1,18 +1,23 @@
 import { join } from 'node:path';
 import type { RecordsToRestore, RestoredDirectory, RestoreInit } from '@commitlog/agent';
+import type { Side } from '@commitlog/backup/internal';
+import {
+  BackupError,
+  planRestore,
+  type RestorePlan,
+  type RestoreSource,
+  selected,
+  sourceIn,
+} from '@commitlog/backup/internal';
 import { BucketError, isBucketAddress } from '@commitlog/bucket';
 import { isNoSpace, LogError } from '@commitlog/log';
 import { countOf, isStub } from '@commitlog/record';
 import { hasErrorCode } from '@commitlog/runtime';
 import { type Command, Option } from 'commander';
 import { requireValidSetting } from '../agent-settings.js';
-import type { Side } from '../backup/intact-records.js';
 import { placeOf, requireBucketForFlags, withPlaceOptions } from '../backup/place-options.js';
 import { type ArchiveOptions, archiveWarnings, openArchives } from '../backup/restore-archives.js';
-import { planRestore, type RestorePlan } from '../backup/restore-plan.js';
 import { lossesInWords, missingInWords, restoreReport } from '../backup/restore-report.js';
-import { selected } from '../backup/restore-selection.js';
-import { type RestoreSource, sourceIn } from '../backup/restore-source.js';
 import { CommandError } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { listOf, nonEmpty } from '../kinds.js';
@@ -139,7 +144,7 @@ function requireIntact(source: RestoreSource, plan: RestorePlan): void {
   const more = losses.length > namedMax ? [`and ${count(losses.length - namedMax)} more`] : [];
   const message = `nothing was restored, because this would be lost: ${[...losses.slice(0, namedMax), ...more].join('; ')}. Name more directories of the cluster, or add --skip-damaged to restore the rest`;
   const causes = [source.first, ...source.others.map(({ found }) => found)].flatMap((found) => found.unreadable ?? []);
-  if ([source.catalogDamage, ...causes].some((cause) => cause instanceof CommandError))
+  if ([source.catalogDamage, ...causes].some((cause) => cause instanceof BackupError))
     throw new CommandError('wrong-file', message);
   throw new LogError('damaged', message);
 }

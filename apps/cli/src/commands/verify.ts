@@ -1,4 +1,16 @@
 import {
+  type BackupPlace,
+  checkContents,
+  copyNamed,
+  directoriesIn,
+  type FoundContents,
+  isDataDirectory,
+  logDirectoryIn,
+  onlyCopy,
+  unusedCopies,
+  withLogNames,
+} from '@commitlog/backup/internal';
+import {
   type Finding,
   LogError,
   type StoredJournal,
@@ -8,13 +20,10 @@ import {
 } from '@commitlog/log';
 import type { Files } from '@commitlog/runtime';
 import type { Command } from 'commander';
-import { checkContents, withLogNames } from '../backup/backup-check.js';
-import { type BackupPlace, copyNamed, directoriesIn, type FoundContents, onlyCopy } from '../backup/backup-place.js';
-import { unusedCopies } from '../backup/earlier-copies.js';
 import { type PlaceOptions, placeOf, requireBucketForFlags, withPlaceOptions } from '../backup/place-options.js';
 import { exitStatus } from '../errors.js';
 import type { Invocation } from '../invocation.js';
-import { isDataDirectory, logDirectoryIn, otherLogsIn, withJournalOf } from '../log-directory.js';
+import { otherLogsIn, withJournalOf } from '../log-directory.js';
 import { Progress } from '../presentation/progress.js';
 import { duration, range, size, some } from '../presentation/quantity.js';
 

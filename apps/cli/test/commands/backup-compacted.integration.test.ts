@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { BackupLog } from '@commitlog/backup/internal';
 import { type Commitlog, CommitlogError, type LogSettings, text } from '@commitlog/client';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { BackupLog } from '../../src/backup/backup-log.js';
 import { lastLine, scratch, typed } from '../command-line.js';
 import { type StartedNode, startedAt } from '../restored-node.js';
 

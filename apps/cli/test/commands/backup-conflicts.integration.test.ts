@@ -1,6 +1,6 @@
 import { join } from 'node:path';
+import { BackupLog } from '@commitlog/backup/internal';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { BackupLog } from '../../src/backup/backup-log.js';
 import { Admin } from '../../src/cluster/admin.js';
 import { lastLine, type Result, scratch, typed } from '../command-line.js';
 import { oneNode } from '../one-node.js';

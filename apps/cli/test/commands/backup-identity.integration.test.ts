@@ -1,10 +1,10 @@
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Agent, createAgent, createTestCluster, type TestCluster } from '@commitlog/agent';
+import type { BackedUpLog } from '@commitlog/backup/internal';
+import { BackupLog } from '@commitlog/backup/internal';
 import { type Commitlog, connect, text } from '@commitlog/client';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
-import type { BackedUpLog } from '../../src/backup/backup-contents.js';
-import { BackupLog } from '../../src/backup/backup-log.js';
 import { CommandError } from '../../src/errors.js';
 import { scratch, typed } from '../command-line.js';
 

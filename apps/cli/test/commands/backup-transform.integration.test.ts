@@ -1,8 +1,8 @@
 import { join } from 'node:path';
+import { BackupLog } from '@commitlog/backup/internal';
 import { CommitlogError, text } from '@commitlog/client';
 import { sourceHeaderOf } from '@commitlog/record';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { BackupLog } from '../../src/backup/backup-log.js';
 import { scratch, typed } from '../command-line.js';
 import { type StartedNode, startedAt, valuesOf } from '../restored-node.js';
 

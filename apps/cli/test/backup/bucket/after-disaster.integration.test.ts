@@ -1,7 +1,6 @@
 import { join } from 'node:path';
+import { decodeList, encodeList, listKeys } from '@commitlog/backup/internal';
 import { expect, it } from 'vitest';
-import { decodeList, encodeList } from '../../../src/backup/bucket/bucket-list.js';
-import { listKeys } from '../../../src/backup/bucket/keys.js';
 import { newPlace, url } from '../../backup-places.js';
 import { oneNode } from '../../one-node.js';
 import { startedAt, valuesOf } from '../../restored-node.js';

@@ -1,10 +1,10 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { BucketWorld } from '@commitlog/backup/sim/bucket-world.js';
+import { completeRun } from '@commitlog/backup/sim/scenarios.js';
 import { SimulatedBucket } from '@commitlog/bucket/simulated';
 import { sleep } from '@commitlog/runtime';
 import { SeededRandom } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
-import { BucketWorld } from '../../../sim/bucket-world.js';
-import { completeRun } from '../../../sim/scenarios.js';
 import { typed } from '../../command-line.js';
 
 it('warns of the first retry and of each stall, and waits longer for a slow answer', async () => {

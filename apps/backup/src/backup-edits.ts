@@ -1,0 +1,105 @@
+import type { BackedUpLog, BackupContents } from './backup-contents.js';
+import { type BackupChange, type BackupPlace, directoriesIn } from './backup-place.js';
+import { unusedCopies } from './earlier-copies.js';
+import { BackupError } from './errors.js';
+
+/* Changes to a backup that need no cluster. */
+
+/** Maximum number of choices in an error. */
+const namedMax = 10;
+
+/**
+ * Deletes copies that no log of the backup uses. If one of them is refused, all stay.
+ *
+ * @param named their names, paths or addresses
+ * @returns their names
+ * @throws BackupError `wrong-input`, `wrong-file`
+ */
+export async function deleteCopies(place: BackupPlace, named: readonly string[]): Promise<readonly string[]> {
+  const removeFrom = async (unused: readonly string[], change: BackupChange): Promise<ReadonlySet<string>> => {
+    const copies = new Set(named.map((each) => chosen(each, { names: unused, what: 'unused copy' }, place)));
+    for (const copy of copies) await change.remove(copy);
+    return copies;
+  };
+  if ((await place.kind()) === 'one-log') {
+    const work = async (change: BackupChange): Promise<readonly string[]> => {
+      const copies = await removeFrom(await place.copies(), change);
+      await change.publish();
+      return [...copies];
+    };
+    return await place.change(work, { isOneLog: true, repairs: false });
+  }
+  return await edit(place, async (contents, change) => {
+    const copies = await removeFrom(await unusedCopies(contents.logs, place), change);
+    const withoutDeleted = ({ earlierCopies = [], ...log }: BackedUpLog): BackedUpLog => {
+      const left = earlierCopies.filter((copy) => !copies.has(copy));
+      return left.length === 0 ? log : { ...log, earlierCopies: left };
+    };
+    await change.publish({ ...contents, logs: contents.logs.map(withoutDeleted) });
+    return [...copies];
+  });
+}
+
+/**
+ * Makes a kept list the current one. The replaced list is kept in turn.
+ *
+ * @returns the names of both
+ * @throws BackupError `wrong-input`, `wrong-file`
+ */
+export function returnTo(
+  place: BackupPlace,
+  named: string,
+): Promise<{ readonly returnedTo: string; readonly kept: string }> {
+  return edit(place, async (contents, change) => {
+    const name = chosen(named, { names: await place.keptNames(), what: 'earlier list' }, place);
+    const path = place.pathOf(name);
+    const earlier = await place.keptContents(name);
+    if (earlier === undefined) throw new BackupError('wrong-file', `${path} is missing`, { path });
+    const directories = new Set(await directoriesIn(place));
+    const lost = earlier.logs.find(({ directory }) => directory !== undefined && !directories.has(directory));
+    if (lost !== undefined) {
+      throw new BackupError('wrong-file', `${path} cannot be used: its copy of the log "${lost.name}" was deleted`, {
+        path,
+      });
+    }
+    const kept = await change.keep(contents);
+    await change.publish(earlier);
+    return { returnedTo: name, kept };
+  });
+}
+
+async function edit<T>(
+  place: BackupPlace,
+  work: (contents: BackupContents, change: BackupChange) => Promise<T>,
+): Promise<T> {
+  // A change would create the directory of a mistyped path.
+  await intactContents(place);
+  return await place.change(async (change) => work(await intactContents(place), change), {
+    isOneLog: false,
+    repairs: false,
+  });
+}
+
+/** Without its list, every copy of a backup would look unused. */
+async function intactContents(place: BackupPlace): Promise<BackupContents> {
+  const contents = await place.contents();
+  const path = place.name;
+  if (contents === undefined) throw new BackupError('wrong-file', `${path} is not the backup of a cluster`, { path });
+  if (contents.damage === undefined) return contents;
+  throw new BackupError('wrong-file', `${contents.damage.message}: run the backup with --repair first`, { path });
+}
+
+function chosen(
+  named: string,
+  { names, what }: { readonly names: readonly string[]; readonly what: string },
+  place: BackupPlace,
+): string {
+  // A shell completes the name of a directory with a slash.
+  const found = names.find((name) => [name, place.pathOf(name)].includes(named.replace(/\/$/, '')));
+  if (found !== undefined) return found;
+  const more = names.length > namedMax ? ', and more that `commitlog log verify --json` lists' : '';
+  const choices = names.length === 0 ? 'it has none' : `it has ${names.slice(0, namedMax).join(', ')}${more}`;
+  throw new BackupError('wrong-input', `"${named}" is not an ${what} in ${place.name}: ${choices}`, {
+    path: place.name,
+  });
+}

@@ -1,0 +1,225 @@
+import { setMaxListeners } from 'node:events';
+import { basename } from 'node:path';
+import {
+  type Bucket,
+  type BucketComponents,
+  BucketError,
+  checkAccess,
+  hasConditionalPut,
+  isBucketError,
+  probePrefix,
+  urlOf,
+} from '@commitlog/bucket';
+import type { Finding, Verification } from '@commitlog/log';
+import { batchTypes, countOf, typeOf } from '@commitlog/record';
+import { childController } from '@commitlog/runtime';
+import { type BackupContents, parseContents } from '../backup-contents.js';
+import {
+  type BackupChange,
+  type BackupPlace,
+  type ChangeOptions,
+  type FoundContents,
+  onlyCopy,
+  type StoredCopy,
+} from '../backup-place.js';
+import { BackupError, backupError } from '../errors.js';
+import { changedError } from '../log-copy.js';
+import { type BackupBucket, type BucketLimits, defaultLimits } from './backup-bucket.js';
+import { BucketChange } from './bucket-change.js';
+import { type BucketList, endOfObjects, type ListedCopy, namedKeys, usedCopies } from './bucket-list.js';
+import { CopyReader, type OnDamage } from './copy-reader.js';
+import { listKeys, newestNumber } from './keys.js';
+import { type FoundList, readNewestList } from './newest-list.js';
+
+export interface BucketPlaceSettings {
+  /** Aborts all requests. */
+  readonly signal?: AbortSignal | undefined;
+  readonly limits?: Partial<BucketLimits>;
+}
+
+/**
+ * A backup in a bucket; docs/internals/bucket-backups.md explains its rules. It checks the access
+ * at its first use. All reads then use the list of that moment, until a change begins or ends.
+ */
+export class BucketPlace implements BackupPlace {
+  readonly name: string;
+  readonly isLocal = false;
+  readonly #backup: BackupBucket;
+  readonly #requests: AbortController;
+  #access: Promise<void> | undefined;
+  #found: Promise<FoundList> | undefined;
+  #reader: CopyReader | undefined;
+  #change: BucketChange | undefined;
+
+  /** @param components the bucket must have retries */
+  constructor({ signal, limits }: BucketPlaceSettings, components: BucketComponents & { readonly bucket: Bucket }) {
+    const { bucket, clock, random } = components;
+    this.name = bucket.url;
+    this.#requests = childController(signal);
+    setMaxListeners(0, this.#requests.signal);
+    this.#backup = { bucket, clock, random, signal: this.#requests.signal, limits: { ...defaultLimits, ...limits } };
+  }
+
+  /** Aborts the requests in flight, such as those of the read-ahead. */
+  close(): void {
+    this.#requests.abort();
+  }
+
+  pathOf(copy: string): string {
+    return copy === onlyCopy ? this.name : urlOf(this.#backup.bucket, copy);
+  }
+
+  async kind(): Promise<'empty' | 'cluster' | 'one-log'> {
+    const { list, damage } = await this.#find();
+    if (list.contents !== undefined) return 'cluster';
+    if (onlyCopy in list.copies || onlyCopy in list.progress) return 'one-log';
+    return damage === undefined ? 'empty' : 'cluster';
+  }
+
+  async contents(): Promise<FoundContents | undefined> {
+    if ((await this.kind()) !== 'cluster') return undefined;
+    const { list, damage } = await this.#find();
+    const path = this.pathOf(listKeys(list.number)[0]);
+    const contents = list.contents ? parseContents(JSON.stringify(list.contents), path) : { logs: [], groups: [] };
+    return damage ? { ...contents, damage: new BackupError('wrong-file', damage.message, { path }) } : contents;
+  }
+
+  noBackupError(): BackupError {
+    const message = `${this.name} has no backup: check the address, and that \`commitlog backup\` has finished once`;
+    return new BackupError('wrong-file', message, { path: this.name });
+  }
+
+  async keptNames(): Promise<readonly string[]> {
+    return Object.keys((await this.#current()).kept);
+  }
+
+  async keptContents(name: string): Promise<BackupContents | undefined> {
+    const { bucket, signal } = this.#backup;
+    const { kept } = await this.#current();
+    if (!Object.hasOwn(kept, name)) return undefined;
+    const content = await bucket.get(kept[name]!, { signal }).catch((error: unknown) => {
+      throw backupError(error, isBucketError(error, 'missing') ? 'wrong-file' : 'unreadable-file');
+    });
+    return parseContents(content.toString(), this.pathOf(name));
+  }
+
+  async copies(): Promise<readonly string[]> {
+    const list = await this.#current();
+    return [...inReadingOrder(list), ...Object.keys(list.setAside)].filter((name) => name !== onlyCopy);
+  }
+
+  async read(name: string): Promise<StoredCopy | undefined> {
+    const { list, isSubstitute = false } = await this.#find();
+    const copy = list.copies[name];
+    if (copy === undefined) return undefined;
+    const entries = { [Symbol.asyncIterator]: () => this.#entriesOf(copy, list, () => {}) };
+    return { start: copy.start, end: endOfObjects(copy), summary: copy.summary, entries, isEndLost: isSubstitute };
+  }
+
+  async verify(name: string, progress: (bytes: number, allBytes: number) => void): Promise<Verification> {
+    const { list, damage } = await this.#find();
+    const listed = list.copies[name];
+    if (listed === undefined) {
+      throw new BackupError('wrong-file', `${this.pathOf(name)} has no complete backup`, { path: this.name });
+    }
+    const findings: Finding[] = [];
+    const report = ({ url, message }: BucketError): void =>
+      void findings.push({ severity: 'damage', file: basename(url), message });
+    // `contents` reports the list of a cluster.
+    if (name === onlyCopy && damage !== undefined) report(damage);
+    const allBytes = listed.objects.reduce((sum, object) => sum + object.bytes, 0);
+    const read = { batches: 0, records: 0, bytes: 0 };
+    for await (const entry of this.#entriesOf(listed, list, (_, error) => report(error))) {
+      read.batches += 1;
+      if (typeOf(entry) === batchTypes.data) read.records += countOf(entry);
+      read.bytes += entry.length;
+      progress(read.bytes, allBytes);
+    }
+    return { isSound: findings.length === 0, findings, segments: listed.objects.length, ...read };
+  }
+
+  /** A BucketError keeps its class inside `work`, so that no single log is blamed for an outage. */
+  async change<T>(work: (change: BackupChange) => Promise<T>, options: ChangeOptions): Promise<T> {
+    this.#forgetList();
+    try {
+      const { list: base } = await this.#find();
+      await this.#requireChangeable(options);
+      this.#change = new BucketChange({ base, repairs: options.repairs }, this.#backup);
+      return await work(this.#change).catch(async (error: unknown) => {
+        if (isBucketError(error, 'missing')) await this.#change?.requireNewest();
+        throw error;
+      });
+    } catch (error) {
+      throw backupError(error, 'unwritable-file');
+    } finally {
+      this.#change = undefined;
+      this.#forgetList();
+    }
+  }
+
+  async #requireChangeable({ isOneLog, repairs }: ChangeOptions): Promise<void> {
+    const { bucket, signal } = this.#backup;
+    const refusal = (message: string): BackupError => new BackupError('wrong-file', message, { path: this.name });
+    const kind = await this.kind();
+    if (kind === 'one-log' && !isOneLog) throw refusal(`${this.name} is the backup of one log: name an unused address`);
+    if (kind === 'cluster' && isOneLog) {
+      throw refusal(`${this.name} is the backup of a cluster: leave out --log, or name an unused address`);
+    }
+    const { damage } = await this.#find();
+    if (isOneLog && damage !== undefined && !repairs) throw refusal(`${damage.message}: add --repair to replace it`);
+    if (!(await hasConditionalPut(bucket, { signal }))) {
+      const problem =
+        "the server lacks conditional writes (If-None-Match), so two runs could delete each other's records: upgrade it, or back up to a directory";
+      throw new BucketError('unsupported', this.name, problem);
+    }
+    // No such object exists. This finds a missing permission before the run, instead of at its end.
+    await bucket.delete(`${probePrefix}deletion`, { signal });
+  }
+
+  async *#entriesOf(copy: ListedCopy, list: BucketList, onDamage: OnDamage): AsyncGenerator<Buffer, void> {
+    this.#reader ??= new CopyReader(
+      inReadingOrder(list).map((name) => list.copies[name]!),
+      this.#backup,
+    );
+    try {
+      yield* this.#reader.entriesOf(copy, async (object, error) => {
+        if (await this.#isReplaced(object.key, list)) throw changedError(this.name);
+        await onDamage(object, error);
+      });
+    } catch (error) {
+      throw backupError(error, 'unreadable-file');
+    }
+  }
+
+  /** Readers take no lock, so a run may delete an object that they still need. */
+  async #isReplaced(key: string, { number }: BucketList): Promise<boolean> {
+    if ((await newestNumber(this.#backup)) <= number) return false;
+    return !namedKeys((await readNewestList(this.#backup)).list).has(key);
+  }
+
+  async #current(): Promise<BucketList> {
+    return this.#change?.list ?? (await this.#find()).list;
+  }
+
+  #find(): Promise<FoundList> {
+    const { bucket, signal } = this.#backup;
+    this.#access ??= checkAccess(bucket, { access: 'read', signal }, this.#backup);
+    this.#found ??= this.#access
+      .then(() => readNewestList(this.#backup))
+      .catch((error: unknown) => {
+        throw backupError(error, 'unreadable-file');
+      });
+    return this.#found;
+  }
+
+  #forgetList(): void {
+    this.#reader?.close();
+    this.#reader = undefined;
+    this.#found = undefined;
+  }
+}
+
+/** The names of the copies, first those that a restore reads, in its order. */
+function inReadingOrder({ contents, copies }: BucketList): string[] {
+  return [...new Set([...usedCopies(contents), ...Object.keys(copies)])].filter((name) => name in copies);
+}

@@ -1,0 +1,88 @@
+import { basename, dirname, join } from 'node:path';
+import { hasErrorCode } from '@commitlog/runtime';
+import type { BackupContents } from '../backup-contents.js';
+import { type BackupChange, onlyCopy } from '../backup-place.js';
+import type { BackupComponents } from '../components.js';
+import type { CopyWriter } from '../copy-writer.js';
+import { makeDirectory, unwritable } from '../files.js';
+import { DirectoryCopyWriter } from './directory-copy-writer.js';
+import { Drafts, removeCopy } from './drafts.js';
+import { keepContents, writeContents } from './list-files.js';
+
+type Components = Pick<BackupComponents, 'files' | 'clock'>;
+
+/** Changes a backup in a locked directory. Each step takes effect at once. */
+export class DirectoryChange implements BackupChange {
+  readonly #dir: string;
+  readonly #with: Components;
+  readonly #drafts: Drafts;
+  #starting: Promise<void> | undefined;
+
+  constructor(dir: string, components: Components) {
+    this.#dir = dir;
+    this.#with = components;
+    this.#drafts = new Drafts(dir, components.files);
+  }
+
+  async begin(contents?: BackupContents): Promise<void> {
+    if (contents !== undefined) await writeContents(this.#dir, contents, this.#with);
+  }
+
+  async open(copy: string): Promise<CopyWriter> {
+    if (copy === onlyCopy) return await DirectoryCopyWriter.open(this.#dir, this.#with);
+    await this.#startDrafts();
+    return await DirectoryCopyWriter.open(join(this.#dir, copy), this.#with, this.#drafts.of(basename(copy)));
+  }
+
+  async setAside(copyOrList: string): Promise<string> {
+    const { files, clock } = this.#with;
+    const parent = join(this.#dir, 'damaged');
+    const kept = join(parent, `${clock.wallMs()}-${basename(copyOrList)}`);
+    await makeDirectory(parent, this.#with);
+    try {
+      await files.rename(join(this.#dir, copyOrList), kept);
+      await files.syncDirectory(parent);
+    } catch (error) {
+      throw unwritable(error, kept);
+    }
+    // If the next copy fails, an empty directory would pass for a log that was trimmed to its end.
+    this.#drafts.forget(basename(copyOrList));
+    return kept;
+  }
+
+  /** A restore from a directory includes the records of unfinished runs. */
+  setProgressAside(): undefined {}
+
+  async remove(copy: string): Promise<void> {
+    const { files } = this.#with;
+    // A crash must not leave a part of a log in `logs`.
+    const path = dirname(copy) === 'logs' ? await this.setAside(copy) : join(this.#dir, copy);
+    try {
+      await removeCopy(path, files).catch((error: unknown) => {
+        if (!hasErrorCode(error, 'ENOTDIR')) throw error;
+        // A damaged list is a single file.
+        return files.remove(path);
+      });
+      await files.syncDirectory(dirname(path));
+    } catch (error) {
+      throw unwritable(error, path);
+    }
+  }
+
+  keep(contents: BackupContents): Promise<string> {
+    return keepContents(this.#dir, contents, this.#with);
+  }
+
+  async publish(contents?: BackupContents): Promise<void> {
+    if (contents === undefined) return;
+    await this.#startDrafts();
+    await this.#drafts.finish();
+    await writeContents(this.#dir, contents, this.#with);
+  }
+
+  /** At the first use, so that a refused run leaves the directory as it was. */
+  #startDrafts(): Promise<void> {
+    this.#starting ??= this.#drafts.start();
+    return this.#starting;
+  }
+}

@@ -1,0 +1,100 @@
+import { join } from 'node:path';
+import { type Files, type Lock, NewFiles } from '@commitlog/runtime';
+import { makeDirectory, unwritable } from '../files.js';
+
+/** The directory of a log that the backup does not have yet. */
+export interface Draft {
+  readonly dir: string;
+  /** In memory until `settle`. */
+  readonly files: Files;
+  settle(): Promise<void>;
+  /** Gives the directory its final name. Settle it and close its log first. */
+  publish(): Promise<void>;
+  /** Removes the directory instead. Close its log first. */
+  discard(): Promise<void>;
+}
+
+/** The lock of the backup covers its drafts. */
+class DraftFiles extends NewFiles {
+  override async lock(): Promise<Lock> {
+    return { release: async () => {} };
+  }
+}
+
+/**
+ * Creates the directories of new logs below `drafts`. A crash leaves no incomplete log in `logs`,
+ * so each file needs only one sync. All methods throw BackupError `unwritable-file`.
+ */
+export class Drafts {
+  readonly #backup: string;
+  readonly #dir: string;
+  readonly #logs: string;
+  readonly #files: Files;
+  /** The names in `logs`. */
+  #existing: Set<string> = new Set();
+
+  /** @param backup the locked directory of a cluster's backup */
+  constructor(backup: string, files: Files) {
+    this.#backup = backup;
+    this.#dir = join(backup, 'drafts');
+    this.#logs = join(backup, 'logs');
+    this.#files = files;
+  }
+
+  /** Removes the drafts of an earlier run. */
+  async start(): Promise<void> {
+    const files = this.#files;
+    for (const dir of [this.#dir, this.#logs]) await makeDirectory(dir, { files });
+    await this.#writing(async () => {
+      this.#existing = new Set(await files.list(this.#logs));
+      for (const name of await files.list(this.#dir)) {
+        // The user may have named a directory that has other content.
+        if (!/^(default|[0-9a-f]{32})(\.\d+)?$/.test(name)) continue;
+        await removeCopy(join(this.#dir, name), files);
+      }
+    });
+  }
+
+  /** @returns `undefined` if the directory exists in `logs` */
+  of(directory: string): Draft | undefined {
+    if (this.#existing.has(directory)) return undefined;
+    const dir = join(this.#dir, directory);
+    // The name of the draft need not be durable.
+    const files = new DraftFiles(this.#files, dir);
+    const publish = async (): Promise<void> => {
+      await this.#files.rename(dir, join(this.#logs, directory));
+      this.#existing.add(directory);
+    };
+    return {
+      dir,
+      files,
+      settle: () => this.#writing(() => files.settle()),
+      publish: () => this.#writing(publish),
+      discard: () => this.#writing(() => removeCopy(dir, this.#files)),
+    };
+  }
+
+  /** Call this when a directory has left `logs`. */
+  forget(directory: string): void {
+    this.#existing.delete(directory);
+  }
+
+  /** Makes the final names durable. */
+  async finish(): Promise<void> {
+    await this.#writing(() => this.#files.syncDirectory(this.#logs));
+    // It stays if it has other content.
+    await this.#files.removeDirectory?.(this.#dir).catch(() => {});
+  }
+
+  async #writing(write: () => Promise<void>): Promise<void> {
+    await write().catch((error: unknown) => {
+      throw unwritable(error, this.#backup);
+    });
+  }
+}
+
+/** Removes the directory of a log, with its files. */
+export async function removeCopy(dir: string, files: Files): Promise<void> {
+  for (const file of await files.list(dir)) await files.remove(join(dir, file));
+  await files.removeDirectory?.(dir);
+}

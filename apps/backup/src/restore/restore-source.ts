@@ -1,0 +1,94 @@
+import type { BackupPlace } from '../backup-place.js';
+import type { BackupComponents } from '../components.js';
+import { BackupError } from '../errors.js';
+import { unreadable } from '../files.js';
+import { isDataDirectory, logDirectoryIn } from '../log-directory.js';
+import type { SourceArchive } from './archived-copy.js';
+import { clusterInBackup } from './backup-source.js';
+import type { FoundCluster, FoundRecords } from './found-cluster.js';
+import { clusterInNodes, ownerOfSetAside, requireSameCluster } from './node-source.js';
+
+type Components = Pick<BackupComponents, 'files' | 'clock'>;
+
+/** What a new cluster is created from. */
+export interface RestoreSource extends FoundCluster {
+  /** Number of data directories. */
+  readonly nodes: number;
+  /** Whether it is the backup of one log. */
+  readonly isOneLog?: true;
+}
+
+/**
+ * Finds the logs in a backup, in the data directories of stopped nodes, or in both.
+ *
+ * @throws BackupError `usage`, `wrong-file`, `unreadable-file`; LogError
+ */
+export async function sourceIn(
+  places: readonly BackupPlace[],
+  components: Components,
+  archive?: SourceArchive,
+): Promise<RestoreSource> {
+  const nodeDirs: string[] = [];
+  const backups: (FoundCluster & { readonly dir: string })[] = [];
+  for (const [dir, place] of new Map(places.map((each) => [each.name, each]))) {
+    if (place.isLocal && (await isNode(dir, components))) nodeDirs.push(dir);
+    else backups.push({ ...(await clusterInBackup(place)), dir });
+  }
+  const [backup, second] = backups;
+  if (second !== undefined) {
+    throw new BackupError(
+      'usage',
+      `expected at most one backup, found ${backup!.dir} and ${second.dir}: name the newer one`,
+    );
+  }
+  if (nodeDirs.length === 0) return { ...backup!, nodes: 0 };
+  const cluster = await clusterInNodes(nodeDirs, components, archive);
+  const nodes = new Set(nodeDirs.map((dir) => ownerOfSetAside(dir) ?? dir)).size;
+  if (backup === undefined) return { ...cluster, nodes };
+  requireSameCluster({ ...cluster, dir: nodeDirs[0]! }, backup);
+  return { ...withBackup(cluster, backup), nodes };
+}
+
+async function isNode(dir: string, components: Components): Promise<boolean> {
+  const names = await components.files.list(dir).catch((error: unknown) => {
+    throw unreadable(error, dir);
+  });
+  if (ownerOfSetAside(dir) !== undefined) return true;
+  if (names.includes('BACKUP.json')) return false;
+  return names.includes('IDENTITY') || isDataDirectory(dir, await logDirectoryIn(dir, components));
+}
+
+/** The nodes' catalog decides which logs exist. The backup is one more copy of each. */
+function withBackup(cluster: FoundCluster, backup: FoundCluster): FoundCluster {
+  const backedUp = new Map(backup.others.map(({ log, found }) => [log.id, found]));
+  const ids = new Set(cluster.others.map(({ log }) => log.id));
+  const leftOut = backup.others
+    .filter(({ log }) => !ids.has(log.id))
+    .map(
+      ({ log }) =>
+        `the log "${log.name}" of the backup is left out: it was deleted, or is newer than the nodes' catalog`,
+    );
+  return {
+    ...cluster,
+    first: combined(cluster.first, backup.first),
+    others: cluster.others.map(({ log, found }) => ({ log, found: combined(found, backedUp.get(log.id)) })),
+    warnings: [
+      ...(cluster.warnings ?? []),
+      ...leftOut,
+      ...(backup.catalogDamage ? [backup.catalogDamage.message] : []),
+    ],
+  };
+}
+
+function combined(inNodes: FoundRecords, inBackup: FoundRecords = { copies: [] }): FoundRecords {
+  const [[replica], [copy]] = [inNodes.copies, inBackup.copies];
+  const found = { ...inNodes, unreadable: [...(inNodes.unreadable ?? []), ...(inBackup.unreadable ?? [])] };
+  if (copy === undefined) return found;
+  // A backup has no indexes of Raft. Within a term, offsets have the same order. The term of a
+  // backup without records is only an upper bound.
+  const laterTerms = replica === undefined || copy.firstOffset === copy.nextOffset ? 0 : copy.term - replica.term;
+  const isNewer = replica === undefined || (laterTerms || copy.nextOffset - replica.nextOffset) > 0;
+  if (!isNewer) return { ...found, copies: [...inNodes.copies, copy] };
+  const isEndLost = inNodes.isEndLost === true || inBackup.isEndLost === true;
+  return { ...found, copies: [copy, ...inNodes.copies], isEndLost, warnings: inBackup.warnings ?? [] };
+}

@@ -1,0 +1,237 @@
+import { ApiError } from '@commitlog/api';
+import type { Commitlog, CommitlogError, RecordBatch } from '@commitlog/client';
+import type { LogError } from '@commitlog/log';
+import { batchBytesMaxLargest, compressBatch, encodeBatch, stampBatch } from '@commitlog/record';
+import type { OpenBackup } from '../backup-place.js';
+import { isCompactedBackup } from '../compacted-copy.js';
+import type { CopyWriter } from '../copy-writer.js';
+import { BackupError } from '../errors.js';
+
+/**
+ * A log of the cluster does not continue its backup: retention has deleted the next records
+ * (`gap`), or it has others.
+ */
+export class BrokenOff extends BackupError {
+  readonly reason: 'gap' | 'other-records';
+
+  constructor(reason: BrokenOff['reason'], message: string, path: string) {
+    super('wrong-input', message, { path });
+    this.reason = reason;
+  }
+}
+
+/** What was done about damage in the backup of a log. */
+export interface Repair {
+  /** Number of records that were copied again. */
+  readonly repaired: number;
+  /** A message for each file that stays damaged. */
+  readonly damage: readonly string[];
+}
+
+/** What was added to the backup of a log. */
+export interface Update extends Repair {
+  /** Number of added records. */
+  readonly added: number;
+  /** Number of all records in the backup. */
+  readonly records: number;
+  /** Their range. Without records, both are the end of the log. */
+  readonly firstOffset: number;
+  readonly nextOffset: number;
+  /** Whether nothing can be appended to the log. */
+  readonly isClosed: boolean;
+}
+
+export interface UpdateOptions {
+  /** The id of the log, so that no other log with its name is copied. Default: any. */
+  readonly logId?: string | undefined;
+  /**
+   * Identifies the log among those of all clusters, in 32 hexadecimal digits. It is saved with the
+   * copy. Default: unknown, which matches and keeps any saved id.
+   */
+  readonly sourceId?: string | undefined;
+  /** Default: reads what a server has, and then fails unless the leader confirms the end. */
+  readonly consistency?: 'committed' | 'linearizable';
+  /** Ends after the batch that reaches this offset. Default: at the end of the log. */
+  readonly untilOffset?: number | undefined;
+  /** Whether to search all earlier records for damage, and not only the last segment. */
+  readonly repairs: boolean;
+  readonly signal: AbortSignal;
+  readonly onBatch: (batch: RecordBatch<Uint8Array>, recordsLeft: number) => void;
+}
+
+/** A deleted log is read as long as forks need its records. */
+const forkSource = true;
+
+/** The records of a log in a backup. They keep their offsets, terms and append times. */
+export class BackupLog {
+  readonly #path: string;
+  readonly #writer: CopyWriter;
+
+  private constructor(path: string, writer: CopyWriter) {
+    this.#path = path;
+    this.#writer = writer;
+  }
+
+  /** @throws LogError if the copy is too damaged to open */
+  static async open(copy: string, { place, change }: OpenBackup): Promise<BackupLog> {
+    return new BackupLog(place.pathOf(copy), await change.open(copy));
+  }
+
+  get isEmpty(): boolean {
+    return this.#writer.tail.index === this.#writer.start.index;
+  }
+
+  /** Offset of the first record. */
+  get firstOffset(): number {
+    return this.#writer.start.nextOffset;
+  }
+
+  /** Offset after the last record. */
+  get nextOffset(): number {
+    return this.#writer.tail.nextOffset;
+  }
+
+  /**
+   * Adds every record of a log that is not here yet, and verifies what was written. Damaged
+   * records are copied again.
+   *
+   * @throws BrokenOff unless the log continues this backup; BackupError `wrong-file`
+   */
+  async update(log: Commitlog, options: UpdateOptions): Promise<Update> {
+    const { logId, sourceId, consistency, untilOffset = Number.POSITIVE_INFINITY, signal, onBatch } = options;
+    await this.#requireContinuedBy(log, logId, sourceId);
+    if (sourceId !== undefined && sourceId !== this.#writer.sourceId) await this.#writer.saveSourceId(sourceId);
+    const repair = await this.#repair(log, options);
+    const before = this.isEmpty ? undefined : this.nextOffset;
+    const from = before === undefined ? 'start' : { offset: before };
+    const reading = log.read({ from, logId, forkSource, signal, ...(consistency && { consistency }) });
+    let isLastAdded = false;
+    try {
+      for await (const batch of reading.batches()) {
+        if (reading.compaction?.generation) {
+          throw new ApiError('ABORTED', 'the log became compacted during the backup: run the command again');
+        }
+        isLastAdded = false;
+        await this.#add(batch);
+        isLastAdded = true;
+        onBatch(batch, reading.lag ?? 0);
+        if (batch.nextOffset >= untilOffset) break;
+      }
+    } catch (error) {
+      // A log without a quorum returns its records before the error. A failed write is final.
+      if (isLastAdded) await this.#writer.sync();
+      throw error;
+    }
+    await this.#writer.sync();
+    signal.throwIfAborted();
+    const added = await this.#writer.verified(before ?? this.firstOffset);
+    const isClosed = reading.logClosed && reading.caughtUp;
+    const end = reading.nextOffset ?? this.nextOffset;
+    const [firstOffset, nextOffset] = this.isEmpty ? [end, end] : [this.firstOffset, this.nextOffset];
+    return { ...repair, added, records: nextOffset - firstOffset, firstOffset, nextOffset, isClosed };
+  }
+
+  /** Replaces damaged batches, as far as the cluster still has their records. */
+  async #repair(log: Commitlog, { logId, repairs, signal }: UpdateOptions): Promise<Repair> {
+    let repaired = 0;
+    const damage: string[] = [];
+    for (const file of await this.#writer.damage({ readsAll: repairs, signal })) {
+      let [fetched, offset] = [0, 0];
+      try {
+        await file.mend(async function* (before, lastIndex) {
+          offset = before.nextOffset;
+          let index = before.index + 1;
+          for await (const batch of log.read({ from: { offset }, logId, forkSource, signal }).batches()) {
+            yield storedBatch(batch, index);
+            fetched += batch.records.length;
+            if (index === lastIndex) return;
+            index += 1;
+          }
+        });
+        repaired += fetched;
+      } catch (error) {
+        const { code } = error as CommitlogError | LogError;
+        if (code !== 'OFFSET_OUT_OF_RANGE' && code !== 'mend') throw error;
+        damage.push(`${file.path} is damaged at offset ${offset}, and the cluster no longer has these records`);
+      }
+    }
+    return { repaired, damage };
+  }
+
+  /** Stores where the log continues, if the backup has no records that show it. */
+  async saveEnd(nextOffset: number, term: number): Promise<void> {
+    if (this.isEmpty && nextOffset !== this.nextOffset)
+      await this.#writer.reset({ index: 1, term, nextOffset, appendTime: 0 });
+  }
+
+  /**
+   * Checks that a log has the last record of this backup, and that none is missing in between. The
+   * id decides only if that record was trimmed, because a restored log has a new id.
+   */
+  async #requireContinuedBy(log: Commitlog, logId: string | undefined, sourceId: string | undefined): Promise<void> {
+    if (this.isEmpty) return await this.#requireEndReachedBy(log, logId);
+    const { start, tail } = this.#writer;
+    // The cluster was restored from a time before the log became compacted.
+    if (isCompactedBackup({ start, end: tail })) throw this.#brokenOff('gap', 'is the copy of a compacted log');
+    const offset = this.nextOffset - 1;
+    const { term, appendTime } = tail;
+    const found = await log.get(offset, { logId, forkSource }).catch((error: unknown) => this.#withoutLast(error));
+    if (found === undefined) {
+      if (sourceId === undefined || [undefined, sourceId].includes(this.#writer.sourceId)) return;
+      throw this.#brokenOff('other-records', 'the log that starts there is not the one that was copied');
+    }
+    if (found.term === term && found.timeMs === appendTime) return;
+    throw this.#brokenOff('other-records', `the cluster has another record at offset ${offset}`);
+  }
+
+  /** Refuses a log that would lower the stored end, because a restore would then reuse offsets. */
+  async #requireEndReachedBy(log: Commitlog, logId: string | undefined): Promise<void> {
+    if (this.nextOffset === 0) return;
+    await log.get(this.nextOffset - 1, { logId, forkSource }).catch((error: CommitlogError) => {
+      const { code, start = 0, end = 0 } = error;
+      if (code !== 'OFFSET_OUT_OF_RANGE') throw error;
+      if (start >= this.nextOffset) return;
+      throw this.#brokenOff('other-records', `the log of the cluster ends at offset ${end}`);
+    });
+  }
+
+  /** @throws BrokenOff unless the log begins exactly after the backup */
+  #withoutLast(error: unknown): undefined {
+    const { code, start = 0, end = 0 } = error as CommitlogError;
+    if (code !== 'OFFSET_OUT_OF_RANGE') throw error;
+    if (start === this.nextOffset) return undefined;
+    if (start < this.nextOffset) throw this.#brokenOff('other-records', `the log of the cluster ends at offset ${end}`);
+    throw this.#brokenOff('gap', `the cluster has deleted the records up to offset ${start - 1}`);
+  }
+
+  #brokenOff(reason: BrokenOff['reason'], why: string): BrokenOff {
+    const message = `${this.#path} ends at offset ${this.nextOffset}, and ${why}: start another backup in an empty directory or prefix`;
+    return new BrokenOff(reason, message, this.#path);
+  }
+
+  /** Adds the next records of the log. */
+  async #add(read: RecordBatch<Uint8Array>): Promise<void> {
+    const { firstOffset, term, timeMs } = read;
+    // The term of `saveEnd` may be higher than that of the first record.
+    if (this.isEmpty && (firstOffset !== this.nextOffset || term < this.#writer.tail.term)) {
+      await this.#writer.reset({ index: 1, term, nextOffset: firstOffset, appendTime: Math.max(timeMs, 0) });
+    }
+    await this.#writer.add(storedBatch(read, this.#writer.tail.index + 1));
+  }
+
+  close(): Promise<void> {
+    return this.#writer.close({ isUsable: true });
+  }
+}
+
+/** The same records always give the same bytes, which a repair relies on. */
+export function storedBatch(
+  { records, firstOffset, term, timeMs, isCompressed }: RecordBatch<Uint8Array>,
+  index: number,
+): Buffer {
+  const inputs = records.map(({ value, key, headers, producerTimeMs: time }) => ({ value, key, headers, time }));
+  const plain = encodeBatch(inputs, { batchBytesMax: batchBytesMaxLargest });
+  const batch = isCompressed ? compressBatch(plain) : plain;
+  stampBatch(batch, { index, term, baseOffset: firstOffset, appendTime: timeMs });
+  return batch;
+}

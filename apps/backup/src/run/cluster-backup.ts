@@ -1,0 +1,390 @@
+import { ApiError, partitionName } from '@commitlog/api';
+import type { Commitlog, CommitlogError, LogDescription } from '@commitlog/client';
+import { untilAborted } from '@commitlog/runtime';
+import { requireDistinct } from '../backup-check.js';
+import { type BackedUpGroup, type BackedUpLog, type BackupContents, listName } from '../backup-contents.js';
+import type { OpenBackup } from '../backup-place.js';
+import { withEarlierCopies } from '../earlier-copies.js';
+import { BackupError, type ExpectedError } from '../errors.js';
+import { BackupRun, type Outcome } from './backup-run.js';
+import { checkCluster, earlierEntries, entryIds, withCursorIds, withSourceIds } from './log-identity.js';
+import { settingsOf, type UpdatedLog } from './log-update.js';
+import { lossesOf } from './rollback.js';
+
+/** A log or a consumer group that could not be read. */
+interface Failure {
+  readonly name: string;
+  readonly error: ExpectedError;
+  /** Set if the run has copied records of the log: the offset after them. */
+  readonly nextOffset?: number;
+}
+
+export interface UpdatedBackup extends Pick<BackupContents, 'only'> {
+  readonly logs: readonly UpdatedLog[];
+  /** Number of consumer groups. */
+  readonly groups: number;
+  /** The logs that could not be read. Their earlier records stay in the backup. */
+  readonly failures: readonly Failure[];
+  /** The groups that the client may no longer read. Their earlier cursors stay in the backup. */
+  readonly groupFailures: readonly Failure[];
+  /** Names of the forks whose source the client may not read. They have only their own records. */
+  readonly partialForks: readonly string[];
+  /** Directories that may have values which their compacted log has erased since. */
+  readonly earlierCopies: readonly { readonly log: string; readonly path: string }[];
+}
+
+interface Options {
+  /** Copies only this partitioned or compacted log, and no groups. Later runs keep to that. */
+  readonly only?: string | undefined;
+  /** Whether to check all earlier records, and to replace what cannot be read or continued. */
+  readonly repairs: boolean;
+  readonly signal: AbortSignal;
+  readonly onProgress: (log: string, recordsLeft: number) => void;
+}
+
+interface Components {
+  readonly onWarning: (message: string) => void;
+  readonly askClusterId: () => Promise<string | undefined>;
+  /** Called before a list with losses replaces the last one, which is kept under a name. */
+  readonly onRollback: (losses: readonly string[], keptName: string) => void;
+}
+
+/**
+ * Adds the new records of all logs to the backup of a cluster. The first run creates it.
+ *
+ * @throws CommitlogError if the cluster does not answer; BrokenOff if the backup belongs to
+ *   another cluster; BackupError `wrong-file` if two logs share a directory
+ */
+export async function updateBackup(
+  { place, change }: OpenBackup,
+  client: Commitlog,
+  options: Options & Components,
+): Promise<UpdatedBackup> {
+  const dir = place.name;
+  const { askClusterId, onRollback, signal, repairs } = options;
+  const answerTo = <T>(request: Promise<T>): Promise<T> => untilAborted(request, signal);
+  const before = await openContents({ place, change }, options);
+  const { only } = before;
+  // Before the records, so that the backup has all records that the groups have processed.
+  let groups = only !== undefined ? [] : await answerTo(groupsOf(client));
+  const isWanted = (name: string | undefined): boolean => only === undefined || name === only;
+  const listed = (await answerTo(logsOf(client))).filter(
+    ({ name, partition, compaction }) => isWanted(partition?.name) || (compaction !== undefined && isWanted(name)),
+  );
+  const hasPartitions = listed.some(({ partition }) => partition !== undefined);
+  if (only !== undefined && listed.length === 0) {
+    throw new ApiError(
+      'LOG_NOT_FOUND',
+      `${dir} is the backup of "${only}", but this client finds no such partitioned or compacted log`,
+    );
+  }
+  const entries = earlierEntries(listed, before.logs);
+  const clusterId = await askClusterId();
+  const mayHaveGap = checkCluster(dir, before, { clusterId, entries }) === 'accepted';
+  const isSameCluster = clusterId !== undefined && clusterId === before.clusterId;
+  const owned = new Set(before.logs.flatMap(({ directory }) => directory ?? []));
+  const run = new BackupRun(
+    { entries, owned, mayHaveGap, isSameCluster, repairs, signal },
+    { ...options, client, place, change, askCluster: askClusterId },
+  );
+  await run.copy(listed);
+  const listAgain = async () => withoutRenamed(await answerTo(logsOf(client)), listed, before.logs);
+  const hasWriters = (): boolean => only === undefined && run.writers.size > 0;
+  // This ends, because a log can grow only a limited number of times.
+  do {
+    if (hasWriters()) await run.addInputs(await listAgain());
+  } while (hasPartitions && (await run.addGrowth(await listAgain())));
+  if (hasWriters()) groups = withWriters(groups, await answerTo(groupsOf(client, run.writers)));
+  const partitioned = hasPartitions
+    ? (await answerTo(partitionedLogsOf(client))).filter(({ name }) => isWanted(name))
+    : undefined;
+  const { contents, failures, known } = await answerTo(entriesAfter(run.outcomes, { before, entries }, client));
+  const deniedGroups = await deniedOf(before.groups, groups, ({ name }) => answerTo(client.groups.describe(name)));
+  const idOf = entryIds(contents, entries);
+  const withIds = (group: BackedUpGroup): BackedUpGroup => withCursorIds(group, idOf);
+  const outcomes = [...run.outcomes.values()];
+  const current = withoutLostDeadLetters(groups, outcomes).map(withIds);
+  const saved =
+    failures.length === 0
+      ? current
+      : withEarlierCursors(current, before.groups.map(withIds), completeLogs(outcomes, contents), partitioned);
+  const kept = deniedGroups.map(({ earlier }) => withIds(earlier));
+  const after = {
+    clusterId: clusterId ?? before.clusterId,
+    logs: await withEarlierCopies(withSourceIds(contents, before.logs, idOf), before.logs, place),
+    groups: [...saved, ...kept],
+    partitioned,
+    only,
+  };
+  requireDistinct(dir, after.logs);
+  const losses = lossesOf(before, after, entries);
+  if (losses.length > 0) onRollback(losses, await change.keep(before));
+  await change.publish(after);
+  const logs = outcomes.flatMap(({ updated }) => updated ?? []);
+  const partialForks = logs.filter(({ entry: { fork }, firstOffset }) => {
+    // A fork whose own first records were trimmed no longer has those of its source.
+    return fork !== undefined && !known.has(fork.source) && fork.offset > 0 && firstOffset <= fork.offset;
+  });
+  return {
+    ...{ logs, groups: groups.length, failures, groupFailures: deniedGroups, only },
+    partialForks: partialForks.map(({ entry }) => entry.name),
+    earlierCopies: after.logs.flatMap(({ name, earlierCopies = [] }) =>
+      earlierCopies.map((path) => ({ log: name, path: place.pathOf(path) })),
+    ),
+  };
+}
+
+/** The list of the last run. A repair replaces a damaged one. */
+async function openContents(
+  { place, change }: OpenBackup,
+  { repairs, only, onWarning }: Options & Components,
+): Promise<BackupContents> {
+  const dir = place.name;
+  const found = await place.contents();
+  const damage = found?.damage;
+  if (damage !== undefined) {
+    const path = damage.path!;
+    if (!repairs) throw new BackupError('wrong-file', `${damage.message}: add --repair to replace it`, { path });
+    onWarning(`the list of logs is written again. The damaged one is ${await change.setAside(listName)}`);
+  }
+  const isNew = found === undefined || (damage !== undefined && found.logs.length === 0);
+  const contents = isNew ? { logs: [], groups: [], only } : found;
+  if (only !== undefined && contents.only !== only) {
+    const what = contents.only === undefined ? 'all logs' : `"${contents.only}"`;
+    throw new BackupError(
+      'wrong-file',
+      `${dir} is the backup of ${what}: leave out --log, or name an empty directory or prefix`,
+      { path: dir },
+    );
+  }
+  // A run repairs duplicate ids and names, but cannot separate the records of two logs.
+  requireDistinct(dir, contents.logs, ['directory']);
+  // From now on, this is the backup of a cluster, also if this run is interrupted.
+  if (found === undefined || damage !== undefined) await change.begin(contents);
+  return contents;
+}
+
+/** The list of logs after a run, its failures, and the ids of all logs that it has seen. */
+async function entriesAfter(
+  outcomes: ReadonlyMap<string, Outcome>,
+  { before, entries }: { readonly before: BackupContents; readonly entries: ReadonlyMap<string, BackedUpLog> },
+  client: Commitlog,
+): Promise<{ readonly contents: BackedUpLog[]; readonly failures: Failure[]; readonly known: ReadonlySet<string> }> {
+  const contents: BackedUpLog[] = [];
+  const failures: Failure[] = [];
+  /** The logs that this run does not find, by id, with their entries in the last run. */
+  const missing = new Map<string, BackedUpLog | undefined>();
+  for (const old of before.logs) if (!outcomes.has(old.id)) missing.set(old.id, old);
+  const fail = (log: LogDescription, old: BackedUpLog | undefined, error: ExpectedError): void => {
+    failures.push({ name: log.name, error });
+    if (old !== undefined) contents.push(keptEntry(log, old));
+  };
+  for (const { log, updated, error } of outcomes.values()) {
+    if (updated !== undefined) contents.push(updated.entry);
+    if (error === undefined) continue;
+    if (updated !== undefined) failures.push({ name: log.name, error, nextOffset: updated.entry.nextOffset });
+    else if (error.code === 'LOG_NOT_FOUND') missing.set(log.id, entries.get(log.id));
+    else fail(log, entries.get(log.id), error);
+  }
+  // A missing log was deleted, unless a second list has its id.
+  const renamed = missing.size === 0 ? [] : (await logsOf(client)).filter(({ id }) => missing.has(id));
+  for (const log of renamed) {
+    const message = 'it was renamed or undeleted during this run: run the command again';
+    fail(log, missing.get(log.id), new ApiError('LOG_NOT_FOUND', message));
+  }
+  const listed = [...Array.from(outcomes.values(), ({ log }) => log), ...renamed];
+  const known = new Set(listed.map(({ id }) => id));
+  const unlisted = before.logs.filter(({ id }) => !known.has(id));
+  for (const denied of await deniedOf(unlisted, listed, (log) => tryToRead(log, client))) {
+    contents.push(denied.earlier);
+    failures.push(denied);
+    known.add(denied.earlier.id);
+  }
+  return { contents, failures, known };
+}
+
+/** The logs of a second list that have kept their names, or whose ids and names are both new. */
+function withoutRenamed(
+  second: readonly LogDescription[],
+  first: readonly LogDescription[],
+  before: readonly BackedUpLog[],
+): readonly LogDescription[] {
+  const names = new Map(first.map(({ id, name }) => [id, name]));
+  const taken = new Set([...first, ...before].flatMap(({ id, name }) => [id, name]));
+  return second.filter(({ id, name }) => names.get(id) === name || !(taken.has(id) || taken.has(name)));
+}
+
+/** Adds transforms that began during the run. A restore takes their cursors from their results. */
+function withWriters(known: readonly BackedUpGroup[], writers: readonly BackedUpGroup[]): readonly BackedUpGroup[] {
+  const groups = new Map(known.map((group) => [group.name, group]));
+  for (const { name, createTimeMs, outputs } of writers) {
+    const group: BackedUpGroup = groups.get(name) ?? { name, createTimeMs, cursors: {} };
+    groups.set(name, { ...group, outputs: { ...outputs, ...group.outputs } });
+  }
+  return [...groups.values()];
+}
+
+/** Keeps a restore from moving a cursor past records whose dead letters were not copied. */
+function withoutLostDeadLetters(
+  groups: readonly BackedUpGroup[],
+  outcomes: readonly Outcome[],
+): readonly BackedUpGroup[] {
+  const lost = outcomes.filter(({ error, log }) => error !== undefined && log.deadLettersOf !== undefined);
+  const inputs = new Set(lost.flatMap(({ log }) => [log.deadLettersOf, log.id]));
+  return groups.map(({ resetEpochs = {}, ...group }) => {
+    return { ...group, resetEpochs: Object.fromEntries(Object.entries(resetEpochs).filter(([id]) => !inputs.has(id))) };
+  });
+}
+
+/**
+ * The entry of a log that could not be read: its current name and settings, and its earlier
+ * records. A restored log keeps its former id until a run has compared the records.
+ */
+function keptEntry(log: LogDescription, { id, directory, nextOffset, term, isClosed }: BackedUpLog): BackedUpLog {
+  const records = { ...(directory !== undefined && { directory }), nextOffset, term, ...(isClosed && { isClosed }) };
+  return { ...settingsOf(log), id, ...records };
+}
+
+/**
+ * Finds the logs or groups of the last run that the client may no longer read. The cluster omits
+ * them from its lists, like deleted ones, but a restore must still create them.
+ */
+async function deniedOf<T extends { readonly name: string }>(
+  before: readonly T[],
+  listed: readonly { readonly name: string }[],
+  use: (earlier: T) => Promise<unknown>,
+): Promise<readonly (Failure & { readonly earlier: T })[]> {
+  const names = new Set(listed.map(({ name }) => name));
+  const denied: (Failure & { readonly earlier: T })[] = [];
+  for (const earlier of before.filter(({ name }) => !names.has(name))) {
+    await use(earlier).catch((error: CommitlogError) => {
+      if (error.code === 'PERMISSION_DENIED') denied.push({ name: earlier.name, error, earlier });
+      else if (!['LOG_NOT_FOUND', 'GROUP_NOT_FOUND', 'UNSUPPORTED'].includes(error.code)) throw error;
+    });
+  }
+  return denied;
+}
+
+/** Needs only the permission `consume`, like the backup. Describing a log needs `admin`. */
+async function tryToRead({ name, id }: BackedUpLog, client: Commitlog): Promise<void> {
+  const log = client.log(name);
+  try {
+    await log.get(0, { logId: id, forkSource: true });
+  } catch (error) {
+    if ((error as CommitlogError).code !== 'OFFSET_OUT_OF_RANGE') throw error;
+  } finally {
+    await log.close();
+  }
+}
+
+/**
+ * A log that was not copied may have results or dead letters of a group. After a restore, the group
+ * must process their records again. A transform whose own logs are complete keeps its cursor.
+ */
+function withEarlierCursors(
+  groups: readonly BackedUpGroup[],
+  earlier: readonly BackedUpGroup[],
+  complete: readonly BackedUpLog[],
+  partitioned: readonly LogDescription[] = [],
+): BackedUpGroup[] {
+  const cursorsOf = new Map(earlier.map(({ name, cursors }) => [name, cursors]));
+  const ids = new Set(complete.map(({ id }) => id));
+  const names = new Set(complete.map(({ name }) => name));
+  for (const { name, partitions: length = 0 } of partitioned) {
+    if (Array.from({ length }, (_, index) => partitionName(name, index)).every((each) => names.has(each)))
+      names.add(name);
+  }
+  return groups.map((group) => {
+    const before = cursorsOf.get(group.name);
+    const cursors = Object.entries(group.cursors).map(([log, cursor]) => {
+      const isComplete = ids.has(log) && names.has(group.outputs?.[log] ?? '');
+      return [log, isComplete ? cursor : Math.min(cursor, before?.[log] ?? 0)];
+    });
+    const kept = Object.fromEntries(cursors);
+    // Metadata belongs to the offset that it was committed with.
+    const metadata = Object.entries(group.metadata ?? {}).filter(([log]) => kept[log] === group.cursors[log]);
+    return { ...group, cursors: kept, ...(group.metadata && { metadata: Object.fromEntries(metadata) }) };
+  });
+}
+
+/** The logs that a run has copied to their ends, together with their dead letters. */
+function completeLogs(outcomes: readonly Outcome[], contents: readonly BackedUpLog[]): readonly BackedUpLog[] {
+  const copied = new Set(outcomes.filter(({ error }) => error === undefined).map(({ log }) => log.id));
+  const failed = [...outcomes.map(({ log }) => log), ...contents].filter(({ id }) => !copied.has(id));
+  const withoutDeadLetters = new Set(failed.map(({ deadLettersOf }) => deadLettersOf));
+  return contents.filter(({ id }) => copied.has(id) && !withoutDeadLetters.has(id));
+}
+
+/** `default` first. */
+async function logsOf(client: Commitlog): Promise<readonly LogDescription[]> {
+  // By id, because a log that is renamed between two pages of the list is on both.
+  const found = new Map<string, LogDescription>();
+  try {
+    // Forks need the first records of other logs, also of deleted ones.
+    for await (const log of client.logs.list({ forkSources: true })) found.set(log.id, log);
+  } catch (error) {
+    if ((error as CommitlogError).code !== 'UNSUPPORTED') throw error;
+    // A cluster of an earlier release has no other log.
+    const settings = { replicas: 3, retention: {}, createTimeMs: 0, contentType: 'application/octet-stream' };
+    return [{ name: 'default', id: 'default', state: 'active', ...settings }];
+  }
+  return [...found.values()].sort((one, other) => Number(other.name === 'default') - Number(one.name === 'default'));
+}
+
+async function partitionedLogsOf({ logs }: Commitlog): Promise<readonly LogDescription[]> {
+  const found: LogDescription[] = [];
+  for await (const log of logs.list({ partitioned: true })) found.push(log);
+  return found;
+}
+
+async function groupsOf({ groups }: Commitlog, only?: ReadonlySet<string>): Promise<readonly BackedUpGroup[]> {
+  const found: BackedUpGroup[] = [];
+  try {
+    for await (const { name, createTimeMs } of groups.list()) {
+      if (only?.has(name) === false) continue;
+      const described = await groups.describe(name, { lag: false }).catch((error: CommitlogError) => {
+        // It was deleted a moment ago.
+        if (error.code === 'GROUP_NOT_FOUND') return { logs: [] };
+        throw error;
+      });
+      const cursors = Object.fromEntries(described.logs.map(({ logId, cursor }) => [logId, cursor]));
+      const epochs = described.logs.flatMap(({ logId, resetEpoch }) =>
+        resetEpoch === undefined ? [] : [[logId, resetEpoch]],
+      );
+      const outputs = described.logs.flatMap(({ logId, outputLog }) =>
+        outputLog === undefined ? [] : [[logId, outputLog]],
+      );
+      const replays = described.logs.flatMap(({ logId, takesReplays }) => (takesReplays ? [[logId, true]] : []));
+      const ends = described.logs.flatMap(({ replayEnds = {} }) => Object.entries(replayEnds));
+      const repeats = described.logs.flatMap(({ logId, isRepeating }) => (isRepeating ? [[logId, true]] : []));
+      const superseded = described.logs.flatMap(({ supersededLetters = {} }) => Object.entries(supersededLetters));
+      const restored = described.logs.flatMap(({ logId, restoredResults, restoredShares }) => {
+        const shares = restoredShares?.map(({ partition, count, nextOffset }) => [
+          count === undefined ? partition : `${partition}/${count}`,
+          nextOffset,
+        ]);
+        return restoredResults === undefined ? [] : [[logId, shares ? Object.fromEntries(shares) : restoredResults]];
+      });
+      const metadata = described.logs.flatMap((log) => (log.metadata === undefined ? [] : [[log.logId, log.metadata]]));
+      found.push({
+        name,
+        createTimeMs,
+        ...('subscriptions' in described && { subscriptions: described.subscriptions }),
+        cursors,
+        resetEpochs: Object.fromEntries(epochs),
+        outputs: Object.fromEntries(outputs),
+        ...(replays.length > 0 && { takesReplays: Object.fromEntries(replays) }),
+        ...(ends.length > 0 && { replayEnds: Object.fromEntries(ends) }),
+        ...(repeats.length > 0 && { repeats: Object.fromEntries(repeats) }),
+        ...(superseded.length > 0 && { supersededLetters: Object.fromEntries(superseded) }),
+        ...(restored.length > 0 && { restoredResults: Object.fromEntries(restored) }),
+        ...(metadata.length > 0 && { metadata: Object.fromEntries(metadata) }),
+        ...('expires' in described && { expires: described.expires }),
+      });
+    }
+  } catch (error) {
+    // A cluster of an earlier release has no groups.
+    if ((error as CommitlogError).code !== 'UNSUPPORTED') throw error;
+  }
+  return found;
+}

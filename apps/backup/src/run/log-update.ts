@@ -1,0 +1,138 @@
+import type { Commitlog, LogDescription } from '@commitlog/client';
+import type { BackedUpLog } from '../backup-contents.js';
+import { copyNamed, type OpenBackup } from '../backup-place.js';
+import { BackupError } from '../errors.js';
+import { isDamage } from '../log-copy.js';
+import { BackupLog, BrokenOff, type Update, type UpdateOptions } from './backup-log.js';
+import { CompactedBackup } from './compacted-backup.js';
+import { withoutStaleProgress } from './stale-progress.js';
+
+/** A log whose new records were added. */
+export interface UpdatedLog extends Omit<Update, 'nextOffset' | 'isClosed'> {
+  /** Its entry in the list of logs. */
+  readonly entry: BackedUpLog;
+}
+
+export interface LogToUpdate extends Omit<UpdateOptions, 'logId' | 'sourceId'> {
+  readonly log: LogDescription;
+  /** Its last entry. */
+  readonly old: BackedUpLog | undefined;
+  /** The directories of all entries of the last run. */
+  readonly owned: ReadonlySet<string>;
+  /** False if a gap could also mean that this is another cluster. */
+  readonly mayHaveGap: boolean;
+  /** Whether the cluster has the id that the backup has stored. */
+  readonly isSameCluster: boolean;
+}
+
+export interface LogUpdateComponents extends OpenBackup {
+  readonly client: Commitlog;
+  readonly onWarning: (message: string) => void;
+}
+
+/**
+ * Adds the new records of one log to the backup of a cluster, in a directory that it continues.
+ *
+ * @throws CommitlogError; BrokenOff; BackupError `wrong-file` if its directory is damaged
+ */
+export async function updateLog(toUpdate: LogToUpdate, components: LogUpdateComponents): Promise<UpdatedLog> {
+  const { log, old, owned } = toUpdate;
+  const settings = settingsOf(log);
+  if (log.state === 'created') {
+    const entry = { ...settings, nextOffset: 0, term: 1 };
+    return { entry, added: 0, records: 0, firstOffset: 0, repaired: 0, damage: [] };
+  }
+  const source = components.client.log(log.name);
+  try {
+    for (const directory of directoriesFor(log.id, old?.directory, owned)) {
+      const attempt = async (): Promise<Update> => {
+        const backup = await open(directory, toUpdate, components);
+        try {
+          return await backup.update(source, { ...toUpdate, logId: log.id });
+        } finally {
+          await backup.close();
+        }
+      };
+      try {
+        const { nextOffset, isClosed, ...update } = await withoutStaleProgress(
+          copyNamed(directory),
+          attempt,
+          components,
+        );
+        const term = Math.max(source.cluster.term, 1);
+        return { ...update, entry: { ...settings, directory, nextOffset, term, ...(isClosed && { isClosed }) } };
+      } catch (error) {
+        if (!(error instanceof BrokenOff)) throw error;
+        requireNewStart(error, directory, toUpdate, components);
+      }
+    }
+  } finally {
+    await source.close();
+  }
+  throw new Error(`unreachable: an empty directory fits every log, also ${log.name}`);
+}
+
+export function settingsOf(log: LogDescription): Omit<BackedUpLog, 'nextOffset' | 'term'> {
+  const { state: _, ...settings } = log;
+  return { ...settings, replicas: log.replicas as BackedUpLog['replicas'] };
+}
+
+/** A repair replaces a directory that cannot be opened with an empty one. */
+async function open(
+  directory: string,
+  { log, repairs }: LogToUpdate,
+  { place, change, onWarning }: LogUpdateComponents,
+): Promise<BackupLog | CompactedBackup> {
+  const copy = copyNamed(directory);
+  const path = place.pathOf(copy);
+  const format = log.compaction === undefined ? BackupLog : CompactedBackup;
+  try {
+    return await format.open(copy, { place, change });
+  } catch (cause) {
+    if (!isDamage(cause)) throw cause;
+    if (!repairs) {
+      const message = `${cause.path ?? path} is damaged or missing: add --repair to copy the log again`;
+      throw new BackupError('wrong-file', message, { path, cause });
+    }
+    onWarning(`the log "${log.name}" is copied again. Its damaged files are in ${await change.setAside(copy)}`);
+    return await format.open(copy, { place, change });
+  }
+}
+
+/**
+ * Checks that a log may start in another directory, while its earlier records stay where they are.
+ * Other records are an error only in the log's own directory.
+ */
+function requireNewStart(
+  error: BrokenOff,
+  directory: string,
+  { log, old, mayHaveGap, isSameCluster, repairs }: LogToUpdate,
+  { onWarning }: LogUpdateComponents,
+): void {
+  const isOwn = log.name === 'default' || (old?.id === log.id && directory === old.directory);
+  if (!isOwn || (error.reason === 'gap' && mayHaveGap)) return;
+  if (!isSameCluster) throw error;
+  if (!repairs) {
+    const advice = 'If the log has lost records and continues without them, add --repair instead';
+    throw new BrokenOff(error.reason, `${error.message}. ${advice}`, error.path!);
+  }
+  onWarning(
+    `the log "${log.name}" differs from its backup, and is copied again. The earlier records stay in ${error.path}`,
+  );
+}
+
+/**
+ * The directory of the last run, then others up to an unused one. These contain the id of the log,
+ * so no other log chooses them. But a restored log may already own one, so `owned` is skipped.
+ */
+function* directoriesFor(
+  id: string,
+  last: string | undefined,
+  owned: ReadonlySet<string>,
+): Generator<string, void, undefined> {
+  if (last !== undefined) yield last;
+  for (let part = 1; ; part += 1) {
+    const directory = part === 1 ? id : `${id}.${part}`;
+    if (!owned.has(directory)) yield directory;
+  }
+}
