@@ -87,6 +87,14 @@ export type CommitlogErrorCode =
  */
 export type AppendOutcome = 'not-applied' | 'unknown';
 
+/**
+ * Why archived records cannot be read. `unavailable`: the bucket is down or slow, or denies access.
+ * `damaged`: an object is missing or damaged, and `continueAt` is the offset after its records.
+ */
+export type ArchiveProblem =
+  | { readonly problem: 'unavailable' }
+  | { readonly problem: 'damaged'; readonly continueAt: number };
+
 /** The values behind an error. */
 export interface CommitlogErrorValues {
   readonly outcome?: AppendOutcome | undefined;
@@ -98,6 +106,7 @@ export interface CommitlogErrorValues {
   readonly end?: number | undefined;
   readonly partition?: number | undefined;
   readonly logWentBack?: boolean | undefined;
+  readonly archive?: ArchiveProblem | undefined;
   readonly cause?: unknown;
 }
 
@@ -128,14 +137,16 @@ export class CommitlogError extends Error {
    * ones get their offsets. Do not continue at `offset`.
    */
   declare readonly logWentBack?: boolean;
+  /** For `UNAVAILABLE`: the servers respond, but cannot read the log's archive. */
+  declare readonly archive?: ArchiveProblem;
 
   constructor(code: CommitlogErrorCode, message: string, values: CommitlogErrorValues = {}) {
     super(message, values.cause === undefined ? undefined : { cause: values.cause });
     this.name = 'CommitlogError';
     this.code = code;
     this.retryable = values.retryable ?? false;
-    const { outcome, offset, expected, actual, start, end, partition, logWentBack } = values;
-    const all = { outcome, offset, expected, actual, start, end, partition, logWentBack };
+    const { outcome, offset, expected, actual, start, end, partition, logWentBack, archive } = values;
+    const all = { outcome, offset, expected, actual, start, end, partition, logWentBack, archive };
     // Set only existing values, so that a printed error shows no others.
     for (const [name, value] of Object.entries(all)) {
       if (value !== undefined) Object.defineProperty(this, name, { value, enumerable: true });

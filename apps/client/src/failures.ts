@@ -1,7 +1,13 @@
 import { inspect } from 'node:util';
 import { ApiError, type ApiErrorCode } from '@commitlog/api/client';
 import { BatchError, batchBytesMaxLargest, encodeBatch, type RecordInput } from '@commitlog/record';
-import { type AppendOutcome, CommitlogError, type CommitlogErrorCode, type CommitlogErrorValues } from './errors.js';
+import {
+  type AppendOutcome,
+  type ArchiveProblem,
+  CommitlogError,
+  type CommitlogErrorCode,
+  type CommitlogErrorValues,
+} from './errors.js';
 
 /** Server error codes and their codes in this library. All others are `INTERNAL`. */
 const codes: Partial<Record<ApiErrorCode, CommitlogErrorCode>> = {
@@ -98,9 +104,16 @@ export function toCommitlogError(
     start: numberOf('start'),
     end: numberOf('end'),
     logWentBack: cause.metadata.problem === 'went-back' || undefined,
+    archive: archiveProblemOf(cause),
     ...values,
     cause,
   });
+}
+
+/** `undefined` if the archive is not the cause, or the server runs an earlier release. */
+export function archiveProblemOf({ metadata }: ApiError): ArchiveProblem | undefined {
+  if (metadata.archive === 'damaged') return { problem: 'damaged', continueAt: Number(metadata.continue_at) };
+  return metadata.archive === undefined ? undefined : { problem: 'unavailable' };
 }
 
 /** The error for an append that a server refused. */

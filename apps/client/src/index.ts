@@ -12,7 +12,13 @@
  * @packageDocumentation
  */
 export type { Cluster, ClusterServer } from './cluster/directory.js';
-export { type AppendOutcome, CommitlogError, type CommitlogErrorCode, type CommitlogErrorValues } from './errors.js';
+export {
+  type AppendOutcome,
+  type ArchiveProblem,
+  CommitlogError,
+  type CommitlogErrorCode,
+  type CommitlogErrorValues,
+} from './errors.js';
 export { connect } from './node/connect.js';
 export { bytes, type Codec, json, text } from './public/codec.js';
 export type {

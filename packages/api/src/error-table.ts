@@ -169,7 +169,11 @@ export const errorTable: Readonly<Record<ApiErrorCode, ErrorKind>> = {
   OUT_OF_RANGE: kind('OUT_OF_RANGE', 'no', 'the position is beyond the end'),
   UNIMPLEMENTED: kind('UNIMPLEMENTED', 'no', 'the server does not have this method'),
   INTERNAL: kind('INTERNAL', 'idempotent', "a defect of the server; `id` identifies the entry in the server's log"),
-  UNAVAILABLE: kind('UNAVAILABLE', 'idempotent', 'there is no connection, or it was lost'),
+  UNAVAILABLE: kind(
+    'UNAVAILABLE',
+    'idempotent',
+    'there is no connection, or it was lost; or the archive cannot be read: `archive` is `unavailable` or `damaged`, and records continue at `continue_at` after damage',
+  ),
   DATA_LOSS: kind('DATA_LOSS', 'no', 'the data is damaged on every replica'),
   UNAUTHENTICATED: kind('UNAUTHENTICATED', 'no', 'the certificate proves no identity, or more than one'),
 };

@@ -72,7 +72,8 @@ export type ReplicatedLogErrorCode =
   | 'unconfirmed'
   /**
    * The requested batches cannot be read on this member, and are being fetched from the others. Try
-   * again, or read from another member. For archived records, the message names their object.
+   * again, or read from another member. For archived records, the message names their object, and
+   * `continueAt` is the offset after it.
    */
   | 'damaged'
   /**
@@ -97,6 +98,8 @@ export interface ReplicatedLogErrorFields {
   readonly end?: number;
   /** The bucket has failed, and not the Raft group. */
   readonly isOfBucket?: boolean;
+  /** The offset after a missing or damaged object of the archive. */
+  readonly continueAt?: number;
 }
 
 /**
@@ -113,6 +116,7 @@ export class ReplicatedLogError extends Error implements ReplicatedLogErrorField
   declare readonly first?: number;
   declare readonly end?: number;
   declare readonly isOfBucket?: boolean;
+  declare readonly continueAt?: number;
 
   constructor(
     code: ReplicatedLogErrorCode,

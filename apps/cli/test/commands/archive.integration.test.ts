@@ -2,8 +2,9 @@ import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { SimulatedBucket } from '@commitlog/bucket/simulated';
+import { connect } from '@commitlog/client';
 import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { lastLine, scratch, typed } from '../command-line.js';
 import { startedAt, valuesOf } from '../restored-node.js';
 
@@ -105,4 +106,32 @@ it('restores archived records from a backup, from nodes, and from both', async (
   for (const target of [`rest --source-archive ${url}`, 'disk --source-archive none']) {
     expect((await restore(`second ${target} --skip-damaged --keep newest`)).out).toMatch(/orders +1 +3 /);
   }
+});
+
+/** A node with three archived records and a local one, of which it has read none. */
+async function withArchivedLog() {
+  const { bucket, first, run, restore, start } = await withBucket();
+  await first.client.logs.create('orders', { archive: { after: '1d' } });
+  await first.client.logs.change('orders', { archive: false });
+  for (const value of ['water', 'tea', 'milk']) await first.client.log('orders').append(value);
+  await run('backup backup');
+  await first.stop();
+  await restore(`backup second --archive ${url}`);
+  const node = await start('second');
+  await node.client.log('orders').append('bread');
+  return { bucket, run, node, key: [...bucket.objects.keys()].find((each) => each.includes('/logs/'))! };
+}
+
+it('tells a reader whether the archive is down or damaged, and where records continue', async () => {
+  const { bucket, node, key } = await withArchivedLog();
+  const hasty = await connect({ servers: [node.agent.address], insecure: true, deadlineMs: 1000 });
+  onTestFinished(() => hasty.close());
+  bucket.faultOf = () => 'deny';
+  const outage = { code: 'UNAVAILABLE', retryable: true, archive: { problem: 'unavailable' } };
+  await expect(hasty.log('orders').get(1)).rejects.toMatchObject(outage);
+  bucket.faultOf = () => undefined;
+  bucket.objects.delete(key);
+  const damage = { code: 'UNAVAILABLE', archive: { problem: 'damaged', continueAt: 3 } };
+  await expect(node.client.log('orders').get(1)).rejects.toMatchObject({ ...damage, offset: 1 });
+  await expect(valuesOf(node, 'orders')).rejects.toMatchObject(damage);
 });

@@ -242,8 +242,8 @@ export class PartitionsReading<T> implements PartitionedReading<T> {
   };
 
   #failed(partition: number, cause: CommitlogError): never {
-    const { code, message, retryable, offset, start, end, logWentBack } = cause;
-    const values = { retryable, offset, start, end, logWentBack, partition, cause };
+    const { code, message, retryable, offset, start, end, logWentBack, archive } = cause;
+    const values = { retryable, offset, start, end, logWentBack, archive, partition, cause };
     const { name } = this.#init;
     const isDenied = code === 'PERMISSION_DENIED' && message.includes(`"${name}/${partition}"`);
     const advice = isDenied ? missingRuleText(name) : '';

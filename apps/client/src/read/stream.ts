@@ -12,7 +12,7 @@ import {
 import { bufferOf, type Clock, type Random, sleep } from '@commitlog/runtime';
 import type { Directory } from '../cluster/directory.js';
 import { CommitlogError } from '../errors.js';
-import { isPassing, toCommitlogError } from '../failures.js';
+import { archiveProblemOf, isPassing, toCommitlogError } from '../failures.js';
 import type { ReadFrom } from '../public/reading.js';
 import type { BatchPlace } from '../public/record.js';
 import type { LogCalls } from '../shared/shared-calls.js';
@@ -325,6 +325,11 @@ export class BatchStream {
     if (failure.code !== 'DEADLINE_EXCEEDED') this.#trouble = failure;
     const trouble = this.#trouble ?? failure;
     const leftMs = this.#leftMs();
+    const archive = archiveProblemOf(trouble);
+    // All servers read the same object, so another attempt cannot help against damage.
+    if (archive?.problem === 'damaged' || (archive !== undefined && leftMs <= 0)) {
+      throw toCommitlogError(trouble, { retryable: true, offset: nextOffset });
+    }
     if (leftMs <= 0) {
       // Records before a known end may be unreadable for another reason, such as their bucket.
       const isBehind = nextOffset !== undefined && nextOffset < (this.endOffset ?? 0);

@@ -14,6 +14,7 @@ import {
 import type { ReadFrom } from '@commitlog/replicated-log';
 import type { Call } from '../calls/call.js';
 import type { ReadOptions, Slice } from '../calls/read-types.js';
+import { archiveDamaged } from '../routing/errors.js';
 
 export interface ForkReadsComponents {
   /** Reads the records that a log stores itself. */
@@ -84,6 +85,10 @@ export class ForkRead {
             if (next >= end) break;
           }
         } catch (error) {
+          // The source's object may end after the point at which the fork leaves it.
+          if (error instanceof ApiError && Number(error.metadata.continue_at) > end) {
+            throw archiveDamaged(error.message, end, error);
+          }
           if (!isOutOfRange(error) || error.metadata.problem === 'went-back') throw error;
           // The source was trimmed meanwhile. Its later offsets are not those of the fork.
           throw offsetOutOfRange(next, { start: Math.min(Number(error.metadata.start), end), end: whole.end });

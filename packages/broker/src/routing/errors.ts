@@ -31,8 +31,9 @@ export function toApiError(error: unknown): unknown {
     case 'not-applied':
     case 'metadata-mismatch':
     case 'unconfirmed':
+      if (!error.isOfBucket) return new ApiError('NO_LEADER', message, { ...values, retryAfterMs });
       // After `UNAVAILABLE`, a read goes to another replica, which may still reach the bucket.
-      return new ApiError(error.isOfBucket ? 'UNAVAILABLE' : 'NO_LEADER', message, { ...values, retryAfterMs });
+      return new ApiError('UNAVAILABLE', message, { ...values, retryAfterMs, metadata: { archive: 'unavailable' } });
     case 'no-space':
       return new ApiError('NO_SPACE', message, values);
     case 'overloaded':
@@ -54,7 +55,8 @@ export function toApiError(error: unknown): unknown {
     case 'out-of-range':
       return offsetOutOfRange(error.requested ?? 0, { start: error.first ?? 0, end: error.end ?? 0 });
     case 'damaged':
-      return new ApiError('UNAVAILABLE', message, values);
+      if (error.continueAt === undefined) return new ApiError('UNAVAILABLE', message, values);
+      return archiveDamaged(message, error.continueAt, cause);
     case 'invalid':
       return new ApiError('INVALID_REQUEST', message, {
         ...values,
@@ -65,6 +67,11 @@ export function toApiError(error: unknown): unknown {
     case 'failed':
       return new ApiError('NODE_FAILED', message, values);
   }
+}
+
+/** The error for a missing or damaged object, whose records end before `continueAt`. */
+export function archiveDamaged(message: string, continueAt: number, cause: unknown): ApiError {
+  return new ApiError('UNAVAILABLE', message, { cause, metadata: { archive: 'damaged', continue_at: continueAt } });
 }
 
 /** Converts the errors of a replica on this node. */

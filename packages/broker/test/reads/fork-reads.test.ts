@@ -68,3 +68,11 @@ it('finds the start of an archived source without reading its first batch', asyn
   );
   expect((await forkRead.inherited(fork).next()).value).toMatchObject({ nextOffset: 400 });
 });
+
+it('continues at its own records after a damaged object of the source', async () => {
+  const reading = read(({ from }) => {
+    if (from === 'start') return [0, 9000];
+    throw new ApiError('UNAVAILABLE', 'damaged', { metadata: { archive: 'damaged', continue_at: 5000 } });
+  });
+  await expect(reading).rejects.toMatchObject({ metadata: { archive: 'damaged', continue_at: '1000' } });
+});

@@ -2,6 +2,7 @@ import { setMaxListeners } from 'node:events';
 import { type Bucket, BucketError, isBucketError, type RetrySettings, withRetries } from '@commitlog/bucket';
 import { type Clock, type Logger, type Random, untilAborted } from '@commitlog/runtime';
 import { closed, ReplicatedLogError } from '../errors.js';
+import { nextOffsetInKey } from './object-format.js';
 
 export interface ArchiveBucketComponents {
   /** Rejects while the node has no bucket, or does not know that it is the right one. */
@@ -102,8 +103,7 @@ export class ArchiveBucket {
       if (error.code === 'temporary') this.#pauseAfter(error, key, beganMs);
       if (error.code !== 'missing' && error.code !== 'damaged') throw this.#failed(this.#reads, error);
       this.counts.failures += 1;
-      const message = `archived records cannot be read: ${error.message}. Put a copy of the object back, or trim the log up to the offset in its name`;
-      throw new ReplicatedLogError('damaged', message, { cause: error });
+      throw damagedObject(key, error);
     }
   }
 
@@ -200,6 +200,14 @@ export class ArchiveBucket {
 /** Whether `read` has found an object missing or damaged. */
 export function isDamage(error: unknown): error is ReplicatedLogError & { readonly cause: BucketError } {
   return error instanceof ReplicatedLogError && isBucketError(error.cause, 'missing', 'damaged');
+}
+
+function damagedObject(key: string, cause: BucketError): ReplicatedLogError {
+  const continueAt = nextOffsetInKey(key);
+  // Only a listing has no offset. Without an object, the whole bucket is the problem.
+  if (continueAt === undefined) return unavailable(cause.message);
+  const message = `archived records cannot be read: ${cause.message}. Put a copy of the object back, or trim the log before offset ${continueAt}`;
+  return new ReplicatedLogError('damaged', message, { cause, continueAt });
 }
 
 /** Never `out-of-range`, after which consumers would skip the records. */

@@ -23,9 +23,14 @@ export class ObjectKeys {
 
   /** `undefined` for a key that Commitlog has not made. */
   nextOffsetOf(key: string): number | undefined {
-    const digits = /^(\d{20})-[0-9a-f]{32}$/.exec(key.slice(this.prefix.length))?.[1];
-    return digits === undefined ? undefined : Number(digits);
+    return key.includes('/', this.prefix.length) ? undefined : nextOffsetInKey(key);
   }
+}
+
+/** The offset after the records of an object, from its key. */
+export function nextOffsetInKey(key: string): number | undefined {
+  const digits = /\/(\d{20})-[0-9a-f]{32}$/.exec(key)?.[1];
+  return digits === undefined ? undefined : Number(digits);
 }
 
 export function encodeIndex(objects: readonly ArchivedObject[]): Buffer {

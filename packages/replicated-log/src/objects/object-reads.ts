@@ -131,5 +131,5 @@ function pieceOf(
 function requireNoGap(reached: number, next: number): void {
   if (next <= reached) return;
   const message = `the archive names no object for the offsets from ${reached} to before ${next}: restore a backup, or trim the log past them`;
-  throw new ReplicatedLogError('damaged', message);
+  throw new ReplicatedLogError('damaged', message, { continueAt: next });
 }
