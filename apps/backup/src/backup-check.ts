@@ -1,5 +1,5 @@
 import type { Finding, Verification } from '@commitlog/log';
-import type { BackedUpLog, BackupContents } from './backup-contents.js';
+import { type BackedUpLog, type BackupContents, directoriesOf } from './backup-contents.js';
 import { type BackupPlace, copyNamed, type FoundContents } from './backup-place.js';
 import { BackupError } from './errors.js';
 import { changedError, copyInBackup } from './log-copy.js';
@@ -26,6 +26,7 @@ export async function checkContents(
   for (const conflict of conflictsIn(logs)) report('BACKUP.json', conflict);
   for (const log of logs) {
     if (log.directory === undefined) continue;
+    if (log.unreadable !== undefined) report(copyNamed(log.directory), unreadableText(log));
     const file = copyNamed(log.directory);
     const found = verified.get(`${file}/`);
     if (found === undefined) report(file, `the directory of the log "${log.name}" is missing`);
@@ -44,12 +45,18 @@ export async function checkContents(
 
 /** Adds the name of its log to each finding in a directory of the backup. */
 export function withLogNames(findings: readonly Finding[], { logs }: BackupContents): readonly Finding[] {
-  const names = new Map(logs.map(({ directory, name }) => [directory, name]));
+  const names = new Map(logs.flatMap((log) => directoriesOf(log).map((directory) => [directory, log.name])));
   return findings.map((finding) => {
-    const name = names.get(finding.file.split('/')[1]);
-    const owner = name === undefined ? 'earlier records, which are neither restored nor repaired' : `the log "${name}"`;
+    const name = names.get(finding.file.split('/')[1]!);
+    const owner =
+      name === undefined ? 'records of earlier restore points, which are not repaired' : `the log "${name}"`;
     return { ...finding, message: `${finding.message} (${owner})` };
   });
+}
+
+/** The message for a log of which the cluster could not read all records. */
+export function unreadableText({ name, unreadable }: BackedUpLog): string {
+  return `the log "${name}" lacks records before offset ${unreadable!.end}, because its archive has lost them. Trim the log to that offset, or put the objects back and add --repair`;
 }
 
 /** The message for a log whose records end before the offset in BACKUP.json. */

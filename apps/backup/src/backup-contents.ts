@@ -18,8 +18,17 @@ export interface BackedUpLog
   readonly isClosed?: boolean;
   /** The directory of its records, below `logs`; absent if nothing was appended. */
   readonly directory?: string;
+  /**
+   * Set if the cluster could not read some archived records. `end` is the offset after the last of
+   * them, and `directories` have the readable ones before it.
+   */
+  readonly unreadable?: { readonly end: number; readonly directories: readonly string[] } | undefined;
+  /** Whether the user has deleted the records since. Only in earlier restore points. */
+  readonly isErased?: boolean;
   /** Directories, relative to the backup, that this compacted log no longer updates. */
   readonly earlierCopies?: readonly string[];
+  /** Where the log began. Its copy may begin earlier. Earlier releases did not store it. */
+  readonly firstOffset?: number | undefined;
   /** Offset of the next record, and a term: a log without records continues there. */
   readonly nextOffset: number;
   readonly term: number;
@@ -58,15 +67,21 @@ export interface BackedUpGroup {
   readonly expires?: boolean;
 }
 
-/** What the backup of a cluster has, as of its last run. */
+/** What a run has found in the cluster: a restore point. */
 export interface BackupContents {
+  /** When the run ended. Earlier releases did not store it. */
+  readonly timeMs?: number | undefined;
+  /** Since this time, every run has kept its predecessor as a point. */
+  readonly pointsSinceMs?: number | undefined;
+  /** Whether the run could not read all logs and groups. */
+  readonly isIncomplete?: boolean | undefined;
   /** Absent if the command or the servers were of an earlier release. */
   readonly clusterId?: string | undefined;
   readonly logs: readonly BackedUpLog[];
   readonly groups: readonly BackedUpGroup[];
   /** The settings of partitioned logs. Each partition has their number and hash too. */
   readonly partitioned?: readonly LogDescription[] | undefined;
-  /** Set if the backup has only the partitioned or compacted log with this name. */
+  /** Set if the backup has only the log or partitioned log with this name. */
   readonly only?: string | undefined;
 }
 
@@ -83,9 +98,11 @@ export interface StoredContents extends BackupContents {
 }
 
 export const listName = 'BACKUP.json';
-/** Maximum number of earlier lists in a backup. */
-const keptMax = 10;
-const keptName = /^BACKUP-(\d+)\.json$/;
+/** The list in the backup of one plain log. Earlier releases ignore it. */
+export const onlyLogListName = 'LOG.json';
+/** The `directory` of that log, whose records are in the backup's own directory. */
+export const onlyDirectory = '.';
+const keptName = /^BACKUP-(\d{1,15})\.json$/;
 
 /** @throws BackupError `wrong-file`, whose cause is a SyntaxError if the text is damaged */
 export function parseContents(text: string, path: string): BackupContents {
@@ -99,7 +116,17 @@ export function parseContents(text: string, path: string): BackupContents {
     for (const [name, list] of Object.entries({ logs, deletedLogs, groups, partitioned: partitioned ?? [] })) {
       if (!Array.isArray(list)) throw new TypeError(`expected a list "${name}"`);
     }
-    return { clusterId, logs: [...logs, ...deletedLogs], groups, partitioned, only };
+    const { timeMs, pointsSinceMs, isIncomplete } = stored;
+    return {
+      timeMs,
+      pointsSinceMs,
+      isIncomplete,
+      clusterId,
+      logs: [...logs, ...deletedLogs],
+      groups,
+      partitioned,
+      only,
+    };
   } catch (cause) {
     const message = `${path} cannot be used: ${(cause as Error).message}`;
     throw new BackupError('wrong-file', message, { path, cause });
@@ -107,9 +134,13 @@ export function parseContents(text: string, path: string): BackupContents {
 }
 
 /** The list as it is stored, with its version and checksum. */
-export function storedContents({ clusterId, logs, groups, partitioned, only }: BackupContents): StoredContents {
+export function storedContents(contents: BackupContents): StoredContents {
+  const { timeMs, pointsSinceMs, isIncomplete, clusterId, logs, groups, partitioned, only } = contents;
   const stored: StoredContents = {
     version: logs.reduce((highest, log) => Math.max(highest, versionFor(log)), 1),
+    timeMs,
+    pointsSinceMs,
+    isIncomplete,
     clusterId,
     logs: logs.filter(({ deleteTimeMs }) => deleteTimeMs === undefined),
     deletedLogs: logs.filter(({ deleteTimeMs }) => deleteTimeMs !== undefined),
@@ -128,10 +159,18 @@ export function isKeptName(name: string): boolean {
   return keptName.test(name);
 }
 
-/** The kept lists to remove when one is added. The oldest stays: it precedes all rollbacks. */
-export function surplusKept(names: readonly string[]): readonly string[] {
-  const timeOf = (name: string): number => Number(keptName.exec(name)![1]);
-  return [...names].sort((one, other) => timeOf(one) - timeOf(other)).slice(1, -(keptMax - 2));
+export function timeOfKeptName(name: string): number {
+  return Number(keptName.exec(name)![1]);
+}
+
+/** The directories with the records of an entry, in the order of their offsets. */
+export function directoriesOf({ directory, unreadable, isErased }: BackedUpLog): readonly string[] {
+  return directory === undefined || isErased ? [] : [...(unreadable?.directories ?? []), directory];
+}
+
+/** The offset at which a log's own records began. A fork has the earlier ones from its source. */
+export function ownStartOf({ fork }: Pick<BackedUpLog, 'fork'>): number {
+  return fork?.offset ?? 0;
 }
 
 /** Earlier releases refuse a later version. They would drop its settings, or not find its names. */

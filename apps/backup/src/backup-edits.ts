@@ -1,7 +1,9 @@
-import type { BackedUpLog, BackupContents } from './backup-contents.js';
-import { type BackupChange, type BackupPlace, directoriesIn } from './backup-place.js';
+import { type BackedUpLog, type BackupContents, directoriesOf, timeOfKeptName } from './backup-contents.js';
+import { type BackupChange, type BackupPlace, copyNamed, directoriesIn, type OpenBackup } from './backup-place.js';
 import { unusedCopies } from './earlier-copies.js';
 import { BackupError } from './errors.js';
+import { damageOf, earlierPoints } from './points.js';
+import { keepPoint } from './run/new-point.js';
 
 /* Changes to a backup that need no cluster. */
 
@@ -9,7 +11,8 @@ import { BackupError } from './errors.js';
 const namedMax = 10;
 
 /**
- * Deletes copies that no log of the backup uses. If one of them is refused, all stay.
+ * Deletes copies that the current restore point does not use. Earlier points lose their logs. If
+ * one copy is refused, all stay.
  *
  * @param named their names, paths or addresses
  * @returns their names
@@ -18,6 +21,7 @@ const namedMax = 10;
 export async function deleteCopies(place: BackupPlace, named: readonly string[]): Promise<readonly string[]> {
   const removeFrom = async (unused: readonly string[], change: BackupChange): Promise<ReadonlySet<string>> => {
     const copies = new Set(named.map((each) => chosen(each, { names: unused, what: 'unused copy' }, place)));
+    await markErased(copies, { place, change });
     for (const copy of copies) await change.remove(copy);
     return copies;
   };
@@ -40,8 +44,19 @@ export async function deleteCopies(place: BackupPlace, named: readonly string[])
   });
 }
 
+/** A later run may use the name of a deleted copy for other records. */
+async function markErased(copies: ReadonlySet<string>, { place, change }: OpenBackup): Promise<void> {
+  const isErased = (log: BackedUpLog): boolean => directoriesOf(log).some((each) => copies.has(copyNamed(each)));
+  for (const point of await earlierPoints(place, undefined)) {
+    const contents = await point.read().catch(damageOf);
+    if (contents instanceof BackupError || !contents.logs.some(isErased)) continue;
+    const logs = contents.logs.map((log) => (isErased(log) ? { ...log, isErased: true } : log));
+    await change.keep(point.name, { ...contents, logs });
+  }
+}
+
 /**
- * Makes a kept list the current one. The replaced list is kept in turn.
+ * Makes an earlier restore point the current one. The replaced point is kept in turn.
  *
  * @returns the names of both
  * @throws BackupError `wrong-input`, `wrong-file`
@@ -56,14 +71,14 @@ export function returnTo(
     const earlier = await place.keptContents(name);
     if (earlier === undefined) throw new BackupError('wrong-file', `${path} is missing`, { path });
     const directories = new Set(await directoriesIn(place));
-    const lost = earlier.logs.find(({ directory }) => directory !== undefined && !directories.has(directory));
+    const lost = earlier.logs.find((log) => log.isErased || directoriesOf(log).some((each) => !directories.has(each)));
     if (lost !== undefined) {
       throw new BackupError('wrong-file', `${path} cannot be used: its copy of the log "${lost.name}" was deleted`, {
         path,
       });
     }
-    const kept = await change.keep(contents);
-    await change.publish(earlier);
+    const { name: kept } = await keepPoint(contents, { place, change });
+    await change.publish({ ...earlier, timeMs: timeOfKeptName(name) });
     return { returnedTo: name, kept };
   });
 }
@@ -97,7 +112,8 @@ function chosen(
   // A shell completes the name of a directory with a slash.
   const found = names.find((name) => [name, place.pathOf(name)].includes(named.replace(/\/$/, '')));
   if (found !== undefined) return found;
-  const more = names.length > namedMax ? ', and more that `commitlog log verify --json` lists' : '';
+  const more =
+    names.length > namedMax ? ', and more that `commitlog log verify --json` or `backup --list --json` lists' : '';
   const choices = names.length === 0 ? 'it has none' : `it has ${names.slice(0, namedMax).join(', ')}${more}`;
   throw new BackupError('wrong-input', `"${named}" is not an ${what} in ${place.name}: ${choices}`, {
     path: place.name,

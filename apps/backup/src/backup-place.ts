@@ -1,5 +1,6 @@
 import type { Verification } from '@commitlog/log';
-import type { BackupContents } from './backup-contents.js';
+import type { Clock } from '@commitlog/runtime';
+import { type BackupContents, onlyDirectory } from './backup-contents.js';
 import type { CopySummary, Entries } from './compacted-copy.js';
 import type { CopyWriter } from './copy-writer.js';
 import type { BackupError } from './errors.js';
@@ -7,7 +8,7 @@ import type { BackupError } from './errors.js';
 /*
  * A backup has a list of logs and groups, and *copies*: the entries of one log each. A copy is
  * named `logs/<directory>`, or `damaged/<name>` once a repair has replaced it. The backup of a
- * single log has no such list, and only the copy `log`.
+ * single plain log has only the copy `log`, and a list under another name.
  */
 
 /** The copy in the backup of a single log. */
@@ -15,7 +16,7 @@ export const onlyCopy = 'log';
 
 /** The copy that an entry of the list refers to. */
 export function copyNamed(directory: string): string {
-  return `logs/${directory}`;
+  return directory === onlyDirectory ? onlyCopy : `logs/${directory}`;
 }
 
 /** The directories of the copies in `logs`, also of logs that the cluster no longer has. */
@@ -49,12 +50,20 @@ export interface BackupPlace {
   readonly name: string;
   /** Whether it is on a disk, where a command may also find a node or one of its logs. */
   readonly isLocal: boolean;
+  /** Dates the restore points. */
+  readonly clock: Clock;
   /** The path or address of a copy, for messages. */
   pathOf(copy: string): string;
   /** `node` is the data directory of a node. */
   kind(): Promise<'empty' | 'cluster' | 'one-log' | 'node'>;
   /** @returns `undefined` unless this is the backup of a cluster */
   contents(): Promise<FoundContents | undefined>;
+  /**
+   * The list in the backup of one plain log. Earlier releases wrote none.
+   *
+   * @throws BackupError `wrong-file` if it is damaged
+   */
+  onlyLogContents(): Promise<BackupContents | undefined>;
   /** The error for a place that has neither a list nor {@link onlyCopy}. */
   noBackupError(): BackupError;
   /** The names of the lists that {@link BackupChange.keep} has saved. */
@@ -104,12 +113,18 @@ export interface BackupChange {
   /** Deletes a copy that the list does not use, at the latest in {@link publish}. */
   remove(copy: string): Promise<void>;
   /**
-   * Saves a list, so that later runs do not replace it.
+   * Removes the records before an offset from a copy that is not compacted. A directory keeps a
+   * batch as long as it has a later record.
    *
-   * @returns its name, `BACKUP-<time>.json`
+   * @returns whether it has removed any
+   * @throws LogError if damage prevents it
    */
-  keep(contents: BackupContents): Promise<string>;
-  /** Completes the change, and replaces the list. Close all writers first. */
+  trim(copy: string, offset: number): Promise<boolean>;
+  /** Saves a list as `BACKUP-<time>.json`, or replaces the one of that name. */
+  keep(name: string, contents: BackupContents): Promise<void>;
+  /** Deletes such lists, at the latest in {@link publish}. */
+  forget(names: readonly string[]): Promise<void>;
+  /** Completes the change, and replaces the list if it gets one. Close all writers first. */
   publish(contents?: BackupContents): Promise<void>;
 }
 

@@ -1,24 +1,23 @@
 import { isBucketError } from '@commitlog/bucket';
 import { hasErrorCode } from '@commitlog/runtime';
-import type { BackedUpLog } from './backup-contents.js';
+import { type BackedUpLog, type BackupContents, directoriesOf, timeOfKeptName } from './backup-contents.js';
 import { type BackupPlace, copyNamed } from './backup-place.js';
 
 /*
  * After a restore, a recovery or a repair, a compacted log may start again in another directory.
  * So does a log that has become compacted. Later erasures do not reach the former directory. A run
  * must not delete it: the cluster may lack its records. So each run names it, until the user has
- * deleted it.
+ * deleted it, or its last restore point has expired.
  */
 
 /**
  * Sets `earlierCopies` of the compacted logs.
  *
  * @param logs the entries of this run
- * @param before those of the last run
  */
 export async function withEarlierCopies(
   logs: readonly BackedUpLog[],
-  before: readonly BackedUpLog[],
+  { logs: before, pointsSinceMs = Number.POSITIVE_INFINITY }: Pick<BackupContents, 'logs' | 'pointsSinceMs'>,
   place: BackupPlace,
 ): Promise<readonly BackedUpLog[]> {
   if (!logs.some(isCompacted)) return logs;
@@ -29,8 +28,9 @@ export async function withEarlierCopies(
   const earlier = before.filter((log) => isCompacted(log) || createTimes.has(log.createTimeMs));
   // Earlier releases have no `earlierCopies`, but keep the list when a restored log starts again.
   for (const name of await place.keptNames()) {
+    if (timeOfKeptName(name) >= pointsSinceMs) continue;
     const kept = await place.keptContents(name).catch((error: unknown) => {
-      // No restore needs these lists, so a damaged one must not stop a run.
+      // A damaged list must not stop a run.
       if (!hasErrorCode(error, 'wrong-file', 'unreadable-file')) throw error;
       // An outage is not damage.
       if (error instanceof Error && isBucketError(error.cause, 'temporary')) throw error;
@@ -50,7 +50,7 @@ export async function withEarlierCopies(
 
 /** The copies that no entry uses. */
 export async function unusedCopies(logs: readonly BackedUpLog[], place: BackupPlace): Promise<readonly string[]> {
-  const used = new Set(logs.map(({ directory }) => directory && copyNamed(directory)));
+  const used = new Set(logs.flatMap(directoriesOf).map(copyNamed));
   return (await place.copies()).filter((copy) => !used.has(copy));
 }
 

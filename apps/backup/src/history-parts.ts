@@ -24,6 +24,8 @@ export interface CopiedHistory {
   readonly endOffset: number;
   /** Replicas with the same generation and end have the same parts. A backup has none. */
   readonly generation?: number;
+  /** Its last batch, if that is known without reading the parts. */
+  readonly last?: { readonly nextOffset: number; readonly appendTime: number } | undefined;
   /** The intact parts. Damage leaves gaps between their ranges. Each iteration reads them again. */
   readonly parts: AsyncIterable<HistoryPart>;
 }

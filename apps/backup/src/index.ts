@@ -3,4 +3,23 @@
  *
  * @packageDocumentation
  */
+export { deleteCopies, returnTo } from './backup-edits.js';
+export type { BackupPlace } from './backup-place.js';
+export { BucketPlace, type BucketPlaceSettings } from './bucket/bucket-place.js';
+export type { BackupComponents } from './components.js';
+export { DirectoryPlace } from './directory/directory-place.js';
 export { BackupError, type BackupErrorCode } from './errors.js';
+export { listPoints, type PointSummary } from './points.js';
+export type { Selection } from './restore/backup-source.js';
+export {
+  type RestoredRange,
+  type RestoreOptions,
+  type RestoreResult,
+  restoreCluster,
+} from './restore/restore-cluster.js';
+export type { Loss } from './restore/restore-plan.js';
+export { type BackupOptions, type BackupResult, backUp } from './run/back-up.js';
+export type { ClusterUpdate } from './run/cluster-backup.js';
+export type { OneLogUpdate } from './run/one-log-backup.js';
+export type { Gap } from './run/removals.js';
+export { type BackupVerification, verifyBackup } from './verify-backup.js';

@@ -62,7 +62,11 @@ export async function copyInBackup(stored: StoredCopy, dir: string): Promise<Bac
   return {
     ...{ dir, firstOffset, nextOffset, term: summary.last?.term ?? 1, isClosed: false, summary },
     batches: { async *[Symbol.asyncIterator]() {} },
-    history: { endOffset: nextOffset, parts: { [Symbol.asyncIterator]: () => partsOf(stored, firstOffset) } },
+    history: {
+      endOffset: nextOffset,
+      last: summary.isDamaged ? undefined : summary.last,
+      parts: { [Symbol.asyncIterator]: () => partsOf(stored, firstOffset) },
+    },
   };
 }
 
@@ -134,13 +138,13 @@ async function* readEntries(
 /**
  * A log is read without a lock. Batches that another process removes meanwhile look like damage.
  *
- * @throws LogError `locked` if another process has the log open, or has changed its end
+ * @throws LogError `locked` if another process has the log open, or has changed its range
  */
-async function requireUnchanged({ end }: FoundLog, place: LogPlace, components: Components): Promise<void> {
+async function requireUnchanged({ start, end }: FoundLog, place: LogPlace, components: Components): Promise<void> {
   const now = await readLog(place, components).catch((error: unknown) => {
     if (error instanceof LogError && error.code === 'locked') throw error;
   });
-  if (now !== undefined && !isDeepStrictEqual(now.end, end)) throw changedError(place.dir);
+  if (now !== undefined && !isDeepStrictEqual([now.start, now.end], [start, end])) throw changedError(place.dir);
 }
 
 export function changedError(dir: string): LogError {

@@ -22,7 +22,7 @@ export async function newPlace(kind: string, { client, environment }: ConnectedN
     typed(
       line
         .trim()
-        .split(' ')
+        .split(/ +/)
         .map((word) => word.replace('PLACE', place)),
       { cwd: dir, environment, openBucket: async () => bucket, ...options },
     );

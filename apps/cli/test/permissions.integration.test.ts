@@ -171,7 +171,7 @@ it('backup warns of a fork whose source the client may not read', async () => {
   await fork('team/part', 'secret');
   expect(await runAsTeam('backup', 'backup')).toMatchObject({
     status: 0,
-    err: 'commitlog: warning: the backup has only the own records of the fork "team/part": the others need the permission consume for its source, or were purged\n',
+    err: expect.stringMatching(/^commitlog: warning: the backup has only the own records of the fork "team\/part": /),
   });
 });
 
@@ -184,7 +184,29 @@ it('backup does not warn of a trimmed fork, or of one that it cannot read', asyn
   await root.logs.trim('trimmed', { before: 2 });
   const { err } = await runAsTeam('backup', 'backup');
   expect(err).toContain('the log "unread" was not backed up');
-  expect(err).not.toContain('warning');
+  expect(err).not.toContain('fork');
+});
+
+it.each([
+  [['default, consume', 'orders*, consume', 'group:*, join'], 'has logs that'],
+  [['*, consume'], 'has consumer groups that'],
+])('backup warns that it is incomplete with %j, and names nothing hidden', async (grants, hidden) => {
+  const { root, create, runAsTeam } = await nodeWith(...grants);
+  await create('orders');
+  expect(await runAsTeam('backup', 'backup', '--require-complete')).toMatchObject({ status: 0, err: '' });
+  await create('payments');
+  for await (const _ of root.log('orders').read({ cursor: 'billing' }));
+
+  const { status, err } = await runAsTeam('backup', 'backup');
+
+  expect({ status, err }).toEqual({ status: 0, err: expect.stringContaining(hidden) });
+  expect(err).not.toMatch(/payments|billing/);
+  expect(await runAsTeam('backup', 'backup', '--require-complete')).toMatchObject({ status: 1 });
+});
+
+it('backup fails if the client may read nothing', async () => {
+  const { runAsTeam } = await nodeWith();
+  expect(await runAsTeam('backup', 'backup')).toMatchObject({ status: 4, err: expect.stringContaining('"consume"') });
 });
 
 it('names similar logs to a client that may only administer them', async () => {

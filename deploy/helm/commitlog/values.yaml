@@ -107,6 +107,10 @@ backup:
   # Secret with the key `ca.crt`, if a private CA has issued the endpoint's certificate.
   caSecret: ""
   schedule: "0 * * * *"
+  # Removes older restore points and the records that only they need, such as 30d. Default: never.
+  keepWithin: ""
+  # Fails a run whose backup lacks logs or groups, for example because an access rule denies them.
+  requireComplete: false
   # Pauses the schedule, for example during a restore.
   suspend: false
   # Ends a run after this time, because a stuck one would block all later runs.

@@ -31,6 +31,8 @@ backup:
   url: s3://acme
   region: eu-west-1
   serviceAccountName: backup
+  keepWithin: 30d
+  requireComplete: true
 networkPolicy:
   enabled: true
 archive:

@@ -122,6 +122,7 @@ export {
   /** @deprecated Import it from `@commitlog/api/peer`. */
   raftV1,
 } from './peer.js';
+export { isRehearsalId, rehearsalId } from './rehearsal.js';
 export {
   type Codec,
   type DecodedResponseOf,

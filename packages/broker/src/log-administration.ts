@@ -122,6 +122,17 @@ export class LogAdministration {
     return await pageOf(this.#context, listedLogs({ ...options, limit: pageLogs.default }, this.#catalog), options);
   }
 
+  /** Whether `list` omits any log, because the caller has no permission for it. */
+  hasHidden(): Promise<boolean> {
+    return withCatalog(async () => {
+      for await (const log of listedLogs({ limit: pageLogs.default }, this.#catalog)) {
+        this.#caller.signal.throwIfAborted();
+        if (!this.#permissions.may('any', log)) return true;
+      }
+      return false;
+    });
+  }
+
   /** A log as the current catalog has it. Pass `revision` to a change as `unchangedSince`. */
   async describe(log: string): Promise<CatalogEntry & { readonly revision: bigint | undefined }> {
     const name = this.#permissions.requireAny(log);

@@ -40,7 +40,8 @@ export function logsService(components: LogsServiceComponents): CompleteHandlers
       return { log: described(created) };
     },
 
-    async listLogs({ prefix, after, limit, deleted: isDeleted, forkSources: hasForksOnly = false, sizes }, context) {
+    async listLogs(request, context) {
+      const { prefix, after, limit, deleted: isDeleted, forkSources: hasForksOnly = false, sizes } = request;
       const { logs, next } = await logsOf(context).list({ prefix, after, limit, isDeleted, hasForksOnly });
       const bytesById = sizes ? await components.sizes.of(logs) : undefined;
       const page: logsV1.LogDescription[] = [];
@@ -50,7 +51,7 @@ export function logsService(components: LogsServiceComponents): CompleteHandlers
         const bytes = bytesById?.get(log.id);
         page.push({ ...described(log), forks, bytes: bytes === undefined ? undefined : BigInt(bytes) });
       }
-      return { logs: page, next };
+      return { logs: page, next, hasHidden: request.reportsHidden && (await logsOf(context).hasHidden()) };
     },
 
     async describeLog(request, context) {

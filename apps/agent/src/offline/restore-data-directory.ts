@@ -1,4 +1,4 @@
-import { defaultLog } from '@commitlog/api';
+import { defaultLog, rehearsalId } from '@commitlog/api';
 import { peerProtocol } from '@commitlog/api/peer';
 import type { CatalogLog, LogSettings, LogStream, PartitionedLog } from '@commitlog/catalog';
 import { RestoredReplicas } from '@commitlog/catalog/internal';
@@ -53,6 +53,8 @@ export interface RestoreInit extends RecordsToRestore {
   readonly dir: string;
   readonly nodeId: string;
   readonly clusterName: string;
+  /** Whether the new cluster must not continue the backup of another one. Default: false. */
+  readonly isRehearsal?: boolean | undefined;
   /** The other logs, which are restored one after the other. */
   readonly logs?: Iterable<LogToRestore> | AsyncIterable<LogToRestore>;
   /** Consumer groups. A cursor beyond the end of its log is moved to the end. */
@@ -93,7 +95,7 @@ interface Components {
  *   invalid records. An incomplete directory cannot be started
  */
 export async function restoreDataDirectory(
-  { dir, nodeId, clusterName, archive: target, ...source }: RestoreInit,
+  { dir, nodeId, clusterName, isRehearsal, archive: target, ...source }: RestoreInit,
   components: Components,
 ): Promise<RestoredDirectory | undefined> {
   const { files, random } = components;
@@ -105,7 +107,8 @@ export async function restoreDataDirectory(
         `${dir} belongs to node "${directory.identity.nodeId}": use a new directory`,
       );
     }
-    const [clusterId, storageId] = [newId(random), newId(random)];
+    const clusterId = isRehearsal ? rehearsalId(newId(random)) : newId(random);
+    const storageId = newId(random);
     const identity = { clusterId, clusterName, nodeId, storageId, state: 'whole', protocol: peerProtocol.max } as const;
     const replicas = new RestoredReplicas(identity, { ...components, directory });
     const archive = target && new RestoredArchive(target, clusterId, components);

@@ -10,9 +10,8 @@ import {
 } from '@commitlog/bucket';
 import { LogError } from '@commitlog/log';
 import { TaskLimit } from '@commitlog/runtime';
-import { type BackupContents, keptNameAt, listName, storedContents, surplusKept } from '../backup-contents.js';
-import { type BackupChange, onlyCopy } from '../backup-place.js';
-import type { CopyWriter } from '../copy-writer.js';
+import { type BackupContents, listName, storedContents } from '../backup-contents.js';
+import { type BackupChange, type ChangeOptions, onlyCopy } from '../backup-place.js';
 import { BackupError } from '../errors.js';
 import type { BackupBucket } from './backup-bucket.js';
 import { BucketCopyWriter } from './bucket-copy-writer.js';
@@ -26,6 +25,7 @@ import { Transfers } from './transfers.js';
 export class BucketChange implements BackupChange {
   readonly #base: BucketList;
   readonly #repairs: boolean;
+  readonly #isOneLog: boolean;
   readonly #backup: BackupBucket;
   readonly #transfers: Transfers;
   /** The parts of the final list. */
@@ -42,9 +42,10 @@ export class BucketChange implements BackupChange {
   #progressAtMs: number;
 
   /** @param base the newest list */
-  constructor({ base, repairs }: { readonly base: BucketList; readonly repairs: boolean }, backup: BackupBucket) {
+  constructor({ base, repairs, isOneLog }: ChangeOptions & { readonly base: BucketList }, backup: BackupBucket) {
     this.#base = base;
     this.#repairs = repairs;
+    this.#isOneLog = isOneLog;
     this.#backup = backup;
     this.#transfers = new Transfers(backup.limits.transferBytes);
     this.#copies = new Map(Object.entries({ ...base.copies, ...base.progress }));
@@ -71,7 +72,7 @@ export class BucketChange implements BackupChange {
     await this.#publishNext({ contents: contents && storedContents(contents) });
   }
 
-  async open(name: string): Promise<CopyWriter> {
+  async open(name: string): Promise<BucketCopyWriter> {
     // Objects without any list would look like damage.
     await this.begin();
     return new BucketCopyWriter(this.#copies.get(name), {
@@ -110,11 +111,23 @@ export class BucketChange implements BackupChange {
     this.#setAside.delete(name);
   }
 
-  async keep(contents: BackupContents): Promise<string> {
-    const name = keptNameAt(this.#backup.clock.wallMs());
-    for (const surplus of surplusKept([...this.#kept.keys()])) this.#kept.delete(surplus);
+  async trim(name: string, offset: number): Promise<boolean> {
+    const copy = this.#copies.get(name);
+    // A writer would reveal the hidden progress.
+    if (copy === undefined || copy.start.nextOffset >= offset || this.#unfinished.has(name)) return false;
+    const writer = await this.open(name);
+    await writer.trimBefore(offset);
+    await writer.sync();
+    await writer.close({ isUsable: true });
+    return writer.start.nextOffset > copy.start.nextOffset;
+  }
+
+  async keep(name: string, contents: BackupContents): Promise<void> {
     this.#kept.set(name, await this.#put(name, Buffer.from(JSON.stringify(storedContents(contents)))));
-    return name;
+  }
+
+  async forget(names: readonly string[]): Promise<void> {
+    for (const name of names) this.#kept.delete(name);
   }
 
   /** @throws LogError `damaged` if the list is published, but earlier records are unreadable */
@@ -141,7 +154,11 @@ export class BucketChange implements BackupChange {
   /** Progress that this run has not continued stays hidden: it does not fit the other logs. */
   #finalList(changed: BackupContents | undefined): BucketList {
     const { list } = this;
-    const contents = changed === undefined ? list.contents : storedContents(changed);
+    const stored = changed && storedContents(changed);
+    const { contents, onlyLog } = {
+      ...list,
+      ...(stored && (this.#isOneLog ? { onlyLog: stored } : { contents: stored })),
+    };
     const copies = { ...list.copies };
     const progress: Record<string, ListedCopy> = {};
     // The replaced contents count too, because `--return-to` can bring them back.
@@ -151,7 +168,7 @@ export class BucketChange implements BackupChange {
       copies[name] = published;
       progress[name] = unfinished;
     }
-    return { ...list, contents, copies, progress };
+    return { ...list, contents, onlyLog, copies, progress };
   }
 
   #setKeysAside(name: string, keys: readonly string[]): string {

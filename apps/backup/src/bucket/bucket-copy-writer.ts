@@ -1,7 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type FinishedObject, ObjectWriter, type StoredObject, urlOf } from '@commitlog/bucket';
 import { LogError, type LogPosition, origin, positionAfter } from '@commitlog/log';
-import { baseOffsetOf, batchBytesMaxLargest, batches, indexOf, termOf } from '@commitlog/record';
+import { baseOffsetOf, batchBytesMaxLargest, batches, indexOf, nextOffsetOf, termOf } from '@commitlog/record';
+import { batchWithin } from '@commitlog/record/format';
 import { type CopySummary, isCompactedBackup, summaryOf } from '../compacted-copy.js';
 import type { CheckOptions, CopyWriter, DamagedFile } from '../copy-writer.js';
 import type { BackupBucket } from './backup-bucket.js';
@@ -96,6 +97,29 @@ export class BucketCopyWriter implements CopyWriter {
     await this.#uploaded;
     this.#objects = this.#objects.slice(this.#countThrough(position.index));
     this.start = position;
+  }
+
+  /** See `BackupChange.trim`. It writes the rest of the first object again. */
+  async trimBefore(offset: number): Promise<void> {
+    const lastRemoved = this.#objects.findLast(({ end }) => end.nextOffset <= offset);
+    if (lastRemoved !== undefined) await this.trimThrough(lastRemoved.end);
+    const [first, ...later] = this.#objects;
+    if (first === undefined || this.start.nextOffset >= offset) return;
+    const onDamage: OnDamage = async (object, error) => {
+      await this.#with.onDamage(object, error);
+      throw new LogError('damaged', error.message);
+    };
+    let { start } = this;
+    const rest: Buffer[] = [];
+    for await (const entry of readCopy({ start, objects: [first] }, onDamage, this.#with.backup)) {
+      if (nextOffsetOf(entry) <= offset) start = positionAfter(entry);
+      else rest.push(batchWithin(entry, offset, nextOffsetOf(entry)));
+    }
+    start = { ...start, nextOffset: offset };
+    const part = new BucketCopyWriter({ start, objects: [] }, { ...this.#with, save: async () => {} });
+    for (const entry of rest) await part.add(entry);
+    await part.sync();
+    [this.start, this.#objects] = [start, [...part.#objects, ...later]];
   }
 
   async verified(offset: number): Promise<number> {

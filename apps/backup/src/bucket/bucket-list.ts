@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib';
 import { BucketError, contentBytesMax, type StoredObject } from '@commitlog/bucket';
 import type { LogPosition } from '@commitlog/log';
-import type { StoredContents } from '../backup-contents.js';
+import { directoriesOf, type StoredContents } from '../backup-contents.js';
 import { copyNamed } from '../backup-place.js';
 import type { CopySummary } from '../compacted-copy.js';
 
@@ -12,6 +12,8 @@ export interface BucketList {
   readonly run: string;
   /** What a directory has in BACKUP.json. Absent for a single log. */
   readonly contents?: StoredContents | undefined;
+  /** What a directory has in LOG.json. */
+  readonly onlyLog?: StoredContents | undefined;
   /** By name. Includes the copies that `contents` no longer uses. */
   readonly copies: Readonly<Record<string, ListedCopy>>;
   /** The copies that unfinished runs have changed. Only the next run uses them. */
@@ -77,7 +79,7 @@ export function namedKeys({ copies, progress, kept, setAside }: BucketList): Set
 export function usedCopies(contents: StoredContents | undefined): Set<string> {
   const logs = [...(contents?.logs ?? []), ...(contents?.deletedLogs ?? [])];
   const restored = [...logs.filter(({ name }) => name === 'default'), ...logs];
-  return new Set(restored.flatMap(({ directory }) => directory ?? []).map(copyNamed));
+  return new Set(restored.flatMap(directoriesOf).map(copyNamed));
 }
 
 export function keysOf({ objects }: ListedCopy): string[] {

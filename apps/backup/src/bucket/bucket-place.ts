@@ -12,7 +12,7 @@ import {
 } from '@commitlog/bucket';
 import type { Finding, Verification } from '@commitlog/log';
 import { batchTypes, countOf, typeOf } from '@commitlog/record';
-import { childController } from '@commitlog/runtime';
+import { type Clock, childController } from '@commitlog/runtime';
 import { type BackupContents, parseContents } from '../backup-contents.js';
 import {
   type BackupChange,
@@ -44,6 +44,7 @@ export interface BucketPlaceSettings {
 export class BucketPlace implements BackupPlace {
   readonly name: string;
   readonly isLocal = false;
+  readonly clock: Clock;
   readonly #backup: BackupBucket;
   readonly #requests: AbortController;
   #access: Promise<void> | undefined;
@@ -55,6 +56,7 @@ export class BucketPlace implements BackupPlace {
   constructor({ signal, limits }: BucketPlaceSettings, components: BucketComponents & { readonly bucket: Bucket }) {
     const { bucket, clock, random } = components;
     this.name = bucket.url;
+    this.clock = clock;
     this.#requests = childController(signal);
     setMaxListeners(0, this.#requests.signal);
     this.#backup = { bucket, clock, random, signal: this.#requests.signal, limits: { ...defaultLimits, ...limits } };
@@ -82,6 +84,11 @@ export class BucketPlace implements BackupPlace {
     const path = this.pathOf(listKeys(list.number)[0]);
     const contents = list.contents ? parseContents(JSON.stringify(list.contents), path) : { logs: [], groups: [] };
     return damage ? { ...contents, damage: new BackupError('wrong-file', damage.message, { path }) } : contents;
+  }
+
+  async onlyLogContents(): Promise<BackupContents | undefined> {
+    const { onlyLog, number } = await this.#current();
+    return onlyLog && parseContents(JSON.stringify(onlyLog), this.pathOf(listKeys(number)[0]));
   }
 
   noBackupError(): BackupError {
@@ -144,7 +151,7 @@ export class BucketPlace implements BackupPlace {
     try {
       const { list: base } = await this.#find();
       await this.#requireChangeable(options);
-      this.#change = new BucketChange({ base, repairs: options.repairs }, this.#backup);
+      this.#change = new BucketChange({ base, ...options }, this.#backup);
       return await work(this.#change).catch(async (error: unknown) => {
         if (isBucketError(error, 'missing')) await this.#change?.requireNewest();
         throw error;

@@ -1,25 +1,28 @@
 import { basename, dirname, join } from 'node:path';
-import { hasErrorCode } from '@commitlog/runtime';
-import type { BackupContents } from '../backup-contents.js';
+import { readLog } from '@commitlog/log';
+import { hasErrorCode, removeIfThere } from '@commitlog/runtime';
+import { type BackupContents, onlyLogListName } from '../backup-contents.js';
 import { type BackupChange, onlyCopy } from '../backup-place.js';
 import type { BackupComponents } from '../components.js';
 import type { CopyWriter } from '../copy-writer.js';
 import { makeDirectory, unwritable } from '../files.js';
 import { DirectoryCopyWriter } from './directory-copy-writer.js';
 import { Drafts, removeCopy } from './drafts.js';
-import { keepContents, writeContents } from './list-files.js';
+import { writeContents, writeList } from './list-files.js';
 
 type Components = Pick<BackupComponents, 'files' | 'clock'>;
 
 /** Changes a backup in a locked directory. Each step takes effect at once. */
 export class DirectoryChange implements BackupChange {
   readonly #dir: string;
+  readonly #isOneLog: boolean;
   readonly #with: Components;
   readonly #drafts: Drafts;
   #starting: Promise<void> | undefined;
 
-  constructor(dir: string, components: Components) {
+  constructor(dir: string, components: Components, isOneLog = false) {
     this.#dir = dir;
+    this.#isOneLog = isOneLog;
     this.#with = components;
     this.#drafts = new Drafts(dir, components.files);
   }
@@ -69,12 +72,33 @@ export class DirectoryChange implements BackupChange {
     }
   }
 
-  keep(contents: BackupContents): Promise<string> {
-    return keepContents(this.#dir, contents, this.#with);
+  async trim(copy: string, offset: number): Promise<boolean> {
+    const dir = copy === onlyCopy ? this.#dir : join(this.#dir, copy);
+    // Opening would create a copy that is missing.
+    if ((await readLog({ dir }, this.#with)).start.nextOffset >= offset) return false;
+    const writer = await DirectoryCopyWriter.open(dir, this.#with);
+    return await writer.trimBefore(offset).finally(() => writer.close({ isUsable: true }));
+  }
+
+  keep(name: string, contents: BackupContents): Promise<void> {
+    return writeList(join(this.#dir, name), contents, this.#with);
+  }
+
+  async forget(names: readonly string[]): Promise<void> {
+    const { files } = this.#with;
+    if (names.length === 0) return;
+    try {
+      for (const name of names) await removeIfThere(files, join(this.#dir, name));
+      // Otherwise a crash could bring a point back after its records were removed.
+      await files.syncDirectory(this.#dir);
+    } catch (error) {
+      throw unwritable(error, this.#dir);
+    }
   }
 
   async publish(contents?: BackupContents): Promise<void> {
     if (contents === undefined) return;
+    if (this.#isOneLog) return await writeList(join(this.#dir, onlyLogListName), contents, this.#with);
     await this.#startDrafts();
     await this.#drafts.finish();
     await writeContents(this.#dir, contents, this.#with);

@@ -1,5 +1,5 @@
 import { type CompleteLog, type LogPosition, openLog, positionAfter, slicesAndDamage } from '@commitlog/log';
-import { batchBytesMaxLargest, batches, batchTypes, countOf, nextOffsetOf, typeOf } from '@commitlog/record';
+import { batchBytesMaxLargest, batches, batchTypes, countOf, indexOf, nextOffsetOf, typeOf } from '@commitlog/record';
 import { type CopySummary, summaryOf } from '../compacted-copy.js';
 import type { BackupComponents } from '../components.js';
 import type { CheckOptions, CopyWriter, DamagedFile } from '../copy-writer.js';
@@ -98,6 +98,19 @@ export class DirectoryCopyWriter implements CopyWriter {
 
   async trimThrough(position: LogPosition): Promise<void> {
     await this.#log.trimBefore(position.index + 1, position);
+  }
+
+  /** See `BackupChange.trim`. */
+  async trimBefore(offset: number): Promise<boolean> {
+    const log = this.#log;
+    const { start } = log;
+    const isWhole = offset >= log.tail.nextOffset;
+    await log.trimBefore(
+      isWhole ? log.tail.index + 1 : indexOf((await log.read({ from: { offset }, maxBytes: 1 })).bytes),
+    );
+    const { id, base } = log.segments[0]!;
+    if (base.index < log.start.index) await log.shorten(id);
+    return log.start.index > start.index;
   }
 
   async verified(offset: number): Promise<number> {

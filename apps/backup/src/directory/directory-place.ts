@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { type Verification, verifyLog } from '@commitlog/log';
-import { hasErrorCode } from '@commitlog/runtime';
-import { type BackupContents, isKeptName, listName } from '../backup-contents.js';
+import { type Clock, hasErrorCode } from '@commitlog/runtime';
+import { type BackupContents, isKeptName, listName, onlyLogListName } from '../backup-contents.js';
 import {
   type BackupChange,
   type BackupPlace,
@@ -25,10 +25,12 @@ type Components = Pick<BackupComponents, 'files' | 'clock'>;
 export class DirectoryPlace implements BackupPlace {
   readonly name: string;
   readonly isLocal = true;
+  readonly clock: Clock;
   readonly #with: Components;
 
   constructor(dir: string, components: Components) {
     this.name = dir;
+    this.clock = components.clock;
     this.#with = components;
   }
 
@@ -47,6 +49,10 @@ export class DirectoryPlace implements BackupPlace {
 
   contents(): Promise<FoundContents | undefined> {
     return salvageContents(this.name, this.#with);
+  }
+
+  onlyLogContents(): Promise<BackupContents | undefined> {
+    return readList(join(this.name, onlyLogListName), this.#with);
   }
 
   noBackupError(): BackupError {
@@ -81,7 +87,7 @@ export class DirectoryPlace implements BackupPlace {
   }
 
   change<T>(work: (change: BackupChange) => Promise<T>, { isOneLog }: ChangeOptions): Promise<T> {
-    const run = (): Promise<T> => work(new DirectoryChange(this.name, this.#with));
+    const run = (): Promise<T> => work(new DirectoryChange(this.name, this.#with, isOneLog));
     // A log locks its own directory.
     return isOneLog ? run() : whileLocked(this.name, this.#with, run);
   }

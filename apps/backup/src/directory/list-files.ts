@@ -1,14 +1,6 @@
 import { join } from 'node:path';
 import { decodeText, hasErrorCode, readIfThere, replaceFile } from '@commitlog/runtime';
-import {
-  type BackupContents,
-  isKeptName,
-  keptNameAt,
-  listName,
-  parseContents,
-  storedContents,
-  surplusKept,
-} from '../backup-contents.js';
+import { type BackupContents, listName, parseContents, storedContents } from '../backup-contents.js';
 import type { FoundContents } from '../backup-place.js';
 import type { BackupComponents } from '../components.js';
 import { BackupError } from '../errors.js';
@@ -77,30 +69,8 @@ export async function writeContents(
   for (const name of [listName, copyName]) await writeList(join(dir, name), contents, components);
 }
 
-/**
- * Saves a list under a name with the current time, and removes surplus ones.
- *
- * @returns that name
- * @throws BackupError `unwritable-file`
- */
-export async function keepContents(
-  dir: string,
-  contents: BackupContents,
-  components: Pick<BackupComponents, 'files' | 'clock'>,
-): Promise<string> {
-  // List first, so that the new file stays even if the clock was set back.
-  const earlier = (await components.files.list(dir)).filter(isKeptName);
-  const name = keptNameAt(components.clock.wallMs());
-  await writeList(join(dir, name), contents, components);
-  for (const surplus of surplusKept(earlier).map((each) => join(dir, each))) {
-    await components.files.remove(surplus).catch((error: unknown) => {
-      throw unwritable(error, surplus);
-    });
-  }
-  return name;
-}
-
-async function writeList(
+/** @throws BackupError `unwritable-file` */
+export async function writeList(
   path: string,
   contents: BackupContents,
   { files }: Pick<BackupComponents, 'files'>,

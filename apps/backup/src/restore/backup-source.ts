@@ -1,71 +1,165 @@
-import type { GroupToRestore, ListedLog } from '@commitlog/agent';
-import type { LogDescription } from '@commitlog/client';
+import type { GroupToRestore } from '@commitlog/agent';
 import { mapAtOnce } from '@commitlog/runtime';
-import { endsEarly, requireDistinct } from '../backup-check.js';
-import type { BackedUpGroup, BackedUpLog } from '../backup-contents.js';
-import { type BackupPlace, copyNamed, directoriesIn, onlyCopy } from '../backup-place.js';
+import { requireDistinct } from '../backup-check.js';
+import { type BackedUpLog, type BackupContents, listName } from '../backup-contents.js';
+import { type BackupPlace, directoriesIn, type FoundContents, onlyCopy } from '../backup-place.js';
 import { BackupError } from '../errors.js';
-import { copyInBackup, isDamage, plainCopyOf } from '../log-copy.js';
+import { plainCopyOf } from '../log-copy.js';
+import { damageOf, type Point, pointsFrom, timeText } from '../points.js';
 import type { FoundCluster, FoundRecords } from './found-cluster.js';
+import { groupOf, type ListedEntry, listedEntries, withCursorsOf } from './listed-logs.js';
+import { type Extent, plainRecords, recordsOf, unused } from './point-records.js';
+import { isNamed, noSuchLog, readersOf, selectedIds } from './restore-selection.js';
+
+/** Which part of a backup is restored. */
+export interface Selection {
+  /**
+   * Only these logs or partitioned logs, with their dead letters and groups. Each comes from the
+   * newest restore point that has it. Default: all logs of one point.
+   */
+  readonly logs?: readonly string[] | undefined;
+  /** Ignores the restore points after this time, in ms since 1970. */
+  readonly atMs?: number | undefined;
+  /** Includes the records that a trim or retention had removed before the point. Default: false. */
+  readonly allRecords?: boolean | undefined;
+}
+
+export interface FoundBackup extends FoundCluster {
+  /** Whether its only log becomes `default`. */
+  readonly isOneLog?: true;
+  /** The newest restore point that is used. Absent if the backup has no list. */
+  readonly point?: Pick<Point, 'name' | 'timeMs'> | undefined;
+}
+
+/** What a restore takes from one point. */
+interface Part {
+  readonly point: Point;
+  readonly contents: BackupContents;
+  readonly entries: readonly ListedEntry[];
+  readonly groups: readonly GroupToRestore[];
+}
 
 /** Number of logs that are opened at a time. */
 const openedMax = 16;
-const unused: FoundRecords = { copies: [], isUnused: true };
 
 /**
  * Reads the backup of a cluster, or of one log.
  *
- * @throws BackupError `wrong-file`, `unreadable-file`; LogError
+ * @throws BackupError `usage` if it lacks the selection, `wrong-file`, `unreadable-file`; LogError
  */
-export async function clusterInBackup(place: BackupPlace): Promise<FoundCluster & { readonly isOneLog?: true }> {
-  const dir = place.name;
-  const contents = await place.contents();
-  if (contents === undefined) return { isOneLog: true, first: await onlyLogIn(place), others: [], groups: [] };
-  const { damage } = contents;
-  const isListLost = damage !== undefined && contents.logs.length === 0;
-  const listed = isListLost ? (await directoriesIn(place)).map(unlistedLog) : contents.logs;
+export async function clusterInBackup(place: BackupPlace, selection: Selection = {}): Promise<FoundBackup> {
+  const found = await place.contents();
+  if (found === undefined) return await onlyLogIn(place, selection);
+  const { damage } = found;
+  const isListLost = damage !== undefined && found.logs.length === 0;
+  const current: FoundContents = isListLost ? { ...found, logs: (await directoriesIn(place)).map(unlistedLog) } : found;
+  if (current.logs.length === 0) {
+    const message = `the backup in ${place.name} lists no logs: its first run did not finish, or was not allowed to read any. Run \`commitlog backup\` again, or use another backup`;
+    throw new BackupError('wrong-file', message, { path: place.name });
+  }
+  const cluster = await clusterAt(await pointsFrom(place, current, selection.atMs), selection, place);
+  if (damage === undefined || cluster.point?.name !== listName) return cluster;
   const substitute = isListLost
     ? 'Each directory, also that of a deleted log, becomes a log with the name of the directory'
     : 'Its copy is intact, but may be of an earlier run';
-  requireDistinct(dir, listed);
-  if (listed.length === 0) {
-    const message = `the backup in ${dir} lists no logs: its first run did not finish, or was not allowed to read any. Run \`commitlog backup\` again, or use another backup`;
-    throw new BackupError('wrong-file', message, { path: dir });
+  return { ...cluster, catalogDamage: new BackupError('wrong-file', `${damage.message}. ${substitute}`) };
+}
+
+/** @param points the preferred one first */
+async function clusterAt(points: readonly Point[], selection: Selection, place: BackupPlace): Promise<FoundBackup> {
+  const warnings: string[] = [];
+  const parts = selection.logs ? await partsWith(selection.logs, points, warnings) : [await wholePart(points[0]!)];
+  const entries = parts.flatMap((part) => part.entries.map((each) => ({ ...each, point: part.point })));
+  requireDistinct(
+    place.name,
+    entries.flatMap(({ entry }) => (entry.isErased ? [] : entry)),
+  );
+  const logs = await mapAtOnce(
+    entries.filter(({ entry }) => !entry.isErased),
+    openedMax,
+    async ({ entry, log, point }) => ({ log, found: await recordsOf(entry, extentOf(point, selection), place) }),
+  );
+  const groups = new Map<string, GroupToRestore>();
+  for (const group of parts.flatMap((part) => part.groups)) {
+    groups.set(group.name, groups.has(group.name) ? withCursorsOf(groups.get(group.name)!, group) : group);
   }
-  const partitioned = new Map(contents.partitioned?.map((log) => [log.name, log]));
-  const logs = await mapAtOnce(listed, openedMax, async (log) => {
-    return {
-      log: { ...listedOf(log), ...partitionOf(log, partitioned) },
-      found: await recordsOf(log, place),
-    };
-  });
+  const { point, contents } = parts[0]!;
   return {
     clusterId: contents.clusterId,
-    catalogDamage: damage && new BackupError('wrong-file', `${damage.message}. ${substitute}`),
+    point: { name: point.name, timeMs: point.timeMs },
     // The backup of a user without access to `default` has only others.
     first: logs.find(({ log }) => log.name === 'default')?.found ?? unused,
     others: logs.filter(({ log }) => log.name !== 'default'),
-    groups: contents.groups.map(groupOf),
+    groups: [...groups.values()],
+    warnings: [...warnings, ...parts.flatMap((part) => warningsOf(part, selection))],
   };
 }
 
-function groupOf(group: BackedUpGroup): GroupToRestore {
-  const mapOf = <T>(byLog: Readonly<Record<string, T>> = {}): Map<string, T> => new Map(Object.entries(byLog));
-  return {
-    name: group.name,
-    createdMs: group.createTimeMs,
-    subscriptions: group.subscriptions,
-    cursors: new Map(Object.entries(group.cursors)),
-    resetEpochs: mapOf(group.resetEpochs),
-    outputs: mapOf(group.outputs),
-    takesReplays: mapOf(group.takesReplays),
-    replayEnds: mapOf(group.replayEnds),
-    repeats: mapOf(group.repeats),
-    supersededLetters: mapOf(group.supersededLetters),
-    restoredResults: mapOf(group.restoredResults),
-    metadata: mapOf(group.metadata),
-    expires: group.expires,
-  };
+/** Without `--at`, a restore includes what an interrupted run has added to the current point. */
+function extentOf({ name }: Point, { atMs, allRecords = false }: Selection): Extent {
+  return { isExact: name !== listName || atMs !== undefined, allRecords };
+}
+
+async function wholePart(point: Point): Promise<Part> {
+  const contents = await point.read();
+  return { point, contents, entries: listedEntries(contents), groups: contents.groups.map((each) => groupOf(each)) };
+}
+
+/** Takes each log from the first point that has it. */
+async function partsWith(names: readonly string[], points: readonly Point[], warnings: string[]): Promise<Part[]> {
+  const parts: Part[] = [];
+  const taken = new Set<string>();
+  let wanted = names;
+  for (const point of points) {
+    if (wanted.length === 0) break;
+    const contents = await point.read().catch(damageOf);
+    if (contents instanceof BackupError) {
+      warnings.push(`a restore point is skipped: ${contents.message}`);
+      continue;
+    }
+    const all = listedEntries(contents).filter(({ entry }) => !entry.isErased);
+    // A deleted log is listed only for the sake of its forks.
+    const existing = all.filter(({ entry }) => entry.deleteTimeMs === undefined);
+    const found = wanted.filter((name) => name === 'default' || existing.some(({ log }) => isNamed(log, name)));
+    if (found.length === 0) continue;
+    const logs = all.map(({ log }) => log);
+    const ids = new Set([...selectedIds(logs, found)].filter((id) => !taken.has(id)));
+    const groups = contents.groups.map((group) => groupOf(group, ids));
+    parts.push({ point, contents, entries: all.filter(({ log }) => ids.has(log.id)), groups: readersOf(groups, ids) });
+    for (const id of ids) taken.add(id);
+    wanted = wanted.filter((name) => !found.includes(name));
+    if (point !== points[0])
+      warnings.push(`${quoted(found)} comes from the last restore point that has it, ${of(point)}`);
+  }
+  if (wanted[0] !== undefined) throw noSuchLog(wanted[0], 'check --log');
+  return parts;
+}
+
+function warningsOf({ point, contents, entries }: Part, selection: Selection): readonly string[] {
+  const named = (isWanted: (entry: BackedUpLog) => unknown): string[] => [
+    ...new Set(entries.flatMap(({ entry }) => (isWanted(entry) ? (entry.partition?.name ?? entry.name) : []))),
+  ];
+  const erased = named(({ isErased }) => isErased);
+  const compacted = point.name === listName ? [] : named(({ compaction, isErased }) => compaction && !isErased);
+  const warnings: string[] = [];
+  if (contents.isIncomplete && selection.logs === undefined) {
+    warnings.push(`the restore point ${of(point)} is incomplete: its run could not read all logs and groups`);
+  }
+  if (erased.length > 0) warnings.push(`${quoted(erased)} is left out: its records were deleted from the backup`);
+  if (compacted.length > 0) {
+    warnings.push(
+      `a backup has only the newest copy of a compacted log, so ${quoted(compacted)} lacks the keys that were overwritten, deleted or trimmed after the restore point`,
+    );
+  }
+  return warnings;
+}
+
+function quoted([first, ...more]: readonly string[]): string {
+  return `the log "${first}"${more.length === 0 ? '' : ` (and ${more.length} more)`}`;
+}
+
+function of({ name, timeMs }: Point): string {
+  return timeMs === undefined ? name : `of ${timeText(timeMs)}`;
 }
 
 function unlistedLog(directory: string): BackedUpLog {
@@ -81,81 +175,25 @@ function unlistedLog(directory: string): BackedUpLog {
   };
 }
 
-async function onlyLogIn(place: BackupPlace): Promise<FoundRecords> {
+/** Its records become `default`, unless the selection names the log. */
+async function onlyLogIn(place: BackupPlace, selection: Selection): Promise<FoundBackup> {
   const stored = await place.read(onlyCopy);
   if (stored === undefined) throw place.noBackupError();
-  return { copies: [plainCopyOf(stored, place.name)], isEndLost: stored.isEndLost === true };
-}
-
-async function recordsOf(log: BackedUpLog, place: BackupPlace): Promise<FoundRecords> {
-  const { name, directory, nextOffset, term, isClosed = false } = log;
-  if (directory === undefined) return unused;
-  const path = place.pathOf(copyNamed(directory));
-  try {
-    const stored = await place.read(copyNamed(directory));
-    if (stored === undefined) {
-      const message = `the backup lacks the records of the log "${name}": expected them in ${path}`;
-      return { copies: [], unreadable: [new BackupError('wrong-file', message, { path })] };
-    }
-    const { summary, ...copy } = { ...(await copyInBackup(stored, path)), isClosed };
-    if (summary !== undefined) {
-      // Missing offsets count as damage: their records may be the only ones of their keys.
-      const isEndLost = summary.isEndLost && copy.nextOffset >= nextOffset;
-      return { copies: [{ ...copy, nextOffset: Math.max(copy.nextOffset, nextOffset) }], isEndLost };
-    }
-    // A directory without records ends at 0, wherever its log continues.
-    if (copy.nextOffset === 0) return { copies: [{ ...copy, firstOffset: nextOffset, nextOffset, term }] };
-    if (copy.nextOffset >= nextOffset) return { copies: [copy] };
-    const warning = `${endsEarly(log, copy.nextOffset)}: the records in between are lost`;
-    return { copies: [copy], mayLackResults: true, warnings: [warning] };
-  } catch (error) {
-    if (!isDamage(error)) throw error;
-    return { copies: [], unreadable: [error] };
+  const found = await place.onlyLogContents().catch(damageOf);
+  const other = selection.logs?.find((name) => name !== 'default');
+  const current = found instanceof BackupError ? undefined : found;
+  if (other !== undefined && current === undefined) {
+    throw found ?? noSuchLog(other, 'this backup of one log has no name and becomes "default", so leave out --log');
   }
-}
-
-function listedOf(log: BackedUpLog): ListedLog {
-  const { id, name, createTimeMs: createdMs, deadLettersOf } = log;
-  const purpose = deadLettersOf === undefined ? {} : { deadLettersOf };
-  return { id, name, settings: settingsOf(log), createdMs, ...streamOf(log), ...purpose };
-}
-
-function settingsOf({
-  replicas,
-  retention,
-  compaction,
-  archive,
-  kafka,
-}: BackedUpLog | LogDescription): ListedLog['settings'] {
-  const optional = { ...(compaction && { compaction }), ...(archive && { archive }), ...(kafka && { kafka }) };
-  return { replicas: replicas as BackedUpLog['replicas'], retention, ...optional };
-}
-
-function partitionOf(
-  log: BackedUpLog,
-  partitioned: ReadonlyMap<string, LogDescription>,
-): Pick<ListedLog, 'partitionOf' | 'generationEnds'> {
-  if (log.partition === undefined || log.deleteTimeMs !== undefined) return {};
-  const { id, name, partitions: count, hash, earlierPartitions: earlierCounts, generationEnds } = log.partition;
-  // The last run may not have been allowed to list the partitioned log.
-  const whole = partitioned.get(name) ?? log;
-  const { contentType, createTimeMs: createdMs } = whole;
-  const settings = settingsOf(whole);
-  const optional = { ...(contentType && { contentType }), ...(earlierCounts && { earlierCounts }) };
-  return { partitionOf: { id, name, count, hash, settings, createdMs, ...optional }, generationEnds };
-}
-
-function streamOf(log: BackedUpLog): Pick<ListedLog, 'stream'> {
-  const { contentType, ttlMs, expireTimeMs: expiresAtMs, deleteTimeMs: forksOnlyMs, fork } = log;
-  // Backups of earlier releases have no types.
-  if (contentType === undefined) return {};
+  const points = await pointsFrom(place, current, selection.atMs);
+  if (other !== undefined) return await clusterAt(points, selection, place);
+  const point = current === undefined && selection.atMs === undefined ? undefined : points[0]!;
+  const copy = plainCopyOf(stored, place.name);
+  const entry = (await point?.read())?.logs[0];
+  const first: FoundRecords = entry ? plainRecords(entry, copy, extentOf(point!, selection)) : { copies: [copy] };
   return {
-    stream: {
-      contentType,
-      ...(ttlMs !== undefined && { ttlSeconds: ttlMs / 1000 }),
-      ...(expiresAtMs !== undefined && { expiresAtMs }),
-      ...(forksOnlyMs !== undefined && { forksOnlyMs }),
-      ...(fork && { fork: { source: fork.source, offset: fork.offset, asked: fork.requested } }),
-    },
+    ...{ isOneLog: true, point: point && { name: point.name, timeMs: point.timeMs }, others: [], groups: [] },
+    first: { ...first, isEndLost: stored.isEndLost === true },
+    warnings: found instanceof BackupError ? [`all records of the backup are restored, because ${found.message}`] : [],
   };
 }

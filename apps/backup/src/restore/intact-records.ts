@@ -44,6 +44,8 @@ interface Options {
   readonly keep: Side;
   /** Default: false. */
   readonly isCompacted?: boolean;
+  /** Whether to assume that the newest copy is intact. Default: false. */
+  readonly trustsCopies?: boolean;
   readonly signal: AbortSignal;
 }
 
@@ -55,9 +57,10 @@ interface Options {
 export async function intactRecords(
   newest: LogCopy,
   others: readonly LogCopy[],
-  { keep, isCompacted = false, signal }: Options,
+  { keep, isCompacted = false, trustsCopies = false, signal }: Options,
 ): Promise<IntactRecords> {
-  const { runs, appendTime } = await readableRuns(newest, others, signal);
+  const { runs, appendTime } =
+    (trustsCopies ? assumedRuns(newest) : undefined) ?? (await readableRuns(newest, others, signal));
   const damaged = gapsIn(newest, runs);
   const { kept, losses } =
     isCompacted && keep === 'oldest'
@@ -91,6 +94,14 @@ function oneSideOf(
   const after = { firstOffset: border, nextOffset };
   const [kept, lost] = keep === 'oldest' ? [before, after] : [after, before];
   return { kept, losses: damaged.length === 0 ? [] : [{ ...lost, damaged }] };
+}
+
+/** @returns `undefined` for a compacted log whose last batch is unknown */
+function assumedRuns(copy: LogCopy): Pick<Survey, 'runs' | 'appendTime'> | undefined {
+  const { firstOffset, nextOffset, history } = copy;
+  if (history !== undefined && history.last?.nextOffset !== nextOffset) return undefined;
+  const run = { copy, firstOffset, nextOffset, isHistory: history !== undefined, batchesEnd: nextOffset };
+  return { runs: [run].filter(hasRecords), appendTime: history?.last?.appendTime ?? 0 };
 }
 
 /** Reads one copy after the other, until they have all offsets of the newest one together. */

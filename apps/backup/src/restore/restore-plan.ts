@@ -31,6 +31,8 @@ export interface RestorePlan {
 
 interface Options {
   readonly keep: Side;
+  /** Whether to read no copy that describes itself. Its damage then fails the later read. */
+  readonly trustsCopies?: boolean;
   readonly signal: AbortSignal;
   readonly onProgress: (log: string) => void;
 }
@@ -39,7 +41,8 @@ const lostKeys = ', so keys that were last set or deleted there are missing or h
 const noRecords: RecordsToRestore = { batches: { async *[Symbol.asyncIterator]() {} } };
 
 /**
- * Reads all records once, so that all damage is known before anything is written.
+ * Decides which copy supplies which records. By default it reads them all once, so that all damage
+ * is known before anything is written.
  *
  * @throws LogError if a source is in use; BackupError if a needed archive cannot be read
  */

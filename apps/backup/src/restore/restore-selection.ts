@@ -1,36 +1,53 @@
+import type { GroupToRestore, ListedLog } from '@commitlog/agent';
 import { defaultLog } from '@commitlog/api';
 import { replayGroupOf } from '@commitlog/record';
 import { BackupError } from '../errors.js';
-import type { RestoreSource } from './restore-source.js';
+import type { FoundCluster } from './found-cluster.js';
+
+/** Whether a name in `--log` stands for this log. */
+export function isNamed(log: Pick<ListedLog, 'name' | 'partitionOf'>, name: string): boolean {
+  return log.name === name || log.partitionOf?.name === name;
+}
 
 /**
- * Limits a restore to some logs and partitioned logs. It keeps their dead letters, the sources of
- * their forks, and the groups that read them.
+ * The ids of some logs and partitioned logs, with their dead letters and the sources of their forks.
  *
- * @throws BackupError `usage` if the source lacks one of the names
+ * @throws BackupError `usage` if one of the names is unknown
  */
-export function selected(source: RestoreSource, names: readonly string[]): RestoreSource {
-  const logs = source.others.map(({ log }) => log);
+export function selectedIds(logs: readonly ListedLog[], names: readonly string[]): ReadonlySet<string> {
   const ids = new Set<string>(names.filter((name) => name === defaultLog));
   for (const name of names.filter((each) => each !== defaultLog)) {
-    const named = logs.filter((log) => log.name === name || log.partitionOf?.name === name);
-    if (named.length === 0) {
-      const hint = source.isOneLog ? 'the backup of one log becomes "default", so leave out --log' : 'check --log';
-      throw new BackupError('usage', `the source has no log ${JSON.stringify(name)}: ${hint}`);
-    }
+    const named = logs.filter((log) => isNamed(log, name));
+    if (named.length === 0) throw noSuchLog(name, 'check --log');
     for (const { id } of named) ids.add(id);
   }
   for (const { id, deadLettersOf = '' } of logs) if (ids.has(deadLettersOf)) ids.add(id);
   const sources = new Map(logs.map(({ id, stream }) => [id, stream?.fork?.source]));
   // The loop also visits the ids that it adds.
   for (const id of ids) ids.add(sources.get(id) ?? id);
-  const readers = source.groups.filter(({ cursors }) => [...cursors.keys()].some((id) => ids.has(id)));
+  return ids;
+}
+
+export function noSuchLog(name: string, hint: string): BackupError {
+  return new BackupError('usage', `the source has no log ${JSON.stringify(name)}: ${hint}`);
+}
+
+/** The groups that read any of these logs. */
+export function readersOf(groups: readonly GroupToRestore[], ids: ReadonlySet<string>): readonly GroupToRestore[] {
+  const readers = groups.filter(({ cursors }) => [...cursors.keys()].some((id) => ids.has(id)));
   // A replay that waits for a member has no cursor yet.
-  const groups = new Set(readers.flatMap(({ name }) => [name, replayGroupOf(name)]));
+  const names = new Set(readers.flatMap(({ name }) => [name, replayGroupOf(name)]));
+  return groups.filter(({ name }) => names.has(name));
+}
+
+/** Limits a restore to some logs, with the groups that read them. @throws as {@link selectedIds} */
+export function selected(source: FoundCluster, names: readonly string[]): FoundCluster {
+  const logs = source.others.map(({ log }) => log);
+  const ids = selectedIds(logs, names);
   return {
     ...source,
     first: ids.has(defaultLog) ? source.first : { copies: [], isUnused: true },
     others: source.others.filter(({ log }) => ids.has(log.id)),
-    groups: source.groups.filter(({ name }) => groups.has(name)),
+    groups: readersOf(source.groups, ids),
   };
 }

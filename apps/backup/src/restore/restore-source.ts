@@ -4,18 +4,17 @@ import { BackupError } from '../errors.js';
 import { unreadable } from '../files.js';
 import { isDataDirectory, logDirectoryIn } from '../log-directory.js';
 import type { SourceArchive } from './archived-copy.js';
-import { clusterInBackup } from './backup-source.js';
+import { clusterInBackup, type FoundBackup, type Selection } from './backup-source.js';
 import type { FoundCluster, FoundRecords } from './found-cluster.js';
 import { clusterInNodes, ownerOfSetAside, requireSameCluster } from './node-source.js';
+import { selected } from './restore-selection.js';
 
 type Components = Pick<BackupComponents, 'files' | 'clock'>;
 
 /** What a new cluster is created from. */
-export interface RestoreSource extends FoundCluster {
+export interface RestoreSource extends FoundBackup {
   /** Number of data directories. */
   readonly nodes: number;
-  /** Whether it is the backup of one log. */
-  readonly isOneLog?: true;
 }
 
 /**
@@ -26,27 +25,35 @@ export interface RestoreSource extends FoundCluster {
 export async function sourceIn(
   places: readonly BackupPlace[],
   components: Components,
-  archive?: SourceArchive,
+  { archive, ...selection }: Selection & { readonly archive?: SourceArchive | undefined } = {},
 ): Promise<RestoreSource> {
   const nodeDirs: string[] = [];
-  const backups: (FoundCluster & { readonly dir: string })[] = [];
+  const backups: BackupPlace[] = [];
   for (const [dir, place] of new Map(places.map((each) => [each.name, each]))) {
     if (place.isLocal && (await isNode(dir, components))) nodeDirs.push(dir);
-    else backups.push({ ...(await clusterInBackup(place)), dir });
+    else backups.push(place);
   }
-  const [backup, second] = backups;
+  const [place, second] = backups;
   if (second !== undefined) {
-    throw new BackupError(
-      'usage',
-      `expected at most one backup, found ${backup!.dir} and ${second.dir}: name the newer one`,
-    );
+    // A mistyped path is the more likely mistake.
+    for (const each of backups) if ((await each.kind()) === 'empty') throw each.noBackupError();
+    const message = `expected at most one backup, found ${place!.name} and ${second.name}: name the newer one`;
+    throw new BackupError('usage', message);
   }
-  if (nodeDirs.length === 0) return { ...backup!, nodes: 0 };
-  const cluster = await clusterInNodes(nodeDirs, components, archive);
+  if (nodeDirs.length === 0) {
+    if (place === undefined) throw new BackupError('usage', 'expected a backup or a data directory, found no source');
+    return { ...(await clusterInBackup(place, selection)), nodes: 0 };
+  }
+  if (selection.atMs !== undefined || selection.allRecords) {
+    const message = `${nodeDirs[0]} is the data directory of a node: --at and --all-records need a backup as the only source`;
+    throw new BackupError('usage', message);
+  }
+  const backup = place && { ...(await clusterInBackup(place)), dir: place.name };
+  const inNodes = await clusterInNodes(nodeDirs, components, archive);
+  if (backup !== undefined) requireSameCluster({ ...inNodes, dir: nodeDirs[0]! }, backup);
+  const cluster = backup === undefined ? inNodes : withBackup(inNodes, backup);
   const nodes = new Set(nodeDirs.map((dir) => ownerOfSetAside(dir) ?? dir)).size;
-  if (backup === undefined) return { ...cluster, nodes };
-  requireSameCluster({ ...cluster, dir: nodeDirs[0]! }, backup);
-  return { ...withBackup(cluster, backup), nodes };
+  return { ...(selection.logs === undefined ? cluster : selected(cluster, selection.logs)), nodes };
 }
 
 async function isNode(dir: string, components: Components): Promise<boolean> {

@@ -1,7 +1,7 @@
 import { ApiError } from '@commitlog/api';
 import type { Commitlog, CommitlogError, RecordBatch } from '@commitlog/client';
-import type { LogError } from '@commitlog/log';
 import { batchBytesMaxLargest, compressBatch, encodeBatch, stampBatch } from '@commitlog/record';
+import { hasErrorCode } from '@commitlog/runtime';
 import type { OpenBackup } from '../backup-place.js';
 import { isCompactedBackup } from '../compacted-copy.js';
 import type { CopyWriter } from '../copy-writer.js';
@@ -17,6 +17,18 @@ export class BrokenOff extends BackupError {
   constructor(reason: BrokenOff['reason'], message: string, path: string) {
     super('wrong-input', message, { path });
     this.reason = reason;
+  }
+}
+
+/** The cluster has lost an archived object. The copy ends before it. */
+export class UnreadableRecords extends BackupError {
+  /** The offset after the object. */
+  readonly continueAt: number;
+
+  constructor(continueAt: number, cause: Error) {
+    const advice = 'A backup of the whole cluster continues after such records';
+    super('wrong-input', `${cause.message}. ${advice}`, { cause });
+    this.continueAt = continueAt;
   }
 }
 
@@ -37,6 +49,8 @@ export interface Update extends Repair {
   /** Their range. Without records, both are the end of the log. */
   readonly firstOffset: number;
   readonly nextOffset: number;
+  /** Where the log begins, or 0 if the servers do not say. */
+  readonly logStart: number;
   /** Whether nothing can be appended to the log. */
   readonly isClosed: boolean;
 }
@@ -51,6 +65,13 @@ export interface UpdateOptions {
   readonly sourceId?: string | undefined;
   /** Default: reads what a server has, and then fails unless the leader confirms the end. */
   readonly consistency?: 'committed' | 'linearizable';
+  /** Where an empty copy begins. Default: at the start of the log. */
+  readonly fromOffset?: number | undefined;
+  /**
+   * Whether the last record of the copy may be archived, and is from the log with this id. Then the
+   * server compares it, so that the run does not depend on the archive. Default: false.
+   */
+  readonly isLastArchived?: boolean;
   /** Ends after the batch that reaches this offset. Default: at the end of the log. */
   readonly untilOffset?: number | undefined;
   /** Whether to search all earlier records for damage, and not only the last segment. */
@@ -95,15 +116,17 @@ export class BackupLog {
    * Adds every record of a log that is not here yet, and verifies what was written. Damaged
    * records are copied again.
    *
-   * @throws BrokenOff unless the log continues this backup; BackupError `wrong-file`
+   * @throws BrokenOff unless the log continues this backup; UnreadableRecords; BackupError
+   *   `wrong-file`
    */
   async update(log: Commitlog, options: UpdateOptions): Promise<Update> {
     const { logId, sourceId, consistency, untilOffset = Number.POSITIVE_INFINITY, signal, onBatch } = options;
-    await this.#requireContinuedBy(log, logId, sourceId);
+    await this.#requireContinuedBy(log, options);
     if (sourceId !== undefined && sourceId !== this.#writer.sourceId) await this.#writer.saveSourceId(sourceId);
     const repair = await this.#repair(log, options);
     const before = this.isEmpty ? undefined : this.nextOffset;
-    const from = before === undefined ? 'start' : { offset: before };
+    const offset = before ?? options.fromOffset;
+    const from = offset === undefined ? 'start' : { offset };
     const reading = log.read({ from, logId, forkSource, signal, ...(consistency && { consistency }) });
     let isLastAdded = false;
     try {
@@ -119,8 +142,9 @@ export class BackupLog {
       }
     } catch (error) {
       // A log without a quorum returns its records before the error. A failed write is final.
-      if (isLastAdded) await this.#writer.sync();
-      throw error;
+      const { archive } = error as CommitlogError;
+      if (isLastAdded || archive?.problem === 'damaged') await this.#writer.sync();
+      throw archive?.problem === 'damaged' ? new UnreadableRecords(archive.continueAt, error as Error) : error;
     }
     await this.#writer.sync();
     signal.throwIfAborted();
@@ -128,7 +152,8 @@ export class BackupLog {
     const isClosed = reading.logClosed && reading.caughtUp;
     const end = reading.nextOffset ?? this.nextOffset;
     const [firstOffset, nextOffset] = this.isEmpty ? [end, end] : [this.firstOffset, this.nextOffset];
-    return { ...repair, added, records: nextOffset - firstOffset, firstOffset, nextOffset, isClosed };
+    const logStart = Math.min(reading.trimmedOffset ?? 0, nextOffset);
+    return { ...repair, added, records: nextOffset - firstOffset, firstOffset, nextOffset, logStart, isClosed };
   }
 
   /** Replaces damaged batches, as far as the cluster still has their records. */
@@ -150,8 +175,8 @@ export class BackupLog {
         });
         repaired += fetched;
       } catch (error) {
-        const { code } = error as CommitlogError | LogError;
-        if (code !== 'OFFSET_OUT_OF_RANGE' && code !== 'mend') throw error;
+        const isLost = (error as CommitlogError).archive?.problem === 'damaged';
+        if (!isLost && !hasErrorCode(error, 'OFFSET_OUT_OF_RANGE', 'mend')) throw error;
         damage.push(`${file.path} is damaged at offset ${offset}, and the cluster no longer has these records`);
       }
     }
@@ -168,11 +193,13 @@ export class BackupLog {
    * Checks that a log has the last record of this backup, and that none is missing in between. The
    * id decides only if that record was trimmed, because a restored log has a new id.
    */
-  async #requireContinuedBy(log: Commitlog, logId: string | undefined, sourceId: string | undefined): Promise<void> {
+  async #requireContinuedBy(log: Commitlog, options: UpdateOptions): Promise<void> {
+    const { logId, sourceId } = options;
     if (this.isEmpty) return await this.#requireEndReachedBy(log, logId);
     const { start, tail } = this.#writer;
     // The cluster was restored from a time before the log became compacted.
     if (isCompactedBackup({ start, end: tail })) throw this.#brokenOff('gap', 'is the copy of a compacted log');
+    if (options.isLastArchived) return await this.#requireLineageOf(log, options);
     const offset = this.nextOffset - 1;
     const { term, appendTime } = tail;
     const found = await log.get(offset, { logId, forkSource }).catch((error: unknown) => this.#withoutLast(error));
@@ -184,11 +211,26 @@ export class BackupLog {
     throw this.#brokenOff('other-records', `the cluster has another record at offset ${offset}`);
   }
 
+  /** The server checks that no record before the end of this copy is later than its last one. */
+  async #requireLineageOf(log: Commitlog, { logId, signal }: UpdateOptions): Promise<void> {
+    const { term, appendTime, nextOffset: offset } = this.#writer.tail;
+    const from = { offset, lineage: `${term}-${Math.max(0, appendTime)}` };
+    try {
+      for await (const _ of log.read({ from, limit: 1, logId, forkSource, consistency: 'committed', signal })) break;
+    } catch (error) {
+      const { archive, logWentBack } = error as CommitlogError;
+      if (logWentBack) throw this.#brokenOff('other-records', `the cluster has another record at offset ${offset - 1}`);
+      // That concerns the next record.
+      if (archive?.problem !== 'damaged') this.#withoutLast(error);
+    }
+  }
+
   /** Refuses a log that would lower the stored end, because a restore would then reuse offsets. */
   async #requireEndReachedBy(log: Commitlog, logId: string | undefined): Promise<void> {
     if (this.nextOffset === 0) return;
     await log.get(this.nextOffset - 1, { logId, forkSource }).catch((error: CommitlogError) => {
-      const { code, start = 0, end = 0 } = error;
+      const { code, start = 0, end = 0, archive } = error;
+      if (archive?.problem === 'damaged') return;
       if (code !== 'OFFSET_OUT_OF_RANGE') throw error;
       if (start >= this.nextOffset) return;
       throw this.#brokenOff('other-records', `the log of the cluster ends at offset ${end}`);
@@ -197,7 +239,8 @@ export class BackupLog {
 
   /** @throws BrokenOff unless the log begins exactly after the backup */
   #withoutLast(error: unknown): undefined {
-    const { code, start = 0, end = 0 } = error as CommitlogError;
+    const { code, start = 0, end = 0, archive } = error as CommitlogError;
+    if (archive?.problem === 'damaged') throw this.#brokenOff('gap', 'the cluster cannot read that record');
     if (code !== 'OFFSET_OUT_OF_RANGE') throw error;
     if (start === this.nextOffset) return undefined;
     if (start < this.nextOffset) throw this.#brokenOff('other-records', `the log of the cluster ends at offset ${end}`);

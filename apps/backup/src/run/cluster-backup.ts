@@ -1,25 +1,50 @@
 import { ApiError, partitionName } from '@commitlog/api';
 import type { Commitlog, CommitlogError, LogDescription } from '@commitlog/client';
 import { untilAborted } from '@commitlog/runtime';
-import { requireDistinct } from '../backup-check.js';
-import { type BackedUpGroup, type BackedUpLog, type BackupContents, listName } from '../backup-contents.js';
+import { requireDistinct, unreadableText } from '../backup-check.js';
+import {
+  type BackedUpGroup,
+  type BackedUpLog,
+  type BackupContents,
+  directoriesOf,
+  listName,
+} from '../backup-contents.js';
 import type { OpenBackup } from '../backup-place.js';
 import { withEarlierCopies } from '../earlier-copies.js';
 import { BackupError, type ExpectedError } from '../errors.js';
 import { BackupRun, type Outcome } from './backup-run.js';
-import { checkCluster, earlierEntries, entryIds, withCursorIds, withSourceIds } from './log-identity.js';
+import {
+  checkCluster,
+  earlierEntries,
+  entryIds,
+  requireOwnBackup,
+  withCursorIds,
+  withSourceIds,
+} from './log-identity.js';
 import { settingsOf, type UpdatedLog } from './log-update.js';
+import { type NewPoint, type PointOptions, publishPoint } from './new-point.js';
+import { type Gap, gapsOf, vanishedOf } from './removals.js';
 import { lossesOf } from './rollback.js';
 
 /** A log or a consumer group that could not be read. */
-interface Failure {
+export interface Failure {
   readonly name: string;
   readonly error: ExpectedError;
   /** Set if the run has copied records of the log: the offset after them. */
   readonly nextOffset?: number;
 }
 
-export interface UpdatedBackup extends Pick<BackupContents, 'only'> {
+export interface ClusterUpdate extends Pick<BackupContents, 'only'> {
+  readonly point: NewPoint;
+  /** Whether the point lacks any log, group or record that the cluster has. */
+  readonly isIncomplete: boolean;
+  /** Whether the cluster has logs or groups that the client may not see. */
+  readonly hidden: { readonly logs: boolean; readonly groups: boolean };
+  readonly gaps: readonly Gap[];
+  /** The logs that the last run had, and that were deleted since. */
+  readonly vanished: readonly string[];
+  /** What a restored cluster lacks of the last run. */
+  readonly losses: readonly string[];
   readonly logs: readonly UpdatedLog[];
   /** Number of consumer groups. */
   readonly groups: number;
@@ -33,20 +58,11 @@ export interface UpdatedBackup extends Pick<BackupContents, 'only'> {
   readonly earlierCopies: readonly { readonly log: string; readonly path: string }[];
 }
 
-interface Options {
-  /** Copies only this partitioned or compacted log, and no groups. Later runs keep to that. */
+export interface RunOptions extends PointOptions {
+  /** Copies only this log, and no groups. Later runs keep to that. */
   readonly only?: string | undefined;
-  /** Whether to check all earlier records, and to replace what cannot be read or continued. */
-  readonly repairs: boolean;
   readonly signal: AbortSignal;
   readonly onProgress: (log: string, recordsLeft: number) => void;
-}
-
-interface Components {
-  readonly onWarning: (message: string) => void;
-  readonly askClusterId: () => Promise<string | undefined>;
-  /** Called before a list with losses replaces the last one, which is kept under a name. */
-  readonly onRollback: (losses: readonly string[], keptName: string) => void;
 }
 
 /**
@@ -58,12 +74,14 @@ interface Components {
 export async function updateBackup(
   { place, change }: OpenBackup,
   client: Commitlog,
-  options: Options & Components,
-): Promise<UpdatedBackup> {
+  options: RunOptions,
+): Promise<ClusterUpdate> {
   const dir = place.name;
-  const { askClusterId, onRollback, signal, repairs } = options;
+  const { signal, repairs } = options;
   const answerTo = <T>(request: Promise<T>): Promise<T> => untilAborted(request, signal);
-  const before = await openContents({ place, change }, options);
+  const askClusterId = (): Promise<string | undefined> => answerTo(client.clusterId());
+  const clusterId = await askClusterId();
+  const before = await openContents({ place, change }, clusterId, options);
   const { only } = before;
   // Before the records, so that the backup has all records that the groups have processed.
   let groups = only !== undefined ? [] : await answerTo(groupsOf(client));
@@ -78,11 +96,16 @@ export async function updateBackup(
       `${dir} is the backup of "${only}", but this client finds no such partitioned or compacted log`,
     );
   }
+  if (listed.length === 0) {
+    throw new ApiError(
+      'PERMISSION_DENIED',
+      'this client may not read any log: a backup needs the permission "consume"',
+    );
+  }
   const entries = earlierEntries(listed, before.logs);
-  const clusterId = await askClusterId();
   const mayHaveGap = checkCluster(dir, before, { clusterId, entries }) === 'accepted';
   const isSameCluster = clusterId !== undefined && clusterId === before.clusterId;
-  const owned = new Set(before.logs.flatMap(({ directory }) => directory ?? []));
+  const owned = new Set(before.logs.flatMap(directoriesOf));
   const run = new BackupRun(
     { entries, owned, mayHaveGap, isSameCluster, repairs, signal },
     { ...options, client, place, change, askCluster: askClusterId },
@@ -109,23 +132,30 @@ export async function updateBackup(
       ? current
       : withEarlierCursors(current, before.groups.map(withIds), completeLogs(outcomes, contents), partitioned);
   const kept = deniedGroups.map(({ earlier }) => withIds(earlier));
+  const hidden = only === undefined ? await answerTo(hiddenOf(client)) : { logs: false, groups: false };
+  const hasFailures = failures.length + deniedGroups.length > 0 || contents.some(({ unreadable }) => unreadable);
+  const isIncomplete = hasFailures || hidden.logs || hidden.groups;
+  for (const log of contents) if (log.unreadable) options.onWarning(`the backup of ${unreadableText(log)}`);
   const after = {
+    isIncomplete: isIncomplete || undefined,
     clusterId: clusterId ?? before.clusterId,
-    logs: await withEarlierCopies(withSourceIds(contents, before.logs, idOf), before.logs, place),
+    logs: await withEarlierCopies(withSourceIds(contents, before.logs, idOf), before, place),
     groups: [...saved, ...kept],
     partitioned,
     only,
   };
   requireDistinct(dir, after.logs);
   const losses = lossesOf(before, after, entries);
-  if (losses.length > 0) onRollback(losses, await change.keep(before));
-  await change.publish(after);
+  const point = await publishPoint({ before, after }, { place, change }, options);
   const logs = outcomes.flatMap(({ updated }) => updated ?? []);
   const partialForks = logs.filter(({ entry: { fork }, firstOffset }) => {
     // A fork whose own first records were trimmed no longer has those of its source.
     return fork !== undefined && !known.has(fork.source) && fork.offset > 0 && firstOffset <= fork.offset;
   });
   return {
+    ...{ point, isIncomplete, hidden, losses, gaps: gapsOf(logs, entries) },
+    // Otherwise the losses name them.
+    vanished: after.clusterId === before.clusterId ? vanishedOf(before, after, entries) : [],
     ...{ logs, groups: groups.length, failures, groupFailures: deniedGroups, only },
     partialForks: partialForks.map(({ entry }) => entry.name),
     earlierCopies: after.logs.flatMap(({ name, earlierCopies = [] }) =>
@@ -137,10 +167,12 @@ export async function updateBackup(
 /** The list of the last run. A repair replaces a damaged one. */
 async function openContents(
   { place, change }: OpenBackup,
-  { repairs, only, onWarning }: Options & Components,
+  clusterId: string | undefined,
+  { repairs, only, onWarning }: RunOptions,
 ): Promise<BackupContents> {
   const dir = place.name;
   const found = await place.contents();
+  if (found !== undefined) requireOwnBackup(dir, found.clusterId, clusterId);
   const damage = found?.damage;
   if (damage !== undefined) {
     const path = damage.path!;
@@ -148,7 +180,7 @@ async function openContents(
     onWarning(`the list of logs is written again. The damaged one is ${await change.setAside(listName)}`);
   }
   const isNew = found === undefined || (damage !== undefined && found.logs.length === 0);
-  const contents = isNew ? { logs: [], groups: [], only } : found;
+  const contents = isNew ? { clusterId: found ? undefined : clusterId, logs: [], groups: [], only } : found;
   if (only !== undefined && contents.only !== only) {
     const what = contents.only === undefined ? 'all logs' : `"${contents.only}"`;
     throw new BackupError(
@@ -240,8 +272,14 @@ function withoutLostDeadLetters(
  * The entry of a log that could not be read: its current name and settings, and its earlier
  * records. A restored log keeps its former id until a run has compared the records.
  */
-function keptEntry(log: LogDescription, { id, directory, nextOffset, term, isClosed }: BackedUpLog): BackedUpLog {
-  const records = { ...(directory !== undefined && { directory }), nextOffset, term, ...(isClosed && { isClosed }) };
+function keptEntry(log: LogDescription, old: BackedUpLog): BackedUpLog {
+  const { id, directory, unreadable, firstOffset, nextOffset, term, isClosed } = old;
+  const records = {
+    ...(directory !== undefined && { directory, firstOffset, unreadable }),
+    nextOffset,
+    term,
+    ...(isClosed && { isClosed }),
+  };
   return { ...settingsOf(log), id, ...records };
 }
 
@@ -329,6 +367,15 @@ async function logsOf(client: Commitlog): Promise<readonly LogDescription[]> {
     return [{ name: 'default', id: 'default', state: 'active', ...settings }];
   }
   return [...found.values()].sort((one, other) => Number(other.name === 'default') - Number(one.name === 'default'));
+}
+
+async function hiddenOf({ logs, groups }: Commitlog): Promise<ClusterUpdate['hidden']> {
+  // A cluster of the first release has neither.
+  const orNone = (error: CommitlogError): false => {
+    if (error.code !== 'UNSUPPORTED') throw error;
+    return false;
+  };
+  return { logs: await logs.hasHidden().catch(orNone), groups: await groups.hasHidden().catch(orNone) };
 }
 
 async function partitionedLogsOf({ logs }: Commitlog): Promise<readonly LogDescription[]> {

@@ -58,6 +58,7 @@ export class CompactedBackup {
     return {
       ...{ added, repaired: old?.isDamaged ? now.records - added : 0, damage: [] },
       ...{ records: now.records, firstOffset: now.head!.firstOffset, nextOffset: endOf(now) },
+      logStart: now.head!.firstOffset,
       isClosed: reading.logClosed && reading.caughtUp,
     };
   }

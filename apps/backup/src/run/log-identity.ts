@@ -1,3 +1,4 @@
+import { isRehearsalId } from '@commitlog/api';
 import type { Commitlog, LogDescription } from '@commitlog/client';
 import type { BackedUpGroup, BackedUpLog, BackupContents } from '../backup-contents.js';
 import { BrokenOff } from './backup-log.js';
@@ -38,6 +39,17 @@ export function earlierEntries(
     if (entry !== undefined) entries.set(id, entry);
   }
   return entries;
+}
+
+/**
+ * A cluster that was restored for a rehearsal continues only its own backups.
+ *
+ * @throws BrokenOff
+ */
+export function requireOwnBackup(dir: string, ownerId: string | undefined, clusterId: string | undefined): void {
+  if (!isRehearsalId(clusterId) || ownerId === clusterId) return;
+  const message = `this cluster was restored with --rehearsal, and ${dir} is the backup of another one: name an empty directory or prefix`;
+  throw new BrokenOff('other-records', message, dir);
 }
 
 /**

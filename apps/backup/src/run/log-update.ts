@@ -1,19 +1,19 @@
-import type { Commitlog, LogDescription } from '@commitlog/client';
-import type { BackedUpLog } from '../backup-contents.js';
+import type { Commitlog, CommitlogError, LogDescription } from '@commitlog/client';
+import { type BackedUpLog, directoriesOf, ownStartOf } from '../backup-contents.js';
 import { copyNamed, type OpenBackup } from '../backup-place.js';
 import { BackupError } from '../errors.js';
 import { isDamage } from '../log-copy.js';
-import { BackupLog, BrokenOff, type Update, type UpdateOptions } from './backup-log.js';
+import { BackupLog, BrokenOff, UnreadableRecords, type Update, type UpdateOptions } from './backup-log.js';
 import { CompactedBackup } from './compacted-backup.js';
 import { withoutStaleProgress } from './stale-progress.js';
 
 /** A log whose new records were added. */
-export interface UpdatedLog extends Omit<Update, 'nextOffset' | 'isClosed'> {
+export interface UpdatedLog extends Omit<Update, 'nextOffset' | 'isClosed' | 'logStart'> {
   /** Its entry in the list of logs. */
   readonly entry: BackedUpLog;
 }
 
-export interface LogToUpdate extends Omit<UpdateOptions, 'logId' | 'sourceId'> {
+export interface LogToUpdate extends Omit<UpdateOptions, 'logId' | 'sourceId' | 'fromOffset' | 'isLastArchived'> {
   readonly log: LogDescription;
   /** Its last entry. */
   readonly old: BackedUpLog | undefined;
@@ -36,40 +36,74 @@ export interface LogUpdateComponents extends OpenBackup {
  * @throws CommitlogError; BrokenOff; BackupError `wrong-file` if its directory is damaged
  */
 export async function updateLog(toUpdate: LogToUpdate, components: LogUpdateComponents): Promise<UpdatedLog> {
-  const { log, old, owned } = toUpdate;
-  const settings = settingsOf(log);
+  const { log } = toUpdate;
   if (log.state === 'created') {
-    const entry = { ...settings, nextOffset: 0, term: 1 };
+    const entry = { ...settingsOf(log), nextOffset: 0, term: 1 };
     return { entry, added: 0, records: 0, firstOffset: 0, repaired: 0, damage: [] };
   }
   const source = components.client.log(log.name);
   try {
-    for (const directory of directoriesFor(log.id, old?.directory, owned)) {
-      const attempt = async (): Promise<Update> => {
-        const backup = await open(directory, toUpdate, components);
-        try {
-          return await backup.update(source, { ...toUpdate, logId: log.id });
-        } finally {
-          await backup.close();
-        }
-      };
-      try {
-        const { nextOffset, isClosed, ...update } = await withoutStaleProgress(
-          copyNamed(directory),
-          attempt,
-          components,
-        );
-        const term = Math.max(source.cluster.term, 1);
-        return { ...update, entry: { ...settings, directory, nextOffset, term, ...(isClosed && { isClosed }) } };
-      } catch (error) {
-        if (!(error instanceof BrokenOff)) throw error;
-        requireNewStart(error, directory, toUpdate, components);
-      }
-    }
+    const { directory, unreadable, update: all } = await copyRecords(source, toUpdate, components);
+    const { nextOffset, isClosed, logStart, ...update } = all;
+    const isWhole = unreadable === undefined || logStart >= unreadable.end;
+    const firstOffset = Math.max(logStart, isWhole ? update.firstOffset : ownStartOf(log));
+    const records = { directory, firstOffset, nextOffset, term: Math.max(source.cluster.term, 1) };
+    const entry = { ...settingsOf(log), ...records, ...(!isWhole && { unreadable }), ...(isClosed && { isClosed }) };
+    return { ...update, entry };
   } finally {
     await source.close();
   }
+}
+
+/** A copy has no gaps. So the records after a lost archived object go to another directory. */
+async function copyRecords(
+  source: Commitlog,
+  toUpdate: LogToUpdate,
+  components: LogUpdateComponents,
+): Promise<Pick<BackedUpLog, 'unreadable'> & { readonly directory: string; readonly update: Update }> {
+  const { log, old, owned, repairs } = toUpdate;
+  // A repair tries the lost objects again.
+  const own = old === undefined ? [] : directoriesOf(old).slice(repairs ? 0 : -1);
+  let unreadable = repairs ? undefined : old?.unreadable;
+  // The last copy has no records yet.
+  const isAfterLoss = unreadable !== undefined && unreadable.end === old?.nextOffset;
+  let fromOffset = isAfterLoss ? await firstReadable(source, old.nextOffset, toUpdate) : undefined;
+  for (const directory of directoriesFor(log.id, own, owned)) {
+    const isLastArchived = log.archive !== undefined && old?.id === log.id && own.includes(directory);
+    const attempt = async (): Promise<Update> => {
+      const backup = await open(directory, toUpdate, components);
+      const options = { ...toUpdate, logId: log.id, fromOffset, isLastArchived };
+      return await backup.update(source, options).finally(() => backup.close());
+    };
+    try {
+      const update = await withoutStaleProgress(copyNamed(directory), attempt, components);
+      return { directory, update, ...(unreadable && { unreadable }) };
+    } catch (error) {
+      if (error instanceof UnreadableRecords) {
+        fromOffset = await firstReadable(source, error.continueAt, toUpdate);
+        unreadable = { directories: [...(unreadable?.directories ?? []), directory], end: fromOffset };
+      } else if (error instanceof BrokenOff) {
+        requireNewStart(error, directory, toUpdate, components);
+        if (fromOffset === undefined) unreadable = undefined;
+      } else throw error;
+    }
+  }
   throw new Error(`unreachable: an empty directory fits every log, also ${log.name}`);
+}
+
+/** Passes the lost objects that follow each other. */
+async function firstReadable(source: Commitlog, from: number, { log, signal }: LogToUpdate): Promise<number> {
+  for (let offset = from; ; ) {
+    try {
+      await source.get(offset, { logId: log.id, forkSource: true, signal });
+      return offset;
+    } catch (error) {
+      const { code, archive, start = 0 } = error as CommitlogError;
+      if (code === 'OFFSET_OUT_OF_RANGE') return Math.max(offset, start);
+      if (archive?.problem !== 'damaged' || archive.continueAt <= offset) throw error;
+      offset = archive.continueAt;
+    }
+  }
 }
 
 export function settingsOf(log: LogDescription): Omit<BackedUpLog, 'nextOffset' | 'term'> {
@@ -122,15 +156,15 @@ function requireNewStart(
 }
 
 /**
- * The directory of the last run, then others up to an unused one. These contain the id of the log,
+ * The directories of the last run, then others up to an unused one. These contain the id of the log,
  * so no other log chooses them. But a restored log may already own one, so `owned` is skipped.
  */
 function* directoriesFor(
   id: string,
-  last: string | undefined,
+  last: readonly string[],
   owned: ReadonlySet<string>,
 ): Generator<string, void, undefined> {
-  if (last !== undefined) yield last;
+  yield* last;
   for (let part = 1; ; part += 1) {
     const directory = part === 1 ? id : `${id}.${part}`;
     if (!owned.has(directory)) yield directory;

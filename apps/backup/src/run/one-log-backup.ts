@@ -1,12 +1,27 @@
-import type { Commitlog } from '@commitlog/client';
+import type { Commitlog, LogDescription } from '@commitlog/client';
+import { hasErrorCode, untilAborted } from '@commitlog/runtime';
+import { type BackedUpLog, type BackupContents, onlyDirectory } from '../backup-contents.js';
 import { type BackupChange, type BackupPlace, type OpenBackup, onlyCopy } from '../backup-place.js';
-import { isUnreached } from '../errors.js';
+import { BackupError, isUnreached } from '../errors.js';
+import { damageOf } from '../points.js';
 import { BackupLog, type Update, type UpdateOptions } from './backup-log.js';
+import type { RunOptions } from './cluster-backup.js';
+import { requireOwnBackup } from './log-identity.js';
+import { settingsOf } from './log-update.js';
+import { type NewPoint, publishPoint } from './new-point.js';
 import { withoutStaleProgress } from './stale-progress.js';
 
-interface OneLogUpdate extends Update {
+export interface OneLogUpdate extends Update {
+  readonly log: string;
+  readonly point: NewPoint;
   /** The copies that the backup keeps of unfinished runs and lost lists. */
   readonly setAside: readonly string[];
+}
+
+interface Options extends RunOptions {
+  readonly name: string;
+  /** `undefined` for `default`, and from a server of the first release. */
+  readonly logId: string | undefined;
 }
 
 /**
@@ -14,19 +29,67 @@ interface OneLogUpdate extends Update {
  *
  * @throws CommitlogError; BrokenOff unless the log continues this backup
  */
-export function updateOneLog(place: BackupPlace, log: Commitlog, options: UpdateOptions): Promise<OneLogUpdate> {
+export async function updateOneLog(place: BackupPlace, client: Commitlog, options: Options): Promise<OneLogUpdate> {
+  const { name, logId, repairs, signal, onProgress } = options;
+  const clusterId = await untilAborted(client.clusterId(), signal);
+  const description = await untilAborted(describe(client, options), signal);
+  const log = client.log(name);
   const run = async (change: BackupChange): Promise<OneLogUpdate> => {
-    if ((await place.kind()) === 'empty') await change.begin();
-    const attempt = (): Promise<Update> => copy(log, { place, change }, options);
+    const isNew = (await place.kind()) === 'empty';
+    const before = await lastPoint(place, options);
+    if (!isNew) requireOwnBackup(place.name, before?.clusterId, clusterId);
+    else await change.begin();
+    const updating: UpdateOptions = {
+      ...{ logId, sourceId: name === 'default' ? clusterId : logId, repairs, signal },
+      isLastArchived: description?.archive !== undefined && before?.logs[0]?.id === logId,
+      onBatch: (_, left) => onProgress(name, left),
+    };
+    const attempt = (): Promise<Update> => copy(log, { place, change }, updating);
     const update = await withoutStaleProgress(onlyCopy, attempt, { change }).catch(async (error: unknown) => {
       // A log without a quorum returns its records before the error.
       if (isUnreached(error)) await change.publish();
       throw error;
     });
-    await change.publish();
-    return { ...update, setAside: await place.copies() };
+    const settings = description ? settingsOf(description) : (before?.logs[0] ?? unknownSettings);
+    // On its own, the log belongs to no other.
+    const { partition: _, deadLettersOf: __, ...own } = settings;
+    const entry: BackedUpLog = {
+      ...{ ...own, name, id: logId ?? name, directory: onlyDirectory, isClosed: update.isClosed },
+      firstOffset: Math.max(update.firstOffset, update.logStart),
+      nextOffset: update.nextOffset,
+      term: Math.max(log.cluster.term, 1),
+    };
+    const after = { clusterId, logs: [entry], groups: [], only: name };
+    const point = await publishPoint({ before, after }, { place, change }, options);
+    return { ...update, log: name, point, setAside: await place.copies() };
   };
-  return place.change(run, { isOneLog: true, repairs: options.repairs });
+  return await place.change(run, { isOneLog: true, repairs }).finally(() => log.close());
+}
+
+const unknownSettings: Omit<BackedUpLog, 'nextOffset' | 'term'> = {
+  ...{ id: '', name: '', replicas: 3, retention: {}, createTimeMs: 0 },
+};
+
+/** The records can be copied also while the catalog has no leader. */
+async function describe({ logs }: Commitlog, { name, logId, onWarning }: Options): Promise<LogDescription | undefined> {
+  // The settings of `default` are not restored.
+  if (logId === undefined) return undefined;
+  try {
+    // The log with exactly this name comes first.
+    for await (const log of logs.list({ prefix: name, forkSources: true })) return log.id === logId ? log : undefined;
+  } catch (error) {
+    if (!isUnreached(error) && !hasErrorCode(error, 'UNSUPPORTED')) throw error;
+    onWarning(`the settings of "${name}" are not updated in the backup: ${(error as Error).message}`);
+  }
+  return undefined;
+}
+
+/** The records do not depend on the list, so a run replaces a damaged one. */
+async function lastPoint(place: BackupPlace, { onWarning }: Options): Promise<BackupContents | undefined> {
+  const found = await place.onlyLogContents().catch(damageOf);
+  if (!(found instanceof BackupError)) return found;
+  onWarning(`the restore point of the last run is lost: ${found.message}`);
+  return undefined;
 }
 
 async function copy(log: Commitlog, open: OpenBackup, options: UpdateOptions): Promise<Update> {

@@ -228,15 +228,13 @@ describe('damage', () => {
 });
 
 describe('the bucket', () => {
-  it('keeps ten earlier lists, and leaves other keys alone', async () => {
+  it('deletes the lists that it forgets, and leaves other keys alone', async () => {
     const foreign = ['data/lists/000000000001.json', 'data/000000000001-notes', 'lists/lists/000000000009.json'];
     for (const key of foreign) world.objects.set(key, Buffer.from('x'));
     await completeRun(world);
-    for (let version = 1; version <= 12; version += 1) {
-      world.clock.advance(1);
-      await run((change) => change.keep(contentsOf([], version)));
-    }
-    expect(world.keysWith('BACKUP-')).toHaveLength(10);
+    for (const version of [1, 2]) await run((change) => change.keep(`BACKUP-${version}.json`, contentsOf([], version)));
+    await run((change) => change.forget(['BACKUP-2.json']));
+    expect(world.keysWith('BACKUP-')).toHaveLength(1);
     expect(await place().keptContents((await place().keptNames())[0]!)).toMatchObject({ clusterId: '1' });
     expect([...world.objects.keys()]).toEqual(expect.arrayContaining(foreign));
   });

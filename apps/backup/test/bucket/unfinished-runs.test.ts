@@ -42,7 +42,7 @@ it.each<[string, () => Promise<unknown>]>([
   await completeRun(world);
   await completeRun(world);
   const contents = (await place().contents())!;
-  await run((change) => change.keep(contents).then(() => change.publish()));
+  await run((change) => change.keep('BACKUP-1.json', contents).then(() => change.publish()));
   await run(async (change) => {
     await withWriter(change, 'logs/large', (writer) => extend(writer, 30));
     await withWriter(change, 'logs/compacted', (writer) => compact(writer, 3));
@@ -93,7 +93,7 @@ it('names the progress of a compacted log that was set aside as an earlier copy'
     await withWriter(change, copy, (writer) => compact(writer, 3));
     await change.publish();
   });
-  const [log] = await withEarlierCopies(compactedLogs(id), [], place());
+  const [log] = await withEarlierCopies(compactedLogs(id), { logs: [] }, place());
   expect(log!.earlierCopies).toEqual([expect.stringMatching(/^damaged\//)]);
 });
 
@@ -110,13 +110,13 @@ it('warns of progress that is set aside, even if the log fails afterwards', asyn
 
 it('ends a run at an outage while it reads a kept list, but not at a missing one', async () => {
   await completeRun(world);
-  await run((change) => change.keep(contentsOf([])).then(() => change.publish()));
+  await run((change) => change.keep('BACKUP-1.json', contentsOf([])).then(() => change.publish()));
   const [kept] = world.keysWith('BACKUP-');
   const logs = compactedLogs('compacted');
   const failing = world.command({ faultOf: ({ key }) => (key === kept ? 'fail-before' : undefined) });
-  await expect(world.run(withEarlierCopies(logs, [], failing.place))).rejects.toThrow(kept);
+  await expect(world.run(withEarlierCopies(logs, { logs: [] }, failing.place))).rejects.toThrow(kept);
   world.objects.delete(kept!);
-  expect(await withEarlierCopies(logs, [], place())).toEqual(logs);
+  expect(await withEarlierCopies(logs, { logs: [] }, place())).toEqual(logs);
 });
 
 function compactedLogs(id: string) {

@@ -109,15 +109,6 @@ export class Admin {
     return await this.#anyServer(ask, first, servers[first]);
   }
 
-  /** The id of the cluster; `undefined` from a server of an earlier release. */
-  async clusterId(): Promise<string | undefined> {
-    const ask = (server: string, timeoutMs: number) =>
-      this.#channel(server).client(logV1.LogDefinition).getServers({}, { timeoutMs });
-    // First all at once, so that a silent server causes no delay.
-    const answers = this.#connection.servers.map((server) => ask(server, this.#timeLeftMs() / 2));
-    return (await Promise.any(answers).catch(() => this.#anyServer(ask, 0))).clusterId;
-  }
-
   /**
    * @param first index of the server that is asked first
    * @param answering a server that has just answered. If it is busy, each request takes seconds

@@ -1,29 +1,12 @@
-import {
-  type BackupPlace,
-  checkContents,
-  copyNamed,
-  directoriesIn,
-  type FoundContents,
-  isDataDirectory,
-  logDirectoryIn,
-  onlyCopy,
-  unusedCopies,
-  withLogNames,
-} from '@commitlog/backup/internal';
-import {
-  type Finding,
-  LogError,
-  type StoredJournal,
-  type Verification,
-  type VerifySettings,
-  verifyLog,
-} from '@commitlog/log';
+import { verifyBackup } from '@commitlog/backup';
+import { isDataDirectory, logDirectoryIn, verifyEach } from '@commitlog/backup/internal';
+import { type Finding, type StoredJournal, type Verification, type VerifySettings, verifyLog } from '@commitlog/log';
 import type { Files } from '@commitlog/runtime';
 import type { Command } from 'commander';
-import { type PlaceOptions, placeOf, requireBucketForFlags, withPlaceOptions } from '../backup/place-options.js';
 import { exitStatus } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { otherLogsIn, withJournalOf } from '../log-directory.js';
+import { type PlaceOptions, placeOf, requireBucketForFlags, withPlaceOptions } from '../place-options.js';
 import { Progress } from '../presentation/progress.js';
 import { duration, range, size, some } from '../presentation/quantity.js';
 
@@ -33,12 +16,6 @@ interface Report extends Verification {
   readonly dir: string;
   /** What `backup --delete-copy` accepts. */
   readonly unusedCopies?: readonly string[];
-}
-
-/** One of several logs. Its `path` precedes the names of its files in findings. */
-interface LogToVerify {
-  readonly path: string;
-  readonly verify: () => Promise<Verification>;
 }
 
 const backupAdvice = `
@@ -60,40 +37,16 @@ export function verifyCommand(parent: Command, invocation: Invocation): void {
       const startedMs = world.clock.monotonicMs();
       const progress = new Progress(world.err, world.clock);
       const onProgress = (bytes: number, allBytes: number): void => progress.show(() => shown(bytes, allBytes));
-      const contents = await place.contents();
-      const isBackup = contents !== undefined || !place.isLocal;
-      const verifying = isBackup
-        ? verifyBackup(place, contents, onProgress)
+      const names = place.isLocal ? await world.files.list(place.name).catch((): string[] => []) : undefined;
+      const isBackup = names === undefined || names.some((name) => ['BACKUP.json', 'LOG.json'].includes(name));
+      const verifying: Promise<Report> = isBackup
+        ? verifyBackup(place, onProgress).then((verified) => ({ dir: place.name, ...verified }))
         : verifyDirectory(place.name, onProgress, world);
       const report = await verifying.finally(() => progress.end());
       const ms = world.clock.monotonicMs() - startedMs;
       invocation.print({ json: { ...report, ms }, text: inWords(report, ms, isBackup) });
       if (!report.isSound) invocation.status = exitStatus.negative;
     });
-}
-
-async function verifyBackup(
-  place: BackupPlace,
-  contents: FoundContents | undefined,
-  progress: OnProgress,
-): Promise<Report> {
-  if (contents === undefined) {
-    if ((await place.read(onlyCopy)) === undefined) throw place.noBackupError();
-    return { dir: place.name, ...(await place.verify(onlyCopy, progress)), unusedCopies: await place.copies() };
-  }
-  const copies = (await directoriesIn(place)).map(copyNamed);
-  const { sum, byPath } = await verifyEach(
-    copies.map((copy) => ({ path: `${copy}/`, verify: () => place.verify(copy, progress) })),
-  );
-  const listed = await checkContents(contents, byPath, place);
-  return {
-    dir: place.name,
-    ...sum,
-    records: sum.records + listed.records,
-    isSound: sum.isSound && listed.findings.length === 0,
-    findings: [...listed.findings, ...withLogNames(sum.findings, contents)],
-    unusedCopies: contents.damage === undefined ? await unusedCopies(contents.logs, place) : [],
-  };
 }
 
 /** Checks a log, or the data directory of an agent. */
@@ -111,38 +64,6 @@ async function verifyDirectory(
   );
   const damaged = isOfAgent ? await damagedFiles(named, components) : damageOf(withJournal.journal);
   return { dir: first, ...sum, isSound: sum.isSound && damaged.length === 0, findings: [...damaged, ...sum.findings] };
-}
-
-/** Checks all logs, also after a damaged one. */
-async function verifyEach(
-  logs: readonly LogToVerify[],
-): Promise<{ readonly sum: Verification; readonly byPath: ReadonlyMap<string, Verification> }> {
-  const byPath = new Map<string, Verification>();
-  let sum: Verification = { isSound: true, findings: [], segments: 0, batches: 0, records: 0, bytes: 0 };
-  for (const { path, verify } of logs) {
-    const log = await verify().catch((error: unknown) => {
-      if (logs.length === 1) throw error;
-      return unreadableLog(error);
-    });
-    byPath.set(path, log);
-    sum = {
-      isSound: sum.isSound && log.isSound,
-      findings: [...sum.findings, ...log.findings.map((found) => ({ ...found, file: `${path}${found.file}` }))],
-      segments: sum.segments + log.segments,
-      batches: sum.batches + log.batches,
-      records: sum.records + log.records,
-      bytes: sum.bytes + log.bytes,
-    };
-  }
-  return { sum, byPath };
-}
-
-/** The result for a log that cannot be checked, because its manifest is damaged or missing. */
-function unreadableLog(error: unknown): Verification {
-  if (!(error instanceof LogError) || !['corrupt', 'wrong-directory'].includes(error.code)) throw error;
-  const { message } = error;
-  const findings: readonly Finding[] = [{ severity: 'damage', file: 'MANIFEST', message }];
-  return { isSound: false, findings, segments: 0, batches: 0, records: 0, bytes: 0 };
 }
 
 function damageOf(journal: StoredJournal | undefined): Finding[] {
@@ -175,7 +96,9 @@ function inWords(
     isSound ? `sound: ${amount}; everything can be read as it was written\n` : `damaged: ${amount}\n`,
     ...damage.map((finding) => `damage  ${finding.file}: ${finding.message}\n`),
     ...notes.map((finding) => `note    ${finding.file}: ${finding.message}\n`),
-    ...unused.map((copy) => `unused  ${copy}: a deleted log or an earlier copy, which backup --delete-copy removes\n`),
+    ...unused.map(
+      (copy) => `unused  ${copy}: a deleted log or an earlier copy, which at most earlier restore points need\n`,
+    ),
     ...(isBackup && !isSound ? [backupAdvice] : advice(damage)),
   ].join('');
 }

@@ -135,3 +135,47 @@ it('tells a reader whether the archive is down or damaged, and where records con
   await expect(node.client.log('orders').get(1)).rejects.toMatchObject({ ...damage, offset: 1 });
   await expect(valuesOf(node, 'orders')).rejects.toMatchObject(damage);
 });
+
+/** A node whose log `audit` has three archived records, and a backup of them. */
+async function withArchivedRecords() {
+  const world = await withBucket();
+  const { first, run, restore, start, bucket } = world;
+  await first.client.logs.create('audit', { archive: { after: '1d' } });
+  await first.client.logs.change('audit', { archive: false });
+  for (const value of ['water', 'tea', 'milk']) await first.client.log('audit').append(value);
+  await run('backup original');
+  await first.stop();
+  await restore(`original second --archive ${url}`);
+  const archiving = await start('second');
+  expect(await run('backup backup')).toMatchObject({ status: 0 });
+  await archiving.client.log('audit').append('bread');
+  // A new process has no objects in its cache.
+  await archiving.stop();
+  const archived = [...bucket.objects].filter(([key]) => key.includes('/logs/'));
+  for (const [key] of archived) bucket.objects.delete(key);
+  return { ...world, archived, node: await start('second') };
+}
+
+it('continues a backup after the archive has lost records that the backup has', async () => {
+  const { run, restore } = await withArchivedRecords();
+
+  expect(await run('backup backup --require-complete')).toMatchObject({ status: 0, err: '' });
+  expect((await restore('backup whole')).out).toMatch(/audit +4 +0 to 3/);
+});
+
+it('copies the records and cursors after a lost object, and completes them in a repair', async () => {
+  const { run, restore, node, archived, bucket } = await withArchivedRecords();
+  for await (const _ of node.client.log('audit').read({ cursor: 'billing', from: 'end' }));
+
+  for (const value of ['salt', 'rice']) {
+    await node.client.log('audit').append(value);
+    const incomplete = await run('backup new --require-complete');
+    expect(incomplete).toMatchObject({ status: 1, err: expect.stringContaining('lacks records before offset 3') });
+  }
+  expect(await restore('new none')).toMatchObject({ status: 1, err: expect.stringContaining('damaged: 0 to 2') });
+  expect((await restore('new rest --skip-damaged --keep newest')).out).toMatch(/1 consumer group[^]*audit +3 +3 to 5/);
+
+  for (const [key, content] of archived) bucket.objects.set(key, content);
+  expect(await run('backup new --repair --require-complete')).toMatchObject({ status: 0, err: '' });
+  expect((await restore('new whole')).out).toMatch(/audit +6 +0 to 5/);
+});

@@ -1,12 +1,18 @@
 import { join } from 'node:path';
 import { BackupLog } from '@commitlog/backup/internal';
+import { type Commitlog, connect } from '@commitlog/client';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { Admin } from '../../src/cluster/admin.js';
 import { lastLine, type Result, scratch, typed } from '../command-line.js';
 import { oneNode } from '../one-node.js';
 import { startedAt } from '../restored-node.js';
 
 const shared = oneNode();
+
+async function spyOnClusterId() {
+  const client = await connect({ servers: shared.environment.COMMITLOG_SERVERS!, insecure: true, lazy: true });
+  await client.close();
+  return vi.spyOn(Object.getPrototypeOf(client) as Commitlog, 'clusterId');
+}
 
 it('refuses a second run while the first has yet to write its list of logs', async () => {
   const { dir } = await scratch();
@@ -53,7 +59,7 @@ it('refuses another cluster, also if `default` has no records to compare', async
   const refused = await run('backup cluster', other);
 
   expect(refused).toMatchObject({ status: 2, err: expect.stringContaining('without its logs such as "orders"') });
-  const ofEarlierRelease = vi.spyOn(Admin.prototype, 'clusterId').mockResolvedValueOnce(undefined);
+  const ofEarlierRelease = (await spyOnClusterId()).mockResolvedValueOnce(undefined);
   onTestFinished(() => ofEarlierRelease.mockRestore());
   expect((await run('backup cluster', other)).err).toContain('a cluster of an earlier release');
   expect((await run('restore cluster n1 --node-id n1')).out).toContain('restored 1 record of 2 logs');
@@ -104,7 +110,7 @@ it('continues `--log` at the end of the backup only with the same log', async ()
 
 it('continues a backup of `default` without an id, then recognizes its cluster', async () => {
   const run = await user();
-  const clusterId = vi.spyOn(Admin.prototype, 'clusterId');
+  const clusterId = await spyOnClusterId();
   onTestFinished(() => clusterId.mockRestore());
   const backUp = (id: string | undefined): Promise<Result> => {
     clusterId.mockResolvedValue(id?.repeat(32));

@@ -64,6 +64,11 @@ export class GroupsClient implements Groups {
     }
   }
 
+  async hasHidden(): Promise<boolean> {
+    const request = { prefix: '', after: '', limit: 1, reportsHidden: true };
+    return (await this.#call((client, how) => client.listGroups(request, how))).hasHidden === true;
+  }
+
   async describe(name: string, options?: { readonly lag?: boolean }): Promise<GroupDetails> {
     this.#scope.components.unknownOptions?.check('groups.describe', options);
     const group = named(name);

@@ -3,6 +3,7 @@ import { recordsOf } from '../append/batch-records.js';
 import type { Appender } from '../append/handover.js';
 import { LogProducer } from '../append/log-producer.js';
 import type { Cluster } from '../cluster/directory.js';
+import { askAnyServer } from '../connection/any-server.js';
 import type { LogScope } from '../connection/log-scope.js';
 import { CommitlogError } from '../errors.js';
 import { closed, invalidCall, namesPartitions, rejected, writesFailed } from '../failures.js';
@@ -83,6 +84,12 @@ export class LogHandle<T> implements Commitlog<T> {
 
   get cluster(): Cluster {
     return this.#scope.cluster;
+  }
+
+  async clusterId(): Promise<string | undefined> {
+    const scope = this.#scope;
+    const options = { feature: 'name their cluster', isShortRead: true };
+    return (await askAnyServer(scope, (how) => scope.connections.log.getServers({}, how), options)).clusterId;
   }
 
   append(value: T, options: AppendOptions = {}): Promise<Appended> {

@@ -39,6 +39,10 @@ export class RoutedReading<T> implements Reading<T> {
     return this.#only?.passedOffset;
   }
 
+  get trimmedOffset(): number | undefined {
+    return this.#only?.trimmedOffset;
+  }
+
   get lineage(): string | undefined {
     return this.#only?.lineage;
   }

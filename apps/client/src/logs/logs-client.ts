@@ -121,6 +121,11 @@ export class LogsClient implements Logs {
     }
   }
 
+  async hasHidden(): Promise<boolean> {
+    const request = { prefix: '', after: '', limit: 1, deleted: false, reportsHidden: true };
+    return (await this.#call((client, how) => client.listLogs(request, how), { isShortRead: true })).hasHidden === true;
+  }
+
   async describe(name: string): Promise<LogDetails> {
     named(name);
     return (await this.#call((_, how) => this.#find(name, how))).log;

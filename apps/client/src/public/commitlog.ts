@@ -65,6 +65,9 @@ export interface Commitlog<T = Uint8Array> {
   /** The servers of the cluster, and the current leader. */
   readonly cluster: Cluster;
 
+  /** @internal Asks for the id of the cluster. The first releases do not send one. */
+  clusterId(): Promise<string | undefined>;
+
   /**
    * Appends a record. Resolves with its position once a quorum has it on disk. The record is in the
    * log exactly once, even if it was sent again.

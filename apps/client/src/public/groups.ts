@@ -246,6 +246,8 @@ export interface WaitingJob extends JobPosition {
 export interface Groups {
   /** The groups that this client has any permission for, ordered by name. */
   list(options?: { readonly prefix?: string }): AsyncIterable<GroupSummary>;
+  /** @internal Whether `list` omits any group. False from servers of earlier releases. */
+  hasHidden(): Promise<boolean>;
   /**
    * Needs the permission `describe`, `join` or `admin` for `group:NAME`.
    *

@@ -296,6 +296,8 @@ export interface Logs {
   adopt(name: string, options: AdoptOptions): Promise<LogDescription>;
   /** The logs that this client may append to, read or manage, ordered by name. */
   list(options?: ListOptions): AsyncIterable<LogDescription>;
+  /** @internal Whether `list` omits any log. False from servers of earlier releases. */
+  hasHidden(): Promise<boolean>;
   describe(name: string): Promise<LogDetails>;
   /**
    * Changes the given settings. `retention` is replaced as a whole. To keep one of its limits, pass

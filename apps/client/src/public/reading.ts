@@ -133,6 +133,9 @@ export interface Reading<T> extends AsyncIterable<LogRecord<T>> {
   /** @internal As `nextOffset`, but also before a read from a time has found a record. */
   readonly passedOffset?: number | undefined;
 
+  /** @internal The start of the log by the last response. 0 from servers of earlier releases. */
+  readonly trimmedOffset?: number | undefined;
+
   /** Ends the read. A pending `next()` resolves as done. */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;

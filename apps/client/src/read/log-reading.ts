@@ -49,6 +49,10 @@ export class LogReading<T> implements Reading<T> {
     return this.nextOffset ?? this.#stream.skippedOffset;
   }
 
+  get trimmedOffset(): number {
+    return this.#stream.trimmedOffset;
+  }
+
   get lag(): number | undefined {
     const nextOffset = this.passedOffset;
     const { endOffset } = this.#stream;

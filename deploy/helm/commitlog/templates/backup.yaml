@@ -38,6 +38,12 @@ spec:
               args:
                 - backup
                 - {{ required "backup.url is missing: set it to s3://BUCKET/PREFIX" $backup.url | quote }}
+                {{- with $backup.keepWithin }}
+                - {{ printf "--keep-within=%s" . | quote }}
+                {{- end }}
+                {{- if $backup.requireComplete }}
+                - --require-complete
+                {{- end }}
                 {{- with $backup.endpoint }}
                 - {{ printf "--s3-endpoint=%s" . | quote }}
                 {{- end }}

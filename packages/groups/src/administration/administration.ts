@@ -86,19 +86,27 @@ export class GroupAdministration {
   }
 
   async list(
-    { prefix, after, limit }: groupsV1.ListGroupsRequest,
+    { prefix, after, limit, reportsHidden }: groupsV1.ListGroupsRequest,
     principal: Principal,
   ): Promise<groupsV1.ListGroupsResponse> {
     const wanted = pageOf(limit);
     const revision = BigInt(await revisionOf(this.#with.store));
+    const isVisible = (group: string): boolean =>
+      this.#with.access.has(principal, groupActions.describe, group, 'group');
+    const hasHidden = reportsHidden && (await this.#hasGroup((group) => !isVisible(group)));
     const groups: groupsV1.GroupSummary[] = [];
     for await (const entry of this.#records(prefix, after)) {
       const { group } = parseGroupKey(entry.key);
-      if (!this.#with.access.has(principal, groupActions.describe, group, 'group')) continue;
+      if (!isVisible(group)) continue;
       groups.push(await this.#summaryOf(group, decodeGroup(entry).createdMs));
-      if (groups.length === wanted) return { groups, next: group, revision };
+      if (groups.length === wanted) return { groups, next: group, revision, hasHidden };
     }
-    return { groups, next: '', revision };
+    return { groups, next: '', revision, hasHidden };
+  }
+
+  async #hasGroup(isWanted: (group: string) => boolean): Promise<boolean> {
+    for await (const { key } of this.#records('', '')) if (isWanted(parseGroupKey(key).group)) return true;
+    return false;
   }
 
   /** The groups whose names are accepted, for Kafka's clients. */

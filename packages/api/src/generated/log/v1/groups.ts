@@ -677,6 +677,8 @@ export interface ListGroupsRequest {
   after: string;
   /** Maximum number of groups in the response, up to 1,000. 0: 100. */
   limit: number;
+  /** Asks for `has_hidden`. Servers of earlier releases ignore it. */
+  reportsHidden?: boolean | undefined;
 }
 
 export interface ListGroupsResponse {
@@ -684,7 +686,14 @@ export interface ListGroupsResponse {
   /** Request it as `after` to get further groups. Empty: there are none. */
   next: string;
   /** Counts the changes to all logs and consumer groups, for `unchanged_since`. */
-  revision?: bigint | undefined;
+  revision?:
+    | bigint
+    | undefined;
+  /**
+   * Whether the cluster has a group for which the caller has no permission. It does not depend on
+   * the other fields of the request, so that it reveals no names.
+   */
+  hasHidden?: boolean | undefined;
 }
 
 export interface GroupSummary {
@@ -5271,7 +5280,7 @@ export const ReplayDeadLettersResponse: MessageFns<ReplayDeadLettersResponse> = 
 };
 
 function createBaseListGroupsRequest(): ListGroupsRequest {
-  return { prefix: "", after: "", limit: 0 };
+  return { prefix: "", after: "", limit: 0, reportsHidden: undefined };
 }
 
 export const ListGroupsRequest: MessageFns<ListGroupsRequest> = {
@@ -5284,6 +5293,9 @@ export const ListGroupsRequest: MessageFns<ListGroupsRequest> = {
     }
     if (message.limit !== 0) {
       writer.uint32(96).uint32(message.limit);
+    }
+    if (message.reportsHidden !== undefined) {
+      writer.uint32(104).bool(message.reportsHidden);
     }
     return writer;
   },
@@ -5325,6 +5337,14 @@ export const ListGroupsRequest: MessageFns<ListGroupsRequest> = {
             message.limit = reader.uint32();
             continue;
           }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.reportsHidden = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5345,12 +5365,13 @@ export const ListGroupsRequest: MessageFns<ListGroupsRequest> = {
     message.prefix = object.prefix ?? "";
     message.after = object.after ?? "";
     message.limit = object.limit ?? 0;
+    message.reportsHidden = object.reportsHidden ?? undefined;
     return message;
   },
 };
 
 function createBaseListGroupsResponse(): ListGroupsResponse {
-  return { groups: [], next: "", revision: undefined };
+  return { groups: [], next: "", revision: undefined, hasHidden: undefined };
 }
 
 export const ListGroupsResponse: MessageFns<ListGroupsResponse> = {
@@ -5366,6 +5387,9 @@ export const ListGroupsResponse: MessageFns<ListGroupsResponse> = {
         throw new globalThis.Error("value provided for field message.revision of type uint64 too large");
       }
       writer.uint32(96).uint64(message.revision);
+    }
+    if (message.hasHidden !== undefined) {
+      writer.uint32(104).bool(message.hasHidden);
     }
     return writer;
   },
@@ -5407,6 +5431,14 @@ export const ListGroupsResponse: MessageFns<ListGroupsResponse> = {
             message.revision = reader.uint64() as bigint;
             continue;
           }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.hasHidden = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5429,6 +5461,7 @@ export const ListGroupsResponse: MessageFns<ListGroupsResponse> = {
     message.revision = (object.revision !== undefined && object.revision !== null)
       ? BigInt(object.revision)
       : undefined;
+    message.hasHidden = object.hasHidden ?? undefined;
     return message;
   },
 };

@@ -302,13 +302,22 @@ export interface ListLogsRequest {
     | boolean
     | undefined;
   /** Adds `bytes` to each log. Servers of earlier releases ignore it. */
-  sizes?: boolean | undefined;
+  sizes?:
+    | boolean
+    | undefined;
+  /** Asks for `has_hidden`. Servers of earlier releases ignore it. */
+  reportsHidden?: boolean | undefined;
 }
 
 export interface ListLogsResponse {
   logs: LogDescription[];
   /** Request it as `after` to get further logs. Empty: there are none. */
   next: string;
+  /**
+   * Whether the cluster has a log for which the caller has no permission. It does not depend on
+   * the other fields of the request, so that it reveals no names.
+   */
+  hasHidden?: boolean | undefined;
 }
 
 export interface DescribeLogRequest {
@@ -2559,7 +2568,15 @@ export const CreateLogResponse: MessageFns<CreateLogResponse> = {
 };
 
 function createBaseListLogsRequest(): ListLogsRequest {
-  return { prefix: "", after: "", limit: 0, deleted: false, forkSources: undefined, sizes: undefined };
+  return {
+    prefix: "",
+    after: "",
+    limit: 0,
+    deleted: false,
+    forkSources: undefined,
+    sizes: undefined,
+    reportsHidden: undefined,
+  };
 }
 
 export const ListLogsRequest: MessageFns<ListLogsRequest> = {
@@ -2581,6 +2598,9 @@ export const ListLogsRequest: MessageFns<ListLogsRequest> = {
     }
     if (message.sizes !== undefined) {
       writer.uint32(120).bool(message.sizes);
+    }
+    if (message.reportsHidden !== undefined) {
+      writer.uint32(128).bool(message.reportsHidden);
     }
     return writer;
   },
@@ -2646,6 +2666,14 @@ export const ListLogsRequest: MessageFns<ListLogsRequest> = {
             message.sizes = reader.bool();
             continue;
           }
+          case 16: {
+            if (tag !== 128) {
+              break;
+            }
+
+            message.reportsHidden = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2669,12 +2697,13 @@ export const ListLogsRequest: MessageFns<ListLogsRequest> = {
     message.deleted = object.deleted ?? false;
     message.forkSources = object.forkSources ?? undefined;
     message.sizes = object.sizes ?? undefined;
+    message.reportsHidden = object.reportsHidden ?? undefined;
     return message;
   },
 };
 
 function createBaseListLogsResponse(): ListLogsResponse {
-  return { logs: [], next: "" };
+  return { logs: [], next: "", hasHidden: undefined };
 }
 
 export const ListLogsResponse: MessageFns<ListLogsResponse> = {
@@ -2684,6 +2713,9 @@ export const ListLogsResponse: MessageFns<ListLogsResponse> = {
     }
     if (message.next !== "") {
       writer.uint32(90).string(message.next);
+    }
+    if (message.hasHidden !== undefined) {
+      writer.uint32(96).bool(message.hasHidden);
     }
     return writer;
   },
@@ -2717,6 +2749,14 @@ export const ListLogsResponse: MessageFns<ListLogsResponse> = {
             message.next = reader.string();
             continue;
           }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.hasHidden = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2736,6 +2776,7 @@ export const ListLogsResponse: MessageFns<ListLogsResponse> = {
     const message = createBaseListLogsResponse();
     message.logs = object.logs?.map((e) => LogDescription.fromPartial(e)) || [];
     message.next = object.next ?? "";
+    message.hasHidden = object.hasHidden ?? undefined;
     return message;
   },
 };

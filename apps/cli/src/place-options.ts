@@ -1,12 +1,11 @@
-import type { BackupPlace } from '@commitlog/backup/internal';
-import { DirectoryPlace } from '@commitlog/backup/internal';
+import { type BackupPlace, BucketPlace, DirectoryPlace } from '@commitlog/backup';
 import { type Bucket, BucketError, isBucketAddress, withRetries } from '@commitlog/bucket';
 import { type Command, Option } from 'commander';
-import { CommandError } from '../errors.js';
-import type { Invocation } from '../invocation.js';
-import { nonEmpty } from '../kinds.js';
-import { whenAborted } from '../pause.js';
-import type { World } from '../world.js';
+import { CommandError } from './errors.js';
+import type { Invocation } from './invocation.js';
+import { nonEmpty } from './kinds.js';
+import { whenAborted } from './pause.js';
+import type { World } from './world.js';
 
 export interface PlaceOptions {
   readonly s3Endpoint?: string;
@@ -60,8 +59,6 @@ export async function placeOf(named: string, options: PlaceOptions, invocation: 
   const { world, pathOf } = invocation;
   if (!isBucketAddress(named)) return new DirectoryPlace(pathOf(named), world);
   const bucket = await openBucket(named, options, invocation);
-  // Loaded on demand: most commands never need it.
-  const { BucketPlace } = await import('@commitlog/backup/internal');
   return new BucketPlace({ signal: interruptionOf(world) }, { bucket, clock: world.clock, random: world.random });
 }
 

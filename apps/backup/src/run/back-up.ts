@@ -1,0 +1,104 @@
+import type { Commitlog } from '@commitlog/client';
+import { untilAborted } from '@commitlog/runtime';
+import type { BackupChange, BackupPlace } from '../backup-place.js';
+import { BackupError } from '../errors.js';
+import { damageOf } from '../points.js';
+import { type ClusterUpdate, type RunOptions, updateBackup } from './cluster-backup.js';
+import { identify } from './log-identity.js';
+import { type OneLogUpdate, updateOneLog } from './one-log-backup.js';
+import { removeUnneededRecords } from './unneeded-records.js';
+
+export interface BackupOptions {
+  /** Copies only this log or partitioned log, and no groups. Later runs keep to that. */
+  readonly log?: string | undefined;
+  /** Whether to check all earlier records and points, and replace what is damaged. Default: false. */
+  readonly repairs?: boolean | undefined;
+  /** Removes older restore points, and the records that only they need. Default: no record goes. */
+  readonly keepWithinMs?: number | undefined;
+  /** Ends the run with its reason. The backup stays usable. */
+  readonly signal?: AbortSignal | undefined;
+  readonly onProgress?: (log: string, recordsLeft: number) => void;
+  /** Receives what the result does not say, such as a repair that the run has made. */
+  readonly onWarning?: (message: string) => void;
+}
+
+/** What a run has done. The backup of one plain log has a simpler result. */
+export type BackupResult =
+  | ({ readonly kind: 'cluster' } & ClusterUpdate)
+  | ({ readonly kind: 'one-log' } & OneLogUpdate);
+
+/**
+ * Adds the new records of a running cluster to a backup, and stores a restore point. The first run
+ * creates the backup. A log that cannot be read does not stop the others, so check `isIncomplete`.
+ *
+ * @param client without a codec. It needs `consume` for the logs, and `join` for the groups
+ * @throws CommitlogError if the cluster does not answer; BackupError; LogError `locked` during
+ *   another run, `damaged`; ApiError `PERMISSION_DENIED` if the client may read no log
+ */
+export async function backUp(
+  place: BackupPlace,
+  client: Commitlog,
+  options: BackupOptions = {},
+): Promise<BackupResult> {
+  const { keepWithinMs, repairs = false, signal = new AbortController().signal } = options;
+  const { onProgress = () => {}, onWarning = () => {} } = options;
+  if (keepWithinMs !== undefined && !(keepWithinMs > 0)) {
+    throw new BackupError('usage', `keepWithinMs: expected a positive number, found ${keepWithinMs}`);
+  }
+  const result = await update(place, client, {
+    only: options.log,
+    keepWithinMs,
+    repairs,
+    signal,
+    onProgress,
+    onWarning,
+  });
+  if (keepWithinMs !== undefined) await removeUnneededRecords(place, { keepWithinMs, signal, onWarning });
+  return result;
+}
+
+async function update(place: BackupPlace, client: Commitlog, options: RunOptions): Promise<BackupResult> {
+  const path = place.name;
+  const kind = await place.kind();
+  if (kind === 'node') {
+    const message = `${path} is the data directory of a node: name the directory that the backup is written to`;
+    throw new BackupError('wrong-file', message, { path });
+  }
+  const name = options.only ?? (kind === 'one-log' ? await onlyLogOf(place) : undefined);
+  if (name !== undefined) {
+    const found = await untilAborted(kindOf(name, client, options.signal), options.signal);
+    if ('logId' in found)
+      return { kind: 'one-log', ...(await updateOneLog(place, client, { ...options, name, ...found })) };
+    if (kind === 'one-log') {
+      const message = `${path} is the backup of one log, but "${name}" ${found.why}: name an empty directory or prefix`;
+      throw new BackupError('wrong-file', message, { path });
+    }
+  }
+  const work = (change: BackupChange): Promise<ClusterUpdate> => updateBackup({ place, change }, client, options);
+  return { kind: 'cluster', ...(await place.change(work, { isOneLog: false, repairs: options.repairs })) };
+}
+
+/** Earlier releases have not stored the name. */
+async function onlyLogOf(place: BackupPlace): Promise<string> {
+  const contents = await place.onlyLogContents().catch(damageOf);
+  return (contents instanceof BackupError ? undefined : contents?.only) ?? 'default';
+}
+
+/** Finds a plain log without the catalog, which may have no leader. */
+async function kindOf(
+  name: string,
+  client: Commitlog,
+  signal: AbortSignal,
+): Promise<{ readonly logId: string | undefined } | { readonly why: string }> {
+  // `default` has the same id in every cluster.
+  if (name === 'default') return { logId: undefined };
+  const log = client.log(name);
+  const { logId, isCompacted } = await identify(log, signal).finally(() => log.close());
+  if (logId === undefined) {
+    for await (const first of client.logs.list({ prefix: name, partitioned: true })) {
+      if (first.name === name) return { why: 'has partitions' };
+      break;
+    }
+  }
+  return isCompacted ? { why: 'is compacted' } : { logId };
+}

@@ -1,0 +1,179 @@
+import { isRehearsalId } from '@commitlog/api';
+import type { BackupPlace, BackupResult, ClusterUpdate, OneLogUpdate, PointSummary } from '@commitlog/backup';
+import type { Result } from '../invocation.js';
+import { count, moment, range, some } from './quantity.js';
+import { numeric, table } from './table.js';
+
+/** Maximum number of logs in a list for people. */
+const rowsMax = 50;
+
+/** What `backup` prints on standard output. @param asked the log of `--log` */
+export function backupReport(result: BackupResult, dir: string, asked: string | undefined): Result {
+  const only = result.kind === 'cluster' ? result.only : result.log;
+  const hint =
+    only === asked
+      ? ''
+      : `This backup has only the log "${only}". To back up all logs, name an empty directory or prefix.\n`;
+  const { text, ...report } = result.kind === 'cluster' ? clusterReport(result, dir) : oneLogReport(result, dir);
+  return { ...report, text: `${text}${hint}` };
+}
+
+function oneLogReport(update: OneLogUpdate, dir: string): Result {
+  const { log, added, repaired, damage, firstOffset, nextOffset, point } = update;
+  const whole = `${dir} has ${some(nextOffset - firstOffset, 'record')}, offsets ${range(firstOffset, nextOffset - 1)}`;
+  return {
+    json: { dir, log, added, firstOffset, nextOffset, repaired, damage, point: moment(point.timeMs) },
+    text: `${addedText(added, repaired)}: ${whole}\n`,
+  };
+}
+
+function clusterReport(update: ClusterUpdate, dir: string): Result {
+  const { logs, groups, failures, earlierCopies, gaps, vanished, isIncomplete, point } = update;
+  const sum = (field: 'added' | 'repaired' | 'records'): number => logs.reduce((all, log) => all + log[field], 0);
+  const listed = logs.map(({ entry: { name: log, nextOffset }, added, firstOffset }) => {
+    return { log, added, firstOffset, nextOffset };
+  });
+  const rows = logs.map(({ entry, added, records, firstOffset }) => {
+    return [entry.name, count(added), count(records), range(firstOffset, entry.nextOffset - 1)];
+  });
+  const columns = ['log', numeric('added'), numeric('records'), 'offsets'];
+  const whole = `${dir} has ${some(logs.length, 'log')} with ${some(sum('records'), 'record')}, and ${some(groups, 'consumer group')}`;
+  return {
+    json: {
+      ...{ dir, ...listed.find(({ log }) => log === 'default'), logs: listed, groups },
+      ...{ repaired: sum('repaired'), damage: damageOf({ kind: 'cluster', ...update }) },
+      ...(earlierCopies.length > 0 && { earlierCopies }),
+      failed: failures.map(({ name: log, error: { code, message }, nextOffset }) => ({
+        log,
+        code,
+        message,
+        nextOffset,
+      })),
+      ...{ point: moment(point.timeMs), isIncomplete, gaps, vanished },
+    },
+    lines: listed,
+    text: `${addedText(sum('added'), sum('repaired'))}: ${whole}\n\n${table(columns, rows, { rowsMax })}`,
+  };
+}
+
+function addedText(added: number, repaired: number): string {
+  return `added and verified ${count(added)}${repaired === 0 ? '' : `, repaired ${count(repaired)}`}`;
+}
+
+/** A message for each file of the backup that stays damaged. */
+export function damageOf(result: BackupResult): readonly string[] {
+  if (result.kind === 'one-log') return result.damage;
+  return result.logs.flatMap(({ entry, damage }) => damage.map((each) => `the log "${entry.name}": ${each}`));
+}
+
+/** What `backup` prints on standard error. */
+export function backupMessages(result: BackupResult, place: BackupPlace): readonly string[] {
+  const damage = damageOf(result);
+  const advice = 'start another backup in an empty directory or prefix. To restore this one, add --skip-damaged';
+  const warnings = result.kind === 'cluster' ? warningsOf(result, place) : result.setAside.map(setAsideWarning);
+  return [
+    ...warnings.map((warning) => `warning: ${warning}`),
+    ...(damage.length === 0 ? [] : [...damage, advice]),
+    ...(result.kind === 'cluster' ? failuresOf(result) : []),
+  ];
+}
+
+function setAsideWarning(copy: string): string {
+  return `the backup keeps records of an unfinished run or a lost list, which a restore does not use. Delete them with --delete-copy ${copy}`;
+}
+
+function warningsOf(update: ClusterUpdate, place: BackupPlace): readonly string[] {
+  const { losses, gaps, vanished, hidden, earlierCopies, partialForks, point } = update;
+  const { name = '', timeMs = 0 } = point.previous ?? {};
+  const at = `--at ${moment(timeMs)}`;
+  const unseen = [...(hidden.logs ? ['logs'] : []), ...(hidden.groups ? ['consumer groups'] : [])];
+  return [
+    ...listWarning(
+      'the backup now follows a cluster that may have been restored from an older state',
+      losses,
+      `Records were removed only where a compacted log has replaced them. A restore with ${at} gets the earlier logs and cursors. If this is the wrong cluster, run this command with --return-to ${place.pathOf(name)} to make them the current ones again.`,
+    ),
+    ...listWarning(
+      'the backup has a gap, because these records were removed before a run could copy them',
+      gaps.map(({ log, firstOffset, nextOffset }) => `the log "${log}", offsets ${range(firstOffset, nextOffset - 1)}`),
+      `To restore the records before the gap, add ${at}. To prevent gaps, back up more often.`,
+    ),
+    ...listWarning(
+      'these logs have vanished since the last run',
+      vanished,
+      'To get one back, use commitlog log restore while a restore point still has it.',
+    ),
+    ...listWarning(
+      'these earlier copies of compacted logs still have any values that were erased since',
+      earlierCopies.map(({ log, path }) => `${path} (the log "${log}")`),
+      'Only earlier restore points use them. Delete them with --delete-copy, unless you need records that the cluster has lost.',
+    ),
+    ...partialForks.map(
+      (fork) =>
+        `the backup has only the own records of the fork "${fork}": the others need the permission consume for its source, or were purged`,
+    ),
+    ...(unseen.length === 0
+      ? []
+      : [
+          `the backup is incomplete: the cluster has ${unseen.join(' and ')} that this client may not see. It needs the permission "consume" for all logs, and "join" for all groups`,
+        ]),
+  ];
+}
+
+function listWarning(title: string, rows: readonly string[], advice: string): readonly string[] {
+  const more = rows.length > rowsMax ? [`and ${count(rows.length - rowsMax)} more`] : [];
+  return rows.length === 0 ? [] : [`${title}:\n  ${[...rows.slice(0, rowsMax), ...more].join('\n  ')}\n${advice}`];
+}
+
+function failuresOf({ failures, groupFailures }: ClusterUpdate): readonly string[] {
+  return [
+    ...failures.map(({ name, error, nextOffset }) => {
+      const what =
+        nextOffset === undefined
+          ? 'was not backed up'
+          : `was backed up, but records from offset ${nextOffset} may be missing`;
+      return `the log "${name}" ${what}: ${error.message}`;
+    }),
+    ...(failures.length > 0
+      ? ['the backup keeps the earlier cursors of all groups until a run can read all its logs']
+      : []),
+    ...groupFailures.map(({ name, error }) => `the group "${name}" was not backed up: ${error.message}`),
+  ];
+}
+
+/** What `backup --list` prints. @param log the log of `--log` */
+export function pointsReport(dir: string, summaries: readonly PointSummary[], log: string | undefined): Result {
+  const points = summaries.map(({ timeMs, ...point }) => ({
+    time: timeMs === undefined ? null : moment(timeMs),
+    ...point,
+  }));
+  const columns = [
+    'time',
+    'cluster',
+    numeric('logs'),
+    numeric('groups'),
+    ...(log === undefined ? [] : ['offsets']),
+    'note',
+  ];
+  const rows = points.map((point) => [
+    ...[point.time ?? 'unknown', point.clusterId ?? '-', count(point.logs ?? 0), count(point.groups ?? 0)],
+    ...(log === undefined ? [] : [offsetsOf(point)]),
+    notesOf(point).join(', '),
+  ]);
+  const none = `${dir} has no restore point${log === undefined ? ' with a time' : ` with the log "${log}"`}\n`;
+  return { json: { dir, points }, lines: points, text: rows.length === 0 ? none : table(columns, rows) };
+}
+
+function offsetsOf({ ranges = [] }: Pick<PointSummary, 'ranges'>): string {
+  const sum = ranges.reduce((all, { firstOffset = 0, nextOffset }) => all + nextOffset - firstOffset, 0);
+  if (ranges.length !== 1) return `${count(sum)} in ${some(ranges.length, 'partition')}`;
+  const { firstOffset, nextOffset } = ranges[0]!;
+  return firstOffset === undefined && nextOffset > 0
+    ? `up to ${count(nextOffset - 1)}`
+    : range(firstOffset ?? 0, nextOffset - 1);
+}
+
+function notesOf({ isCurrent, isIncomplete, damage, clusterId }: Omit<PointSummary, 'timeMs'>): readonly string[] {
+  const notes = { current: isCurrent, incomplete: isIncomplete, damaged: damage, rehearsal: isRehearsalId(clusterId) };
+  return Object.entries(notes).flatMap(([note, applies]) => (applies ? note : []));
+}

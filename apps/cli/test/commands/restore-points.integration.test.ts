@@ -1,0 +1,217 @@
+import { existsSync } from 'node:fs';
+import { readdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { nodeClock } from '@commitlog/runtime/node';
+import { describe, expect, it } from 'vitest';
+import { newPlace } from '../backup-places.js';
+import { oneNode } from '../one-node.js';
+import { startedAt, valuesOf } from '../restored-node.js';
+
+const shared = oneNode();
+const dayMs = 86_400_000;
+const after = (days: number) => ({
+  clock: Object.create(nodeClock, { wallMs: { value: () => Date.now() + days * dayMs } }),
+});
+const rangeOf = (report: Record<string, unknown>, name: string) => {
+  const { firstOffset, nextOffset } = (report.logs as Record<string, unknown>[]).find(({ log }) => log === name) ?? {};
+  return [firstOffset, nextOffset];
+};
+
+describe.each(['directory', 'bucket'])('in a %s', (kind) => {
+  async function withOrders() {
+    const place = await newPlace(kind, await shared.emptied());
+    await place.client.logs.create('orders', { retention: { maxAgeMs: 300 * dayMs }, contentType: 'text/plain' });
+    await place.append('orders', 'first second third');
+    let restores = 0;
+    return { ...place, restore: (flags = '') => place.json(`restore PLACE n${++restores} --node-id n1 ${flags}`) };
+  }
+
+  it('restores a deleted log and its cursor together with a log of a later point', async () => {
+    const { client, append, run, json, dir } = await withOrders();
+    await client.logs.create('other');
+    await append('other', 'one');
+    for await (const _ of client.log('orders').read({ cursor: 'billing' }));
+    await json('backup PLACE');
+    await client.logs.delete('orders');
+    await append('other', 'two');
+    for await (const _ of client.log('other').read({ cursor: 'billing' }));
+
+    expect((await run('backup PLACE')).err).toContain('have vanished since the last run:\n  orders\n');
+    expect(await run('backup PLACE')).toMatchObject({ status: 0, err: '' });
+    expect((await json('backup PLACE --list --log orders')).points).toMatchObject([{ ranges: [{ nextOffset: 3 }] }]);
+    const { err } = await run('restore PLACE new --node-id n1 --log orders --log other');
+    expect(err).toContain('the log "orders" comes from the last restore point that has it');
+    const restored = await startedAt(join(dir, 'new'));
+    expect(await valuesOf(restored, 'orders')).toHaveLength(3);
+    const { logs } = await restored.client.groups.describe('billing');
+    expect(Object.fromEntries(logs.map(({ log, cursor }) => [log, cursor]))).toEqual({ orders: 3, other: 2 });
+  });
+
+  it('begins where the log began, and warns of a gap', async () => {
+    const { client, append, run, json, restore } = await withOrders();
+    const first = await json('backup PLACE');
+    await append('orders', 'fourth');
+    await client.logs.trim('orders', { before: 2 });
+    const second = await json('backup PLACE');
+
+    expect(rangeOf(await restore(), 'orders')).toEqual([2, 4]);
+    expect(rangeOf(await restore('--all-records'), 'orders')).toEqual([0, 4]);
+    expect(rangeOf(await restore(`--at ${first.point}`), 'orders')).toEqual([0, 3]);
+
+    await append('orders', 'fifth sixth seventh');
+    await client.logs.trim('orders', { before: 6 });
+    expect((await run('backup PLACE')).err).toContain(
+      `the log "orders", offsets 4 to 5\nTo restore the records before the gap, add --at ${second.point}.`,
+    );
+    expect(rangeOf(await restore(`--at ${second.point}`), 'orders')).toEqual([2, 4]);
+    expect(await run('restore PLACE none --node-id n1 --at 1h')).toMatchObject({
+      status: 2,
+      err: expect.stringContaining(`the oldest is of ${first.point}`),
+    });
+  });
+
+  it.each(['', '--log orders'])('removes only with --keep-within what only old points need: %s', async (flags) => {
+    const { client, append, json, has, restore } = await withOrders();
+    await client.logs.create('other');
+    await append('other', 'deleted');
+    await json(`backup PLACE ${flags}`);
+    await client.logs.trim('orders', { before: 2 });
+    await client.logs.delete('other');
+    await json(`backup PLACE ${flags}`, after(20));
+    await json(`backup PLACE --keep-within 30d ${flags}`, after(29));
+    await json(`backup PLACE ${flags}`, after(40));
+    expect([await has('first '), await has('deleted ')]).toEqual([true, flags === '']);
+
+    await json(`backup PLACE --keep-within 30d ${flags}`, after(41));
+
+    expect([await has('second '), await has('deleted '), await has('third ')]).toEqual([false, false, true]);
+    expect((await json('backup PLACE --list')).points).toHaveLength(4);
+    expect(rangeOf(await restore('--log orders --all-records'), 'orders')).toEqual([2, 3]);
+    await json('log verify PLACE');
+  });
+
+  it('warns that an earlier point of a compacted log lacks overwritten keys', async () => {
+    const { client, append, run, json, dir } = await withOrders();
+    await client.logs.create('users', { compact: true });
+    await append('users', 'ann', 'a');
+    await append('users', 'bob', 'b');
+    const { point } = await json('backup PLACE');
+    await append('users', 'bert', 'b');
+    await client.logs.compact('users');
+    await json('backup PLACE');
+
+    expect((await run(`restore PLACE new --node-id n1 --at ${point}`)).err).toContain('"users" lacks the keys that');
+    expect(await valuesOf(await startedAt(join(dir, 'new')), 'users')).toEqual([expect.stringMatching(/^ann /)]);
+  });
+
+  it('keeps the name and settings of one plain log, which still becomes default without --log', async () => {
+    const { json, restore, dir } = await withOrders();
+    await json('backup PLACE --log orders');
+    expect(await json('backup PLACE')).toMatchObject({ log: 'orders' });
+
+    expect((await restore()).logs).toMatchObject([{ log: 'default', records: 3 }]);
+    await restore('--log orders');
+    const { client } = await startedAt(join(dir, 'n2'));
+    const settings = { retention: { maxAgeMs: 300 * dayMs }, contentType: 'text/plain' };
+    expect(await client.logs.describe('orders')).toMatchObject(settings);
+  });
+
+  it('lets a rehearsal write only to a backup of its own', async () => {
+    const { run, json, restore, dir } = await withOrders();
+    await json('backup PLACE');
+    await json('backup one --log orders');
+    await restore('--rehearsal');
+    const { environment } = await startedAt(join(dir, 'n1'));
+
+    for (const line of ['backup PLACE', 'backup PLACE --repair', 'backup one --log orders']) {
+      expect(await run(line, { environment })).toMatchObject({
+        status: 2,
+        err: expect.stringContaining('--rehearsal'),
+      });
+    }
+    expect((await json('backup PLACE --list')).points).toHaveLength(1);
+    await json('backup own', { environment });
+    await json('backup own', { environment });
+    expect((await run('backup own --list')).out).toContain('current, rehearsal');
+  });
+
+  it("gets the original's state back after another cluster has continued the backup", async () => {
+    const { json, restore, dir } = await withOrders();
+    const { point } = await json('backup PLACE');
+    await restore();
+    const { environment, client } = await startedAt(join(dir, 'n1'));
+    await client.log('orders').append('a test');
+    await json('backup PLACE', { environment });
+
+    const points = (await json('backup PLACE --list')).points as { clusterId: string }[];
+    expect(new Set(points.map(({ clusterId }) => clusterId)).size).toBe(2);
+    expect(rangeOf(await restore(`--at ${point}`), 'orders')).toEqual([0, 3]);
+  });
+
+  it('leaves a deleted copy out of earlier points', async () => {
+    const { client, run, json } = await withOrders();
+    const { point } = await json('backup PLACE');
+    await client.logs.delete('orders');
+    await json('backup PLACE');
+    await json(`backup PLACE --delete-copy ${(await json('log verify PLACE')).unusedCopies}`);
+
+    const restored = await run(`restore PLACE new --node-id n1 --at ${point}`);
+    expect(restored).toMatchObject({ status: 0, err: expect.stringContaining('"orders" is left out') });
+    expect(await run('restore PLACE none --node-id n1 --log orders')).toMatchObject({ status: 2 });
+  });
+
+  it('leaves no directory if its only pass finds damage', async () => {
+    const { run, json, damage, dir } = await withOrders();
+    await json('backup PLACE');
+    await damage('second ');
+
+    const refused = await run('restore PLACE new --node-id n1');
+
+    expect(refused).toMatchObject({ status: 1, err: expect.stringContaining('nothing was restored') });
+    expect(existsSync(join(dir, 'new'))).toBe(false);
+  });
+});
+
+it('downloads each object once for a restore', async () => {
+  const { client, append, json, bucket } = await newPlace('bucket', await shared.emptied());
+  await client.logs.create('orders');
+  await client.logs.create('users', { compact: true });
+  for (const log of ['orders', 'users']) await append(log, 'first second', 'key');
+  await json('backup PLACE');
+  const keys: string[] = [];
+  bucket.faultOf = ({ key }) => void keys.push(key);
+
+  await json('restore PLACE new --node-id n1');
+
+  expect(keys.filter((key) => /^data\/./.test(key))).toEqual(
+    [...bucket.objects.keys()].filter((key) => /^data\/./.test(key)).map(() => expect.any(String)),
+  );
+});
+
+it('removes no records while a point is damaged, until a repair removes that point', async () => {
+  const { client, append, run, json, has, place } = await newPlace('directory', await shared.emptied());
+  await client.logs.create('orders');
+  await append('orders', 'first second');
+  await json('backup PLACE');
+  await client.logs.trim('orders', { before: 1 });
+  await json('backup PLACE');
+  await writeFile(join(place, (await readdir(place)).find((name) => name.startsWith('BACKUP-'))!), '{');
+
+  expect((await run('backup PLACE --keep-within 30d')).err).toContain('no old records are removed');
+  expect(await has('first ')).toBe(true);
+  expect(await run('log verify PLACE')).toMatchObject({ status: 1 });
+  expect((await run('backup PLACE --list')).out).toContain('damaged');
+  expect((await run('backup PLACE --repair')).err).toContain('a damaged restore point is removed');
+  await json('log verify PLACE');
+});
+
+it.each([
+  ['backup PLACE --keep-within 30', 'such as "30d"'],
+  ['backup PLACE --list --repair', 'cannot be used with'],
+  ['backup PLACE --list', 'neither a backup'],
+  ['restore PLACE new --node-id n1 --at 2027', 'Expected a time'],
+])('refuses `%s`', async (line, message) => {
+  const { run } = await newPlace('directory', await shared.emptied());
+
+  expect(await run(line)).toMatchObject({ status: 2, err: expect.stringContaining(message) });
+});
