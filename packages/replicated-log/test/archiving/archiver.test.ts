@@ -1,5 +1,6 @@
 import { sleep } from '@commitlog/runtime';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { Uploader } from '../../src/archiving/uploader.js';
 import { batchOf, valuesIn } from '../logs.js';
 import { ArchivedLogs, batchBytes, valueAt } from './archived-logs.js';
 
@@ -173,4 +174,23 @@ test('retention by age keeps an object until its last record is too old', async 
   leader.changeRetention({ ageMsMax: 3000 });
   await logs.pass(1000);
   expect(leader.firstOffset).toBe(16);
+});
+
+test('begins no upload if the leadership ends while it measures the backlog', async () => {
+  const logs = new ArchivedLogs('deposed');
+  const leader = await logs.write(4);
+  let endMeasuring!: () => void;
+  const measured = new Promise<void>((resolve) => {
+    endMeasuring = resolve;
+  });
+  const run = vi.spyOn(Uploader.prototype, 'run');
+  const measure = vi.spyOn(Uploader.prototype, 'measure').mockReturnValueOnce(measured);
+  onTestFinished(() => void vi.restoreAllMocks());
+  await logs.until('the leader measures', () => measure.mock.calls.length > 0);
+  logs.cutOff(logs.logs.indexOf(leader));
+  await logs.until('it steps down', () => !leader.member.isLeader);
+  run.mockClear();
+  endMeasuring();
+  await logs.pass(200);
+  expect(run.mock.contexts).not.toContain(measure.mock.contexts[0]);
 });

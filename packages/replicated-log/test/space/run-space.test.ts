@@ -52,6 +52,14 @@ test.each([
   expect(await disks.claim([size * mib], true)).toMatchObject({ kind });
 });
 
+test.each([
+  [0, 'busy'],
+  [1000, 'granted'],
+])('a step that fits beside another claim, with %i MiB uncompacted, is %s', async (uncompacted, kind) => {
+  const disks = disksOf({ a: { freeBytes: 100 * mib, claimedBytes: 40 * mib, uncompactedBytes: uncompacted * mib } });
+  expect(await disks.claim([16 * mib], true)).toMatchObject({ kind });
+});
+
 test('a silent follower does not stand in for one without space', async () => {
   const silent = { steadyMs: 0 };
   expect(await disksOf({}, false, silent).claim([16 * mib], true)).toMatchObject({ kind: 'granted' });
