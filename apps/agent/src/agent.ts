@@ -305,7 +305,7 @@ export class Agent {
     const { clock, logger } = this.#with;
     const space = new DiskSpaceWatch({ replicas: () => node.storedReplicas(), clock, logger });
     node.watchAlarms(() => space.alarms());
-    const unwatch = node.disk.watchOutlook((outlook) => {
+    const unwatch = node.disk.forecast.watchOutlook((outlook) => {
       space.observe(outlook).catch((error: unknown) => logger.error({ error }, 'cannot find the largest logs'));
     });
     this.#closing.add('the watch of disk space', unwatch);
@@ -331,7 +331,7 @@ export class Agent {
         alarms: () => this.#node?.alarms,
         underReplicatedLogs: () => this.#node?.logs.underReplicated,
         outOfSync: () => this.#node?.followers.outOfSync(),
-        disk: () => this.#node?.disk.outlook,
+        disk: () => this.#node?.disk.forecast.outlook,
         traceViewers: () => this.#trace.viewers,
         logs: async () => activity.observe(await collectInTurns(this.#node?.logSamples() ?? [], clock)),
         lastRuns: () => this.#node?.lastRuns() ?? [],

@@ -99,9 +99,9 @@ export type {
   ServedLog,
 } from './serving/served-log.js';
 export type { ReplicatedLogComponents, ReplicatedLogSettings } from './settings.js';
-export { DiskBudget, type DiskBudgetComponents, type DiskPlace } from './space/disk-budget.js';
+export { DiskBudget, type DiskBudgetComponents } from './space/disk-budget.js';
+export type { DiskForecast, DiskOutlook, DiskPlace } from './space/disk-forecast.js';
 export type { DiskSpace } from './space/disk-space.js';
-export type { DiskOutlook } from './space/disk-trend.js';
 export { type DerivedState, decodeState, encodeState, stateFrom } from './state/derived-state.js';
 export type { LogState } from './state/log-state.js';
 export { type TimeRange, TimeRanges } from './state/time-ranges.js';

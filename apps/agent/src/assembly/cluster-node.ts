@@ -144,7 +144,7 @@ export class ClusterNode implements ClientServices {
         alarms: local.alarms,
         inSync: local.inSync,
         clock,
-        disk: this.disk,
+        disk: this.disk.forecast,
         statusOf: (node: string, context: CallContext) => this.statusOf(node, context),
         system: () => system.opened,
         logs: namedLogs,

@@ -15,7 +15,7 @@ import {
   MemberService,
   type MemberServiceComponents,
 } from '@commitlog/cluster/internal';
-import type { DiskBudget } from '@commitlog/replicated-log';
+import type { DiskForecast } from '@commitlog/replicated-log';
 import type { Clock } from '@commitlog/runtime';
 import { callOf } from './listener.js';
 
@@ -29,7 +29,7 @@ export interface AdminServiceComponents extends MemberServiceComponents {
     | undefined;
   readonly inSync: Pick<InSyncReplicas, 'current' | 'requireDispensable'>;
   readonly clock: Clock;
-  readonly disk: Pick<DiskBudget, 'lookAhead'>;
+  readonly disk: Pick<DiskForecast, 'lookAhead'>;
   /** Asks another node, for a client whose permission this node has checked. */
   readonly statusOf: (node: string, context: CallContext) => Promise<adminV1.DecodedGetClusterStatusResponse>;
 }

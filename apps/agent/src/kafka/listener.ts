@@ -81,7 +81,7 @@ export class KafkaListener {
     this.#shared = {
       ...{ node, self, clusterId, clock, random, logger, broker: node.broker, batchBytesMax: node.batchBytesMax },
       ...{ memory, watches: new EndWatches({ broker: node.broker, memory }) },
-      ...{ dataDir: configuration['data-dir'], disk: node.disk },
+      ...{ dataDir: configuration['data-dir'], disk: node.disk.forecast },
       replicaIds: new ReplicaIds({ store: node.system.store, clock }),
       patternTurns: new TaskLimit(1),
       ...{ creation, firstUse: new FirstUse(creation, { clock, logger }) },

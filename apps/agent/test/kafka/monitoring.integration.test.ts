@@ -28,7 +28,7 @@ async function handlersFor(mayUse: (log: string) => boolean = () => true) {
   const handlers = monitoringHandlers(client, {
     self: 'n1',
     dataDir: '/data',
-    disk: node.disk,
+    disk: node.disk.forecast,
     node,
     clock: nodeClock,
   });

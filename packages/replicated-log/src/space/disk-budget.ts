@@ -1,22 +1,16 @@
-import type { Clock, Files } from '@commitlog/runtime';
+import type { Clock } from '@commitlog/runtime';
 import { ReplicatedLogError } from '../errors.js';
 import { Housekeeper, type Jobs } from '../housekeeping/housekeeper.js';
 import type { JobHandle, Step } from '../housekeeping/job.js';
 import { type Claim, Claims, type RunClaim } from './claims.js';
+import { DiskForecast, type DiskPlace } from './disk-forecast.js';
 import { type DiskSpace, isShort, unknownDisk } from './disk-space.js';
-import { type DiskOutlook, DiskTrend } from './disk-trend.js';
-
-/** A directory on the disk. */
-export interface DiskPlace {
-  readonly dir: string;
-  readonly files: Pick<Files, 'freeBytes' | 'space'>;
-}
 
 export interface DiskBudgetComponents {
   readonly clock: Clock;
   /** Runs the measurements. Default: one of its own. */
   readonly housekeeper?: Housekeeper | undefined;
-  /** Needed for `outlook`. */
+  /** Needed for `forecast`. */
   readonly place?: DiskPlace;
   /**
    * Calls `answer` on another node, with the id of this one. Must not throw, and must return within
@@ -77,8 +71,6 @@ const askEveryMs = {
  * compacted log, that applies to the disks of other nodes too.
  */
 const growthShare = 1 / 32;
-/** The status of a node must not wait for a disk that hangs. */
-const lookMsMax = 200;
 
 /**
  * Answers all questions about the space of one disk. It measures the free bytes, knows the last
@@ -86,11 +78,11 @@ const lookMsMax = 200;
  * space. Pass the same one to all logs on a disk. It has a timer only while one of them is open.
  */
 export class DiskBudget {
+  /** The budget renews it with each regular measurement. */
+  readonly forecast: DiskForecast;
   readonly #with: DiskBudgetComponents;
   readonly #housekeeper: Housekeeper;
   readonly #claims: Claims;
-  readonly #trend = new DiskTrend();
-  readonly #listeners: Set<(outlook: DiskOutlook) => void> = new Set();
   /** The replicas whose jobs need free space. */
   readonly #users: Map<SpaceUser, { readonly usage: Usage | undefined; readonly peers: readonly string[] }> = new Map();
   readonly #changed: Set<SpaceUser> = new Set();
@@ -101,7 +93,6 @@ export class DiskBudget {
   #keptBytes = 0;
   #openLogs = 0;
   #measuring: { readonly jobs: Jobs; readonly job: JobHandle } | undefined;
-  #looking: Promise<DiskOutlook | undefined> | undefined;
   #askedMs = Number.NEGATIVE_INFINITY;
   /** Since the other nodes were asked. */
   #grownBytes = 0;
@@ -114,45 +105,7 @@ export class DiskBudget {
     this.#with = components;
     this.#housekeeper = components.housekeeper ?? new Housekeeper({ clock: components.clock });
     this.#claims = new Claims(components.clock);
-  }
-
-  /** The last measurement of the whole disk, and when it will be full. */
-  get outlook(): DiskOutlook | undefined {
-    return this.#trend.outlook;
-  }
-
-  /**
-   * Calls `listener` with the present outlook, if any, and with each new one.
-   *
-   * @returns a function that ends the calls
-   */
-  watchOutlook(listener: (outlook: DiskOutlook) => void): () => void {
-    this.#listeners.add(listener);
-    if (this.outlook !== undefined) listener(this.outlook);
-    return () => void this.#listeners.delete(listener);
-  }
-
-  /** Measures the whole disk now. Returns `undefined` if it fails, or does not answer in time. */
-  async lookAhead(): Promise<DiskOutlook | undefined> {
-    const { place, clock } = this.#with;
-    if (place?.files.space === undefined) return undefined;
-    this.#looking ??= new Promise((resolve) => {
-      const timer = clock.after(lookMsMax, () => resolve(undefined));
-      void place.files.space!(place.dir)
-        .then((space) => {
-          this.#trend.add(space, clock.monotonicMs());
-          for (const listener of this.#listeners) listener(this.outlook!);
-          return this.outlook;
-        })
-        // The next write reports a failed disk.
-        .catch(() => undefined)
-        .then((outlook) => {
-          timer.cancel();
-          this.#looking = undefined;
-          resolve(outlook);
-        });
-    });
-    return await this.#looking;
+    this.forecast = new DiskForecast(components.place, components.clock);
   }
 
   /**
@@ -334,7 +287,7 @@ export class DiskBudget {
     this.#hasGrown = false;
     // This also renews the claim of a compaction.
     if (!this.#isIdle || this.#sum().logs > 0) this.#measuring?.job.wake(measureEveryMs.busy);
-    void this.lookAhead();
+    void this.forecast.lookAhead();
     if (await this.#measureForAll()) this.#askIfDue(this.#claims.ofRun !== undefined);
   }
 

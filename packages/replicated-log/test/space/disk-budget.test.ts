@@ -1,7 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
-import type { DiskSpace } from '@commitlog/runtime';
 import { SimulatedClock } from '@commitlog/simulation';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { DiskBudget, type SpaceUser } from '../../src/space/disk-budget.js';
 
 const done = async () => {};
@@ -95,32 +94,41 @@ test('asks other nodes rarely while no log grows, and leaves no timer', async ()
   expect([askedMs, clock.runNext()]).toEqual([[1000, 300_000], false]);
 });
 
-test('does not wait for a disk that hangs, and asks it again only after its answer', async () => {
-  const clock = new SimulatedClock();
-  const calls: ((space: DiskSpace) => void)[] = [];
-  const budget = new DiskBudget({
-    clock,
-    place: { dir: '/data', files: { space: () => new Promise((answer) => calls.push(answer)) } },
-  });
-  const first = budget.lookAhead();
-  clock.advance(200);
-  expect([await first, await budget.lookAhead(), calls.length]).toEqual([undefined, undefined, 1]);
-  calls[0]!({ usedBytes: 1, freeBytes: 9 });
+test.each([
+  ['asks other nodes at once with', { headroomBytes: 0, uncompactedBytes: 0 }, 2],
+  ['does not ask other nodes early without', undefined, 1],
+])('after fast growth, %s a compacted log', async (_, usage, asks) => {
+  const { budget, user, askedMs } = opened();
+  user.usage = () => usage;
+  await budget.measure(user);
   await setImmediate();
-  const next = budget.lookAhead();
-  calls[1]!({ usedBytes: 2, freeBytes: 8 });
-  expect(await next).toMatchObject({ usedBytes: 2, freeBytes: 8 });
+  budget.changed(user, 10);
+  await setImmediate();
+  expect(askedMs).toHaveLength(asks);
 });
 
-test('tells a listener the present outlook and each new one, until it stops listening', async () => {
-  let usedBytes = 0;
-  const space = async (): Promise<DiskSpace> => ({ usedBytes: ++usedBytes, freeBytes: 9 });
-  const budget = new DiskBudget({ clock: new SimulatedClock(), place: { dir: '/data', files: { space } } });
-  const seen: number[] = [];
-  await budget.lookAhead();
-  const unwatch = budget.watchOutlook((outlook) => seen.push(outlook.usedBytes));
-  await budget.lookAhead();
-  unwatch();
-  await budget.lookAhead();
-  expect(seen).toEqual([1, 2]);
+test("measures again after a 32nd of another node's free space only with a compacted log", async () => {
+  const { budget, user } = opened();
+  const measuresAfter = async (grownBytes: number) => {
+    await budget.measure(user);
+    // The first append after a pause measures in any case.
+    budget.changed(user, 1);
+    await setImmediate();
+    const measure = vi.spyOn(user, 'measure').mockClear();
+    budget.changed(user, grownBytes);
+    await setImmediate();
+    return measure.mock.calls.length;
+  };
+  expect(await measuresAfter(2)).toBe(0);
+  user.usage = () => ({ headroomBytes: 0, uncompactedBytes: 0 });
+  budget.changed(user, 0);
+  expect(await measuresAfter(2)).toBe(1);
+});
+
+test('keeps the reserve of the watched logs when another log measures the disk', async () => {
+  const { budget, user, disk } = opened();
+  disk.reserveBytes = 30;
+  await budget.measure(user);
+  await budget.measure({ ...user, measure: async () => ({ freeBytes: 90, reserveBytes: 0 }) });
+  expect(budget.diskOf()).toMatchObject({ freeBytes: 90, reserveBytes: 30 });
 });

@@ -2,6 +2,14 @@
 // the slope of one tooth says nothing about the future. So the prediction follows the high-water
 // mark, which stands still while the teeth return to the same height.
 
+import type { Clock, Files } from '@commitlog/runtime';
+
+/** A directory on the disk. */
+export interface DiskPlace {
+  readonly dir: string;
+  readonly files: Pick<Files, 'freeBytes' | 'space'>;
+}
+
 /** The last measurement of a disk, and where it is heading. */
 export interface DiskOutlook {
   /** Bytes in use on the file system, also by other programs. */
@@ -30,6 +38,62 @@ const periodsMin = 4;
 const reachFactor = 12;
 /** A peak counts for this long, which covers work that runs once a day. */
 const peakMemoryMs = 26 * hourMs;
+/** The status of a node must not wait for a disk that hangs. */
+const lookMsMax = 200;
+
+/** Measures the whole file system for operators, and tells when it will be full. It has no loop. */
+export class DiskForecast {
+  readonly #place: DiskPlace | undefined;
+  readonly #clock: Clock;
+  readonly #trend = new DiskTrend();
+  readonly #listeners: Set<(outlook: DiskOutlook) => void> = new Set();
+  #looking: Promise<DiskOutlook | undefined> | undefined;
+
+  /** @param place without one, there is never an outlook */
+  constructor(place: DiskPlace | undefined, clock: Clock) {
+    this.#place = place;
+    this.#clock = clock;
+  }
+
+  /** `undefined` before the first measurement. */
+  get outlook(): DiskOutlook | undefined {
+    return this.#trend.outlook;
+  }
+
+  /**
+   * Calls `listener` with the present outlook, if any, and with each new one.
+   *
+   * @returns a function that ends the calls
+   */
+  watchOutlook(listener: (outlook: DiskOutlook) => void): () => void {
+    this.#listeners.add(listener);
+    if (this.outlook !== undefined) listener(this.outlook);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  /** Measures the disk now. Returns `undefined` if it fails, or does not answer in time. */
+  async lookAhead(): Promise<DiskOutlook | undefined> {
+    const place = this.#place;
+    if (place?.files.space === undefined) return undefined;
+    this.#looking ??= new Promise((resolve) => {
+      const timer = this.#clock.after(lookMsMax, () => resolve(undefined));
+      void place.files.space!(place.dir)
+        .then((space) => {
+          this.#trend.add(space, this.#clock.monotonicMs());
+          for (const listener of this.#listeners) listener(this.outlook!);
+          return this.outlook;
+        })
+        // The next write reports a failed disk.
+        .catch(() => undefined)
+        .then((outlook) => {
+          timer.cancel();
+          this.#looking = undefined;
+          resolve(outlook);
+        });
+    });
+    return await this.#looking;
+  }
+}
 
 /** Turns the measurements of one disk into its outlook. It has no I/O, and keeps under 50 marks. */
 export class DiskTrend {

@@ -1,5 +1,8 @@
+import { setImmediate } from 'node:timers/promises';
+import type { DiskSpace } from '@commitlog/runtime';
+import { SimulatedClock } from '@commitlog/simulation';
 import { describe, expect, it } from 'vitest';
-import { DiskTrend } from '../../src/space/disk-trend.js';
+import { DiskForecast, DiskTrend } from '../../src/space/disk-forecast.js';
 
 const minute = 60_000;
 const hour = 60 * minute;
@@ -28,6 +31,38 @@ function predictions(gigabytesAt: (ms: number) => number, untilMs: number, every
 function tooth(ms: number, periodMs: number): number {
   return (ms % periodMs) / periodMs;
 }
+
+describe('DiskForecast', () => {
+  it('does not wait for a disk that hangs, and asks it again only after its answer', async () => {
+    const clock = new SimulatedClock();
+    const calls: ((space: DiskSpace) => void)[] = [];
+    const forecast = new DiskForecast(
+      { dir: '/data', files: { space: () => new Promise((answer) => calls.push(answer)) } },
+      clock,
+    );
+    const first = forecast.lookAhead();
+    clock.advance(200);
+    expect([await first, await forecast.lookAhead(), calls.length]).toEqual([undefined, undefined, 1]);
+    calls[0]!({ usedBytes: 1, freeBytes: 9 });
+    await setImmediate();
+    const next = forecast.lookAhead();
+    calls[1]!({ usedBytes: 2, freeBytes: 8 });
+    expect(await next).toMatchObject({ usedBytes: 2, freeBytes: 8 });
+  });
+
+  it('tells a listener the present outlook and each new one, until it stops listening', async () => {
+    let usedBytes = 0;
+    const space = async (): Promise<DiskSpace> => ({ usedBytes: ++usedBytes, freeBytes: 9 });
+    const forecast = new DiskForecast({ dir: '/data', files: { space } }, new SimulatedClock());
+    const seen: number[] = [];
+    await forecast.lookAhead();
+    const unwatch = forecast.watchOutlook((outlook) => seen.push(outlook.usedBytes));
+    await forecast.lookAhead();
+    unwatch();
+    await forecast.lookAhead();
+    expect(seen).toEqual([1, 2]);
+  });
+});
 
 describe('DiskTrend', () => {
   it('has the last measurement, and no outlook before the first', () => {
