@@ -24,8 +24,8 @@ const hourMs = 60 * minuteMs;
 /** A disk is running out of space if any of these rules applies. docs/monitor.md lists them. */
 const rules: readonly ((outlook: DiskOutlook) => boolean)[] = [
   // A fifth of a large disk is too much to ask for.
-  (outlook) => usedShare(outlook) >= 0.8 && outlook.freeBytes < 10e9,
-  (outlook) => usedShare(outlook) >= 0.95,
+  (outlook) => usedPercent(outlook) >= 80 && outlook.freeBytes < 10e9,
+  (outlook) => usedPercent(outlook) >= 95,
   ({ fullInMs }) => fullInMs !== undefined && fullInMs < 24 * hourMs,
 ];
 
@@ -111,8 +111,8 @@ function isRunningOut(outlook: DiskOutlook): boolean {
 }
 
 /** As `df` computes it. 0 for a file system that reports no size. */
-function usedShare({ usedBytes, freeBytes }: DiskOutlook): number {
-  return usedBytes / Math.max(usedBytes + freeBytes, 1);
+function usedPercent({ usedBytes, freeBytes }: DiskOutlook): number {
+  return (100 * usedBytes) / Math.max(usedBytes + freeBytes, 1);
 }
 
 /** The partitions of a log count together, because they share its retention. */
@@ -125,9 +125,9 @@ async function sizesByName(replicas: Iterable<StoredReplica>, clock: Clock): Pro
   return sizes;
 }
 
-function aboutDisk({ usedBytes, freeBytes, fullInMs }: DiskOutlook): string {
-  const percent = Math.ceil((100 * usedBytes) / Math.max(usedBytes + freeBytes, 1));
-  const state = `Its disk is ${percent} % full, with ${sizeText(freeBytes)} free`;
+function aboutDisk(outlook: DiskOutlook): string {
+  const { freeBytes, fullInMs } = outlook;
+  const state = `Its disk is ${Math.ceil(usedPercent(outlook))} % full, with ${sizeText(freeBytes)} free`;
   if (fullInMs === undefined) return `${state}.`;
   const minutes = Math.max(Math.round(fullInMs / minuteMs), 1);
   const time = minutes < 120 ? `${minutes} min` : `${Math.round(minutes / 60)} h`;
