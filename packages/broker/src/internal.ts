@@ -8,6 +8,7 @@ export {
   contentTypeOf,
   defaultSettings,
   isForksOnly,
+  isPlaced,
   logsMax,
   partitionedNameOf,
   startOf,

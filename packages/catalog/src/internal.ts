@@ -20,6 +20,7 @@ export { preferredLeader } from './placement/preferred-leader.js';
 export {
   decodeLog,
   isForksOnly,
+  isPlaced,
   keys,
   logsPerTurn,
   memberOf,

@@ -1,6 +1,7 @@
 import { ApiError } from '@commitlog/api';
 import { inspectionV1 } from '@commitlog/api/peer';
 import type { CatalogLog, NodeLogs } from '@commitlog/broker';
+import { isPlaced } from '@commitlog/broker/internal';
 import type { Forwarding } from '@commitlog/cluster';
 import { ofThisNode } from '@commitlog/cluster/internal';
 
@@ -36,12 +37,13 @@ export class LogSizes {
    * The size of one replica of each log, by the log's id. A log is absent if none of its nodes
    * answers in time.
    */
-  async of(logs: readonly Pick<CatalogLog, 'id' | 'state'>[]): Promise<ReadonlyMap<string, number>> {
+  async of(logs: readonly CatalogLog[]): Promise<ReadonlyMap<string, number>> {
     const sizes = new Map<string, number>();
     const missing = new Set<string>();
-    for (const { id, state } of logs) {
-      if (state === 'created') sizes.set(id, 0);
-      else missing.add(id);
+    for (const log of logs) {
+      // A log that never had an append has no replicas, also after its deletion.
+      if (log.state !== 'active' && !isPlaced(log)) sizes.set(log.id, 0);
+      else missing.add(log.id);
     }
     const add = (found: readonly inspectionV1.LogSize[]): void => {
       for (const { logId, bytes } of found) if (missing.delete(logId)) sizes.set(logId, bytes);

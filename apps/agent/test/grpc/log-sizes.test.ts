@@ -1,4 +1,5 @@
 import { ApiError } from '@commitlog/api';
+import type { CatalogLog } from '@commitlog/broker';
 import { expect, it } from 'vitest';
 import { LogSizes, type LogSizesComponents } from '../../src/grpc/log-sizes.js';
 
@@ -28,7 +29,8 @@ function sizesOn(
 }
 
 async function found(sizes: LogSizes, ...ids: string[]): Promise<Record<string, number>> {
-  return Object.fromEntries(await sizes.of(ids.map((id) => ({ id, state: id === 'new' ? 'created' : 'active' }))));
+  const logs = ids.map((id) => ({ id, state: id === 'new' ? 'created' : 'active' }) as CatalogLog);
+  return Object.fromEntries(await sizes.of(logs));
 }
 
 it('asks no other node about its own logs, or about those without an append', async () => {

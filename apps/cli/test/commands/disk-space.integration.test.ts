@@ -75,7 +75,12 @@ it('lists logs by size, also those on other nodes and while a node is down', asy
   expect(json.partitioned![0]!.bytes).toBe(json.logs!.reduce((sum, { bytes }) => sum + bytes!, 0));
 
   await run(cluster, 'log delete small --yes');
-  expect((await run(cluster, 'log list --deleted')).out).toMatch(/^ {2}small .* \d+\.\d kB /m);
+  await run(cluster, 'log create unused');
+  await run(cluster, 'log delete unused --yes');
+  expect(await run(cluster, 'log list --deleted --sort size')).toMatchObject({
+    out: expect.stringMatching(/^ {2}small .* \d+\.\d kB .*\n {2}unused .* 0 B /m),
+    err: '',
+  });
 
   const [lost] = JSON.parse((await run(cluster, 'log describe parts/0 --json')).out).servers;
   await cluster.stopNode(lost);
