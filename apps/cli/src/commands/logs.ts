@@ -77,7 +77,7 @@ export function logsCommands(parent: Command, invocation: Invocation): void {
   const { print } = invocation;
   const defaults = {
     replicas: '; default: 3',
-    limit: ", or unlimited (default: the nodes' new-log-retention)",
+    limit: ", or unlimited (without either limit: the nodes' new-log-retention, if set)",
     archive: ' (default: off)',
     minAge: ' (default: 0)',
     tombstoneAge: ` (default: ${exactText(tombstoneMsDefault, timeUnits)})`,
@@ -455,6 +455,6 @@ async function list(logs: Logs, prefix: string, options: ListOptions, { print, w
   const unknown = rows.filter(({ bytes }) => bytes === undefined).length;
   if (sort !== 'size' || unknown === 0) return;
   world.err.write(
-    `commitlog: warning: the size is unknown for ${some(unknown, 'log')} at the end of the list. Their nodes are down, or run an earlier release\n`,
+    `commitlog: warning: the size is unknown for ${some(unknown, 'log')} at the end of the list, because nodes are down or run an earlier release\n`,
   );
 }
