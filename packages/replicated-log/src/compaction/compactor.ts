@@ -44,7 +44,7 @@ export interface CompactionComponents {
   readonly pace?: CompactionPace;
   /** Returns `undefined` while no run may begin. */
   readonly policy: () => CompactionPolicy | undefined;
-  /** Asked before a run, because a member may have an outdated policy. */
+  /** Asked before a run, because a member may have an outdated policy. A rejection is a failure. */
   readonly isCurrent: (policy: CompactionPolicy) => Promise<boolean>;
   /** @deprecated Pass `diskBudget` to the log. */
   // oxlint-disable-next-line typescript/no-deprecated -- released programs use it
@@ -97,6 +97,7 @@ export interface CompactorComponents
 
 /** Lasts while the log has the node's turn. */
 interface Attempt {
+  isPolicyConfirmed?: true;
   run?: Run;
   totalBytes: number;
 }
@@ -270,7 +271,7 @@ export class Compactor implements Reliever {
 
   async #attemptRun(turn: Turn): Promise<void> {
     const { node, group } = this.#with;
-    const attempt = { totalBytes: 0 };
+    const attempt: Attempt = { totalBytes: 0 };
     this.#attempt = attempt;
     try {
       // A closed log gives up the turn at once, also if its disk hangs.
@@ -278,7 +279,8 @@ export class Compactor implements Reliever {
       // A request may have come during the run.
       if (this.#isRequested) this.#job.wake();
     } catch (error) {
-      if (isInterruption(error)) throw error;
+      // Without a confirmed policy no run has begun, so a shortage may ask again at once.
+      if (isInterruption(error) || !attempt.isPolicyConfirmed) throw error;
       if (error instanceof ReplicatedLogError && error.code === 'unknown') {
         this.#abandoned = { term: group.status.term, index: group.status.lastIndex };
       }
@@ -295,7 +297,12 @@ export class Compactor implements Reliever {
     const policy = node.policy();
     const { term } = group.status;
     if (policy === undefined || !group.isLeader) throw new Interrupted();
-    if (!(await node.isCurrent(policy).catch(() => false))) throw new Interrupted();
+    const isCurrent = await node.isCurrent(policy).catch((cause: unknown) => {
+      const reason = cause instanceof Error ? cause.message : String(cause);
+      throw new Error(`cannot confirm the settings of the log: ${reason}`, { cause });
+    });
+    if (!isCurrent) throw new Interrupted();
+    attempt.isPolicyConfirmed = true;
     attempt.totalBytes = await this.#schedule.totalBytes();
     // A shortage needs no search, and otherwise the next check reports the error.
     const regular = this.#isRequested ? undefined : await this.#schedule.regular().catch(() => undefined);

@@ -11,6 +11,7 @@ import { Logs } from '../logs.js';
 /** Three members of a compacted log with small kept entries. */
 export class KeyedLogs extends Logs {
   policy: CompactionPolicy | undefined = { minAgeMs: 0, tombstoneMs: 60_000 };
+  isCurrent = async (): Promise<boolean> => true;
   readonly runs: string[] = [];
 
   constructor(seed: string, settings: Partial<ReplicatedLogSettings> = {}) {
@@ -19,7 +20,7 @@ export class KeyedLogs extends Logs {
     this.asksForSpace = 'freeBytes';
     this.compaction = {
       policy: () => this.policy,
-      isCurrent: async () => true,
+      isCurrent: () => this.isCurrent(),
       onRun: (outcome) => void this.runs.push(outcome),
     };
   }

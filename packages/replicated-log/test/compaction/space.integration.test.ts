@@ -191,6 +191,18 @@ test('a leader that has failed to compact forgets that when another member leads
   await logs.until('the failure is forgotten', () => logs.housekeepers[at]!.failures.length === 0);
 });
 
+test('a compaction that cannot confirm its policy has failed, and is tried again', async () => {
+  await startWithHistory();
+  const failures = () => logs.housekeepers.flatMap((each) => each.failures);
+  const runs = [...logs.runs];
+  logs.isCurrent = () => Promise.reject(new Error('no leader'));
+  expect(await logs.compact()).toMatchObject({ problem: 'cannot confirm the settings of the log: no leader' });
+  expect([failures(), logs.runs]).toMatchObject([[{ kind: 'compaction' }], runs]);
+  logs.isCurrent = async () => true;
+  expect(await logs.compact()).toMatchObject({ isDone: true });
+  expect(failures()).toEqual([]);
+});
+
 test('a shortage copies no log whose records are all live', async () => {
   await start();
   await logs.write(...round(100));
