@@ -305,6 +305,15 @@ export class ReplicatedLog extends ServedLog {
   }
 
   /**
+   * Ask this only on the leader. See `ReplicaSpace.isFreeOnQuorum`.
+   *
+   * @internal
+   */
+  isFreeOnQuorum(bytes: number): Promise<boolean> {
+    return this.#jobs.space.isFreeOnQuorum(bytes);
+  }
+
+  /**
    * Moves the log's start, as `ServedLog.trim` describes. Not possible if other logs share the
    * group: retention removes what none of them needs.
    */

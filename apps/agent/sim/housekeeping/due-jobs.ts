@@ -1,4 +1,4 @@
-import type { ReplicatedLog, ServedLog } from '@commitlog/replicated-log';
+import type { CarriedLog, ReplicatedLog, ServedLog } from '@commitlog/replicated-log';
 import type { Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
 import type { Fleet } from '../fleet.js';
@@ -136,7 +136,12 @@ function* jobsOfLog(writer: LogWriter, replicas: Replicas, nowMs: number): Gener
   } else if (mustMove) {
     // No job frees space for a move. The margin is for the claims of others, and the catalog.
     const neededBytes = (): number => replicaBytes + 2 * writer.endOffset * valueBytes + 3 * segmentBytes;
-    yield { kind: 'move', log: name, isDone: ({ groups }) => groups.has(name), neededBytes };
+    const isDone = ({ groups }: Replicas): boolean => groups.has(name);
+    // A frozen log takes no appends, so its move must end however little space is left.
+    const isFrozen = (replicas.logs.get(name) as Partial<CarriedLog> | undefined)?.isFrozen === true;
+    yield isFrozen
+      ? { kind: 'move', log: `${name}, frozen`, isDone }
+      : { kind: 'move', log: name, isDone, neededBytes };
   }
 }
 

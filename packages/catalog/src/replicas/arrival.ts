@@ -1,13 +1,15 @@
 import type { Features } from '@commitlog/api/peer';
-import { type LogStorage, MoveWriter, type ReplicatedLog } from '@commitlog/replicated-log';
-import { type Logger, type NewFiles, sleep } from '@commitlog/runtime';
+import { type Housekeeper, type LogStorage, MoveWriter, type ReplicatedLog } from '@commitlog/replicated-log';
+import { type Clock, type Logger, type NewFiles, sleep } from '@commitlog/runtime';
 import type { NodeState, Nodes } from '../placement/placement.js';
 import type { CatalogEntry, CatalogLog, CatalogReplica } from '../records/catalog-types.js';
 import type { ReplicaRegister } from '../records/replica-register.js';
-import { checkEveryMs, MoveCopy, type MoveCopyComponents } from './move-copy.js';
+import { checkEveryMs, MoveCopy } from './move-copy.js';
 import type { MoveRules } from './move-rules.js';
 
-export interface ArrivalComponents extends Pick<MoveCopyComponents, 'housekeeper' | 'clock'> {
+export interface ArrivalComponents {
+  readonly housekeeper: Housekeeper;
+  readonly clock: Clock;
   readonly logger: Logger;
   /** @internal */
   readonly rules: MoveRules;
@@ -24,6 +26,12 @@ export interface ArrivalComponents extends Pick<MoveCopyComponents, 'housekeeper
   readonly currentEntry: (id: string) => Promise<CatalogEntry | undefined>;
 }
 
+interface Founder {
+  readonly replica: CatalogReplica;
+  /** The carrier's replica on the same node. */
+  readonly carrier: ReplicatedLog;
+}
+
 /** Ends a copy that the catalog no longer asks for. */
 export const outdatedCopy: Error = new Error('the log has moved, or has other founders');
 
@@ -36,8 +44,9 @@ const patienceMsMin = 5000;
 const patiencesMax = 12;
 /** The leader may not take a log for short although this founder does. Then it needs a report. */
 const shortReportMs = 1000;
-const retryMs = 1000;
-/** Space that a new replica needs besides its records. */
+/** Pause between attempts while appends wait, and between checks of a disk that is too full. */
+export const retryMs = 1000;
+/** Space that a move needs besides the records. With less, the catalog cannot note its end. */
 const replicaBytes = 2 * 1024 * 1024;
 /** A copy leaves as much space for appends as it takes, up to this size. */
 const spareBytesMax = 64 * 1024 * 1024;
@@ -46,12 +55,33 @@ const runningStates: readonly NodeState[] = ['up', 'busy', 'full', 'draining'];
 /** Brings one log from its carrier to a replica of its own on this node. */
 export class Arrival {
   readonly #with: ArrivalComponents;
+  readonly #attempts: ReturnType<Housekeeper['newAttempts']>;
   /** Ends the attempt that has begun with `logOf`. */
   #copying: AbortController | undefined;
   #isStopped = false;
 
   constructor(components: ArrivalComponents) {
     this.#with = components;
+    this.#attempts = components.housekeeper.newAttempts();
+  }
+
+  /** Whether the log is frozen in its carrier, so that appends wait for the move. */
+  get isAwaited(): boolean {
+    const { log } = this.#with.entry();
+    const carrier = isLeaving(log) ? this.#with.carrierOf(log.carrier!) : undefined;
+    // Asking for a log that was removed would create it.
+    return carrier?.carriedSize(log.id) !== undefined && carrier.carried(log.id).isFrozen;
+  }
+
+  /** Call this with each error of the log's replica. During a move, it is a failure of that job. */
+  failed(error: unknown): void {
+    const { log } = this.#with.entry();
+    if (isLeaving(log) && !this.#isStopped) this.#attempts.failed({ kind: 'moving', log: log.name, error });
+  }
+
+  /** Call this when this node has done what the catalog asks for. */
+  succeeded(): void {
+    this.#attempts.forgetFailure();
   }
 
   /**
@@ -101,7 +131,8 @@ export class Arrival {
       const urgency = rules.reasonFor(described, carrier)?.urgency ?? 0;
       await copy.catchUpInTurns(urgency, () => entry().replicas.some(({ isCaughtUp }) => isCaughtUp));
       await copy.catchUp();
-      await this.#followUntilFrozen(copy, replica, patienceMsMin + clock.monotonicMs() - beganMs);
+      const patienceMs = patienceMsMin + clock.monotonicMs() - beganMs;
+      await this.#followUntilFrozen(copy, { replica, carrier }, patienceMs);
       await copy.finish();
     };
     // Appends wait for a frozen log, so that needs only its size.
@@ -123,6 +154,7 @@ export class Arrival {
         return await call();
       } catch (error) {
         signal.throwIfAborted();
+        this.failed(error);
         this.#with.logger.warn({ error, log: this.#with.entry().log.name }, 'a moving log waits for the catalog');
         await sleep(retryMs, this.#with.clock, signal);
         signal.throwIfAborted();
@@ -134,16 +166,19 @@ export class Arrival {
   changed(before: CatalogLog, after: CatalogLog): void {
     const isPurged = after.state === 'purged' && before.state !== 'purged';
     const isOutdated = isPurged || after.carrier !== before.carrier || after.group !== before.group;
-    if (isOutdated) this.#copying?.abort(outdatedCopy);
+    if (!isOutdated) return;
+    this.#copying?.abort(outdatedCopy);
+    this.#attempts.forgetFailure();
   }
 
   stop(): void {
     this.#isStopped = true;
     this.#copying?.abort(new Error('this node stops'));
+    this.#attempts.forgetFailure();
   }
 
   /** The founder on the carrier's leader freezes the log, once the others have caught up too. */
-  async #followUntilFrozen(copy: MoveCopy, replica: CatalogReplica, patienceMs: number): Promise<void> {
+  async #followUntilFrozen(copy: MoveCopy, { replica, carrier }: Founder, patienceMs: number): Promise<void> {
     const { register, clock } = this.#with;
     const { log, signal } = copy;
     const sinceMs = clock.monotonicMs();
@@ -152,7 +187,7 @@ export class Arrival {
       if (log.member.state !== 'running') throw new Error('the shared group of the log has stopped on this node');
       const waitedMs = clock.monotonicMs() - sinceMs;
       if (waitedMs >= patiencesMax * patienceMs)
-        throw new Error('the log was not frozen in time: check the disk space of its other nodes');
+        throw new Error('the log was not frozen in time: check the disk space of its nodes');
       if (!isReported && (!copy.isShort || waitedMs >= shortReportMs)) {
         isReported = true;
         // Without the report, the leader only waits longer.
@@ -160,13 +195,30 @@ export class Arrival {
       }
       const mayFreeze = log.member.isLeader && !log.isMoving;
       if (mayFreeze && (copy.isShort || this.#areFoundersReady(replica, waitedMs >= patienceMs))) {
-        // After a failure, the next turn tries again, or another leader does.
-        log.freeze().catch(() => {});
+        await this.#freezeIfItFits(copy, carrier, replica.log);
       }
       await sleep(checkEveryMs, clock, signal);
       signal.throwIfAborted();
       await copy.catchUp();
     }
+  }
+
+  /**
+   * A frozen log takes no appends until a quorum has copied it and the catalog has noted that. The
+   * disks may have filled since the founders claimed their space.
+   */
+  async #freezeIfItFits(copy: MoveCopy, carrier: ReplicatedLog, id: string): Promise<void> {
+    const { log, isShort, signal } = copy;
+    // Without reports, the other founders may still have to copy everything.
+    const uncopiedBytes = isShort ? (carrier.carriedSize(id)?.bytes ?? 0) : 0;
+    if (!(await carrier.isFreeOnQuorum(replicaBytes + uncopiedBytes))) {
+      return await sleep(retryMs, this.#with.clock, signal);
+    }
+    // The log has grown while the other nodes answered.
+    await copy.catchUp();
+    signal.throwIfAborted();
+    // After a failure, the next turn tries again, or another leader does.
+    log.freeze().catch(() => {});
   }
 
   /** @param isLate whether the time to wait for all founders is over */
@@ -185,4 +237,9 @@ export class Arrival {
     if (2 * reports <= log.founders!.length) return false;
     return isLate || others.every(({ isCaughtUp }) => isCaughtUp);
   }
+}
+
+/** A log has replicas of its own only once its move has begun. */
+function isLeaving({ carrier, state }: CatalogLog): boolean {
+  return carrier !== undefined && state !== 'purged';
 }

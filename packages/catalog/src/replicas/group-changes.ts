@@ -14,6 +14,8 @@ export interface GroupChangesComponents {
   /** The log with every change of the catalog that was answered before the call. */
   readonly currentEntry: () => Promise<CatalogEntry | undefined>;
   readonly register: Pick<ReplicaRegister, 'setJoined' | 'setKept' | 'setLeft' | 'setMoved'>;
+  /** Called when the catalog has not noted the end of a move. */
+  readonly onMoveFailed: (error: unknown) => void;
   /** The nodes of the cluster. */
   readonly nodes: () => Nodes;
   readonly clock: Clock;
@@ -84,7 +86,7 @@ export class GroupChanges {
   }
 
   async #step(): Promise<void> {
-    const { log, currentEntry, register, nodes, logger } = this.#with;
+    const { log, currentEntry, register, onMoveFailed, nodes, logger } = this.#with;
     // Read the configuration first. If another leader changes it while the catalog is read, this
     // one is deposed, and a change that expects the old configuration is refused.
     const { term, configuration: before } = log.member.status;
@@ -100,7 +102,7 @@ export class GroupChanges {
     if (entry.log.group !== log.member.id) return;
     if (entry.log.carrier !== undefined) {
       const own = entry.replicas.find((replica) => memberOf(replica) === self);
-      return own && (await register.setMoved(own));
+      return own && (await register.setMoved(own).catch(onMoveFailed));
     }
     if (configuration.index > commitIndex || isJoint(configuration.configuration)) return;
     const present = membersOf(configuration.configuration);

@@ -5,7 +5,7 @@ import type { ReplicatedLog } from '@commitlog/replicated-log';
 import type { Clock, Files, Logger, TaskLimit, Timer } from '@commitlog/runtime';
 import type { CatalogEntry, CatalogLog, CatalogReplica } from '../records/catalog-types.js';
 import type { ReplicaRegister } from '../records/replica-register.js';
-import { outdatedCopy } from './arrival.js';
+import { outdatedCopy, retryMs } from './arrival.js';
 import { deleteDirectory } from './delete-directory.js';
 import { ReplicaFailures } from './replica-failures.js';
 import type { HostedLogInit, OpenReplica, ReplicaOpener, ReplicaOwner } from './replica-opener.js';
@@ -142,9 +142,11 @@ export class HostedLog {
         });
       }
       this.#failures.attemptSucceeded();
+      this.#opener.arrival.succeeded();
     } catch (error) {
       this.#with.metrics.problem('replica-unavailable');
       this.#with.logger.warn({ error, log: this.#entry.log.name }, 'a replica is not available: trying again');
+      this.#opener.arrival.failed(error);
       this.#tryAgain(this.#failures.attemptFailed(error));
       throw error;
     } finally {
@@ -160,10 +162,15 @@ export class HostedLog {
     return (this.#isNew ? newLimit : limit).run(() => this.#pass());
   }
 
+  /** A move does not wait that long once its log is frozen, which the catalog does not show. */
   #tryAgain(delayMs: number): void {
     if (this.#isClosed) return;
     this.#retry?.cancel();
-    this.#retry = this.#with.clock.after(delayMs, () => void this.settle().catch(() => {}));
+    const pauseMs = this.#entry.log.carrier === undefined ? delayMs : Math.min(delayMs, retryMs);
+    this.#retry = this.#with.clock.after(pauseMs, () => {
+      if (pauseMs < delayMs && !this.#opener.arrival.isAwaited) this.#tryAgain(delayMs - pauseMs);
+      else void this.settle().catch(() => {});
+    });
   }
 
   async #pass(): Promise<void> {

@@ -180,7 +180,16 @@ export class ReplicaOpener {
     const { carrierCapacity: capacity = carrierCapacity } = this.#init;
     const { entry } = this.#owner;
     return {
-      changes: new GroupChanges({ log, entry, register, nodes, clock, logger, currentEntry: () => currentEntry(id) }),
+      changes: new GroupChanges({
+        log,
+        entry,
+        register,
+        nodes,
+        clock,
+        logger,
+        currentEntry: () => currentEntry(id),
+        onMoveFailed: (error) => this.arrival.failed(error),
+      }),
       leaderReturn: new LeaderReturn({ log, entry, clock, random, logger }),
       departures: isCarrier
         ? new Departures({ carrier: id }, { log, carried, rules, nodes, store, clock, random, logger })

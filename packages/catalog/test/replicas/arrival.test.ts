@@ -12,7 +12,10 @@ const stepBytes = 4000;
 const values = Array.from({ length: 20 }, (_, at) => `${at}`.padEnd(1000));
 let nodes: LogNodes;
 
-afterEach(() => nodes.stop());
+afterEach(() => {
+  vi.restoreAllMocks();
+  return nodes.stop();
+});
 
 /** A log of several steps, led by `a`. Other work occupies the budgets of some nodes for a time. */
 async function movingLog(busyNodes: string, busyMs: number): Promise<{ log: CatalogLog; carried: CarriedLog }> {
@@ -35,6 +38,29 @@ async function movingLog(busyNodes: string, busyMs: number): Promise<{ log: Cata
 
 function movedBytesOf(node: string): number {
   return nodes.running.get(node)!.replicas.housekeeper.costs.get('moving')!.bytes;
+}
+
+function failuresOf(node: string) {
+  return nodes.running.get(node)!.replicas.housekeeper.failures;
+}
+
+/** Sets the free space of some disks. */
+function leave(names: string, bytes: number): void {
+  for (const name of names) nodes.disks.get(name)!.capacityBytes = nodes.disks.get(name)!.usedBytes + bytes;
+}
+
+/** A log of `a` that is too short for reports, and whose move some nodes refuse for space. */
+async function refusedLog(fullNodes: string): Promise<{ log: CatalogLog; carried: CarriedLog }> {
+  nodes = await LogNodes.open('arrival', 'abc', 21_000);
+  const { system } = nodes;
+  const { id } = await system.result(system.catalog.create('orders', {}));
+  const { log } = await system.result(system.catalog.activate(id, 'a'));
+  const carried = (await nodes.leader(log)) as CarriedLog;
+  await nodes.append(log, 'first');
+  leave(fullNodes, 1_500_000);
+  for (const value of values) await nodes.append(log, value);
+  await system.until('the move keeps failing', () => failuresOf(fullNodes[0]!)[0]?.keepsFailing === true);
+  return { log, carried };
 }
 
 it('takes appends until all founders have copied the log', async () => {
@@ -124,8 +150,56 @@ it('keeps its copy while the catalog does not take the note of its creation', as
   const [noted, copies] = [vi.spyOn(ReplicaRegister.prototype, 'setCreated'), vi.spyOn(Arrival.prototype, 'copy')];
   noted.mockRejectedValue(new Error('no leader'));
   await nodes.system.until('all founders have tried twice', () => noted.mock.calls.length >= 6);
+  expect(failuresOf('a')).toMatchObject([{ kind: 'moving', message: 'no leader' }]);
   noted.mockRestore();
   await nodes.system.until('the log has moved', () => carried.hasMoved);
   expect(copies).not.toHaveBeenCalled();
   copies.mockRestore();
+});
+
+it('shows a move that fails until it succeeds', async () => {
+  const { carried } = await refusedLog('abc');
+  expect(failuresOf('a')).toMatchObject([{ kind: 'moving', log: 'orders', error: { code: 'no-space' } }]);
+  leave('abc', 10_000_000);
+  await nodes.system.until('the log has moved', () => carried.hasMoved);
+  await nodes.system.pass(500);
+  expect([...'abc'].flatMap(failuresOf)).toEqual([]);
+});
+
+it('forgets the failed move of a log that is purged', async () => {
+  const { log } = await refusedLog('abc');
+  await nodes.system.result(nodes.system.catalog.delete('orders'));
+  await nodes.system.result(nodes.system.catalog.purge(log));
+  await nodes.system.pass(500);
+  expect([...'abc'].flatMap(failuresOf)).toEqual([]);
+});
+
+it('shows a move whose end the catalog does not take', async () => {
+  const { carried } = await movingLog('c', 2000);
+  const ended = vi.spyOn(ReplicaRegister.prototype, 'setMoved').mockRejectedValue(new Error('full'));
+  await nodes.system.until('the leader has tried three times', () => ended.mock.calls.length >= 3);
+  ended.mockRestore();
+  expect([...'abc'].flatMap(failuresOf)).toMatchObject([{ kind: 'moving', log: 'orders', message: 'full' }]);
+  await nodes.system.until('the log has moved', () => carried.hasMoved);
+  await nodes.system.pass(500);
+  expect([...'abc'].flatMap(failuresOf)).toEqual([]);
+});
+
+it('does not freeze a log while the disk has lost the space that it had at the start', async () => {
+  const { log, carried } = await movingLog('c', 2000);
+  leave('a', 1_500_000);
+  await nodes.system.pass(4000);
+  await nodes.append(log, 'meanwhile');
+  expect(carried.isMoving).toBe(false);
+  leave('a', 10_000_000);
+  await nodes.system.until('the log has moved', () => carried.hasMoved);
+});
+
+it('retries within a second while the log is frozen, however often it has failed', async () => {
+  const { carried } = await refusedLog('bc');
+  await nodes.system.pass(8000);
+  expect(carried.isFrozen).toBe(true);
+  leave('bc', 10_000_000);
+  await nodes.system.pass(2500);
+  expect(carried.hasMoved).toBe(true);
 });

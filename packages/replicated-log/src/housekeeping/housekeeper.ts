@@ -1,4 +1,5 @@
 import type { Clock, Timer } from '@commitlog/runtime';
+import { Attempts, type AttemptsComponents } from './attempts.js';
 import type { Job, JobCost, JobFailure, JobHandle, JobKind, StepRequest, Turn } from './job.js';
 import { Pace } from './pace.js';
 import { type JobOwner, ScheduledJob, type ScheduledJobComponents } from './scheduled-job.js';
@@ -23,13 +24,12 @@ export interface HousekeeperComponents {
  * those that fail, and knows their costs and failures. Pass the same one to all logs of a node.
  */
 export class Housekeeper {
-  readonly #with: HousekeeperComponents;
+  readonly #with: AttemptsComponents & { readonly clock: Clock };
   readonly #pace: Pace;
-  readonly #failing: Set<ScheduledJob> = new Set();
 
-  constructor(components: HousekeeperComponents) {
-    this.#with = components;
-    this.#pace = new Pace(components.clock);
+  constructor({ clock, onFailing = () => {} }: HousekeeperComponents) {
+    this.#with = { clock, onFailing, failing: new Set() };
+    this.#pace = new Pace(clock);
   }
 
   /** The time and the bytes of each kind of work that takes turns. */
@@ -39,7 +39,7 @@ export class Housekeeper {
 
   /** The jobs whose last attempt has failed. Each is tried again until it succeeds. */
   get failures(): readonly JobFailure[] {
-    return Array.from(this.#failing, ({ failure }) => failure!);
+    return Array.from(this.#with.failing, ({ failure }) => failure!);
   }
 
   /**
@@ -52,13 +52,21 @@ export class Housekeeper {
   }
 
   /**
+   * Such work notes its failures here, so that `failures` lists them.
+   *
+   * @internal
+   */
+  newAttempts(): Attempts {
+    return new Attempts(this.#with);
+  }
+
+  /**
    * Begins a list of jobs that are checked together, with one timer.
    *
    * @internal
    */
   open(checkMs: number, owner: JobOwner = {}): Jobs {
-    const { clock, onFailing = () => {} } = this.#with;
-    return new CheckedJobs(checkMs, { clock, onFailing, pace: this.#pace, failing: this.#failing, owner });
+    return new CheckedJobs(checkMs, { ...this.#with, pace: this.#pace, owner });
   }
 }
 

@@ -1,6 +1,7 @@
 import { LogError } from '@commitlog/log';
 import type { Clock, Timer } from '@commitlog/runtime';
 import { ReplicatedLogError } from '../errors.js';
+import { Attempts, type AttemptsComponents } from './attempts.js';
 import { CarriedFailure, Interrupted, type Job, type JobFailure, type JobHandle, type Step } from './job.js';
 import { delayMsMax, type Pace } from './pace.js';
 
@@ -16,13 +17,10 @@ export interface JobOwner {
   readonly onStepEnded?: () => void;
 }
 
-export interface ScheduledJobComponents {
+export interface ScheduledJobComponents extends AttemptsComponents {
   readonly owner: JobOwner;
   readonly clock: Clock;
   readonly pace: Pace;
-  /** The jobs of the node whose last attempt has failed. */
-  readonly failing: Set<ScheduledJob>;
-  readonly onFailing: (failure: JobFailure) => void;
 }
 
 interface ActiveStep {
@@ -39,17 +37,18 @@ interface ActiveStep {
 export class ScheduledJob implements JobHandle {
   readonly job: Job;
   readonly #with: ScheduledJobComponents;
+  readonly #attempts: Attempts;
   #step: ActiveStep | undefined;
   /** Set while the job looks for its next step. */
   #search: { mustRepeat: boolean } | undefined;
   #wakeup: { readonly timer: Timer; readonly atMs: number } | undefined;
-  #failure: JobFailure | undefined;
   #checksToSkip = 0;
   #isStopped = false;
 
   constructor(job: Job, components: ScheduledJobComponents) {
     this.job = job;
     this.#with = components;
+    this.#attempts = new Attempts(components);
   }
 
   get isActive(): boolean {
@@ -57,7 +56,7 @@ export class ScheduledJob implements JobHandle {
   }
 
   get failure(): JobFailure | undefined {
-    return this.#failure;
+    return this.#attempts.failure;
   }
 
   /** The regular check. Resolves when the step that it has begun has ended. */
@@ -86,9 +85,8 @@ export class ScheduledJob implements JobHandle {
   }
 
   forgetFailure(): void {
-    this.#failure = undefined;
+    this.#attempts.forgetFailure();
     this.#checksToSkip = 0;
-    this.#with.failing.delete(this);
   }
 
   stop(): void {
@@ -153,22 +151,17 @@ export class ScheduledJob implements JobHandle {
     if (this.#step !== active) return;
     this.#step = undefined;
     this.#with.owner.onStepEnded?.();
-    if (active.hasSuccessor && this.#failure === undefined) this.wake();
+    if (active.hasSuccessor && this.failure === undefined) this.wake();
   }
 
   #failed(thrown: unknown, { kind }: Pick<Job, 'kind'>): void {
-    const { failing, owner, onFailing } = this.#with;
+    const { owner } = this.#with;
     const carried = thrown instanceof CarriedFailure ? thrown : undefined;
     const error = carried === undefined ? thrown : carried.cause;
     if (this.#isStopped || isInterruption(error)) return;
-    const attempts = (this.#failure?.attempts ?? 0) + 1;
-    const message = error instanceof Error ? error.message : String(error);
-    const hasKeptFailing = this.#failure?.keepsFailing === true;
-    this.#failure = { kind, log: owner.nameOf?.(carried?.id), error, message, attempts, keepsFailing: attempts > 1 };
+    const { attempts } = this.#attempts.failed({ kind, log: owner.nameOf?.(carried?.id), error });
     this.#checksToSkip = Math.min(2 ** attempts, this.job.skippedChecksMax ?? 0);
-    failing.add(this);
     owner.onError?.(error);
-    if (this.#failure.keepsFailing && !hasKeptFailing) onFailing(this.#failure);
   }
 }
 

@@ -206,6 +206,16 @@ export class DiskBudget {
   }
 
   /**
+   * Measures this disk, and waits for new reports of these nodes.
+   *
+   * @internal
+   */
+  async measureWith(user: SpaceUser, nodes: readonly string[]): Promise<void> {
+    await this.#measureOwn(user);
+    await Promise.all(nodes.map((node) => this.#ask(node)));
+  }
+
+  /**
    * What a copy may take of this disk, by the last measurement.
    *
    * @internal
@@ -255,8 +265,7 @@ export class DiskBudget {
     const earlier = this.#claims.ofRun;
     if (earlier !== undefined) this.#claims.delete(earlier);
     this.#claims.add({ bytes, isUrgent: false, run });
-    await this.#measureOwn(user);
-    await Promise.all(run.peers.map((node) => this.#ask(node)));
+    await this.measureWith(user, run.peers);
   }
 
   /** @internal */

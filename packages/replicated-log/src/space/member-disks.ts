@@ -27,6 +27,12 @@ export class MemberDisks {
     return Array.from(membersOf(configuration.configuration), nodeOf).filter((node) => node !== nodeOf(self));
   }
 
+  /** The nodes of the other voters, except silent ones. */
+  get heard(): readonly string[] {
+    const { self, configuration } = this.#group.status;
+    return configuration.configuration.voters.filter((voter) => voter !== self && !this.isSilent(voter)).map(nodeOf);
+  }
+
   get own(): DiskSpace {
     return this.#budget.diskOf();
   }
@@ -63,9 +69,8 @@ export class MemberDisks {
    * @param leftOut nodes that do not count
    */
   holdsForQuorum(holds: (disk: DiskSpace) => boolean, leftOut: readonly string[] = []): boolean {
-    const { self, configuration } = this.#group.status;
-    const { voters } = configuration.configuration;
-    const heard = voters.filter((voter) => voter !== self && !this.isSilent(voter)).map(nodeOf);
+    const { voters } = this.#group.status.configuration.configuration;
+    const { heard } = this;
     const fit = heard.filter((node) => !leftOut.includes(node) && holds(this.of(node)));
     return holds(this.own) && (fit.length === heard.length || 2 * (fit.length + 1) > voters.length);
   }

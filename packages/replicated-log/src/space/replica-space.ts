@@ -79,6 +79,12 @@ export class ReplicaSpace {
     return this.#with.budget.measure(this.#user);
   }
 
+  /** Measures whether this disk and those of a quorum have that much free space. */
+  async isFreeOnQuorum(bytes: number): Promise<boolean> {
+    await this.#with.budget.measureWith(this.#user, this.disks.heard);
+    return this.disks.holdsForQuorum(({ freeBytes }) => freeBytes >= bytes);
+  }
+
   /** See `DiskBudget.availableBytes`. */
   availableBytes(request: Pick<CopyRequest, 'isUrgent' | 'mayBorrow'>): number {
     return this.#with.budget.availableBytes(request);
