@@ -1,4 +1,4 @@
-import type { CarriedLog, ReplicatedLog, ServedLog } from '@commitlog/replicated-log';
+import type { CarriedLog, JobFailure, ReplicatedLog, ServedLog } from '@commitlog/replicated-log';
 import type { Sometimes } from '@commitlog/simulation';
 import type { World } from '@commitlog/simulation/cluster';
 import type { Fleet } from '../fleet.js';
@@ -58,6 +58,12 @@ export class DueJobs {
     return [...this.#pending.values()].every(({ job }) => job.kind === 'scrub');
   }
 
+  /** A move is right to fail while it is not due for lack of space. */
+  mayFail({ kind, log }: JobFailure): boolean {
+    const writer = this.#with.writers.find(({ plan }) => plan.name === log);
+    return kind === 'moving' && writer !== undefined && !this.#fits({ neededBytes: () => moveBytesOf(writer) });
+  }
+
   /** Call this regularly. */
   check(): void {
     for (const { node, service } of this.#with.fleet.members) {
@@ -91,7 +97,7 @@ export class DueJobs {
     }
   }
 
-  #fits({ neededBytes }: Job): boolean {
+  #fits({ neededBytes }: Pick<Job, 'neededBytes'>): boolean {
     const bytes = neededBytes?.() ?? 0;
     return this.#with.fleet.nodes.every(({ disk }) => disk.capacityBytes - disk.usedBytes >= bytes);
   }
@@ -134,8 +140,7 @@ function* jobsOfLog(writer: LogWriter, replicas: Replicas, nowMs: number): Gener
       yield job('compaction', ({ compactionStatus: status }) => !status?.running || (status.last?.timeMs ?? 0) > nowMs);
     }
   } else if (mustMove) {
-    // No job frees space for a move. The margin is for the claims of others, and the catalog.
-    const neededBytes = (): number => replicaBytes + 2 * writer.endOffset * valueBytes + 3 * segmentBytes;
+    const neededBytes = (): number => moveBytesOf(writer);
     const isDone = ({ groups }: Replicas): boolean => groups.has(name);
     // A frozen log takes no appends, so its move must end however little space is left.
     const isFrozen = (replicas.logs.get(name) as Partial<CarriedLog> | undefined)?.isFrozen === true;
@@ -143,6 +148,11 @@ function* jobsOfLog(writer: LogWriter, replicas: Replicas, nowMs: number): Gener
       ? { kind: 'move', log: `${name}, frozen`, isDone }
       : { kind: 'move', log: name, isDone, neededBytes };
   }
+}
+
+/** No job frees space for a move. The margin is for the claims of others, and the catalog. */
+function moveBytesOf({ endOffset, plan }: LogWriter): number {
+  return replicaBytes + 2 * endOffset * plan.valueBytes + 3 * segmentBytes;
 }
 
 /** A group without small logs has no such jobs. */

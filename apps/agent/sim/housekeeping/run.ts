@@ -114,12 +114,12 @@ class HousekeepingRun extends HealthyRun {
     for (;;) await housekeeper.inTurn({ kind: 'moving', urgency: 0.5 }, signal, step);
   }
 
-  /** The jobs whose last attempt has failed, in words. */
+  /** The jobs whose last attempt has failed although they are due, in words. */
   get #failures(): readonly string[] {
     return this.fleet.members.flatMap(({ node, service }) =>
-      service!.logs.replicas.housekeeper.failures.map(
-        ({ kind, log, error }) => `${kind} of "${log}" on ${node}: ${error}`,
-      ),
+      service!.logs.replicas.housekeeper.failures
+        .filter((failure) => !this.#jobs.mayFail(failure))
+        .map(({ kind, log, error }) => `${kind} of "${log}" on ${node}: ${error}`),
     );
   }
 
