@@ -173,7 +173,7 @@ it('copies the records and cursors after a lost object, and completes them in a 
     expect(incomplete).toMatchObject({ status: 1, err: expect.stringContaining('lacks records before offset 3') });
   }
   expect(await restore('new none')).toMatchObject({ status: 1, err: expect.stringContaining('damaged: 0 to 2') });
-  expect((await restore('new rest --skip-damaged --keep newest')).out).toMatch(/1 consumer group[^]*audit +3 +3 to 5/);
+  expect((await restore('new rest --skip-damaged --keep newest')).out).toMatch(/1 consumer group.*audit +3 +3 to 5/s);
 
   for (const [key, content] of archived) bucket.objects.set(key, content);
   expect(await run('backup new --repair --require-complete')).toMatchObject({ status: 0, err: '' });

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { nodeClock } from '@commitlog/runtime/node';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { newPlace } from '../backup-places.js';
 import { oneNode } from '../one-node.js';
 import { startedAt, valuesOf } from '../restored-node.js';
@@ -178,14 +178,13 @@ it('downloads each object once for a restore', async () => {
   await client.logs.create('users', { compact: true });
   for (const log of ['orders', 'users']) await append(log, 'first second', 'key');
   await json('backup PLACE');
-  const keys: string[] = [];
-  bucket.faultOf = ({ key }) => void keys.push(key);
+  const getRange = vi.spyOn(bucket, 'getRange');
 
   await json('restore PLACE new --node-id n1');
 
-  expect(keys.filter((key) => /^data\/./.test(key))).toEqual(
-    [...bucket.objects.keys()].filter((key) => /^data\/./.test(key)).map(() => expect.any(String)),
-  );
+  // The check of access reads one byte.
+  const keys = getRange.mock.calls.flatMap(([key, { bytes }]) => (bytes > 1 ? key : []));
+  expect(keys.sort()).toEqual([...bucket.objects.keys()].filter((key) => key.startsWith('data/')).sort());
 });
 
 it('removes no records while a point is damaged, until a repair removes that point', async () => {
