@@ -23,7 +23,9 @@ export interface BackedUpLog
    * them, and `directories` have the readable ones before it.
    */
   readonly unreadable?: { readonly end: number; readonly directories: readonly string[] } | undefined;
-  /** Whether the user has deleted the records since. Only in earlier restore points. */
+  /** Whether the run could not read the log to its end. */
+  readonly isOutdated?: boolean;
+  /** Whether the records have left the backup since. Only in earlier restore points. */
   readonly isErased?: boolean;
   /** Directories, relative to the backup, that this compacted log no longer updates. */
   readonly earlierCopies?: readonly string[];
@@ -112,7 +114,7 @@ export function parseContents(text: string, path: string): BackupContents {
       throw new SyntaxError('its checksum does not match (if you have edited the file, remove the field "checksum")');
     }
     const { version: found, clusterId, logs, deletedLogs = [], groups, partitioned, only } = stored;
-    if (![1, 2, 3].includes(found)) throw new TypeError(`expected version 1, 2 or 3, found ${String(found)}`);
+    if (![1, 2, 3, 4].includes(found)) throw new TypeError(`expected version 1 to 4, found ${String(found)}`);
     for (const [name, list] of Object.entries({ logs, deletedLogs, groups, partitioned: partitioned ?? [] })) {
       if (!Array.isArray(list)) throw new TypeError(`expected a list "${name}"`);
     }
@@ -163,6 +165,11 @@ export function timeOfKeptName(name: string): number {
   return Number(keptName.exec(name)![1]);
 }
 
+/** Whether a run may have chosen this name. The user may have other files next to the copies. */
+export function isCopyDirectory(name: string): boolean {
+  return /^(default|[0-9a-f]{32})(\.\d+)?$/.test(name);
+}
+
 /** The directories with the records of an entry, in the order of their offsets. */
 export function directoriesOf({ directory, unreadable, isErased }: BackedUpLog): readonly string[] {
   return directory === undefined || isErased ? [] : [...(unreadable?.directories ?? []), directory];
@@ -174,7 +181,8 @@ export function ownStartOf({ fork }: Pick<BackedUpLog, 'fork'>): number {
 }
 
 /** Earlier releases refuse a later version. They would drop its settings, or not find its names. */
-function versionFor({ name, partition, compaction, kafka }: BackedUpLog): number {
+function versionFor({ name, partition, compaction, kafka, unreadable }: BackedUpLog): number {
+  if (unreadable !== undefined) return 4;
   if (hasHyphenPart(name) || partition?.earlierPartitions !== undefined) return 3;
   const isClassic =
     isClassicLogName(name) && (partition?.hash ?? 'crc32') === 'crc32' && (compaction ?? kafka) === undefined;

@@ -2,7 +2,7 @@ import { type BackedUpLog, type BackupContents, directoriesOf, timeOfKeptName } 
 import { type BackupChange, type BackupPlace, copyNamed, directoriesIn, type OpenBackup } from './backup-place.js';
 import { unusedCopies } from './earlier-copies.js';
 import { BackupError } from './errors.js';
-import { damageOf, earlierPoints } from './points.js';
+import { damageOf, keptPoints } from './points.js';
 import { keepPoint } from './run/new-point.js';
 
 /* Changes to a backup that need no cluster. */
@@ -47,7 +47,7 @@ export async function deleteCopies(place: BackupPlace, named: readonly string[])
 /** A later run may use the name of a deleted copy for other records. */
 async function markErased(copies: ReadonlySet<string>, { place, change }: OpenBackup): Promise<void> {
   const isErased = (log: BackedUpLog): boolean => directoriesOf(log).some((each) => copies.has(copyNamed(each)));
-  for (const point of await earlierPoints(place, undefined)) {
+  for (const point of await keptPoints(place)) {
     const contents = await point.read().catch(damageOf);
     if (contents instanceof BackupError || !contents.logs.some(isErased)) continue;
     const logs = contents.logs.map((log) => (isErased(log) ? { ...log, isErased: true } : log));

@@ -17,3 +17,4 @@ export { missingInWords } from './restore/losses.js';
 export { BackupLog } from './run/backup-log.js';
 export { identify } from './run/log-identity.js';
 export { verifyEach } from './verify-backup.js';
+export { listed } from './words.js';

@@ -1,6 +1,7 @@
 import { type BackedUpLog, type BackupContents, listName, timeOfKeptName } from './backup-contents.js';
 import type { BackupPlace } from './backup-place.js';
 import { BackupError } from './errors.js';
+import { timeText } from './words.js';
 
 /*
  * A *restore point* is the list of logs and groups that one run has stored. All points refer to the
@@ -41,8 +42,8 @@ export async function currentContents(place: BackupPlace): Promise<BackupContent
   return (await place.contents()) ?? (await place.onlyLogContents());
 }
 
-/** All points except the current one, oldest first. */
-export async function earlierPoints(place: BackupPlace, current: BackupContents | undefined): Promise<EarlierPoint[]> {
+/** The points that runs have kept, oldest first. After an interruption, one is also the current. */
+export async function keptPoints(place: BackupPlace): Promise<EarlierPoint[]> {
   const points = (await place.keptNames()).map((name) => ({
     name,
     timeMs: timeOfKeptName(name),
@@ -52,8 +53,7 @@ export async function earlierPoints(place: BackupPlace, current: BackupContents 
       return contents;
     },
   }));
-  // An interrupted run has kept the current point without replacing it.
-  return points.filter(({ timeMs }) => timeMs !== current?.timeMs).sort((one, other) => one.timeMs - other.timeMs);
+  return points.sort((one, other) => one.timeMs - other.timeMs);
 }
 
 /**
@@ -67,7 +67,7 @@ export async function pointsFrom(
   current: BackupContents | undefined,
   atMs?: number,
 ): Promise<readonly Point[]> {
-  const points: Point[] = (await earlierPoints(place, current)).reverse();
+  const points: Point[] = (await keptPoints(place)).filter(({ timeMs }) => timeMs !== current?.timeMs).reverse();
   if (current !== undefined) points.unshift({ name: listName, timeMs: current.timeMs, read: async () => current });
   if (atMs === undefined) return points;
   const dated = points.filter((point): point is EarlierPoint => point.timeMs !== undefined);
@@ -117,9 +117,4 @@ export async function listPoints(
 export function damageOf(error: unknown): BackupError {
   if (error instanceof BackupError && error.code === 'wrong-file') return error;
   throw error;
-}
-
-/** A time as `--at` accepts it. */
-export function timeText(timeMs: number): string {
-  return new Date(timeMs).toISOString();
 }

@@ -4,7 +4,8 @@ import { onlyLogListName } from './backup-contents.js';
 import { type BackupPlace, copyNamed, directoriesIn, onlyCopy } from './backup-place.js';
 import { unusedCopies } from './earlier-copies.js';
 import { BackupError } from './errors.js';
-import { damageOf, earlierPoints } from './points.js';
+import { PointCheck } from './point-check.js';
+import { damageOf, keptPoints } from './points.js';
 
 export interface BackupVerification extends Verification {
   /** The copies that the current restore point does not use. `deleteCopies` accepts them. */
@@ -51,10 +52,19 @@ function withFindings(verified: Verification, damage: readonly Finding[]): Verif
 
 async function damagedPoints(place: BackupPlace): Promise<readonly Finding[]> {
   const findings: Finding[] = [];
-  const ofOnlyLog = { name: onlyLogListName, read: () => place.onlyLogContents() };
-  for (const { name, read } of [ofOnlyLog, ...(await earlierPoints(place, undefined))]) {
-    const found = await read().catch(damageOf);
-    if (found instanceof BackupError) findings.push({ severity: 'damage', file: name, message: found.message });
+  const report = (file: string, message: string): void => void findings.push({ severity: 'damage', file, message });
+  const ofOnlyLog = await place.onlyLogContents().catch(damageOf);
+  if (ofOnlyLog instanceof BackupError) report(onlyLogListName, ofOnlyLog.message);
+  const check = new PointCheck(place);
+  const reported = new Set<string>();
+  for (const { name, read } of (await keptPoints(place)).reverse()) {
+    const contents = await read().catch(damageOf);
+    if (contents instanceof BackupError) report(name, contents.message);
+    for (const log of contents instanceof BackupError ? [] : await check.lackingLogs(contents)) {
+      if (!reported.has(log.id))
+        report(name, `the backup lacks records that the log "${log.name}" had at this restore point`);
+      reported.add(log.id);
+    }
   }
   return findings;
 }

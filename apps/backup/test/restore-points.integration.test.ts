@@ -165,7 +165,8 @@ it.each(['directory', 'bucket'])('each listed point of a %s restores what the cl
       if ((await reader.kind()) === 'empty') return;
       const times = (await listPoints(reader)).map(({ timeMs }) => timeMs!);
       if (isComplete) expect(times.at(-1)).toBe(time.nowMs);
-      if (isComplete && keepWithinMs) expect(times[0]).toBeGreaterThanOrEqual(time.nowMs - keepWithinMs);
+      if (isComplete && keepWithinMs)
+        expect(times.slice(0, -2).filter((ms) => ms < time.nowMs - keepWithinMs)).toEqual([]);
       if (times.length < states.size) seen.forgotten += 1;
       for (const timeMs of times) {
         const [found, expected] = [await stateOfPoint(reader, timeMs), structuredClone(states.get(timeMs)!)];

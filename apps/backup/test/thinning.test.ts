@@ -48,6 +48,10 @@ it('leaves about a hundred points after a year, with gaps of a tenth of their ag
 
 it.each<[string, (isLater: boolean, hour: number) => Partial<BackupContents>]>([
   ['a deletion', (isLater) => ({ logs: isLater ? [] : [log('orders', 0, 5)] })],
+  [
+    'the deletion of a source of forks',
+    (isLater) => ({ logs: [{ ...log('orders', 0, 5), ...(isLater && { deleteTimeMs: 1 }) }] }),
+  ],
   ['a trim', (isLater, hour) => ({ logs: [log('orders', isLater ? 3 : 0, hour + 5)] })],
   ['a gap', (isLater) => ({ logs: [{ ...log('orders', 0, 5), directory: isLater ? 'b' : 'a' }] })],
   ['a new name', (isLater) => ({ logs: [{ ...log('orders', 0, 5), name: isLater ? 'b' : 'a' }] })],

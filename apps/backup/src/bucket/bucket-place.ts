@@ -102,9 +102,11 @@ export class BucketPlace implements BackupPlace {
 
   async keptContents(name: string): Promise<BackupContents | undefined> {
     const { bucket, signal } = this.#backup;
-    const { kept } = await this.#current();
+    const list = await this.#current();
+    const { kept } = list;
     if (!Object.hasOwn(kept, name)) return undefined;
-    const content = await bucket.get(kept[name]!, { signal }).catch((error: unknown) => {
+    const content = await bucket.get(kept[name]!, { signal }).catch(async (error: unknown) => {
+      if (isBucketError(error, 'missing') && (await this.#isReplaced(kept[name]!, list))) throw changedError(this.name);
       throw backupError(error, isBucketError(error, 'missing') ? 'wrong-file' : 'unreadable-file');
     });
     return parseContents(content.toString(), this.pathOf(name));

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { type Files, type Lock, NewFiles } from '@commitlog/runtime';
+import { isCopyDirectory } from '../backup-contents.js';
 import { makeDirectory, unwritable } from '../files.js';
 
 /** The directory of a log that the backup does not have yet. */
@@ -48,9 +49,7 @@ export class Drafts {
     await this.#writing(async () => {
       this.#existing = new Set(await files.list(this.#logs));
       for (const name of await files.list(this.#dir)) {
-        // The user may have named a directory that has other content.
-        if (!/^(default|[0-9a-f]{32})(\.\d+)?$/.test(name)) continue;
-        await removeCopy(join(this.#dir, name), files);
+        if (isCopyDirectory(name)) await removeCopy(join(this.#dir, name), files);
       }
     });
   }

@@ -5,7 +5,8 @@ import { type BackedUpLog, type BackupContents, listName } from '../backup-conte
 import { type BackupPlace, directoriesIn, type FoundContents, onlyCopy } from '../backup-place.js';
 import { BackupError } from '../errors.js';
 import { plainCopyOf } from '../log-copy.js';
-import { damageOf, type Point, pointsFrom, timeText } from '../points.js';
+import { damageOf, type Point, pointsFrom } from '../points.js';
+import { timeText } from '../words.js';
 import type { FoundCluster, FoundRecords } from './found-cluster.js';
 import { groupOf, type ListedEntry, listedEntries, withCursorsOf } from './listed-logs.js';
 import { type Extent, plainRecords, recordsOf, unused } from './point-records.js';
@@ -53,7 +54,7 @@ export async function clusterInBackup(place: BackupPlace, selection: Selection =
   const { damage } = found;
   const isListLost = damage !== undefined && found.logs.length === 0;
   const current: FoundContents = isListLost ? { ...found, logs: (await directoriesIn(place)).map(unlistedLog) } : found;
-  if (current.logs.length === 0) {
+  if (current.logs.length === 0 && selection.atMs === undefined) {
     const message = `the backup in ${place.name} lists no logs: its first run did not finish, or was not allowed to read any. Run \`commitlog backup\` again, or use another backup`;
     throw new BackupError('wrong-file', message, { path: place.name });
   }
@@ -122,6 +123,11 @@ async function partsWith(names: readonly string[], points: readonly Point[], war
     const existing = all.filter(({ entry }) => entry.deleteTimeMs === undefined);
     const found = wanted.filter((name) => name === 'default' || existing.some(({ log }) => isNamed(log, name)));
     if (found.length === 0) continue;
+    const source = existing.find(({ log }) => taken.has(log.id) && found.some((name) => isNamed(log, name)));
+    if (source !== undefined) {
+      const message = `the log "${source.log.name}" was deleted, but a later restore point needs it for another log: add --at ${timeText(point.timeMs!)} to restore both from one point`;
+      throw new BackupError('usage', message);
+    }
     const logs = all.map(({ log }) => log);
     const ids = new Set([...selectedIds(logs, found)].filter((id) => !taken.has(id)));
     const groups = contents.groups.map((group) => groupOf(group, ids));
@@ -139,13 +145,16 @@ function warningsOf({ point, contents, entries }: Part, selection: Selection): r
   const named = (isWanted: (entry: BackedUpLog) => unknown): string[] => [
     ...new Set(entries.flatMap(({ entry }) => (isWanted(entry) ? (entry.partition?.name ?? entry.name) : []))),
   ];
+  const outdated = named(({ isOutdated }) => isOutdated);
   const erased = named(({ isErased }) => isErased);
   const compacted = point.name === listName ? [] : named(({ compaction, isErased }) => compaction && !isErased);
   const warnings: string[] = [];
   if (contents.isIncomplete && selection.logs === undefined) {
     warnings.push(`the restore point ${of(point)} is incomplete: its run could not read all logs and groups`);
   }
-  if (erased.length > 0) warnings.push(`${quoted(erased)} is left out: its records were deleted from the backup`);
+  if (outdated.length > 0)
+    warnings.push(`${quoted(outdated)} may lack records, because the run ${of(point)} could not read it`);
+  if (erased.length > 0) warnings.push(`${quoted(erased)} is left out: its records are no longer in the backup`);
   if (compacted.length > 0) {
     warnings.push(
       `a backup has only the newest copy of a compacted log, so ${quoted(compacted)} lacks the keys that were overwritten, deleted or trimmed after the restore point`,

@@ -1,13 +1,11 @@
 import { LogError } from '@commitlog/log';
 import { BackupError } from '../errors.js';
-import type { OffsetRange } from '../history-parts.js';
+import { count, offsetsOf, rowsMax } from '../words.js';
 import type { Loss, RestorePlan } from './restore-plan.js';
 import type { RestoreSource } from './restore-source.js';
 
 /** Maximum number of losses in an error. */
 const namedMax = 5;
-/** Maximum number of logs in a line. */
-const logsMax = 50;
 
 /** @throws LogError `damaged`; BackupError `wrong-file` if a backup lacks a directory or its list */
 export function requireIntact(source: RestoreSource, plan: RestorePlan): void {
@@ -29,8 +27,8 @@ export function noRecordsError(names: readonly string[], source: RestoreSource, 
 }
 
 export function missingInWords(missing: readonly string[]): string {
-  const more = missing.length > logsMax ? ` and ${count(missing.length - logsMax)} more` : '';
-  return `${missing.slice(0, logsMax).join(', ')}${more}: only other nodes have the records`;
+  const more = missing.length > rowsMax ? ` and ${count(missing.length - rowsMax)} more` : '';
+  return `${missing.slice(0, rowsMax).join(', ')}${more}: only other nodes have the records`;
 }
 
 /** One line for each loss. */
@@ -44,12 +42,4 @@ function extentOf({ firstOffset, nextOffset, damaged = [] }: Loss): string {
   if (firstOffset === undefined) return 'all offsets';
   if (nextOffset === undefined) return `any offsets from ${count(firstOffset)}`;
   return `offsets ${offsetsOf({ firstOffset, nextOffset })} (damaged: ${damaged.map(offsetsOf).join(', ')})`;
-}
-
-function offsetsOf({ firstOffset, nextOffset }: OffsetRange): string {
-  return nextOffset - firstOffset === 1 ? count(firstOffset) : `${count(firstOffset)} to ${count(nextOffset - 1)}`;
-}
-
-function count(value: number): string {
-  return value.toLocaleString('en-US');
 }

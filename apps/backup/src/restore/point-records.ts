@@ -71,8 +71,8 @@ function joined(copies: readonly LogCopy[], { nextOffset: end }: BackedUpLog): L
       }
     }
   };
-  const [first, last] = [copies.find(({ nextOffset }) => nextOffset > 0) ?? copies[0]!, copies.at(-1)!];
-  const range = { firstOffset: first.firstOffset, nextOffset: Math.max(last.nextOffset, end) };
+  const last = copies.at(-1)!;
+  const range = { firstOffset: copies[0]!.firstOffset, nextOffset: Math.max(last.nextOffset, end) };
   return { ...last, ...range, batches: { [Symbol.asyncIterator]: batches } };
 }
 

@@ -79,8 +79,8 @@ export async function restoreCluster(options: RestoreOptions, components: Backup
   const existed = await requireNew(dir, components.files);
   const source = await sourceIn(sources, components, { ...options, archive: sourceArchive });
   archiveWarnings(source, archive?.bucket.url).forEach(onWarning);
-  // With a single source, damage can only end the restore. So it need not look for any before.
-  const isOnePass = source.nodes === 0 && !skipsDamaged;
+  // Downloads cost money. With a single source, damage can only end the restore anyway.
+  const isOnePass = sources.every(({ isLocal }) => !isLocal) && !skipsDamaged;
   const check = (): Promise<RestorePlan> => planRestore(source, { keep, signal, onProgress });
   const plan = await (isOnePass ? planRestore(source, { keep, signal, onProgress, trustsCopies: true }) : check());
   if (!skipsDamaged && lossesInWords(source, plan).length > 0) requireIntact(source, isOnePass ? await check() : plan);

@@ -24,11 +24,13 @@ export class BrokenOff extends BackupError {
 export class UnreadableRecords extends BackupError {
   /** The offset after the object. */
   readonly continueAt: number;
+  readonly isCopyEmpty: boolean;
 
-  constructor(continueAt: number, cause: Error) {
+  constructor(continueAt: number, isCopyEmpty: boolean, cause: Error) {
     const advice = 'A backup of the whole cluster continues after such records';
     super('wrong-input', `${cause.message}. ${advice}`, { cause });
     this.continueAt = continueAt;
+    this.isCopyEmpty = isCopyEmpty;
   }
 }
 
@@ -65,8 +67,8 @@ export interface UpdateOptions {
   readonly sourceId?: string | undefined;
   /** Default: reads what a server has, and then fails unless the leader confirms the end. */
   readonly consistency?: 'committed' | 'linearizable';
-  /** Where an empty copy begins. Default: at the start of the log. */
-  readonly fromOffset?: number | undefined;
+  /** Returns where an empty copy begins. Default: at the start of the log. */
+  readonly findStart?: () => Promise<number | undefined>;
   /**
    * Whether the last record of the copy may be archived, and is from the log with this id. Then the
    * server compares it, so that the run does not depend on the archive. Default: false.
@@ -125,7 +127,7 @@ export class BackupLog {
     if (sourceId !== undefined && sourceId !== this.#writer.sourceId) await this.#writer.saveSourceId(sourceId);
     const repair = await this.#repair(log, options);
     const before = this.isEmpty ? undefined : this.nextOffset;
-    const offset = before ?? options.fromOffset;
+    const offset = before ?? (await options.findStart?.());
     const from = offset === undefined ? 'start' : { offset };
     const reading = log.read({ from, logId, forkSource, signal, ...(consistency && { consistency }) });
     let isLastAdded = false;
@@ -143,8 +145,10 @@ export class BackupLog {
     } catch (error) {
       // A log without a quorum returns its records before the error. A failed write is final.
       const { archive } = error as CommitlogError;
-      if (isLastAdded || archive?.problem === 'damaged') await this.#writer.sync();
-      throw archive?.problem === 'damaged' ? new UnreadableRecords(archive.continueAt, error as Error) : error;
+      const lost =
+        archive?.problem === 'damaged' && new UnreadableRecords(archive.continueAt, this.isEmpty, error as Error);
+      if (isLastAdded || (lost && !this.isEmpty)) await this.#writer.sync();
+      throw lost || error;
     }
     await this.#writer.sync();
     signal.throwIfAborted();

@@ -15,7 +15,7 @@ export interface Outcome {
   error?: ExpectedError;
 }
 
-interface Settings extends Pick<LogToUpdate, 'owned' | 'mayHaveGap' | 'isSameCluster' | 'signal'> {
+interface Settings extends Pick<LogToUpdate, 'owned' | 'mayHaveGap' | 'isRestored' | 'isSameCluster' | 'signal'> {
   /** The entries of the last run, by the id that their log has in the cluster. */
   readonly entries: ReadonlyMap<string, BackedUpLog>;
   readonly repairs: boolean;

@@ -22,8 +22,8 @@ import {
   withSourceIds,
 } from './log-identity.js';
 import { settingsOf, type UpdatedLog } from './log-update.js';
-import { type NewPoint, type PointOptions, publishPoint } from './new-point.js';
-import { type Gap, gapsOf, vanishedOf } from './removals.js';
+import { type KeptPoint, type PointOptions, publishPoint } from './new-point.js';
+import { gapsOf, type Removals, removalWarnings, vanishedOf } from './removals.js';
 import { lossesOf } from './rollback.js';
 
 /** A log or a consumer group that could not be read. */
@@ -34,17 +34,13 @@ export interface Failure {
   readonly nextOffset?: number;
 }
 
-export interface ClusterUpdate extends Pick<BackupContents, 'only'> {
-  readonly point: NewPoint;
+export interface ClusterUpdate extends Pick<BackupContents, 'only'>, Removals {
+  /** That of the new restore point. */
+  readonly timeMs: number;
   /** Whether the point lacks any log, group or record that the cluster has. */
   readonly isIncomplete: boolean;
   /** Whether the cluster has logs or groups that the client may not see. */
   readonly hidden: { readonly logs: boolean; readonly groups: boolean };
-  readonly gaps: readonly Gap[];
-  /** The logs that the last run had, and that were deleted since. */
-  readonly vanished: readonly string[];
-  /** What a restored cluster lacks of the last run. */
-  readonly losses: readonly string[];
   readonly logs: readonly UpdatedLog[];
   /** Number of consumer groups. */
   readonly groups: number;
@@ -105,9 +101,10 @@ export async function updateBackup(
   const entries = earlierEntries(listed, before.logs);
   const mayHaveGap = checkCluster(dir, before, { clusterId, entries }) === 'accepted';
   const isSameCluster = clusterId !== undefined && clusterId === before.clusterId;
+  const isRestored = mayHaveGap && before.clusterId !== undefined && !isSameCluster;
   const owned = new Set(before.logs.flatMap(directoriesOf));
   const run = new BackupRun(
-    { entries, owned, mayHaveGap, isSameCluster, repairs, signal },
+    { entries, owned, mayHaveGap, isRestored, isSameCluster, repairs, signal },
     { ...options, client, place, change, askCluster: askClusterId },
   );
   await run.copy(listed);
@@ -145,17 +142,22 @@ export async function updateBackup(
     only,
   };
   requireDistinct(dir, after.logs);
-  const losses = lossesOf(before, after, entries);
-  const point = await publishPoint({ before, after }, { place, change }, options);
   const logs = outcomes.flatMap(({ updated }) => updated ?? []);
+  const removals: Removals = {
+    losses: lossesOf(before, after, entries),
+    gaps: gapsOf(logs, entries),
+    // Otherwise the losses name them.
+    vanished: after.clusterId === before.clusterId ? vanishedOf(before, after, entries) : [],
+  };
+  // No later run finds them again, and this one may fail after its publication.
+  const onKept = (last: KeptPoint): void => removalWarnings(removals, last, place).forEach(options.onWarning);
+  const timeMs = await publishPoint({ before, after }, { place, change }, { ...options, onKept });
   const partialForks = logs.filter(({ entry: { fork }, firstOffset }) => {
     // A fork whose own first records were trimmed no longer has those of its source.
     return fork !== undefined && !known.has(fork.source) && fork.offset > 0 && firstOffset <= fork.offset;
   });
   return {
-    ...{ point, isIncomplete, hidden, losses, gaps: gapsOf(logs, entries) },
-    // Otherwise the losses name them.
-    vanished: after.clusterId === before.clusterId ? vanishedOf(before, after, entries) : [],
+    ...{ timeMs, isIncomplete, hidden, ...removals },
     ...{ logs, groups: groups.length, failures, groupFailures: deniedGroups, only },
     partialForks: partialForks.map(({ entry }) => entry.name),
     earlierCopies: after.logs.flatMap(({ name, earlierCopies = [] }) =>
@@ -212,7 +214,7 @@ async function entriesAfter(
     if (old !== undefined) contents.push(keptEntry(log, old));
   };
   for (const { log, updated, error } of outcomes.values()) {
-    if (updated !== undefined) contents.push(updated.entry);
+    if (updated !== undefined) contents.push({ ...updated.entry, ...(error && { isOutdated: true }) });
     if (error === undefined) continue;
     if (updated !== undefined) failures.push({ name: log.name, error, nextOffset: updated.entry.nextOffset });
     else if (error.code === 'LOG_NOT_FOUND') missing.set(log.id, entries.get(log.id));
@@ -228,7 +230,7 @@ async function entriesAfter(
   const known = new Set(listed.map(({ id }) => id));
   const unlisted = before.logs.filter(({ id }) => !known.has(id));
   for (const denied of await deniedOf(unlisted, listed, (log) => tryToRead(log, client))) {
-    contents.push(denied.earlier);
+    contents.push({ ...denied.earlier, isOutdated: true });
     failures.push(denied);
     known.add(denied.earlier.id);
   }
@@ -280,7 +282,7 @@ function keptEntry(log: LogDescription, old: BackedUpLog): BackedUpLog {
     term,
     ...(isClosed && { isClosed }),
   };
-  return { ...settingsOf(log), id, ...records };
+  return { ...settingsOf(log), id, ...records, isOutdated: true };
 }
 
 /**

@@ -13,7 +13,7 @@ export interface UpdatedLog extends Omit<Update, 'nextOffset' | 'isClosed' | 'lo
   readonly entry: BackedUpLog;
 }
 
-export interface LogToUpdate extends Omit<UpdateOptions, 'logId' | 'sourceId' | 'fromOffset' | 'isLastArchived'> {
+export interface LogToUpdate extends Omit<UpdateOptions, 'logId' | 'sourceId' | 'findStart' | 'isLastArchived'> {
   readonly log: LogDescription;
   /** Its last entry. */
   readonly old: BackedUpLog | undefined;
@@ -21,6 +21,8 @@ export interface LogToUpdate extends Omit<UpdateOptions, 'logId' | 'sourceId' | 
   readonly owned: ReadonlySet<string>;
   /** False if a gap could also mean that this is another cluster. */
   readonly mayHaveGap: boolean;
+  /** Whether the cluster has another id, and was recognized by a log other than `default`. */
+  readonly isRestored: boolean;
   /** Whether the cluster has the id that the backup has stored. */
   readonly isSameCluster: boolean;
 }
@@ -62,29 +64,32 @@ async function copyRecords(
   components: LogUpdateComponents,
 ): Promise<Pick<BackedUpLog, 'unreadable'> & { readonly directory: string; readonly update: Update }> {
   const { log, old, owned, repairs } = toUpdate;
+  const isSameLog = old?.id === log.id;
   // A repair tries the lost objects again.
   const own = old === undefined ? [] : directoriesOf(old).slice(repairs ? 0 : -1);
-  let unreadable = repairs ? undefined : old?.unreadable;
-  // The last copy has no records yet.
-  const isAfterLoss = unreadable !== undefined && unreadable.end === old?.nextOffset;
-  let fromOffset = isAfterLoss ? await firstReadable(source, old.nextOffset, toUpdate) : undefined;
+  let unreadable = isSameLog && !repairs ? old.unreadable : undefined;
+  const findStart = async (): Promise<number | undefined> => {
+    unreadable &&= { ...unreadable, end: await firstReadable(source, unreadable.end, toUpdate) };
+    return unreadable?.end;
+  };
   for (const directory of directoriesFor(log.id, own, owned)) {
-    const isLastArchived = log.archive !== undefined && old?.id === log.id && own.includes(directory);
+    const isLastArchived = log.archive !== undefined && isSameLog && own.includes(directory);
     const attempt = async (): Promise<Update> => {
       const backup = await open(directory, toUpdate, components);
-      const options = { ...toUpdate, logId: log.id, fromOffset, isLastArchived };
+      const options = { ...toUpdate, logId: log.id, findStart, isLastArchived };
       return await backup.update(source, options).finally(() => backup.close());
     };
     try {
       const update = await withoutStaleProgress(copyNamed(directory), attempt, components);
-      return { directory, update, ...(unreadable && { unreadable }) };
+      // An earlier run may have begun this copy after a lost object that no longer counts.
+      const beginsLate = update.firstOffset > Math.max(update.logStart, ownStartOf(log), unreadable?.end ?? 0);
+      if (log.archive !== undefined && beginsLate && update.added < update.records) continue;
+      return { directory, update, unreadable };
     } catch (error) {
-      if (error instanceof UnreadableRecords) {
-        fromOffset = await firstReadable(source, error.continueAt, toUpdate);
-        unreadable = { directories: [...(unreadable?.directories ?? []), directory], end: fromOffset };
-      } else if (error instanceof BrokenOff) {
-        requireNewStart(error, directory, toUpdate, components);
-        if (fromOffset === undefined) unreadable = undefined;
+      if (error instanceof BrokenOff) requireNewStart(error, directory, toUpdate, components);
+      else if (error instanceof UnreadableRecords) {
+        const directories = [...(unreadable?.directories ?? []), ...(error.isCopyEmpty ? [] : [directory])];
+        unreadable = { directories, end: error.continueAt };
       } else throw error;
     }
   }
@@ -140,10 +145,11 @@ async function open(
 function requireNewStart(
   error: BrokenOff,
   directory: string,
-  { log, old, mayHaveGap, isSameCluster, repairs }: LogToUpdate,
+  { log, old, mayHaveGap, isRestored, isSameCluster, repairs }: LogToUpdate,
   { onWarning }: LogUpdateComponents,
 ): void {
-  const isOwn = log.name === 'default' || (old?.id === log.id && directory === old.directory);
+  // Other logs get a new id when they are restored.
+  const isOwn = log.name === 'default' ? !isRestored : old?.id === log.id && directory === old.directory;
   if (!isOwn || (error.reason === 'gap' && mayHaveGap)) return;
   if (!isSameCluster) throw error;
   if (!repairs) {

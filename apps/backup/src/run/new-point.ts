@@ -1,57 +1,70 @@
 import { type BackupContents, keptNameAt } from '../backup-contents.js';
 import type { OpenBackup } from '../backup-place.js';
 import { BackupError } from '../errors.js';
-import { damageOf, type EarlierPoint, earlierPoints } from '../points.js';
+import { PointCheck } from '../point-check.js';
+import { damageOf, type EarlierPoint, keptPoints } from '../points.js';
 import { thinOut } from './thinning.js';
 
 export interface PointOptions {
-  /** Whether to read all earlier points, and forget the damaged ones. */
+  /** Whether to check all earlier points, and remove what they cannot restore. */
   readonly repairs: boolean;
   /** Points that are older than this are forgotten. Default: they are only thinned out. */
   readonly keepWithinMs?: number | undefined;
   readonly onWarning: (message: string) => void;
 }
 
-export interface NewPoint {
-  readonly timeMs: number;
-  /** The point of the last run, if there was one. */
-  readonly previous: { readonly name: string; readonly timeMs: number } | undefined;
-}
+export type KeptPoint = Pick<EarlierPoint, 'name' | 'timeMs'>;
 
-/** Completes a run: it keeps the current point as an earlier one, and publishes the new one. */
+/**
+ * Completes a run: it keeps the current point as an earlier one, and publishes the new one.
+ *
+ * @returns the time of the new point
+ */
 export async function publishPoint(
   { before, after }: { readonly before: BackupContents | undefined; readonly after: BackupContents },
   backup: OpenBackup,
-  { repairs, keepWithinMs = Number.POSITIVE_INFINITY, onWarning }: PointOptions,
-): Promise<NewPoint> {
+  options: PointOptions & { readonly onKept?: (last: KeptPoint) => void },
+): Promise<number> {
   const { place, change } = backup;
-  const previous = before !== undefined && before.logs.length > 0 ? await keepPoint(before, backup) : undefined;
+  const last = before !== undefined && before.logs.length > 0 ? await keepPoint(before, backup) : undefined;
+  if (last !== undefined) options.onKept?.(last);
   const timeMs = await unusedTime(place.clock.wallMs(), backup);
-  const points: EarlierPoint[] = [];
-  const forgotten: string[] = [];
-  for (const point of await earlierPoints(place, undefined)) {
-    const isOld = point.timeMs < timeMs - keepWithinMs;
-    const found = repairs && !isOld ? await point.read().catch(damageOf) : undefined;
-    if (found instanceof BackupError) onWarning(`a damaged restore point is removed: ${found.message}`);
-    if (isOld || found instanceof BackupError) forgotten.push(point.name);
-    else points.push(point);
-  }
-  await change.forget(forgotten);
-  await thinOut(points, backup);
-  const pointsSinceMs = before?.pointsSinceMs ?? timeMs;
-  await change.publish({ ...after, timeMs, pointsSinceMs });
-  return { timeMs, previous };
+  const oldestMs = timeMs - (options.keepWithinMs ?? Number.POSITIVE_INFINITY);
+  // However long ago the last run was, there is time to act on the warnings of this one.
+  const isOld = (point: KeptPoint): boolean => point.timeMs < oldestMs && point.name !== last?.name;
+  await change.forget((await keptPoints(place)).flatMap((point) => (isOld(point) ? point.name : [])));
+  if (options.repairs) await repairPoints(backup, options);
+  await thinOut(await keptPoints(place), backup);
+  await change.publish({ ...after, timeMs, pointsSinceMs: before?.pointsSinceMs ?? timeMs });
+  return timeMs;
 }
 
 /** Keeps the current point. One of an earlier release counts as just made. */
-export async function keepPoint(
-  contents: BackupContents,
-  backup: OpenBackup,
-): Promise<NonNullable<NewPoint['previous']>> {
+export async function keepPoint(contents: BackupContents, backup: OpenBackup): Promise<KeptPoint> {
   const timeMs = contents.timeMs ?? (await unusedTime(backup.place.clock.wallMs() - 1, backup));
   const name = keptNameAt(timeMs);
   await backup.change.keep(name, contents);
   return { name, timeMs };
+}
+
+/** The cluster no longer has the state of an earlier point, so its damage cannot be replaced. */
+async function repairPoints({ place, change }: OpenBackup, { onWarning }: PointOptions): Promise<void> {
+  const check = new PointCheck(place);
+  const lacking = new Set<string>();
+  for (const { name, read } of await keptPoints(place)) {
+    const contents = await read().catch(damageOf);
+    if (contents instanceof BackupError) {
+      onWarning(`a damaged restore point is removed: ${contents.message}`);
+      await change.forget([name]);
+      continue;
+    }
+    const lost = new Set(await check.lackingLogs(contents));
+    if (lost.size === 0) continue;
+    for (const log of lost) lacking.add(log.name);
+    const logs = contents.logs.map((log) => (lost.has(log) ? { ...log, isErased: true } : log));
+    await change.keep(name, { ...contents, logs });
+  }
+  for (const log of lacking) onWarning(`the log "${log}" is removed from the restore points whose records are missing`);
 }
 
 /** The time of a point is also its name. */

@@ -8,12 +8,13 @@ import { BackupLog, type Update, type UpdateOptions } from './backup-log.js';
 import type { RunOptions } from './cluster-backup.js';
 import { requireOwnBackup } from './log-identity.js';
 import { settingsOf } from './log-update.js';
-import { type NewPoint, publishPoint } from './new-point.js';
+import { publishPoint } from './new-point.js';
 import { withoutStaleProgress } from './stale-progress.js';
 
 export interface OneLogUpdate extends Update {
   readonly log: string;
-  readonly point: NewPoint;
+  /** That of the new restore point. */
+  readonly timeMs: number;
   /** The copies that the backup keeps of unfinished runs and lost lists. */
   readonly setAside: readonly string[];
 }
@@ -60,8 +61,8 @@ export async function updateOneLog(place: BackupPlace, client: Commitlog, option
       term: Math.max(log.cluster.term, 1),
     };
     const after = { clusterId, logs: [entry], groups: [], only: name };
-    const point = await publishPoint({ before, after }, { place, change }, options);
-    return { ...update, log: name, point, setAside: await place.copies() };
+    const timeMs = await publishPoint({ before, after }, { place, change }, options);
+    return { ...update, log: name, timeMs, setAside: await place.copies() };
   };
   return await place.change(run, { isOneLog: true, repairs }).finally(() => log.close());
 }

@@ -1,11 +1,44 @@
 import { type BackedUpLog, type BackupContents, ownStartOf } from '../backup-contents.js';
+import type { BackupPlace } from '../backup-place.js';
+import { listed, offsetsOf, timeText } from '../words.js';
 import type { UpdatedLog } from './log-update.js';
+import type { KeptPoint } from './new-point.js';
 
 /** Records that a log has lost before any run could copy them. */
 export interface Gap {
   readonly log: string;
   readonly firstOffset: number;
   readonly nextOffset: number;
+}
+
+/** What the cluster no longer has of the last run, or after it. */
+export interface Removals {
+  readonly gaps: readonly Gap[];
+  /** The logs that were deleted. */
+  readonly vanished: readonly string[];
+  /** A message for each thing that a restored cluster lacks. */
+  readonly losses: readonly string[];
+}
+
+export function removalWarnings({ losses, gaps, vanished }: Removals, last: KeptPoint, place: BackupPlace): string[] {
+  const at = `--at ${timeText(last.timeMs)}`;
+  return [
+    ...listed(
+      'the backup now follows a cluster that may have been restored from an older state',
+      losses,
+      `Records were removed only where a compacted log has replaced them. A restore with ${at} gets the earlier logs and cursors. If this is the wrong cluster, run this command with --return-to ${place.pathOf(last.name)} to make them the current ones again.`,
+    ),
+    ...listed(
+      'the backup has a gap, because these records were removed before a run could copy them',
+      gaps.map((gap) => `the log "${gap.log}", offsets ${offsetsOf(gap)}`),
+      `To restore the records before the gap, add ${at}. To prevent gaps, back up more often.`,
+    ),
+    ...listed(
+      'these logs have vanished since the last run',
+      vanished,
+      'To get one back, use commitlog log restore while a restore point still has it.',
+    ),
+  ];
 }
 
 /** @param entries the entries of the last run, by the id that their log has in the cluster */

@@ -55,7 +55,9 @@ async function isDispensable(points: Neighbours<EarlierPoint>): Promise<boolean>
 /** Whether the neighbours of a point have all that it has of a log. */
 function isCovered({ previous, point, next }: Neighbours<BackedUpLog | undefined> & { point: BackedUpLog }): boolean {
   if (point.isErased) return true;
-  if (next?.name !== point.name || next.nextOffset < point.nextOffset) return false;
+  if (next?.name !== point.name || next.nextOffset < point.nextOffset || next.isErased) return false;
+  // A deleted log stays in the list for its forks.
+  if (next.deleteTimeMs !== point.deleteTimeMs) return false;
   if (point.directory === undefined) return true;
   if (next.directory !== point.directory) return false;
   const startOf = ({ firstOffset = 0 }: BackedUpLog): number => firstOffset;

@@ -1,5 +1,5 @@
 import { mapAtOnce } from '@commitlog/runtime';
-import { type BackupContents, directoriesOf } from '../backup-contents.js';
+import { type BackupContents, directoriesOf, isCopyDirectory } from '../backup-contents.js';
 import { type BackupChange, type BackupPlace, copyNamed, directoriesIn } from '../backup-place.js';
 import { BackupError } from '../errors.js';
 import { isDamage } from '../log-copy.js';
@@ -21,12 +21,12 @@ const trimmedMax = 4;
 export async function removeUnneededRecords(place: BackupPlace, options: Options): Promise<void> {
   const work = async (change: BackupChange): Promise<void> => {
     const current = await currentContents(place);
-    const needed = current && (await neededOffsets(place, current, options));
-    if (current === undefined || needed === undefined) return;
-    // Earlier releases have left the copies of deleted logs without a point, and without a time.
-    const mayBeRecent =
-      (current.pointsSinceMs ?? Number.POSITIVE_INFINITY) > place.clock.wallMs() - options.keepWithinMs;
-    const copies = mayBeRecent ? [] : (await directoriesIn(place)).map(copyNamed);
+    // Until then, the backup may have recent records without a point, as from an earlier release.
+    if (current?.pointsSinceMs === undefined || current.pointsSinceMs > place.clock.wallMs() - options.keepWithinMs)
+      return;
+    const needed = await neededOffsets(place, current, options);
+    if (needed === undefined) return;
+    const copies = (await directoriesIn(place)).filter(isCopyDirectory).map(copyNamed);
     const unneeded = copies.filter((copy) => !needed.has(copy));
     for (const copy of unneeded) await change.remove(copy);
     const starts = [...needed].filter(([, offset]) => offset > 0);

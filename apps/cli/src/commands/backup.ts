@@ -6,7 +6,7 @@ import type { Invocation } from '../invocation.js';
 import { durationWithUnit, listOf, nonEmpty } from '../kinds.js';
 import { withClient } from '../log-client.js';
 import { type PlaceOptions, placeOf, requireBucketForFlags, withPlaceOptions } from '../place-options.js';
-import { backupMessages, backupReport, damageOf, pointsReport } from '../presentation/backup-report.js';
+import { backupMessages, backupReport, damageLines, pointsReport } from '../presentation/backup-report.js';
 import { visibleLines } from '../presentation/invisible.js';
 import { Progress } from '../presentation/progress.js';
 import { some } from '../presentation/quantity.js';
@@ -91,16 +91,16 @@ async function run(place: BackupPlace, options: BackupOptions, invocation: Invoc
     progress.show(() => `backing up ${name}: ${some(left, 'record')} left`);
   const onWarning = (message: string): void => {
     progress.end();
-    world.err.write(`commitlog: warning: ${message}\n`);
+    world.err.write(`commitlog: warning: ${visibleLines(message)}\n`);
   };
   await withClient(options, invocation, async (client, signal) => {
     const running = backUp(place, client, { log, repairs, keepWithinMs, signal, onProgress, onWarning });
     const result = await running.finally(() => progress.end());
     invocation.print(backupReport(result, place.name, log));
-    for (const message of backupMessages(result, place)) world.err.write(`commitlog: ${visibleLines(message)}\n`);
+    for (const message of backupMessages(result)) world.err.write(`commitlog: ${visibleLines(message)}\n`);
     const [failure] = result.kind === 'cluster' ? [...result.failures, ...result.groupFailures] : [];
     const isRefused = options.requireComplete && result.kind === 'cluster' && result.isIncomplete;
     if (failure !== undefined) invocation.status = statusOf(failure.error);
-    else if (isRefused || damageOf(result).length > 0) invocation.status = exitStatus.negative;
+    else if (isRefused || damageLines(result).length > 0) invocation.status = exitStatus.negative;
   });
 }

@@ -1,5 +1,6 @@
 import { isRehearsalId } from '@commitlog/api';
-import type { BackupPlace, BackupResult, ClusterUpdate, OneLogUpdate, PointSummary } from '@commitlog/backup';
+import type { BackupResult, ClusterUpdate, OneLogUpdate, PointSummary } from '@commitlog/backup';
+import { listed } from '@commitlog/backup/internal';
 import type { Result } from '../invocation.js';
 import { count, moment, range, some } from './quantity.js';
 import { numeric, table } from './table.js';
@@ -19,18 +20,18 @@ export function backupReport(result: BackupResult, dir: string, asked: string | 
 }
 
 function oneLogReport(update: OneLogUpdate, dir: string): Result {
-  const { log, added, repaired, damage, firstOffset, nextOffset, point } = update;
+  const { log, added, repaired, damage, firstOffset, nextOffset, timeMs } = update;
   const whole = `${dir} has ${some(nextOffset - firstOffset, 'record')}, offsets ${range(firstOffset, nextOffset - 1)}`;
   return {
-    json: { dir, log, added, firstOffset, nextOffset, repaired, damage, point: moment(point.timeMs) },
+    json: { dir, log, added, firstOffset, nextOffset, repaired, damage, point: moment(timeMs) },
     text: `${addedText(added, repaired)}: ${whole}\n`,
   };
 }
 
 function clusterReport(update: ClusterUpdate, dir: string): Result {
-  const { logs, groups, failures, earlierCopies, gaps, vanished, isIncomplete, point } = update;
+  const { logs, groups, failures, earlierCopies, gaps, vanished, isIncomplete, timeMs } = update;
   const sum = (field: 'added' | 'repaired' | 'records'): number => logs.reduce((all, log) => all + log[field], 0);
-  const listed = logs.map(({ entry: { name: log, nextOffset }, added, firstOffset }) => {
+  const lines = logs.map(({ entry: { name: log, nextOffset }, added, firstOffset }) => {
     return { log, added, firstOffset, nextOffset };
   });
   const rows = logs.map(({ entry, added, records, firstOffset }) => {
@@ -40,8 +41,8 @@ function clusterReport(update: ClusterUpdate, dir: string): Result {
   const whole = `${dir} has ${some(logs.length, 'log')} with ${some(sum('records'), 'record')}, and ${some(groups, 'consumer group')}`;
   return {
     json: {
-      ...{ dir, ...listed.find(({ log }) => log === 'default'), logs: listed, groups },
-      ...{ repaired: sum('repaired'), damage: damageOf({ kind: 'cluster', ...update }) },
+      ...{ dir, ...lines.find(({ log }) => log === 'default'), logs: lines, groups },
+      ...{ repaired: sum('repaired'), damage: damageLines({ kind: 'cluster', ...update }) },
       ...(earlierCopies.length > 0 && { earlierCopies }),
       failed: failures.map(({ name: log, error: { code, message }, nextOffset }) => ({
         log,
@@ -49,9 +50,9 @@ function clusterReport(update: ClusterUpdate, dir: string): Result {
         message,
         nextOffset,
       })),
-      ...{ point: moment(point.timeMs), isIncomplete, gaps, vanished },
+      ...{ point: moment(timeMs), isIncomplete, gaps, vanished },
     },
-    lines: listed,
+    lines,
     text: `${addedText(sum('added'), sum('repaired'))}: ${whole}\n\n${table(columns, rows, { rowsMax })}`,
   };
 }
@@ -61,16 +62,16 @@ function addedText(added: number, repaired: number): string {
 }
 
 /** A message for each file of the backup that stays damaged. */
-export function damageOf(result: BackupResult): readonly string[] {
+export function damageLines(result: BackupResult): readonly string[] {
   if (result.kind === 'one-log') return result.damage;
   return result.logs.flatMap(({ entry, damage }) => damage.map((each) => `the log "${entry.name}": ${each}`));
 }
 
 /** What `backup` prints on standard error. */
-export function backupMessages(result: BackupResult, place: BackupPlace): readonly string[] {
-  const damage = damageOf(result);
+export function backupMessages(result: BackupResult): readonly string[] {
+  const damage = damageLines(result);
   const advice = 'start another backup in an empty directory or prefix. To restore this one, add --skip-damaged';
-  const warnings = result.kind === 'cluster' ? warningsOf(result, place) : result.setAside.map(setAsideWarning);
+  const warnings = result.kind === 'cluster' ? warningsOf(result) : result.setAside.map(setAsideWarning);
   return [
     ...warnings.map((warning) => `warning: ${warning}`),
     ...(damage.length === 0 ? [] : [...damage, advice]),
@@ -82,28 +83,11 @@ function setAsideWarning(copy: string): string {
   return `the backup keeps records of an unfinished run or a lost list, which a restore does not use. Delete them with --delete-copy ${copy}`;
 }
 
-function warningsOf(update: ClusterUpdate, place: BackupPlace): readonly string[] {
-  const { losses, gaps, vanished, hidden, earlierCopies, partialForks, point } = update;
-  const { name = '', timeMs = 0 } = point.previous ?? {};
-  const at = `--at ${moment(timeMs)}`;
+function warningsOf(update: ClusterUpdate): readonly string[] {
+  const { hidden, earlierCopies, partialForks } = update;
   const unseen = [...(hidden.logs ? ['logs'] : []), ...(hidden.groups ? ['consumer groups'] : [])];
   return [
-    ...listWarning(
-      'the backup now follows a cluster that may have been restored from an older state',
-      losses,
-      `Records were removed only where a compacted log has replaced them. A restore with ${at} gets the earlier logs and cursors. If this is the wrong cluster, run this command with --return-to ${place.pathOf(name)} to make them the current ones again.`,
-    ),
-    ...listWarning(
-      'the backup has a gap, because these records were removed before a run could copy them',
-      gaps.map(({ log, firstOffset, nextOffset }) => `the log "${log}", offsets ${range(firstOffset, nextOffset - 1)}`),
-      `To restore the records before the gap, add ${at}. To prevent gaps, back up more often.`,
-    ),
-    ...listWarning(
-      'these logs have vanished since the last run',
-      vanished,
-      'To get one back, use commitlog log restore while a restore point still has it.',
-    ),
-    ...listWarning(
+    ...listed(
       'these earlier copies of compacted logs still have any values that were erased since',
       earlierCopies.map(({ log, path }) => `${path} (the log "${log}")`),
       'Only earlier restore points use them. Delete them with --delete-copy, unless you need records that the cluster has lost.',
@@ -118,11 +102,6 @@ function warningsOf(update: ClusterUpdate, place: BackupPlace): readonly string[
           `the backup is incomplete: the cluster has ${unseen.join(' and ')} that this client may not see. It needs the permission "consume" for all logs, and "join" for all groups`,
         ]),
   ];
-}
-
-function listWarning(title: string, rows: readonly string[], advice: string): readonly string[] {
-  const more = rows.length > rowsMax ? [`and ${count(rows.length - rowsMax)} more`] : [];
-  return rows.length === 0 ? [] : [`${title}:\n  ${[...rows.slice(0, rowsMax), ...more].join('\n  ')}\n${advice}`];
 }
 
 function failuresOf({ failures, groupFailures }: ClusterUpdate): readonly string[] {

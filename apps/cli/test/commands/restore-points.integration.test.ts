@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { readdir, writeFile } from 'node:fs/promises';
+import { readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { nodeClock } from '@commitlog/runtime/node';
 import { describe, expect, it, vi } from 'vitest';
@@ -148,6 +148,30 @@ describe.each(['directory', 'bucket'])('in a %s', (kind) => {
     expect(rangeOf(await restore(`--at ${point}`), 'orders')).toEqual([0, 3]);
   });
 
+  it('lets a cluster from an earlier point continue the backup, although `default` has grown', async () => {
+    const { append, run, json, restore, dir } = await withOrders();
+    const { point } = await json('backup PLACE');
+    await append('default', 'later');
+    await json('backup PLACE');
+    await restore(`--at ${point}`);
+    const { environment } = await startedAt(join(dir, 'n1'));
+
+    const first = await run('backup PLACE', { environment });
+
+    expect(first).toMatchObject({ status: 0, err: expect.stringContaining('the log "default" ends at offset') });
+    expect(await run('backup PLACE', { environment })).toMatchObject({ status: 0, err: '' });
+  });
+
+  it('keeps the point of the last run however old it is', async () => {
+    const { client, json, restore } = await withOrders();
+    await json('backup PLACE');
+    await client.logs.delete('orders');
+
+    await json('backup PLACE --keep-within 1d', after(9));
+
+    expect(rangeOf(await restore('--log orders'), 'orders')).toEqual([0, 3]);
+  });
+
   it('leaves a deleted copy out of earlier points', async () => {
     const { client, run, json } = await withOrders();
     const { point } = await json('backup PLACE');
@@ -160,7 +184,7 @@ describe.each(['directory', 'bucket'])('in a %s', (kind) => {
     expect(await run('restore PLACE none --node-id n1 --log orders')).toMatchObject({ status: 2 });
   });
 
-  it('leaves no directory if its only pass finds damage', async () => {
+  it('leaves no directory if it finds damage', async () => {
     const { run, json, damage, dir } = await withOrders();
     await json('backup PLACE');
     await damage('second ');
@@ -187,16 +211,63 @@ it('downloads each object once for a restore', async () => {
   expect(keys.sort()).toEqual([...bucket.objects.keys()].filter((key) => key.startsWith('data/')).sort());
 });
 
-it('removes no records while a point is damaged, until a repair removes that point', async () => {
-  const { client, append, run, json, has, place } = await newPlace('directory', await shared.emptied());
-  await client.logs.create('orders');
-  await append('orders', 'first second');
-  await json('backup PLACE');
-  await client.logs.trim('orders', { before: 1 });
-  await json('backup PLACE');
-  await writeFile(join(place, (await readdir(place)).find((name) => name.startsWith('BACKUP-'))!), '{');
+/** A directory whose last run had a record that the log has lost since. */
+async function withTrimmedLog(flags = '') {
+  const place = await newPlace('directory', await shared.emptied());
+  await place.client.logs.create('orders');
+  await place.append('orders', 'first second');
+  await place.json(`backup PLACE ${flags}`);
+  await place.client.logs.trim('orders', { before: 1 });
+  return place;
+}
 
-  expect((await run('backup PLACE --keep-within 30d')).err).toContain('no old records are removed');
+it('keeps the records of a backup without points for the whole time', async () => {
+  const { json, has, place } = await withTrimmedLog('--log orders');
+  await rm(join(place, 'LOG.json'));
+
+  await json('backup PLACE --log orders --keep-within 30d', after(40));
+  expect(await has('first ')).toBe(true);
+  await json('backup PLACE --log orders --keep-within 30d', after(71));
+  expect(await has('first ')).toBe(false);
+});
+
+it("leaves the user's own files in the backup", async () => {
+  const { json, place } = await withTrimmedLog();
+  await writeFile(join(place, 'logs/cron.txt'), 'mine');
+
+  await json('backup PLACE --keep-within 1d', after(2));
+
+  expect(existsSync(join(place, 'logs/cron.txt'))).toBe(true);
+});
+
+it('warns of a vanished log although the run fails after its publication', async () => {
+  const { client, append, run, json, bucket } = await newPlace('bucket', await shared.emptied());
+  await client.logs.create('orders');
+  await append('orders', 'first');
+  await json('backup PLACE');
+  await client.logs.delete('orders');
+  bucket.faultOf = ({ method, key }) => (method === 'delete' && key.startsWith('lists/') ? 'deny' : undefined);
+
+  expect(await run('backup PLACE')).toMatchObject({ status: 2, err: expect.stringContaining('have vanished') });
+});
+
+it('reports a point whose records are missing, until a repair takes its log out', async () => {
+  const { client, run, json, place } = await withTrimmedLog();
+  const { id } = await client.logs.delete('orders');
+  await json('backup PLACE');
+  await rm(join(place, 'logs', id), { recursive: true });
+
+  expect(await run('log verify PLACE')).toMatchObject({ status: 1, out: expect.stringContaining('"orders" had at') });
+  expect((await run('backup PLACE --repair')).err).toContain('"orders" is removed from the restore points');
+  await json('log verify PLACE');
+});
+
+it('removes no records while a point is damaged, until a repair removes that point', async () => {
+  const { run, json, has, place } = await withTrimmedLog();
+  for (const days of [20, 21]) await json('backup PLACE', after(days));
+  await writeFile(join(place, (await readdir(place)).sort().findLast((name) => name.startsWith('BACKUP-'))!), '{');
+
+  expect((await run('backup PLACE --keep-within 30d', after(31))).err).toContain('no old records are removed');
   expect(await has('first ')).toBe(true);
   expect(await run('log verify PLACE')).toMatchObject({ status: 1 });
   expect((await run('backup PLACE --list')).out).toContain('damaged');
