@@ -1,13 +1,5 @@
 import type { Buffer } from 'node:buffer';
-import {
-  type Clock,
-  childController,
-  type Random,
-  randomBelow,
-  sleep,
-  type Timer,
-  untilAborted,
-} from '@commitlog/runtime';
+import { Backoff, type Clock, childController, type Random, sleep, type Timer, untilAborted } from '@commitlog/runtime';
 import {
   type Bucket,
   type ByteRange,
@@ -52,8 +44,7 @@ interface Request extends RequestOptions {
 
 type Send<T> = (signal: AbortSignal) => Promise<T>;
 
-const firstDelayMs = 200;
-const delayMsMax = 10_000;
+const delayMs = { first: 200, max: 10_000 } as const;
 const doublingsMax = 3;
 
 class MissedDeadline extends BucketError {}
@@ -132,6 +123,7 @@ class RetryingBucket implements Bucket {
 
   async #makeAttempts<T>(request: Request, send: Send<T>): Promise<T> {
     const { attempts = 8, growsDeadlines, onRetry } = this.#settings;
+    const backoff = new Backoff(this.#random, delayMs);
     let doublings = 0;
     for (let attempt = 1; ; attempt += 1) {
       request.signal?.throwIfAborted();
@@ -142,8 +134,7 @@ class RetryingBucket implements Bucket {
         if (!isBucketError(error, 'temporary') || attempt >= attempts || doublings > doublingsMax) throw error;
         onRetry?.(error);
       }
-      const delayMs = Math.min(firstDelayMs * 2 ** (attempt - 1), delayMsMax);
-      await sleep(delayMs - randomBelow(this.#random, delayMs / 2), this.#clock, request.signal);
+      await sleep(backoff.nextMs(), this.#clock, request.signal);
     }
   }
 

@@ -6,6 +6,7 @@
  * @packageDocumentation
  */
 export { mapAtOnce } from './at-once.js';
+export { Backoff, type BackoffRange, backoffMs } from './backoff.js';
 export { bufferOf } from './buffer-of.js';
 export { BufferPool } from './buffer-pool.js';
 export { childController } from './child-controller.js';

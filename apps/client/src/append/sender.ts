@@ -1,10 +1,9 @@
 import { ApiError, growthIn, type Partitioning } from '@commitlog/api/client';
 import type { RecordInput } from '@commitlog/record';
-import type { Clock, Random, Timer } from '@commitlog/runtime';
+import { Backoff, type Clock, type Random, type Timer } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { closed, isWorthWaiting, namesPartitions, refused, tooLarge, tooLate, unencodable } from '../failures.js';
 import type { Appended, AppendedBatch } from '../public/record.js';
-import { Backoff } from '../waiting/backoff.js';
 import { Deadlines, fixedTimeouts, type Timeouts } from './deadlines.js';
 import { type Handover, repeatAppends } from './handover.js';
 import { InFlight, type ProducerIdentity, type Transport } from './in-flight.js';

@@ -1,9 +1,8 @@
 import { ApiError } from '@commitlog/api/client';
-import { sleep } from '@commitlog/runtime';
+import { Backoff, sleep } from '@commitlog/runtime';
 import { featureMissing, isOfEarlierRelease } from '../earlier-releases.js';
 import { CommitlogError } from '../errors.js';
 import { aborted, closed, isPassing, toCommitlogError } from '../failures.js';
-import { Backoff } from '../waiting/backoff.js';
 import type { LogScope } from './log-scope.js';
 
 /** Fields of a request that make it conditional. Servers of earlier releases ignore them. */

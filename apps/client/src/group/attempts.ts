@@ -8,11 +8,11 @@ import {
   type RecordInput,
   type RecordView,
 } from '@commitlog/record';
+import { Backoff, backoffMs } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { describeThrown, isFinal, unencodable } from '../failures.js';
 import type { FailedRecord } from '../public/consumer.js';
 import { verdictOf } from '../public/verdicts.js';
-import { Backoff } from '../waiting/backoff.js';
 import type { ConsumerEvents } from './consumer-events.js';
 import { searchLetters } from './letter-search.js';
 import type { LogWorker } from './log-worker.js';
@@ -122,7 +122,7 @@ export class Attempts {
   /** Doubles with each attempt. Jitter takes off up to half, but never goes below `first`. */
   #delayMsAfter(attempts: number): number {
     const { first, max } = this.#init.retryMs;
-    const longestMs = Math.min(max, first * 2 ** (attempts - 1));
+    const longestMs = backoffMs(attempts - 1, { first, max });
     const shortestMs = Math.max(first, longestMs / 2);
     return shortestMs + ((longestMs - shortestMs) * this.#with.world.random.uint32()) / 2 ** 32;
   }

@@ -1,7 +1,6 @@
-import { sleep, type TaskLimit } from '@commitlog/runtime';
+import { Backoff, sleep, type TaskLimit } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { isFinal } from '../failures.js';
-import { Backoff } from '../waiting/backoff.js';
 import { settledOrLate } from '../waiting/settled-or-late.js';
 import type { LogWorker } from './log-worker.js';
 import type { GroupWorld } from './world.js';

@@ -1,7 +1,6 @@
-import { sleep } from '@commitlog/runtime';
+import { Backoff, sleep } from '@commitlog/runtime';
 import type { CommitlogError } from '../errors.js';
 import type { StoredBatch } from '../read/stream.js';
-import { Backoff } from '../waiting/backoff.js';
 import { Changes } from '../waiting/changes.js';
 import type { ReadTurn, ReadTurns } from './read-turns.js';
 import type { BatchSource, GroupWorld } from './world.js';

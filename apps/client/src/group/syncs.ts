@@ -1,7 +1,6 @@
 import type { groupsV1 } from '@commitlog/api/client';
-import type { Timer } from '@commitlog/runtime';
+import { Backoff, type Timer } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
-import { Backoff } from '../waiting/backoff.js';
 import { limitErrorTexts } from './log-status.js';
 import { type CallRoom, mostCrowdedFirst } from './progress-saves.js';
 import type { GroupWorld } from './world.js';

@@ -1,12 +1,11 @@
 import { inspect } from 'node:util';
-import { sleep, untilAborted } from '@commitlog/runtime';
+import { Backoff, sleep, untilAborted } from '@commitlog/runtime';
 import { askAnyServer } from '../connection/any-server.js';
 import type { LogScope } from '../connection/log-scope.js';
 import { CommitlogError } from '../errors.js';
 import { aborted, invalid } from '../failures.js';
 import type { CompactedLog, CompactOptions, LogDescription, LogDetails } from '../public/logs.js';
 import { requireSignal } from '../public/options.js';
-import { Backoff } from '../waiting/backoff.js';
 import { compactionStatusOf } from './log-messages.js';
 import { partitionMissing } from './partitions-client.js';
 

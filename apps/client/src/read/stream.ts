@@ -9,14 +9,13 @@ import {
   nextOffsetOf,
   termOf,
 } from '@commitlog/record';
-import { bufferOf, type Clock, type Random, sleep } from '@commitlog/runtime';
+import { Backoff, bufferOf, type Clock, type Random, sleep } from '@commitlog/runtime';
 import type { Directory } from '../cluster/directory.js';
 import { CommitlogError } from '../errors.js';
 import { archiveProblemOf, isPassing, toCommitlogError } from '../failures.js';
 import type { ReadFrom } from '../public/reading.js';
 import type { BatchPlace } from '../public/record.js';
 import type { LogCalls } from '../shared/shared-calls.js';
-import { Backoff } from '../waiting/backoff.js';
 import { LeaderPreference, type LeaderPreferenceComponents } from './leader-preference.js';
 
 export interface BatchStreamInit {

@@ -1,14 +1,13 @@
 import { Buffer } from 'node:buffer';
 import { inspect } from 'node:util';
 import type { RecordInput } from '@commitlog/record';
-import { type Clock, type Random, sleep } from '@commitlog/runtime';
+import { Backoff, type Clock, type Random, sleep } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { aborted, closed, invalidCall, outdatedValues, thrownMessage } from '../failures.js';
 import type { Codec } from '../public/codec.js';
 import { type OptionWarnings, requireOptions, requireSignal } from '../public/options.js';
 import { recordOf, tombstoneOf } from '../public/record.js';
 import type { Table, TableChange } from '../public/table.js';
-import { Backoff } from '../waiting/backoff.js';
 import { Changes } from '../waiting/changes.js';
 import { ChangeFeed, type RowChange } from './change-feed.js';
 import { bytesOfKey, bytesOfRow, keyOf, type Row } from './rows.js';

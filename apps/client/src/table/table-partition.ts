@@ -1,9 +1,8 @@
 import { type CompactionView, isTombstone, mayHaveMissedDeletion, neverCompacted } from '@commitlog/record';
-import { type Clock, type Random, sleep } from '@commitlog/runtime';
+import { Backoff, type Clock, type Random, sleep } from '@commitlog/runtime';
 import { CommitlogError } from '../errors.js';
 import { wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
-import { Backoff } from '../waiting/backoff.js';
 import type { Generations } from './generations.js';
 import { bytesOfRow, keyOf, type Row } from './rows.js';
 import type { TableBatches, TableLog, TableRead } from './table-logs.js';

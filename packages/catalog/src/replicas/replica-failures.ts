@@ -1,4 +1,4 @@
-import type { Clock } from '@commitlog/runtime';
+import { backoffMs, type Clock } from '@commitlog/runtime';
 
 /** Delay before the first and the later attempts to repeat what has failed. */
 const firstRetryMs = 500;
@@ -74,6 +74,6 @@ export class ReplicaFailures {
 
   #failed(error: unknown): number {
     this.#last = { error, atMs: this.#clock.monotonicMs() };
-    return Math.min(firstRetryMs * 2 ** (this.#attempts + this.#recentStops - 1), retryMsMax);
+    return backoffMs(this.#attempts + this.#recentStops - 1, { first: firstRetryMs, max: retryMsMax });
   }
 }

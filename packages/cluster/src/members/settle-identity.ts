@@ -1,5 +1,5 @@
 import { peerProtocol, type peerV1 } from '@commitlog/api/peer';
-import { type Clock, type Logger, type Random, sleep } from '@commitlog/runtime';
+import { backoffMs, type Clock, type Logger, type Random, sleep } from '@commitlog/runtime';
 import { AgentError } from '../errors.js';
 import { type DataDirectory, type Identity, newId } from '../identity/data-directory.js';
 import { handshakeOf } from '../peers/handshake.js';
@@ -122,7 +122,7 @@ async function joinedOrCreated(init: SettleInit, components: SettleComponents): 
       logger.warn({ join: others }, `${waiting}${bootstrap ? ':' : '.'} ${why}`);
       said = { why, atMs: nowMs };
     }
-    await sleep(Math.min(firstAskAgainMs * 2 ** tries, askAgainMsMax), clock, components.signal);
+    await sleep(backoffMs(tries, { first: firstAskAgainMs, max: askAgainMsMax }), clock, components.signal);
   }
 }
 
