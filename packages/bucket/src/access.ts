@@ -3,7 +3,7 @@ import type { Random } from '@commitlog/runtime';
 import { type Bucket, type RequestOptions, urlOf } from './bucket.js';
 import { damagedError, isBucketError } from './errors.js';
 import { isKey } from './limits.js';
-import { type BucketComponents, withRetries } from './retries.js';
+import { type BucketComponents, patienceOf, withRetries } from './retries.js';
 
 /** The keys of the checks' objects begin with this. */
 export const probePrefix = 'probe-';
@@ -15,7 +15,7 @@ export interface AccessOptions extends RequestOptions {
 
 /**
  * Finds wrong settings before any work begins. Each request gets two attempts of 4 s, instead of
- * the bucket's own retries.
+ * the bucket's own retries. Only its `patience` applies, because throttling is no wrong setting.
  *
  * @throws BucketError `settings`, or `temporary` if the endpoint does not answer
  */
@@ -24,7 +24,8 @@ export async function checkAccess(
   { access, signal }: AccessOptions,
   components: BucketComponents,
 ): Promise<void> {
-  const quick = withRetries(bucket, { attempts: 2, requestMs: 4000, bytesPerSecondMin: Infinity }, components);
+  const settings = { attempts: 2, requestMs: 4000, bytesPerSecondMin: Infinity, patience: patienceOf(bucket) };
+  const quick = withRetries(bucket, settings, components);
   // This comes first, because some servers create a missing bucket at the first write.
   const { objects } = await quick.list({ limit: 10, signal });
   if (access === 'write') {

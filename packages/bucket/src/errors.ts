@@ -17,12 +17,15 @@ export class BucketError extends Error {
   readonly code: BucketErrorCode;
   /** The object or bucket, such as `s3://acme/cluster/lists/7.json`. The message begins with it. */
   readonly url: string;
+  /** Set if a `temporary` failure may last for minutes: throttling, or an expired token. */
+  readonly needsPatience?: true;
 
-  constructor(code: BucketErrorCode, url: string, problem: string) {
+  constructor(code: BucketErrorCode, url: string, problem: string, { needsPatience = false } = {}) {
     super(`${url}: ${problem}`);
     this.name = 'BucketError';
     this.code = code;
     this.url = url;
+    if (needsPatience) this.needsPatience = true;
   }
 }
 

@@ -25,10 +25,19 @@ export interface RetrySettings {
    * fourth ends the call. Default: all attempts get the same time.
    */
   readonly growsDeadlines?: boolean | undefined;
-  /** Called with each error that is retried, for logs and metrics. */
+  /** For errors with `needsPatience`. Default: they use up `attempts` like any other. */
+  readonly patience?: Patience | undefined;
+  /** Called with each other error that is retried, for logs and metrics. */
   readonly onRetry?: ((error: BucketError) => void) | undefined;
   /** Called every 30 s while calls are waiting and none of them ends. */
   readonly onStall?: ((waitedMs: number) => void) | undefined;
+}
+
+export interface Patience {
+  /** Time for which a call retries these errors, from the first of them. */
+  readonly waitMs: number;
+  /** Called before each of these retries. */
+  readonly onWait?: ((error: BucketError) => void) | undefined;
 }
 
 export interface BucketComponents {
@@ -57,8 +66,14 @@ export function withRetries(bucket: Bucket, settings: RetrySettings, components:
   return new RetryingBucket(bucket, settings, components);
 }
 
+/** The setting of a bucket that {@link withRetries} has returned. */
+export function patienceOf(bucket: Bucket): Patience | undefined {
+  return bucket instanceof RetryingBucket ? bucket.patience : undefined;
+}
+
 class RetryingBucket implements Bucket {
   readonly url: string;
+  readonly patience: Patience | undefined;
   readonly #bucket: Bucket;
   readonly #settings: RetrySettings;
   readonly #clock: Clock;
@@ -69,6 +84,7 @@ class RetryingBucket implements Bucket {
 
   constructor(bucket: Bucket, settings: RetrySettings, { clock, random }: BucketComponents) {
     this.url = bucket.url;
+    this.patience = settings.patience;
     this.#bucket = bucket instanceof RetryingBucket ? bucket.#bucket : bucket;
     this.#settings = settings;
     this.#clock = clock;
@@ -122,17 +138,27 @@ class RetryingBucket implements Bucket {
   }
 
   async #makeAttempts<T>(request: Request, send: Send<T>): Promise<T> {
-    const { attempts = 8, growsDeadlines, onRetry } = this.#settings;
+    const { attempts = 8, growsDeadlines, patience, onRetry } = this.#settings;
     const backoff = new Backoff(this.#random, delayMs);
     let doublings = 0;
-    for (let attempt = 1; ; attempt += 1) {
+    let failures = 0;
+    let waitsUntilMs: number | undefined;
+    for (;;) {
       request.signal?.throwIfAborted();
       try {
         return await this.#withDeadline(request, 2 ** doublings, send);
       } catch (error) {
-        if (growsDeadlines && error instanceof MissedDeadline) doublings += 1;
-        if (!isBucketError(error, 'temporary') || attempt >= attempts || doublings > doublingsMax) throw error;
-        onRetry?.(error);
+        if (!isBucketError(error, 'temporary')) throw error;
+        if (patience !== undefined && error.needsPatience) {
+          waitsUntilMs ??= this.#clock.monotonicMs() + patience.waitMs;
+          if (this.#clock.monotonicMs() >= waitsUntilMs) throw error;
+          patience.onWait?.(error);
+        } else {
+          failures += 1;
+          if (growsDeadlines && error instanceof MissedDeadline) doublings += 1;
+          if (failures >= attempts || doublings > doublingsMax) throw error;
+          onRetry?.(error);
+        }
       }
       await sleep(backoff.nextMs(), this.#clock, request.signal);
     }

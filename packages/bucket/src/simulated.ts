@@ -25,6 +25,8 @@ export type BucketFault =
   | 'hang-after'
   /** Fails with `temporary`, without effect. */
   | 'fail-before'
+  /** Like `fail-before`, but the error has `needsPatience`. */
+  | 'throttle'
   /** Takes effect, and fails with `temporary`. */
   | 'fail-after'
   /** Fails with `temporary`, and takes effect later. */
@@ -151,7 +153,10 @@ export class SimulatedBucket implements Bucket {
     if (fault === 'late') this.#clock.after(1 + randomBelow(this.#random, lateMsMax), applyUnanswered);
     if (fault === 'fail-after' || fault === 'hang-after') applyUnanswered();
     if (fault === 'hang' || fault === 'hang-after') await new Promise(() => {});
-    throw new BucketError(fault === 'deny' ? 'settings' : 'temporary', urlOf(this, key), `simulated fault "${fault}"`);
+    const code = fault === 'deny' ? 'settings' : 'temporary';
+    throw new BucketError(code, urlOf(this, key), `simulated fault "${fault}"`, {
+      needsPatience: fault === 'throttle',
+    });
   }
 
   #stored(key: string): Buffer {

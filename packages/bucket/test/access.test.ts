@@ -29,7 +29,7 @@ it.each([
 ] as const)('the check reports %s within %i ms, also for a bucket with retries', async (fault, ms, message) => {
   const { store, clock, components, run } = simulate();
   store.faultOf = () => fault;
-  const bucket = withRetries(store, {}, components);
+  const bucket = withRetries(store, { patience: { waitMs: 900_000 } }, components);
   await expect(run(checkAccess(bucket, { access: 'write' }, components))).rejects.toThrow(message);
   expect(clock.monotonicMs()).toBeLessThanOrEqual(ms);
 });
@@ -38,4 +38,12 @@ it.each([true, false])('the probe survives a lost answer; conditions are ignored
   const { store, components, run } = simulate({ ignoresConditions }, [undefined, 'fail-after']);
   expect(await run(hasConditionalPut(withRetries(store, {}, components), {}))).toBe(!ignoresConditions);
   expect(store.objects.size).toBe(ignoresConditions ? 0 : 1);
+});
+
+it('the check waits for a throttling server only if the bucket does', async () => {
+  const { store, components, run } = simulate({}, Array(9).fill('throttle'));
+  await expect(run(checkAccess(store, { access: 'read' }, components))).rejects.toMatchObject({ code: 'temporary' });
+  await run(
+    checkAccess(withRetries(store, { patience: { waitMs: 60_000 } }, components), { access: 'read' }, components),
+  );
 });

@@ -84,3 +84,19 @@ it('reports a hanging bucket every 30 s, once for all calls', async () => {
   await run(Promise.allSettled([bucket.list(), bucket.delete('a')]));
   expect([waits, clock.nextTimerMs()]).toEqual([[30_000, 60_000, 90_000], undefined]);
 });
+
+it('waits for a throttling server as long as its patience lasts', async () => {
+  const { store, clock, components, run } = simulate();
+  let waits = 0;
+  const patience = { waitMs: 900_000, onWait: () => (waits += 1) };
+  const bucket = withRetries(store, { attempts: 2, patience }, components);
+  // Throttled attempts leave the others for the failure that follows.
+  const faults = ['fail-before' as const];
+  store.faultOf = () => (clock.monotonicMs() < 890_000 ? 'throttle' : faults.shift());
+  await run(bucket.list());
+  expect(waits).toBe(store.requests.list - 2);
+  const beganMs = clock.monotonicMs();
+  store.faultOf = () => 'throttle';
+  await expect(run(bucket.list())).rejects.toMatchObject({ code: 'temporary' });
+  expect(Math.floor((clock.monotonicMs() - beganMs) / 10_000)).toBe(90);
+});

@@ -20,6 +20,8 @@ export interface FailedRequest {
   readonly url: string;
   /** The permission that it needs. */
   readonly action: 's3:PutObject' | 's3:GetObject' | 's3:ListBucket' | 's3:DeleteObject';
+  /** Whether an earlier request has succeeded, so that the endpoint and the keys were right. */
+  readonly hasWorked: boolean;
 }
 
 type Diagnosis = readonly [code: BucketErrorCode, problem: string];
@@ -46,6 +48,9 @@ const diagnoses = new Map<string | undefined, Diagnosis>([
   ['BadDigest', brokenUpload],
 ]);
 
+/** Keys that have worked and get one of these answers may be in the middle of a rotation. */
+const refusedKeys = /^(InvalidAccessKeyId|SignatureDoesNotMatch|InvalidToken|ExpiredToken)$/;
+
 export const notS3 = 'the answer is not that of an S3 server: check the endpoint and its port';
 
 export function errorOf(failure: Failure, request: FailedRequest, target: Target): BucketError {
@@ -59,7 +64,15 @@ export function errorOf(failure: Failure, request: FailedRequest, target: Target
       : (diagnoses.get(failure.Code) ?? diagnoseRegion(failure, target) ?? diagnoseStatus(status, failure, request));
   const name = /^[A-Za-z_]{1,48}$/.exec(failure.Code ?? failure.code ?? '')?.[0];
   const details = [target.endpoint ?? `AWS ${target.region}`, status && `HTTP ${status}`, name].filter(Boolean);
-  return new BucketError(code, request.url, `${problem} (${details.join(', ')})`);
+  const needsPatience = isThrottled(failure, request) || (request.hasWorked && failure.Code === 'ExpiredToken');
+  const isTemporary = needsPatience || (request.hasWorked && refusedKeys.test(failure.Code ?? ''));
+  const message = `${problem} (${details.join(', ')})`;
+  return new BucketError(isTemporary ? 'temporary' : code, request.url, message, { needsPatience });
+}
+
+function isThrottled({ Code, $response }: Failure, { hasWorked }: FailedRequest): boolean {
+  // An answer without S3's error code may come from a wrong endpoint.
+  return [429, 503].includes($response?.statusCode ?? 0) && (Code !== undefined || hasWorked);
 }
 
 function diagnoseConnection({ code = '' }: Failure): Diagnosis {

@@ -28,6 +28,7 @@ export class S3Bucket implements Bucket {
   readonly #settings: S3Settings;
   readonly #components: S3Components;
   #client: S3Client | undefined;
+  #hasWorked = false;
 
   /** @throws BucketError `settings` for an invalid address, endpoint or region */
   constructor(settings: S3Settings, components: S3Components) {
@@ -127,11 +128,13 @@ export class S3Bucket implements Bucket {
     signal?.throwIfAborted();
     this.#client ??= library.createClient(this.#target, this.#settings, this.#components);
     try {
-      return await untilAborted(send(this.#client, library, signal ? { abortSignal: signal } : {}), signal);
+      const answer = await untilAborted(send(this.#client, library, signal ? { abortSignal: signal } : {}), signal);
+      this.#hasWorked = true;
+      return answer;
     } catch (error) {
       signal?.throwIfAborted();
       if (error instanceof BucketError) throw error;
-      throw errorOf(error as Failure, { action, url: urlOf(this, key) }, this.#target);
+      throw errorOf(error as Failure, { action, url: urlOf(this, key), hasWorked: this.#hasWorked }, this.#target);
     }
   }
 }

@@ -66,6 +66,26 @@ it.each([
   expect(requests).toHaveLength(1);
 });
 
+const refuse = (response: ServerResponse, status: number, code: string, message = '') =>
+  response.writeHead(status).end(code && `<Error><Code>${code}</Code><Message>${message}</Message></Error>`);
+
+it.each([
+  [503, 'SlowDown', 'patience', 'patience'],
+  [429, 'TooManyRequests', 'patience', 'patience'],
+  [503, '', 'temporary', 'patience'],
+  [500, 'InternalError', 'temporary', 'temporary'],
+  [400, 'ExpiredToken', 'settings', 'patience'],
+  [403, 'InvalidAccessKeyId', 'settings', 'temporary'],
+  [403, 'AccessDenied', 'settings', 'settings'],
+])('treats %i %s as %s at first, and as %s after a success', async (status, code, first, later) => {
+  const { open, requests } = await mock((response) =>
+    requests.length === 2 ? response.end() : refuse(response, status, code),
+  );
+  const bucket = open();
+  const get = () => bucket.get('a').then(String, (error) => (error.needsPatience ? 'patience' : error.code));
+  expect([await get(), await get(), await get()]).toEqual([first, '', later]);
+});
+
 it.each(['', 'hello', '<html><body>hello</body></html>', '<!doctype html><p>hello<br>'])(
   'takes the page "%s" neither for an empty bucket nor for a missing object',
   async (page) => {
