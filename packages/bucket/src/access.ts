@@ -59,7 +59,11 @@ export async function hasConditionalPut(bucket: Bucket, { signal }: RequestOptio
   return false;
 }
 
-/** @throws BucketError `damaged` or `missing` if the server does not return what it has accepted */
+/**
+ * Stores an object, and reads it back unless the bucket `verifiesUploads`.
+ *
+ * @throws BucketError `damaged` or `missing` if the server does not return what it has accepted
+ */
 export async function putAndCompare(
   bucket: Bucket,
   key: string,
@@ -67,6 +71,10 @@ export async function putAndCompare(
   options: RequestOptions,
 ): Promise<void> {
   await bucket.put(key, content, options);
+  if (!bucket.verifiesUploads) await compare(bucket, key, content, options);
+}
+
+async function compare(bucket: Bucket, key: string, content: Buffer, options: RequestOptions): Promise<void> {
   // One more byte shows whether the stored object is too long.
   const stored = await bucket.getRange(key, { at: 0, bytes: content.length + 1 }, options);
   if (!stored.equals(content)) throw damagedError(urlOf(bucket, key), 'it differs from what was just uploaded');
@@ -74,10 +82,13 @@ export async function putAndCompare(
 
 async function checkWrites(bucket: Bucket, options: RequestOptions, random: Random): Promise<void> {
   const key = probePrefix + Buffer.from(random.bytes(12)).toString('hex');
-  await putAndCompare(bucket, key, Buffer.from(key), options).catch(async (error: unknown) => {
+  try {
+    await bucket.put(key, Buffer.from(key), options);
+    await compare(bucket, key, Buffer.from(key), options);
+  } catch (error) {
     // The first error names the cause, so a failure to clean up must not replace it.
     await bucket.delete(key, options).catch(() => {});
     throw error;
-  });
+  }
   await bucket.delete(key, options);
 }

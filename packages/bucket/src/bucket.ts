@@ -47,6 +47,8 @@ export interface Page {
 export interface Bucket {
   /** Such as `s3://acme/cluster`, without a final slash. */
   readonly url: string;
+  /** Whether a `put` succeeds only if the server has checked the content against a checksum. */
+  readonly verifiesUploads?: boolean | undefined;
 
   /** Stores the whole object or nothing. `content` has up to 256 MiB, and must not change. */
   put(key: string, content: Uint8Array, options?: PutOptions): Promise<void>;

@@ -73,6 +73,7 @@ export function patienceOf(bucket: Bucket): Patience | undefined {
 
 class RetryingBucket implements Bucket {
   readonly url: string;
+  readonly verifiesUploads: boolean | undefined;
   readonly patience: Patience | undefined;
   readonly #bucket: Bucket;
   readonly #settings: RetrySettings;
@@ -84,6 +85,7 @@ class RetryingBucket implements Bucket {
 
   constructor(bucket: Bucket, settings: RetrySettings, { clock, random }: BucketComponents) {
     this.url = bucket.url;
+    this.verifiesUploads = bucket.verifiesUploads;
     this.patience = settings.patience;
     this.#bucket = bucket instanceof RetryingBucket ? bucket.#bucket : bucket;
     this.#settings = settings;

@@ -97,7 +97,7 @@ export class ObjectWriter {
 }
 
 /**
- * Stores an object, and reads it back.
+ * Stores an object, and checks it like {@link putAndCompare}.
  *
  * @throws BucketError `damaged` if the server returns other bytes. The object is not deleted
  */

@@ -10,6 +10,8 @@ import { isRegion, type Target } from './settings.js';
 export interface Failure {
   /** S3's error code. */
   readonly Code?: string;
+  /** The server's text, which is only searched. */
+  readonly message?: string;
   readonly Region?: string;
   /** The error code of Node.js. */
   readonly code?: string;
@@ -28,6 +30,11 @@ type Diagnosis = readonly [code: BucketErrorCode, problem: string];
 
 const brokenUpload: Diagnosis = ['temporary', 'the upload did not arrive intact: check the network'];
 
+const needsHost: Diagnosis = [
+  'settings',
+  "the server wants the bucket's name in the host: set --s3-addressing to host",
+];
+
 const diagnoses = new Map<string | undefined, Diagnosis>([
   ['NoSuchBucket', ['settings', 'the bucket does not exist: create it, or correct its name']],
   ['InvalidBucketName', ['settings', 'the server does not allow this bucket name: correct it']],
@@ -43,6 +50,10 @@ const diagnoses = new Map<string | undefined, Diagnosis>([
     'InvalidObjectState',
     ['settings', "the object's storage class allows no reads: restore it, and check the lifecycle rules"],
   ],
+  // Alibaba's OSS, Tencent's COS and Huawei's OBS.
+  ['SecondLevelDomainForbidden', needsHost],
+  ['PathStyleDomainForbidden', needsHost],
+  ['VirtualHostDomainRequired', needsHost],
   ['RequestTimeout', brokenUpload],
   ['IncompleteBody', brokenUpload],
   ['BadDigest', brokenUpload],
@@ -61,8 +72,11 @@ export function errorOf(failure: Failure, request: FailedRequest, target: Target
   const [code, problem] =
     status === undefined || failure.code === 'ECONNRESET'
       ? diagnoseConnection(failure)
-      : (diagnoses.get(failure.Code) ?? diagnoseRegion(failure, target) ?? diagnoseStatus(status, failure, request));
-  const name = /^[A-Za-z_]{1,48}$/.exec(failure.Code ?? failure.code ?? '')?.[0];
+      : (diagnoses.get(failure.Code) ??
+        diagnoseRegion(failure, target) ??
+        diagnoseKms(status, failure) ??
+        diagnoseStatus(status, failure, request));
+  const name = /^[A-Za-z_.]{1,48}$/.exec(failure.Code ?? failure.code ?? '')?.[0];
   const details = [target.endpoint ?? `AWS ${target.region}`, status && `HTTP ${status}`, name].filter(Boolean);
   const needsPatience = isThrottled(failure, request) || (request.hasWorked && failure.Code === 'ExpiredToken');
   const isTemporary = needsPatience || (request.hasWorked && refusedKeys.test(failure.Code ?? ''));
@@ -71,6 +85,7 @@ export function errorOf(failure: Failure, request: FailedRequest, target: Target
 }
 
 function isThrottled({ Code, $response }: Failure, { hasWorked }: FailedRequest): boolean {
+  if (Code === 'KMS.ThrottlingException') return true;
   // An answer without S3's error code may come from a wrong endpoint.
   return [429, 503].includes($response?.statusCode ?? 0) && (Code !== undefined || hasWorked);
 }
@@ -95,13 +110,24 @@ function diagnoseRegion({ Code, Region, $response }: Failure, { region }: Target
     : ['settings', `the server refuses a request for ${region}: check the region and the access key`];
 }
 
+function diagnoseKms(status: number, { Code = '', message = '' }: Failure): Diagnosis | undefined {
+  if (status >= 500 && status !== 501) return undefined;
+  if (!/^KMS|^kms:/.test(Code) && !/\bkms:[A-Z]|\bKMS\b/.test(message)) return undefined;
+  return [
+    'settings',
+    'cannot use the KMS key: check --s3-encryption and --s3-kms-key, and that the credentials allow kms:GenerateDataKey and kms:Decrypt',
+  ];
+}
+
 function diagnoseStatus(status: number, { Code }: Failure, { action }: FailedRequest): Diagnosis {
   if (status === 501) return ['unsupported', 'the server does not implement this request'];
   // 409 means that another write to this key is in progress. That one may still fail.
   if (status >= 500 || [408, 409, 429].includes(status))
     return ['temporary', 'the server is failing or busy: try again later'];
-  if (status === 401 || status === 403)
-    return ['settings', `access denied: check that the credentials allow ${action}`];
+  if (status === 401 || status === 403) {
+    const policy = action === 's3:PutObject' ? ". If the bucket's policy demands encryption, set --s3-encryption" : '';
+    return ['settings', `access denied: check that the credentials allow ${action}${policy}`];
+  }
   return [
     'settings',
     Code === undefined ? notS3 : "the server refuses the request: check the endpoint and the bucket's settings",

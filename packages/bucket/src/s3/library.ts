@@ -5,15 +5,13 @@ import type { Credentials, S3Components, S3Settings, Target } from './settings.j
 
 export { DeleteObjectCommand, GetObjectCommand, ListObjectsV2Command, PutObjectCommand } from '@aws-sdk/client-s3';
 
+/** Time after which keys without an expiry are read again. */
+const rereadMs = 5000;
+
 export function createClient({ endpoint, region }: Target, settings: S3Settings, components: S3Components): S3Client {
   // The warning is about later versions of the library, and users cannot act on it.
   process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED ??= 'true';
-  let chain = components.credentialChain;
-  const credentials = credentialSourceOf(settings, components, (): Promise<Credentials> => {
-    // A client without credentials has the whole chain, which caches and renews them.
-    chain ??= new S3Client({ region, defaultsMode: 'standard' }).config.credentials;
-    return chain();
-  });
+  const credentials = credentialSourceOf(settings, components, components.credentialChain ?? chainOf(region));
   // Callers limit their requests. A queue here would count against their deadlines.
   const agent = { keepAlive: true, maxSockets: Infinity };
   const client = new S3Client({
@@ -22,7 +20,7 @@ export function createClient({ endpoint, region }: Target, settings: S3Settings,
     credentials: async () => ({ ...(await credentials()), expiration: new Date(0) }),
     region,
     defaultsMode: 'standard',
-    ...(endpoint !== undefined && { endpoint, forcePathStyle: true }),
+    ...(endpoint !== undefined && { endpoint, forcePathStyle: settings.addressing !== 'host' }),
     // A profile in the home directory must not redirect or delay requests.
     ignoreConfiguredEndpointUrls: true,
     useFipsEndpoint: false,
@@ -46,4 +44,22 @@ export function createClient({ endpoint, region }: Target, settings: S3Settings,
     { step: 'build' },
   );
   return client;
+}
+
+/** AWS's chain renews the keys of a role before they expire, but would keep others for good. */
+function chainOf(region: string): () => Promise<Credentials> {
+  // The client passes `ignoreCache` on to its chain, which otherwise reads each file only once.
+  const config = { region, defaultsMode: 'standard', ignoreCache: true } as const;
+  let chain: S3Client['config']['credentials'] | undefined;
+  let staleAtMs = Infinity;
+  return async () => {
+    if (chain === undefined || performance.now() >= staleAtMs) {
+      // A client without credentials has the whole chain.
+      chain = new S3Client(config).config.credentials;
+      staleAtMs = Infinity;
+    }
+    const found = await chain();
+    if (found.expiration === undefined) staleAtMs = Math.min(staleAtMs, performance.now() + rereadMs);
+    return found;
+  };
 }

@@ -2,8 +2,9 @@ import { Buffer } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import type { Readable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
-import type { GetObjectCommandOutput, S3Client } from '@aws-sdk/client-s3';
+import type { GetObjectCommandOutput, PutObjectCommandInput, S3Client } from '@aws-sdk/client-s3';
 import { untilAborted } from '@commitlog/runtime';
+import { probePrefix } from '../access.js';
 import {
   type Bucket,
   type ByteRange,
@@ -24,28 +25,27 @@ type Send<T> = (client: S3Client, library: Library, options: { abortSignal?: Abo
 /** Makes one attempt for each call, without a deadline: wrap it in `withRetries`. */
 export class S3Bucket implements Bucket {
   readonly url: string;
+  readonly verifiesUploads: boolean;
   readonly #target: Target;
   readonly #settings: S3Settings;
   readonly #components: S3Components;
   #client: S3Client | undefined;
   #hasWorked = false;
+  #hasRefusedWrongChecksum = false;
 
-  /** @throws BucketError `settings` for an invalid address, endpoint or region */
+  /** @throws BucketError `settings` for an invalid setting */
   constructor(settings: S3Settings, components: S3Components) {
     this.#target = targetOf(settings, components);
     this.url = this.#target.url;
+    this.verifiesUploads = settings.uploadCheck === 'checksum';
     this.#settings = settings;
     this.#components = components;
   }
 
   async put(key: string, content: Uint8Array, { ifAbsent, signal }: PutOptions = {}): Promise<void> {
     requireContent(content);
-    const input = {
-      ...this.#locate(key),
-      Body: content,
-      ContentMD5: await md5Of(content),
-      IfNoneMatch: ifAbsent ? '*' : undefined,
-    };
+    const input = { ...this.#uploadOf(key, content, await md5Of(content)), IfNoneMatch: ifAbsent ? '*' : undefined };
+    if (this.verifiesUploads && !this.#hasRefusedWrongChecksum) await this.#probeChecksum(signal);
     await this.#request('s3:PutObject', key, signal, (client, { PutObjectCommand }, options) =>
       client.send(new PutObjectCommand(input), options),
     );
@@ -111,6 +111,35 @@ export class S3Bucket implements Bucket {
   /** Ends the open connections. A later request opens a new one, so abort pending calls first. */
   close(): void {
     this.#client?.destroy();
+  }
+
+  /** @throws BucketError `unsupported` if the server accepts an upload with a wrong checksum */
+  async #probeChecksum(signal: AbortSignal | undefined): Promise<void> {
+    const key = `${probePrefix}checksum`;
+    const input = this.#uploadOf(key, Buffer.from('damaged'), await md5Of(Buffer.from('intact')));
+    await this.#request('s3:PutObject', key, signal, async (client, { PutObjectCommand }, options) => {
+      try {
+        await client.send(new PutObjectCommand(input), options);
+      } catch (error) {
+        if (!/^(BadDigest|InvalidDigest)$/.test((error as Failure).Code ?? '')) throw error;
+        this.#hasRefusedWrongChecksum = true;
+      }
+    });
+    if (this.#hasRefusedWrongChecksum) return;
+    await this.delete(key, { signal });
+    const problem = 'the server has accepted an upload with a wrong checksum: set --s3-upload-check to download';
+    throw new BucketError('unsupported', this.url, problem);
+  }
+
+  #uploadOf(key: string, content: Uint8Array, md5: string): PutObjectCommandInput {
+    const { encryption, kmsKey } = this.#settings;
+    return {
+      ...this.#locate(key),
+      Body: content,
+      ContentMD5: md5,
+      ServerSideEncryption: encryption,
+      SSEKMSKeyId: kmsKey,
+    };
   }
 
   #locate(key: string): { Bucket: string; Key: string } {

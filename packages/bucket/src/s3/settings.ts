@@ -1,3 +1,4 @@
+import { isIP } from 'node:net';
 import { type BucketAddress, parseAddress } from '../address.js';
 import { BucketError } from '../errors.js';
 
@@ -13,6 +14,14 @@ export interface S3Settings {
    * Only the chain can contact a metadata service.
    */
   readonly credentials?: 'environment' | { readonly file: string } | 'aws' | undefined;
+  /** Where a request to an `endpoint` names the bucket. Default: in the `path`. */
+  readonly addressing?: 'path' | 'host' | undefined;
+  /** The encryption that each upload asks for. Default: none, so the bucket's own applies. */
+  readonly encryption?: 'AES256' | 'aws:kms' | undefined;
+  /** The id, alias or ARN of the key for `aws:kms`. Default: the server chooses it. */
+  readonly kmsKey?: string | undefined;
+  /** How an upload is checked: by a `download` (the default), or by the server's `checksum`. */
+  readonly uploadCheck?: 'download' | 'checksum' | undefined;
 }
 
 export interface Credentials {
@@ -46,7 +55,28 @@ export function targetOf(settings: S3Settings, { environment }: S3Components): T
   if (!isRegion(region)) {
     throw new BucketError('settings', address.url, 'expected a region of letters, digits and hyphens, like eu-west-1');
   }
-  return { ...address, endpoint, region };
+  const target = { ...address, endpoint, region };
+  const problem = problemOfAddressing(settings, target) ?? problemOfKmsKey(settings);
+  if (problem !== undefined) throw new BucketError('settings', address.url, problem);
+  return target;
+}
+
+/** In these cases, AWS's library would put the bucket into the path without a word. */
+function problemOfAddressing({ addressing }: S3Settings, { endpoint, bucket }: Target): string | undefined {
+  if (addressing !== 'host' || endpoint === undefined) return undefined;
+  const { hostname, protocol } = new URL(endpoint);
+  if (isIP(hostname) !== 0 || hostname.startsWith('[')) {
+    return '--s3-addressing host needs an endpoint with a host name, but found an IP address';
+  }
+  const label = protocol === 'https:' ? /^[a-z\d-]{3,63}$/ : /^[a-z\d.-]{3,63}$/;
+  if (label.test(bucket)) return undefined;
+  return '--s3-addressing host needs a bucket name of lowercase letters, digits and hyphens';
+}
+
+function problemOfKmsKey({ kmsKey, encryption }: S3Settings): string | undefined {
+  if (kmsKey === undefined) return undefined;
+  if (encryption !== 'aws:kms') return '--s3-kms-key needs --s3-encryption aws:kms';
+  return /^[!-~]{1,2048}$/.test(kmsKey) ? undefined : 'expected the id, alias or ARN of a key for --s3-kms-key';
 }
 
 export function isRegion(text: string): boolean {

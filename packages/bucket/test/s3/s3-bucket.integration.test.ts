@@ -1,6 +1,7 @@
 /** The answers that a real server does not give on request, from a mock on loopback. */
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
+import dns from 'node:dns';
 import { once } from 'node:events';
 import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
@@ -8,7 +9,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { inspect, promisify } from 'node:util';
 import { beforeAll, expect, it, onTestFinished, vi } from 'vitest';
-import { withRetries } from '../../src/index.js';
+import { checkAccess, putAndCompare, withRetries } from '../../src/index.js';
 import { S3Bucket, type S3Components, type S3Settings } from '../../src/s3/index.js';
 import { simulate } from '../world.js';
 import { clearAwsVariables, environmentFor } from './environment.js';
@@ -47,6 +48,8 @@ it.each([
   [403, 'InvalidObjectState', 'settings', 'storage class'],
   [301, 'PermanentRedirect', 'settings', 'set the region to eu-west-1'],
   [400, 'AuthorizationHeaderMalformed', 'settings', 'set the region to eu-west-1'],
+  [403, 'SecondLevelDomainForbidden', 'settings', '--s3-addressing to host'],
+  [400, 'KMS.DisabledException', 'settings', 'KMS key'],
   [400, 'BadDigest', 'temporary', 'intact'],
   [409, 'ConditionalRequestConflict', 'temporary', 'busy'],
   [500, 'InternalError', 'temporary', 'failing'],
@@ -136,6 +139,80 @@ it('uploads with a signed Content-MD5, and without newer checksums', async () =>
   expect(headers['content-md5']).toBe(createHash('md5').update(content).digest('base64'));
   expect(headers.authorization).toContain('content-md5');
   expect(Object.keys(headers).join()).not.toMatch(/checksum|expect/);
+});
+
+it('asks for encryption, and names the settings if an upload is denied', async () => {
+  const { open, requests } = await mock((response) =>
+    refuse(response, 403, 'AccessDenied', requests.length === 1 ? '' : 'may not perform kms:GenerateDataKey'),
+  );
+  await expect(open().put('a', Buffer.from('x'))).rejects.toThrow('demands encryption, set --s3-encryption');
+  const encrypted = open({ encryption: 'aws:kms', kmsKey: 'alias/backup' });
+  await expect(encrypted.put('a', Buffer.from('x'))).rejects.toThrow('cannot use the KMS key');
+  expect(Object.keys(requests[0]!.headers).join()).not.toContain('encryption');
+  expect(requests[1]!.headers).toMatchObject({
+    'x-amz-server-side-encryption': 'aws:kms',
+    'x-amz-server-side-encryption-aws-kms-key-id': 'alias/backup',
+  });
+});
+
+it('puts the name of the bucket into the host on request', async () => {
+  const { open, requests, endpoint } = await mock();
+  const lookup = vi
+    .spyOn(dns, 'lookup')
+    .mockImplementation(((_name: string, _options: object, done: (...args: unknown[]) => void) =>
+      done(null, [{ address: '127.0.0.1', family: 4 }])) as never);
+  onTestFinished(() => lookup.mockRestore());
+  await open({ addressing: 'host', endpoint: endpoint.replace('127.0.0.1', 'localhost') }).get('a');
+  expect(requests[0]!.headers.host).toMatch(/^acme\.localhost:/);
+  expect(requests[0]!.url).toMatch(/^\/p\/a\b/);
+});
+
+it('trusts the checksum once the server has refused a wrong one', async () => {
+  const { open, requests } = await mock((response) =>
+    response.req.url!.includes('probe-checksum')
+      ? refuse(response, 400, 'BadDigest')
+      : response.end(
+          response.req.url!.includes('list-type')
+            ? '<ListBucketResult><IsTruncated>false</IsTruncated></ListBucketResult>'
+            : '',
+        ),
+  );
+  const { components } = simulate();
+  const bucket = withRetries(open({ uploadCheck: 'checksum' }), {}, components);
+  for (const key of ['a', 'b']) await putAndCompare(bucket, key, Buffer.from('x'), {});
+  expect(requests.map(({ method }) => method)).toEqual(['PUT', 'PUT', 'PUT']);
+  // The check of the access still reads, and this server returns nothing.
+  await expect(checkAccess(bucket, { access: 'write' }, components)).rejects.toMatchObject({ code: 'damaged' });
+});
+
+it('uploads nothing to a server that accepts a wrong checksum', async () => {
+  const { open, requests } = await mock();
+  await expect(open({ uploadCheck: 'checksum' }).put('a', Buffer.from('x'))).rejects.toMatchObject(
+    failure('unsupported', '--s3-upload-check'),
+  );
+  expect(requests.map(({ method, url }) => `${method} ${url!.split('?')[0]}`)).toEqual([
+    'PUT /acme/p/probe-checksum',
+    'DELETE /acme/p/probe-checksum',
+  ]);
+});
+
+it("notices rotated keys in a profile of AWS's chain", async () => {
+  const { environment, usedKeys } = await mock();
+  const dir = await mkdtemp(`${tmpdir()}/commitlog-credentials-`);
+  vi.stubEnv('AWS_SHARED_CREDENTIALS_FILE', `${dir}/credentials`);
+  vi.useFakeTimers({ toFake: ['performance'] });
+  onTestFinished(async () => {
+    vi.useRealTimers();
+    vi.unstubAllEnvs();
+    await rm(dir, { recursive: true });
+  });
+  const bucket = new S3Bucket({ url: 's3://acme', credentials: 'aws' }, { environment });
+  for (const key of ['first', 'second', 'third']) {
+    await writeFile(`${dir}/credentials`, `[default]\naws_access_key_id = ${key}\naws_secret_access_key = secret\n`);
+    await bucket.get('a');
+    vi.advanceTimersByTime(3000);
+  }
+  expect(usedKeys()).toEqual(['first', 'first', 'third']);
 });
 
 it('uses the chain only on request, and does not quote its errors', async () => {

@@ -18,3 +18,12 @@ it.each([{ endpoint: '127.0.0.1:9000' }, { endpoint: 'http://key:secret@127.0.0.
     expect(() => targetOf({ url, ...settings }, { environment: {} })).toThrow(/^s3:\/\/acme: expected (?!.*secret)/);
   },
 );
+
+it.each([
+  [{ addressing: 'host', endpoint: 'http://127.0.0.1:9000' }, 'found an IP address'],
+  [{ addressing: 'host', endpoint: 'https://s3.test', url: 's3://a.b.c' }, 'needs a bucket name'],
+  [{ kmsKey: 'alias/backup' }, 'needs --s3-encryption aws:kms'],
+  [{ kmsKey: 'a\nb', encryption: 'aws:kms' }, 'the id, alias or ARN'],
+] as const)('refuses %j', (settings, problem) => {
+  expect(() => targetOf({ url, ...settings }, { environment: {} })).toThrow(problem);
+});
