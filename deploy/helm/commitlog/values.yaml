@@ -83,6 +83,14 @@ archive:
   endpoint: ""
   # Default: AWS_REGION in the pod, or us-east-1.
   region: ""
+  # `host` if the server wants the bucket's name in the host. Default: `path`.
+  addressing: ""
+  # `AES256` or `aws:kms`, if the bucket's policy demands that uploads ask for encryption.
+  encryption: ""
+  # The id, alias or ARN of the key for `aws:kms`.
+  kmsKey: ""
+  # `checksum` trusts the server's test of each upload's checksum. Default: `download`.
+  uploadCheck: ""
   # Secret with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Pods read it when they start.
   credentialsSecret: ""
   # An existing service account. Without `credentialsSecret`, the nodes use the account's IAM role.
@@ -100,6 +108,16 @@ backup:
   endpoint: ""
   # Default: AWS_REGION in the pod, or us-east-1.
   region: ""
+  # `host` if the server wants the bucket's name in the host. Default: `path`.
+  addressing: ""
+  # `AES256` or `aws:kms`, if the bucket's policy demands that uploads ask for encryption.
+  encryption: ""
+  # The id, alias or ARN of the key for `aws:kms`.
+  kmsKey: ""
+  # `checksum` trusts the server's test of each upload's checksum. Default: `download`.
+  uploadCheck: ""
+  # `false` for a server that lacks or ignores If-None-Match, such as Backblaze B2.
+  conditionalWrites: true
   # Secret with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`.
   credentialsSecret: ""
   # An existing service account. Without `credentialsSecret`, the job uses the account's IAM role.

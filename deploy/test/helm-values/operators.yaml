@@ -30,6 +30,11 @@ backup:
   enabled: true
   url: s3://acme
   region: eu-west-1
+  addressing: host
+  encryption: aws:kms
+  kmsKey: alias/logs
+  uploadCheck: checksum
+  conditionalWrites: false
   serviceAccountName: backup
   keepWithin: 30d
   requireComplete: true
@@ -38,4 +43,8 @@ networkPolicy:
 archive:
   url: s3://acme-archive
   region: eu-west-1
+  addressing: host
+  encryption: aws:kms
+  kmsKey: alias/logs
+  uploadCheck: checksum
   serviceAccountName: archive

@@ -169,8 +169,14 @@ function tokens(values: Partial<Configuration>): Contradiction[] {
 }
 
 function bucket(values: Partial<Configuration>): Contradiction[] {
-  if (values['s3.credentials'] !== 'aws' || values['s3.credentials-file'] === undefined) return [];
-  return [{ path: 's3.credentials-file', expected: 'no value if s3.credentials is aws: remove one of the two' }];
+  const found: Contradiction[] = [];
+  if (values['s3.credentials'] === 'aws' && values['s3.credentials-file'] !== undefined) {
+    found.push({ path: 's3.credentials-file', expected: 'no value if s3.credentials is aws: remove one of the two' });
+  }
+  if (values['s3.kms-key'] !== undefined && values['s3.encryption'] !== 'aws:kms') {
+    found.push({ path: 's3.encryption', expected: 'aws:kms, because s3.kms-key is set' });
+  }
+  return found;
 }
 
 /** The wildcard of IPv6 accepts IPv4, too. */

@@ -185,6 +185,11 @@ export const bucketUrl: z.ZodType<string> = withForm(
 /** Where the keys for a bucket come from. */
 export const credentialSource: z.ZodType<'environment' | 'aws'> = withForm('secret', choice(['environment', 'aws']));
 
+/** S3 wants the capitals that `choice` removes. */
+export const encryption: z.ZodType<'AES256' | 'aws:kms'> = choice(['aes256', 'aws:kms']).transform((name) =>
+  name === 'aes256' ? 'AES256' : name,
+);
+
 /** The address of an HTTP server. */
 export const endpoint: z.ZodType<string> = withForm(
   'url',

@@ -10,6 +10,7 @@ import {
   choice,
   credentialSource,
   duration,
+  encryption,
   endpoint,
   listenAddress,
   oneOf,
@@ -90,6 +91,10 @@ interface Settings {
   readonly 's3.region': Setting<string>;
   readonly 's3.credentials': Defaulted<'environment' | 'aws'>;
   readonly 's3.credentials-file': Setting<string>;
+  readonly 's3.addressing': Setting<'path' | 'host'>;
+  readonly 's3.encryption': Setting<'AES256' | 'aws:kms'>;
+  readonly 's3.kms-key': Setting<string>;
+  readonly 's3.upload-check': Setting<'download' | 'checksum'>;
   readonly 'scrub.rate': Defaulted<number>;
   readonly 'scrub.every': Defaulted<number>;
   readonly 'timeline.remote': Defaulted<boolean>;
@@ -327,6 +332,22 @@ export const settings: Settings = {
   's3.credentials-file': {
     kind: path('an AWS credentials file'),
     what: 'AWS credentials file with one profile, instead of the environment; changes need no restart',
+  },
+  's3.addressing': {
+    kind: choice(['path', 'host']),
+    what: 'where requests to s3.endpoint name the bucket: in the path (the default), or in the host',
+  },
+  's3.encryption': {
+    kind: encryption,
+    what: 'server-side encryption that each upload asks for: AES256 or aws:kms',
+  },
+  's3.kms-key': {
+    kind: text('the id, alias or ARN of a KMS key', /^[!-~]{1,2048}$/),
+    what: 'id, alias or ARN of the key for s3.encryption aws:kms; by default the server chooses it',
+  },
+  's3.upload-check': {
+    kind: choice(['download', 'checksum']),
+    what: "how each upload is checked: by a download (the default), or by the server's test of its checksum",
   },
   'scrub.rate': {
     kind: bytes(0, 2 ** 40),

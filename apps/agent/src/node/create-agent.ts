@@ -74,10 +74,15 @@ function bucketOf(configuration: Configuration): S3Bucket | undefined {
     's3.endpoint': endpoint,
     's3.region': region,
     's3.credentials-file': file,
+    's3.addressing': addressing,
+    's3.encryption': encryption,
+    's3.kms-key': kmsKey,
+    's3.upload-check': uploadCheck,
   } = configuration;
   if (url === undefined) return undefined;
   const credentials = file === undefined ? configuration['s3.credentials'] : { file };
-  return new S3Bucket({ url, endpoint, region, credentials }, { environment: process.env });
+  const settings = { url, endpoint, region, credentials, addressing, encryption, kmsKey, uploadCheck };
+  return new S3Bucket(settings, { environment: process.env });
 }
 
 /** Version of this package. Its directory is above src/node, or above dist. */

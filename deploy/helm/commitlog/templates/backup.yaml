@@ -50,6 +50,22 @@ spec:
                 {{- with $backup.region }}
                 - {{ printf "--s3-region=%s" . | quote }}
                 {{- end }}
+                {{- with $backup.addressing }}
+                - {{ printf "--s3-addressing=%s" . | quote }}
+                {{- end }}
+                {{- with $backup.encryption }}
+                - {{ printf "--s3-encryption=%s" . | quote }}
+                {{- end }}
+                {{- with $backup.kmsKey }}
+                - {{ printf "--s3-kms-key=%s" . | quote }}
+                {{- end }}
+                {{- with $backup.uploadCheck }}
+                - {{ printf "--s3-upload-check=%s" . | quote }}
+                {{- end }}
+                {{- /* `helm upgrade --reuse-values` leaves a new value unset. */}}
+                {{- if eq (toString $backup.conditionalWrites) "false" }}
+                - --s3-conditional-writes=off
+                {{- end }}
                 {{- if not $backup.credentialsSecret }}
                 - --s3-credentials=aws
                 {{- end }}

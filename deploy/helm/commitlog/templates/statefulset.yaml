@@ -115,6 +115,18 @@ spec:
             {{- with .region }}
             - { name: COMMITLOG_S3_REGION, value: {{ . | quote }} }
             {{- end }}
+            {{- with .addressing }}
+            - { name: COMMITLOG_S3_ADDRESSING, value: {{ . | quote }} }
+            {{- end }}
+            {{- with .encryption }}
+            - { name: COMMITLOG_S3_ENCRYPTION, value: {{ . | quote }} }
+            {{- end }}
+            {{- with .kmsKey }}
+            - { name: COMMITLOG_S3_KMS_KEY, value: {{ . | quote }} }
+            {{- end }}
+            {{- with .uploadCheck }}
+            - { name: COMMITLOG_S3_UPLOAD_CHECK, value: {{ . | quote }} }
+            {{- end }}
             {{- if not .credentialsSecret }}
             - { name: COMMITLOG_S3_CREDENTIALS, value: aws }
             {{- end }}
