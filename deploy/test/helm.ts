@@ -1,4 +1,4 @@
-import { canStartS3Server, installSeaweedFs } from '@commitlog/bucket/test-server';
+import { canStartS3Server, installS3Server } from '@commitlog/bucket/test-server';
 import { withImage } from './image.js';
 import { runIsolated } from './isolated.js';
 import { MissingTool, toolPath } from './tools.js';
@@ -13,7 +13,7 @@ export async function checkHelm(): Promise<Readonly<Record<string, unknown>>> {
     await toolPath(tool);
   }
   if (!canStartS3Server()) throw new MissingTool('SeaweedFS cannot be installed without micromamba');
-  await installSeaweedFs();
+  await installS3Server();
   let out = '';
   await withImage(process.arch === 'x64' ? 'amd64' : process.arch, async (image) => {
     out = await runIsolated('helm-run.ts', { IMAGE: JSON.stringify(image) });

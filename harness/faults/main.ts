@@ -23,7 +23,7 @@
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { canStartS3Server, installSeaweedFs } from '@commitlog/bucket/test-server';
+import { canStartS3Server, installS3Server } from '@commitlog/bucket/test-server';
 import { integer, operands, readFlags, toggle } from '../../scripts/kit/flags.js';
 import { exitOnInterrupt } from '../cluster/interrupt.js';
 import { isIsolated, rerunIsolated, whyNotIsolated } from '../cluster/isolation.js';
@@ -54,7 +54,7 @@ if (!isIsolated && whyNoNetwork === undefined) {
   for (const scenario of wanted.filter(({ hasKafka }) => hasKafka)) {
     await ('isOverload' in scenario ? installOverloadClients() : installKafkaClients()).catch(console.error);
   }
-  if (needs.includes('bucket') && canStartS3Server()) await installSeaweedFs().catch(console.error);
+  if (needs.includes('bucket') && canStartS3Server()) await installS3Server().catch(console.error);
   process.exit(await rerunIsolated());
 }
 

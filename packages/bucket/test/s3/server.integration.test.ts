@@ -1,14 +1,16 @@
 import { nodeClock as clock, nodeRandom as random } from '@commitlog/runtime/node';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { checkAccess, withRetries } from '../../src/index.js';
-import { S3Bucket } from '../../src/s3/index.js';
+import { S3Bucket, type S3Settings } from '../../src/s3/index.js';
 import { bucketContract } from '../bucket.contract.js';
 import { canStartS3Server, type S3Server, startS3Server } from './server.js';
 
-describe.skipIf(!canStartS3Server())('SeaweedFS (needs micromamba)', () => {
+const products = ['SeaweedFS', 'MinIO'] as const;
+
+describe.skipIf(!products.every(canStartS3Server)).each(products)('%s (needs micromamba)', (product) => {
   let server: S3Server;
   beforeAll(async () => {
-    server = await startS3Server();
+    server = await startS3Server({ product });
   }, 400_000);
   afterAll(() => server?.close());
 
@@ -35,12 +37,24 @@ describe.skipIf(!canStartS3Server())('SeaweedFS (needs micromamba)', () => {
     await expect(check(open('s3://no-such-bucket/a'))).rejects.toThrow('the bucket does not exist');
   });
 
-  it('accepts read-only keys only for reading', async () => {
-    const reader = open(undefined, server.readOnlyEnvironment);
-    await open(reader.url).put('a', Buffer.from('x'));
-    await checkAccess(reader, { access: 'read' }, { clock, random });
-    await expect(check(reader)).rejects.toThrow('allow s3:PutObject');
+  const variants: Partial<S3Settings>[] = [{ uploadCheck: 'checksum' }, { encryption: 'AES256' }];
+  // Only this server has a key.
+  if (product === 'MinIO') variants.push({ encryption: 'aws:kms', kmsKey: 'test-key' });
+  it.each(variants)('stores and reads with %j', async (settings) => {
+    const bucket = new S3Bucket({ url: server.newUrl(), ...settings }, { environment: server.environment });
+    onTestFinished(() => bucket.close());
+    await check(bucket);
+    expect((await bucket.list()).objects).toEqual([]);
   });
+
+  if (product === 'SeaweedFS') {
+    it('accepts read-only keys only for reading', async () => {
+      const reader = open(undefined, server.readOnlyEnvironment);
+      await open(reader.url).put('a', Buffer.from('x'));
+      await checkAccess(reader, { access: 'read' }, { clock, random });
+      await expect(check(reader)).rejects.toThrow('allow s3:PutObject');
+    });
+  }
 
   it('fails during an outage, and has its objects after a restart', async () => {
     const bucket = open();
