@@ -15,7 +15,7 @@ export interface CommandSettings extends SimulatedBucketSettings {
   /** @param number of the request, from 0 */
   readonly faultOf?: (request: BucketRequest, number: number) => BucketFault | undefined;
   /** Each call of the bucket waits for this, outside of its deadline. */
-  readonly before?: (number: number) => Promise<void> | undefined;
+  readonly before?: (number: number, request: BucketRequest) => Promise<void> | undefined;
 }
 
 export type ChangeSettings = CommandSettings & Partial<ChangeOptions>;
@@ -32,6 +32,8 @@ export class BucketWorld {
   objects: Map<string, Buffer> = new Map();
   /** The state of the cluster: see `model.ts`. */
   version = 0;
+  /** Without them, the server ignores conditions, and all commands know that. */
+  hasConditionalWrites = true;
   readonly #random: SeededRandom;
   readonly #nextTurn: () => Promise<void>;
 
@@ -42,7 +44,11 @@ export class BucketWorld {
 
   command({ limits, faultOf, before, ...settings }: CommandSettings = {}): Command {
     const components = { clock: this.clock, random: this.#random };
-    const store = new SimulatedBucket({ ...settings, objects: this.objects }, components);
+    const { hasConditionalWrites } = this;
+    const store = new SimulatedBucket(
+      { ignoresConditions: !hasConditionalWrites, ...settings, objects: this.objects },
+      components,
+    );
     const requests: BucketRequest[] = [];
     store.faultOf = (request) => {
       requests.push(request);
@@ -51,7 +57,7 @@ export class BucketWorld {
     const retrying = faultOf === undefined ? store : withRetries(store, {}, components);
     const bucket = before === undefined ? retrying : delayed(retrying, before);
     const small = { objectBytes: 640, ...limits };
-    return { place: new BucketPlace({ limits: small }, { ...components, bucket }), requests };
+    return { place: new BucketPlace({ limits: small, hasConditionalWrites }, { ...components, bucket }), requests };
   }
 
   /** Runs a command that changes the backup. Unless `work` publishes, that run is unfinished. */
@@ -75,9 +81,10 @@ export class BucketWorld {
     return await promise;
   }
 
-  /** Lets all late requests take effect. */
+  /** Lets all commands proceed, and all late requests take effect. */
   async drain(): Promise<void> {
-    while (this.clock.runNext()) await this.#nextTurn();
+    do await this.#nextTurn();
+    while (this.clock.runNext());
   }
 
   keysWith(text: string): string[] {
@@ -87,13 +94,14 @@ export class BucketWorld {
 
 function delayed(bucket: Bucket, before: NonNullable<CommandSettings['before']>): Bucket {
   let calls = 0;
-  const turn = async (): Promise<void> => await before(calls++);
+  const turn = async (method: BucketRequest['method'], key = ''): Promise<void> =>
+    await before(calls++, { method, key });
   return {
     url: bucket.url,
-    put: (...args) => turn().then(() => bucket.put(...args)),
-    get: (...args) => turn().then(() => bucket.get(...args)),
-    getRange: (...args) => turn().then(() => bucket.getRange(...args)),
-    list: (...args) => turn().then(() => bucket.list(...args)),
-    delete: (...args) => turn().then(() => bucket.delete(...args)),
+    put: (...args) => turn('put', args[0]).then(() => bucket.put(...args)),
+    get: (...args) => turn('get', args[0]).then(() => bucket.get(...args)),
+    getRange: (...args) => turn('getRange', args[0]).then(() => bucket.getRange(...args)),
+    list: (...args) => turn('list', args[0]?.prefix).then(() => bucket.list(...args)),
+    delete: (...args) => turn('delete', args[0]).then(() => bucket.delete(...args)),
   };
 }

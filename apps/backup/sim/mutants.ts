@@ -8,14 +8,28 @@ export const mutants: readonly Mutant[] = [
     name: 'no-condition',
     trap: 'a run overwrites the list of a run that began from the same one',
     isRare: true,
-    patches: [{ file: `${backup}/publication.ts`, find: 'ifAbsent: true', replace: 'ifAbsent: false' }],
+    patches: [{ file: `${backup}/publication.ts`, find: 'ifAbsent: hasConditionalWrites', replace: 'ifAbsent: false' }],
   },
   {
     name: 'no-check-for-newest',
     trap: 'a late run takes the key of a deleted list, and reports success',
     isRare: true,
     patches: [
-      { file: `${backup}/publication.ts`, find: 'lists.some(({ number }) => number > list.number)', replace: 'false' },
+      { file: `${backup}/publication.ts`, find: 'rivals.some(({ number }) => number > list.number)', replace: 'false' },
+    ],
+  },
+  {
+    name: 'shared-claim',
+    trap: 'without conditions, a run overwrites the list of a run that has claimed the same number',
+    isRare: true,
+    patches: [{ file: `${backup}/publication.ts`, find: 'object.number >= number || ', replace: '' }],
+  },
+  {
+    name: 'later-claim-ignored',
+    trap: 'without conditions, a run deletes what a run with a later claim is about to publish',
+    isRare: true,
+    patches: [
+      { file: `${backup}/publication.ts`, find: 'rivals = hasConditionalWrites ?', replace: 'rivals = true ?' },
     ],
   },
   {
@@ -30,8 +44,8 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: `${backup}/bucket-change.ts`,
-        find: 'this.#newest = list;',
-        replace: 'this.#newest = list; await sweep({ list, earlierLists }, this.#backup);',
+        find: 'this.#newest = publication.list;',
+        replace: 'this.#newest = publication.list; await sweep(publication, this.#backup);',
       },
     ],
   },

@@ -64,7 +64,19 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
   'a first run is killed at each request': killed,
   'a first run is paused at each request': (world) => paused(world, 1, slow),
   'a restore is paused at each request while a run completes': afterFirstRun(pausedRestore),
+
+  'without conditions, a run is killed at each request': withoutConditions(killed),
+  'without conditions, a run is paused at each request': withoutConditions((world) => paused(world, 1, slow)),
+  'without conditions, each request also takes effect later': withoutConditions((world) => retried(world, 'late')),
+  'without conditions, two runs publish in every order': withoutConditions(interleaved),
 };
+
+function withoutConditions(scenario: Scenario): Scenario {
+  return (world) => {
+    world.hasConditionalWrites = false;
+    return afterFirstRun(scenario)(world);
+  };
+}
 
 function afterFirstRun(scenario: Scenario): Scenario {
   return async (world) => {
@@ -106,6 +118,64 @@ function paused(world: BucketWorld, others: number, settings: CommandSettings): 
     await requireClean(world);
     return command;
   });
+}
+
+/**
+ * Two runs have uploaded their objects. The first makes some requests of its publication, the
+ * second makes some of its own, the first ends, and the second ends.
+ */
+async function interleaved(world: BucketWorld): Promise<void> {
+  const { objects, version } = world;
+  // From the claim up to the check that the list is the newest.
+  const counts = [0, 1, 2, 3, 4, 5];
+  for (const [firstCount, secondCount] of counts.flatMap((one) => counts.map((other) => [one, other] as const))) {
+    world.objects = new Map(objects);
+    world.version = version;
+    const runs = [await heldRun(world), await heldRun(world)] as const;
+    await runs[0].advance(firstCount);
+    await runs[1].advance(secondCount);
+    for (const run of runs) await run.advance(Infinity);
+    const published = (await Promise.all(runs.map(({ result }) => result))).filter((each) => each !== undefined);
+    const order = `after ${firstCount} and ${secondCount} requests`;
+    ok(published.length <= 1, `both runs have succeeded ${order}`);
+    const restored = await restore(world.command().place);
+    strictEqual(restored, published[0] ?? restored, `a complete run is lost ${order}`);
+    await completeRun(world);
+    await requireClean(world);
+  }
+}
+
+interface HeldRun {
+  /** The version, if the run has published it. */
+  readonly result: Promise<number | undefined>;
+  /** Lets it make this number of requests. */
+  advance(count: number): Promise<void>;
+}
+
+/** Starts a run of the next version, and holds it before its publication. */
+async function heldRun(world: BucketWorld): Promise<HeldRun> {
+  let allowed = 0;
+  let release = (): void => {};
+  let hasUploaded = false;
+  const before: CommandSettings['before'] = (_, { method, key }) => {
+    hasUploaded ||= method === 'put' && key.startsWith('data/');
+    if (!hasUploaded || !key.startsWith('lists/') || allowed-- > 0) return undefined;
+    return new Promise((resolve) => {
+      release = resolve;
+    });
+  };
+  world.version += 1;
+  const result = backUp(world, world.command({ before }).place).catch(allow('locked'));
+  // The caller awaits it later.
+  result.catch(() => {});
+  await world.drain();
+  const advance = async (count: number): Promise<void> => {
+    if (count === 0) return;
+    allowed = count - 1;
+    release();
+    await world.drain();
+  };
+  return { result, advance };
 }
 
 function pausedRestore(world: BucketWorld): Promise<void> {
@@ -193,7 +263,7 @@ async function requireClean(world: BucketWorld): Promise<void> {
   deepStrictEqual(secretsIn(world), [world.version]);
   const lists = world.keysWith('lists/');
   strictEqual(lists.length, 2);
-  strictEqual(world.keysWith('probe').length, 1);
+  strictEqual(world.keysWith('probe').length, world.hasConditionalWrites ? 1 : 0);
   const text = world.objects.get(lists[0]!)!.toString();
   deepStrictEqual(
     world.keysWith('data/').filter((key) => !text.includes(key)),

@@ -24,5 +24,7 @@ export interface BackupBucket extends BucketComponents {
   /** With retries. */
   readonly bucket: Bucket;
   readonly signal: AbortSignal | undefined;
+  /** Without them, a run claims the number of each list before it stores that. */
+  readonly hasConditionalWrites: boolean;
   readonly limits: BucketLimits;
 }

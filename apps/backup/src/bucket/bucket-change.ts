@@ -17,7 +17,7 @@ import type { BackupBucket } from './backup-bucket.js';
 import { BucketCopyWriter } from './bucket-copy-writer.js';
 import { type BucketList, keysOf, type ListedCopy, namedKeys, usedCopies } from './bucket-list.js';
 import { listKeys, newDataKey, randomId } from './keys.js';
-import { publishList, requireNewest } from './publication.js';
+import { type Publication, publishList, requireNewest } from './publication.js';
 import { sweep } from './sweep.js';
 import { Transfers } from './transfers.js';
 
@@ -133,8 +133,8 @@ export class BucketChange implements BackupChange {
   /** @throws LogError `damaged` if the list is published, but earlier records are unreadable */
   async publish(contents?: BackupContents): Promise<void> {
     const { url } = this.#backup.bucket;
-    const earlierLists = await this.#publishNext(this.#finalList(contents));
-    const missing = await sweep({ list: this.#newest, earlierLists }, this.#backup).catch((cause: unknown) => {
+    const publication = await this.#publishNext(this.#finalList(contents));
+    const missing = await sweep(publication, this.#backup).catch((cause: unknown) => {
       if (!(cause instanceof BucketError)) throw cause;
       const message = `the backup is complete, but replaced objects, which may have erased values, stay until the next run: ${cause.message}`;
       throw new BackupError('unwritable-file', message, { path: url, cause });
@@ -202,16 +202,15 @@ export class BucketChange implements BackupChange {
     await this.#publishNext({ progress: Object.fromEntries(changed), setAside: Object.fromEntries(this.#setAside) });
   }
 
-  #publishNext(changes: Partial<BucketList>): ReturnType<typeof publishList> {
+  #publishNext(changes: Partial<BucketList>): Promise<Publication> {
     return this.#publishing.run(async () => {
-      const list = { ...this.#newest, ...changes, number: this.#newest.number + 1 };
-      const earlierLists = await publishList(list, this.#backup).catch((error: unknown) => {
+      const publication = await publishList({ ...this.#newest, ...changes }, this.#backup).catch((error: unknown) => {
         // Otherwise the run would copy the rest of a long log before it notices.
         this.#transfers.fail(error);
         throw error;
       });
-      this.#newest = list;
-      return earlierLists;
+      this.#newest = publication.list;
+      return publication;
     });
   }
 

@@ -34,6 +34,8 @@ import { type FoundList, readNewestList } from './newest-list.js';
 export interface BucketPlaceSettings {
   /** Aborts all requests. */
   readonly signal?: AbortSignal | undefined;
+  /** `false` for a server that lacks or ignores `If-None-Match`. Default: `true`. */
+  readonly hasConditionalWrites?: boolean | undefined;
   readonly limits?: Partial<BucketLimits>;
 }
 
@@ -53,13 +55,21 @@ export class BucketPlace implements BackupPlace {
   #change: BucketChange | undefined;
 
   /** @param components the bucket must have retries */
-  constructor({ signal, limits }: BucketPlaceSettings, components: BucketComponents & { readonly bucket: Bucket }) {
+  constructor(settings: BucketPlaceSettings, components: BucketComponents & { readonly bucket: Bucket }) {
+    const { signal, hasConditionalWrites = true, limits } = settings;
     const { bucket, clock, random } = components;
     this.name = bucket.url;
     this.clock = clock;
     this.#requests = childController(signal);
     setMaxListeners(0, this.#requests.signal);
-    this.#backup = { bucket, clock, random, signal: this.#requests.signal, limits: { ...defaultLimits, ...limits } };
+    this.#backup = {
+      bucket,
+      clock,
+      random,
+      signal: this.#requests.signal,
+      hasConditionalWrites,
+      limits: { ...defaultLimits, ...limits },
+    };
   }
 
   /** Aborts the requests in flight, such as those of the read-ahead. */
@@ -167,7 +177,7 @@ export class BucketPlace implements BackupPlace {
   }
 
   async #requireChangeable({ isOneLog, repairs }: ChangeOptions): Promise<void> {
-    const { bucket, signal } = this.#backup;
+    const { bucket, signal, hasConditionalWrites } = this.#backup;
     const refusal = (message: string): BackupError => new BackupError('wrong-file', message, { path: this.name });
     const kind = await this.kind();
     if (kind === 'one-log' && !isOneLog) throw refusal(`${this.name} is the backup of one log: name an unused address`);
@@ -176,9 +186,9 @@ export class BucketPlace implements BackupPlace {
     }
     const { damage } = await this.#find();
     if (isOneLog && damage !== undefined && !repairs) throw refusal(`${damage.message}: add --repair to replace it`);
-    if (!(await hasConditionalPut(bucket, { signal }))) {
+    if (hasConditionalWrites && !(await hasConditionalPut(bucket, { signal }))) {
       const problem =
-        "the server lacks conditional writes (If-None-Match), so two runs could delete each other's records: upgrade it, or back up to a directory";
+        'the server lacks conditional writes (If-None-Match): add --s3-conditional-writes off to each command that changes this backup';
       throw new BucketError('unsupported', this.name, problem);
     }
     // No such object exists. This finds a missing permission before the run, instead of at its end.

@@ -6,11 +6,12 @@ import type { BackupBucket } from './backup-bucket.js';
 /*
  * The keys of a backup. Listings ignore all others, because another backup may be below this one.
  *
+ *     lists/<number>.claim-<run>
  *     lists/<number>.json
  *     lists/<number>.json.copy
  *     data/<number>-<owner>-<random>-<checksum>
  */
-const listPattern = /^lists\/(\d{12})\.json(?:\.copy)?$/;
+const listPattern = /^lists\/(\d{12})\.(?:json(?:\.copy)?|claim-[0-9a-f]{16})$/;
 const dataPattern = /^data\/(\d{12})-([^/]+)-[0-9a-f]{16}-([0-9a-f]{32})$/;
 
 export interface NumberedObject extends ListedObject {
@@ -27,6 +28,15 @@ export function listKeys(number: number): readonly [main: string, spare: string]
   return [key, `${key}.copy`];
 }
 
+/** It sorts before the list with its number. */
+export function claimKey(number: number, run: string): string {
+  return `lists/${digitsOf(number)}.claim-${run}`;
+}
+
+export function isClaim({ key }: ListedObject): boolean {
+  return key.includes('.claim-');
+}
+
 /** No key is used twice, because a write that has failed can still take effect. */
 export function newDataKey(number: number, name: string, random: Random, checksum: string = '0'.repeat(32)): string {
   return `data/${digitsOf(number)}-${basename(name)}-${randomId(random)}-${checksum}`;
@@ -37,7 +47,12 @@ export function randomId(random: Random): string {
 }
 
 /** The lists and their spare copies, from the oldest to the newest. */
-export async function storedLists({ bucket, signal }: BackupBucket): Promise<NumberedObject[]> {
+export async function storedLists(backup: BackupBucket): Promise<NumberedObject[]> {
+  return (await listsAndClaims(backup)).filter((object) => !isClaim(object));
+}
+
+/** In the order of their numbers. */
+export async function listsAndClaims({ bucket, signal }: BackupBucket): Promise<NumberedObject[]> {
   const lists: NumberedObject[] = [];
   for await (const object of listAll(bucket, { prefix: 'lists/', signal })) {
     const match = listPattern.exec(object.key);

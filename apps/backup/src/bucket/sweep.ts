@@ -2,12 +2,7 @@ import { mapAtOnce } from '@commitlog/runtime';
 import { type BackupBucket, requestsMax } from './backup-bucket.js';
 import { type BucketList, keysOf, namedKeys } from './bucket-list.js';
 import { type NumberedObject, newestNumber, storedData } from './keys.js';
-
-interface FinishedRun {
-  /** Its final list, which is published. */
-  readonly list: BucketList;
-  readonly earlierLists: readonly NumberedObject[];
-}
+import type { Publication } from './publication.js';
 
 /**
  * Deletes what a run's final list no longer needs. A deletion may arrive at any later time: later
@@ -15,12 +10,12 @@ interface FinishedRun {
  *
  * @returns the keys of records that the list names, but the bucket lacks
  */
-export async function sweep({ list, earlierLists }: FinishedRun, backup: BackupBucket): Promise<readonly string[]> {
+export async function sweep({ list, outdated }: Publication, backup: BackupBucket): Promise<readonly string[]> {
   const named = namedKeys(list);
   const stored = await storedData(backup);
   const garbage = stored.filter(({ key, number }) => number <= list.number && !named.has(key));
   // The lists go first, because the previous one replaces a lost list, and then needs its objects.
-  await deleteAll(earlierLists, backup);
+  await deleteAll(outdated, backup);
   await deleteAll(garbage, backup);
   return await missingKeys(list, stored, backup);
 }
