@@ -12,7 +12,16 @@ export interface PlaceOptions {
   readonly s3Region?: string;
   readonly s3Credentials?: 'environment' | 'aws';
   readonly s3CredentialsFile?: string;
+  readonly s3Addressing?: 'path' | 'host';
+  readonly s3Encryption?: 'AES256' | 'aws:kms';
+  readonly s3KmsKey?: string;
+  readonly s3UploadCheck?: 'download' | 'checksum';
+  readonly s3ConditionalWrites?: 'on' | 'off';
 }
+
+/** Time for which a request waits for a throttling server, or for a new token. */
+const patienceMinutes = 15;
+const warnEveryMs = 30_000;
 
 /** Adds the flags for a backup in a bucket. */
 export function withPlaceOptions(command: Command): Command {
@@ -32,7 +41,32 @@ export function withPlaceOptions(command: Command): Command {
     .addOption(
       new Option('--s3-credentials <source>', sources).choices(['environment', 'aws']).conflicts('s3CredentialsFile'),
     )
-    .option('--s3-credentials-file <file>', 'read the keys from an AWS credentials file with one profile', nonEmpty);
+    .option('--s3-credentials-file <file>', 'read the keys from an AWS credentials file with one profile', nonEmpty)
+    .addOption(
+      new Option('--s3-addressing <where>', 'where requests to an endpoint name the bucket (default: path)').choices([
+        'path',
+        'host',
+      ]),
+    )
+    .addOption(
+      new Option('--s3-encryption <kind>', 'server-side encryption that each upload asks for').choices([
+        'AES256',
+        'aws:kms',
+      ]),
+    )
+    .option('--s3-kms-key <id>', 'id, alias or ARN of the key for --s3-encryption aws:kms', nonEmpty)
+    .addOption(
+      new Option(
+        '--s3-upload-check <how>',
+        "download each upload again (the default), or trust the server's test of its checksum",
+      ).choices(['download', 'checksum']),
+    )
+    .addOption(
+      new Option(
+        '--s3-conditional-writes <state>',
+        'off for a server that lacks or ignores If-None-Match (default: on)',
+      ).choices(['on', 'off']),
+    );
 }
 
 /**
@@ -42,8 +76,8 @@ export function withPlaceOptions(command: Command): Command {
  * @throws CommandError `usage`
  */
 export function requireBucketForFlags(named: readonly string[], options: PlaceOptions): void {
-  const flag = options.s3Endpoint ?? options.s3Region ?? options.s3Credentials ?? options.s3CredentialsFile;
-  if (flag === undefined || named.some(isBucketAddress)) return;
+  const hasFlag = Object.entries(options).some(([name, value]) => name.startsWith('s3') && value !== undefined);
+  if (!hasFlag || named.some(isBucketAddress)) return;
   throw new CommandError(
     'usage',
     `the --s3 flags need an address such as s3://BUCKET/PREFIX, but "${named[0]}" is a path`,
@@ -59,7 +93,8 @@ export async function placeOf(named: string, options: PlaceOptions, invocation: 
   const { world, pathOf } = invocation;
   if (!isBucketAddress(named)) return new DirectoryPlace(pathOf(named), world);
   const bucket = await openBucket(named, options, invocation);
-  return new BucketPlace({ signal: interruptionOf(world) }, { bucket, clock: world.clock, random: world.random });
+  const settings = { signal: interruptionOf(world), hasConditionalWrites: options.s3ConditionalWrites !== 'off' };
+  return new BucketPlace(settings, { bucket, clock: world.clock, random: world.random });
 }
 
 /** An aborted request rejects with the reason of its signal, so that must be an expected error. */
@@ -72,6 +107,7 @@ export function interruptionOf(world: World): AbortSignal {
 /** @throws CommandError `usage` for an invalid address, endpoint or region */
 export async function openBucket(url: string, options: PlaceOptions, { world, pathOf }: Invocation): Promise<Bucket> {
   const { s3Endpoint: endpoint, s3Region: region, s3CredentialsFile: file } = options;
+  const { s3Addressing: addressing, s3Encryption: encryption, s3KmsKey: kmsKey, s3UploadCheck: uploadCheck } = options;
   const credentials = file === undefined ? options.s3Credentials : { file: pathOf(file) };
   let hasWarned = false;
   const onRetry = ({ message }: BucketError): void => {
@@ -81,9 +117,25 @@ export async function openBucket(url: string, options: PlaceOptions, { world, pa
   const onStall = (waitedMs: number): void => {
     world.err.write(`commitlog: warning: still waiting for ${url}: no request has finished in ${waitedMs / 1000} s\n`);
   };
+  let warnedAtMs = -Infinity;
+  const onWait = ({ message }: BucketError): void => {
+    if (world.clock.monotonicMs() - warnedAtMs < warnEveryMs) return;
+    warnedAtMs = world.clock.monotonicMs();
+    world.err.write(`commitlog: warning: waiting up to ${patienceMinutes} minutes for ${message}\n`);
+  };
+  const patience = { waitMs: patienceMinutes * 60_000, onWait };
   try {
-    const bucket = await world.openBucket({ url, endpoint, region, credentials });
-    return withRetries(bucket, { growsDeadlines: true, onRetry, onStall }, world);
+    const bucket = await world.openBucket({
+      url,
+      endpoint,
+      region,
+      credentials,
+      addressing,
+      encryption,
+      kmsKey,
+      uploadCheck,
+    });
+    return withRetries(bucket, { growsDeadlines: true, patience, onRetry, onStall }, world);
   } catch (cause) {
     throw cause instanceof BucketError ? new CommandError('usage', cause.message, { cause }) : cause;
   }

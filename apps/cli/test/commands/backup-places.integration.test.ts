@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { parseAddress } from '@commitlog/bucket';
+import { BucketError, parseAddress } from '@commitlog/bucket';
 import type { SimulatedBucket } from '@commitlog/bucket/simulated';
 import { describe, expect, it, vi } from 'vitest';
 import { newPlace, url } from '../backup-places.js';
@@ -168,13 +168,23 @@ describe.each(['directory', 'bucket'])('a backup in a %s', (kind) => {
   });
 });
 
+it('backs up to a server without conditional writes only with the flag that its error names', async () => {
+  const { bucket, run, json } = await withPlace('bucket');
+  const put = bucket.put.bind(bucket);
+  bucket.put = (key, content, options) =>
+    options?.ifAbsent ? Promise.reject(new BucketError('unsupported', url, 'not implemented')) : put(key, content);
+  const [flag] = /--s3-conditional-writes off/.exec((await run('backup PLACE')).err)!;
+  await json(`backup PLACE ${flag}`);
+});
+
 describe.each(['backup PLACE', 'log verify PLACE', 'restore PLACE new --node-id n1'])('%s', (line) => {
   it('passes its flags to the bucket, and reports a refusal in one line', async () => {
     const { dir, bucket, run } = await withPlace('bucket');
     bucket.faultOf = () => 'deny';
     const openBucket = vi.fn<() => Promise<SimulatedBucket>>(async () => bucket);
     const flags = '--s3-endpoint http://127.0.0.1:1 --s3-region here --s3-credentials-file keys';
-    expect(await run(`${line} ${flags}`, { openBucket })).toMatchObject({
+    const rules = '--s3-addressing host --s3-encryption aws:kms --s3-kms-key k --s3-upload-check checksum';
+    expect(await run(`${line} ${flags} ${rules}`, { openBucket })).toMatchObject({
       status: 2,
       err: expect.stringMatching(/^commitlog: .*s3:\/\/acme.*\n$/),
     });
@@ -183,6 +193,10 @@ describe.each(['backup PLACE', 'log verify PLACE', 'restore PLACE new --node-id 
       endpoint: 'http://127.0.0.1:1',
       region: 'here',
       credentials: { file: join(dir, 'keys') },
+      addressing: 'host',
+      encryption: 'aws:kms',
+      kmsKey: 'k',
+      uploadCheck: 'checksum',
     });
     expect(await readdir(dir)).toEqual([]);
   });
@@ -228,6 +242,7 @@ it.each([
 it.each([
   ['backup gs://acme', 'expected s3://BUCKET'],
   ['backup acme/cluster --s3-region here', '"acme/cluster" is a path'],
+  ['backup acme/cluster --s3-conditional-writes off', '"acme/cluster" is a path'],
   ['backup PLACE --repair --delete-copy logs/default', 'cannot be used with'],
   ['restore new PLACE --node-id n1', 'cannot be in a bucket'],
   ['restore PLACE new --node-id n1', 'has no backup'],

@@ -31,3 +31,26 @@ it('warns of the first retry and of each stall, and waits longer for a slow answ
   ]);
   expect(status).toBe(0);
 });
+
+it.each([
+  [14, 0],
+  [16, 2],
+])('says that it waits for a server that throttles for %i minutes, and exits with %i', async (minutes, expected) => {
+  const world = new BucketWorld(1, nextTurn);
+  await completeRun(world);
+  const { clock, objects } = world;
+  const bucket = new SimulatedBucket({ objects }, { clock, random: new SeededRandom(1) });
+  const waiting = new Promise<void>((resolve) => {
+    bucket.faultOf = () => {
+      resolve();
+      return clock.monotonicMs() < minutes * 60_000 ? 'throttle' : undefined;
+    };
+  });
+  const command = typed(['log', 'verify', bucket.url], { clock, openBucket: async () => bucket });
+  await Promise.race([waiting, command]);
+  const { status, err } = await world.run(command);
+  const warnings = err.match(/warning: waiting up to 15 minutes for s3:\/\/simulated.*throttle/g);
+  expect(warnings?.length).toBeGreaterThan(20);
+  expect(warnings?.length).toBeLessThanOrEqual(31);
+  expect(status).toBe(expected);
+});
