@@ -34,6 +34,8 @@ export class BucketWorld {
   version = 0;
   /** Without them, the server ignores conditions, and all commands know that. */
   hasConditionalWrites = true;
+  /** For all commands, unless one has its own. */
+  limits: Partial<BucketLimits> = { objectBytes: 640 };
   readonly #random: SeededRandom;
   readonly #nextTurn: () => Promise<void>;
 
@@ -56,7 +58,7 @@ export class BucketWorld {
     };
     const retrying = faultOf === undefined ? store : withRetries(store, {}, components);
     const bucket = before === undefined ? retrying : delayed(retrying, before);
-    const small = { objectBytes: 640, ...limits };
+    const small = { ...this.limits, ...limits };
     return { place: new BucketPlace({ limits: small, hasConditionalWrites }, { ...components, bucket }), requests };
   }
 

@@ -73,6 +73,18 @@ export const mutants: readonly Mutant[] = [
     patches: [{ file: `${backup}/bucket-list.ts`, find: '...Object.values(setAside).flat(),', replace: '' }],
   },
   {
+    name: 'sweep-skips-pages',
+    trap: 'a run deletes the objects that only a page names',
+    patches: [
+      { file: `${backup}/named-objects.ts`, find: 'else for (const { key } of objects) named.#add(key);', replace: '' },
+    ],
+  },
+  {
+    name: 'lost-page-is-empty',
+    trap: 'a run deletes the objects of a page that it cannot read',
+    patches: [{ file: `${backup}/named-objects.ts`, find: 'page.owner === object.owner', replace: 'false' }],
+  },
+  {
     name: 'restore-uses-progress',
     trap: 'half a run is restored',
     patches: [

@@ -11,17 +11,7 @@ const slow: CommandSettings = { latencyMs: 10, limits: { progressMs: 15 } };
 
 /** Each throws if an invariant of docs/internals/bucket-backups.md is violated. */
 export const scenarios: Readonly<Record<string, Scenario>> = {
-  'runs keep deleted logs and erase replaced values, with short pages': async (world) => {
-    for (let run = 0; run < 4; run += 1) {
-      await completeRun(world, {
-        ...slow,
-        pageSize: 3,
-        faultOf: (_, number) => (number % 2 ? 'short-page' : undefined),
-      });
-      await requireClean(world);
-    }
-    deepStrictEqual(await entriesIn(world.command().place, 'logs/gone'), entriesUpTo(1));
-  },
+  'runs keep deleted logs and erase replaced values, with short pages': fourRuns,
 
   'an outage is not damage': async (world) => {
     await completeRun(world);
@@ -29,17 +19,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     await rejects(world.run(entriesIn(place, 'logs/large')), { code: 'unreadable-file' });
   },
 
-  'the repair of a lost list deletes no records': async (world) => {
-    await completeRun(world);
-    const [unreadable] = world.keysWith('-gone-');
-    world.objects.get(unreadable!)![0]! ^= 1;
-    for (const key of world.keysWith('lists/')) world.objects.delete(key);
-    await rejects(completeRun(world), { code: 'wrong-file' });
-    await backUp(world, world.command().place, { repairs: true });
-    await completeRun(world);
-    await requireClean(world);
-    ok(world.objects.has(unreadable!), 'an object that the lost list named was deleted');
-  },
+  'the repair of a lost list deletes no records': lostList,
 
   'progress ends before an unfinished upload': async (world) => {
     await completeRun(world);
@@ -53,6 +33,14 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     await completeRun(world);
     await requireClean(world);
   },
+
+  'with pages, runs keep deleted logs and erase replaced values': (world) => {
+    // The compacted log gets pages too.
+    world.limits = { objectBytes: 1, pageObjects: 2 };
+    return fourRuns(world);
+  },
+  'with pages, the repair of a lost list deletes no records': withPages(lostList),
+  'with pages, a lost page deletes no records': withPages(lostPage),
 
   'a run is killed at each request': afterFirstRun(killed),
   'a run is paused at each request while one other completes': afterFirstRun((world) => paused(world, 1, slow)),
@@ -69,7 +57,19 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
   'without conditions, a run is paused at each request': withoutConditions((world) => paused(world, 1, slow)),
   'without conditions, each request also takes effect later': withoutConditions((world) => retried(world, 'late')),
   'without conditions, two runs publish in every order': withoutConditions(interleaved),
+
+  'with pages, a run is killed at each request': withPages(afterFirstRun(killed)),
+  'with pages, a run is paused at each request': withPages(afterFirstRun((world) => paused(world, 1, slow))),
+  'with pages, each transfer is damaged': withPages(afterFirstRun(damaged)),
+  'with pages, a restore is paused at each request': withPages(afterFirstRun(pausedRestore)),
 };
+
+function withPages(scenario: Scenario): Scenario {
+  return (world) => {
+    world.limits = { objectBytes: 400, pageObjects: 2 };
+    return scenario(world);
+  };
+}
 
 function withoutConditions(scenario: Scenario): Scenario {
   return (world) => {
@@ -83,6 +83,43 @@ function afterFirstRun(scenario: Scenario): Scenario {
     await completeRun(world);
     await scenario(world);
   };
+}
+
+async function fourRuns(world: BucketWorld): Promise<void> {
+  for (let run = 0; run < 4; run += 1) {
+    await completeRun(world, {
+      ...slow,
+      pageSize: 3,
+      faultOf: (_, number) => (number % 2 ? 'short-page' : undefined),
+    });
+    await requireClean(world);
+  }
+  deepStrictEqual(await entriesIn(world.command().place, 'logs/gone'), entriesUpTo(1));
+}
+
+async function lostList(world: BucketWorld): Promise<void> {
+  await completeRun(world);
+  const [unreadable] = world.keysWith('-gone-');
+  world.objects.get(unreadable!)![0]! ^= 1;
+  for (const key of world.keysWith('lists/')) world.objects.delete(key);
+  await rejects(completeRun(world), { code: 'wrong-file' });
+  await backUp(world, world.command().place, { repairs: true });
+  await completeRun(world);
+  await requireClean(world);
+  ok(world.objects.has(unreadable!), 'an object that the lost list named was deleted');
+}
+
+async function lostPage(world: BucketWorld): Promise<void> {
+  await completeRun(world);
+  const [records, pages] = [world.keysWith('-large-').filter((key) => !key.includes('.page')), world.keysWith('.page')];
+  ok(pages.length > 0, 'the backup has no pages');
+  const intact = new Map(world.objects);
+  for (const key of pages) world.objects.delete(key);
+  await rejects(completeRun(world), { code: 'damaged' });
+  ok(world.objects.has(records[0]!), 'an object that a lost page named was deleted');
+  for (const key of pages) world.objects.set(key, intact.get(key)!);
+  await completeRun(world);
+  await requireClean(world);
 }
 
 function killed(world: BucketWorld): Promise<void> {
@@ -264,7 +301,10 @@ async function requireClean(world: BucketWorld): Promise<void> {
   const lists = world.keysWith('lists/');
   strictEqual(lists.length, 2);
   strictEqual(world.keysWith('probe').length, world.hasConditionalWrites ? 1 : 0);
-  const text = world.objects.get(lists[0]!)!.toString();
+  const list = world.objects.get(lists[0]!)!.toString();
+  const pages = world.keysWith('.page').filter((key) => list.includes(key));
+  strictEqual(world.keysWith('.page').length, 2 * pages.length, 'a page is left over, or lacks its spare copy');
+  const text = [list, ...pages.map((key) => `${key}.copy ${world.objects.get(key)}`)].join();
   deepStrictEqual(
     world.keysWith('data/').filter((key) => !text.includes(key)),
     [],

@@ -6,6 +6,8 @@ export interface BucketLimits {
   readonly objectBytes: number;
   /** Size of the objects that are being uploaded, or that are read ahead. */
   readonly transferBytes: number;
+  /** Number of objects that a page names. */
+  readonly pageObjects: number;
   /** Time after which a run publishes its progress. */
   readonly progressMs: number;
 }
@@ -13,6 +15,7 @@ export interface BucketLimits {
 export const defaultLimits: BucketLimits = {
   objectBytes: 8 * 1024 * 1024,
   transferBytes: 33 * 1024 * 1024,
+  pageObjects: 1000,
   progressMs: 5 * 60_000,
 };
 

@@ -9,17 +9,23 @@ import {
   urlOf,
 } from '@commitlog/bucket';
 import { LogError } from '@commitlog/log';
-import { TaskLimit } from '@commitlog/runtime';
+import { mapAtOnce, TaskLimit } from '@commitlog/runtime';
 import { type BackupContents, listName, storedContents } from '../backup-contents.js';
 import { type BackupChange, type ChangeOptions, onlyCopy } from '../backup-place.js';
 import { BackupError } from '../errors.js';
-import type { BackupBucket } from './backup-bucket.js';
+import { type BackupBucket, requestsMax } from './backup-bucket.js';
 import { BucketCopyWriter } from './bucket-copy-writer.js';
-import { type BucketList, keysOf, type ListedCopy, namedKeys, usedCopies } from './bucket-list.js';
+import { type BucketList, type CopyObject, keysOf, type ListedCopy, usedCopies } from './bucket-list.js';
 import { listKeys, newDataKey, randomId } from './keys.js';
+import { mendPage, withPages } from './pages.js';
 import { type Publication, publishList, requireNewest } from './publication.js';
-import { sweep } from './sweep.js';
+import { type Swept, sweep } from './sweep.js';
 import { Transfers } from './transfers.js';
+
+interface ChangeInit extends ChangeOptions {
+  /** The newest list. */
+  readonly base: BucketList;
+}
 
 /** One run: it uploads objects, publishes a list that names them, and deletes the others. */
 export class BucketChange implements BackupChange {
@@ -41,8 +47,19 @@ export class BucketChange implements BackupChange {
   #newest: BucketList;
   #progressAtMs: number;
 
-  /** @param base the newest list */
-  constructor({ base, repairs, isOneLog }: ChangeOptions & { readonly base: BucketList }, backup: BackupBucket) {
+  /** A list of an earlier release, or the substitute for a lost one, gets its pages here. */
+  static async create({ base, ...options }: ChangeInit, backup: BackupBucket): Promise<BucketChange> {
+    const copies = { ...base.copies };
+    // A copy and its progress show by their keys what they share.
+    const names = Object.keys(copies).filter((name) => !Object.hasOwn(base.progress, name));
+    await mapAtOnce(names, requestsMax, async (name) => {
+      const owner = { number: base.number + 1, name, copies: names.length };
+      copies[name] = { ...copies[name]!, objects: await withPages(copies[name]!.objects, owner, backup) };
+    });
+    return new BucketChange({ base: { ...base, copies }, ...options }, backup);
+  }
+
+  private constructor({ base, repairs, isOneLog }: ChangeInit, backup: BackupBucket) {
     this.#base = base;
     this.#repairs = repairs;
     this.#isOneLog = isOneLog;
@@ -79,6 +96,7 @@ export class BucketChange implements BackupChange {
       backup: this.#backup,
       transfers: this.#transfers,
       upload: (object) => this.#upload(name, object),
+      withPages: (objects) => this.#withPages(name, objects),
       save: (copy) => this.#save(name, copy),
       onDamage: async ({ key }) => {
         await this.requireNewest();
@@ -134,12 +152,12 @@ export class BucketChange implements BackupChange {
   async publish(contents?: BackupContents): Promise<void> {
     const { url } = this.#backup.bucket;
     const publication = await this.#publishNext(this.#finalList(contents));
-    const missing = await sweep(publication, this.#backup).catch((cause: unknown) => {
+    const swept = await this.#sweep(publication).catch((cause: unknown) => {
       if (!(cause instanceof BucketError)) throw cause;
       const message = `the backup is complete, but replaced objects, which may have erased values, stay until the next run: ${cause.message}`;
       throw new BackupError('unwritable-file', message, { path: url, cause });
     });
-    this.#reportDamage(missing);
+    this.#reportDamage(swept);
   }
 
   /**
@@ -177,12 +195,18 @@ export class BucketChange implements BackupChange {
     return newName;
   }
 
-  #reportDamage(missing: readonly string[]): void {
+  async #sweep(publication: Publication): Promise<Swept> {
+    const swept = await sweep(publication, this.#backup);
+    // The sweep does not read spare copies.
+    if (this.#repairs) await mapAtOnce(swept.named.pages, requestsMax, (page) => mendPage(page, this.#backup));
+    return swept;
+  }
+
+  #reportDamage({ named, missing }: Swept): void {
     const { bucket } = this.#backup;
-    const named = namedKeys(this.#newest);
     // A repair has its own report of the objects that it has read.
     const found = this.#repairs ? missing.filter((key) => !this.#damaged.has(key)) : [...missing, ...this.#damaged];
-    const [first, ...others] = new Set(found.filter((key) => named.has(key)));
+    const [first, ...others] = new Set(found.filter((key) => named.mayName(key)));
     if (first === undefined) return;
     const objects = `${urlOf(bucket, first)} ${others.length > 0 ? `and ${others.length} more are` : 'is'}`;
     const advice = this.#repairs
@@ -226,6 +250,14 @@ export class BucketChange implements BackupChange {
   #upload(name: string, object: FinishedObject): Promise<StoredObject> {
     const { bucket, signal } = this.#backup;
     return uploadObject(bucket, this.#newKey(name, object.checksum), object, { signal });
+  }
+
+  #withPages(name: string, objects: readonly CopyObject[]): Promise<readonly CopyObject[]> {
+    const owner = { number: this.#base.number + 1, name, copies: this.#copies.size };
+    return withPages(objects, owner, this.#backup).catch((error: unknown) => {
+      this.#transfers.fail(error);
+      throw error;
+    });
   }
 
   async #put(name: string, content: Buffer): Promise<string> {

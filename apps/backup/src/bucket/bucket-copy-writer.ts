@@ -1,5 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
-import { type FinishedObject, ObjectWriter, type StoredObject, urlOf } from '@commitlog/bucket';
+import {
+  BucketError,
+  type FinishedObject,
+  isBucketError,
+  ObjectWriter,
+  type StoredObject,
+  urlOf,
+} from '@commitlog/bucket';
 import { LogError, type LogPosition, origin, positionAfter } from '@commitlog/log';
 import { baseOffsetOf, batchBytesMaxLargest, batches, indexOf, nextOffsetOf, termOf } from '@commitlog/record';
 import { batchWithin } from '@commitlog/record/format';
@@ -8,6 +15,8 @@ import type { CheckOptions, CopyWriter, DamagedFile } from '../copy-writer.js';
 import type { BackupBucket } from './backup-bucket.js';
 import { type CopyObject, endOfObjects, type ListedCopy } from './bucket-list.js';
 import { type OnDamage, readCopy } from './copy-reader.js';
+import { isPage } from './keys.js';
+import { readPage } from './pages.js';
 import type { Transfers } from './transfers.js';
 
 /** What a writer needs of its run. */
@@ -16,6 +25,8 @@ export interface WriterComponents {
   readonly transfers: Transfers;
   /** Stores an object under a new key, and reads it back. */
   readonly upload: (object: FinishedObject) => Promise<StoredObject>;
+  /** Moves the older ones of many objects into pages. */
+  readonly withPages: (objects: readonly CopyObject[]) => Promise<readonly CopyObject[]>;
   /** Receives each state of the copy that a list may have. */
   readonly save: (copy: ListedCopy) => Promise<void>;
   readonly onDamage: OnDamage;
@@ -88,19 +99,25 @@ export class BucketCopyWriter implements CopyWriter {
     if (index >= this.tail.index) return;
     if (this.#unwritten.bytes > 0) this.#unwritten.finish();
     await this.#uploaded;
-    this.#objects = this.#objects.slice(0, this.#countThrough(index));
+    this.#objects = (await this.#splitAfter(index)).before;
     this.tail = endOfObjects(this.#stored);
     for (const [start, { lastIndex }] of this.#summaries) if (lastIndex > index) this.#summaries.delete(start);
   }
 
   async trimThrough(position: LogPosition): Promise<void> {
     await this.#uploaded;
-    this.#objects = this.#objects.slice(this.#countThrough(position.index));
+    this.#objects = (await this.#splitAfter(position.index)).after;
     this.start = position;
   }
 
   /** See `BackupChange.trim`. It writes the rest of the first object again. */
   async trimBefore(offset: number): Promise<void> {
+    const cut = this.#objects.find(({ end }) => end.nextOffset > offset);
+    this.#objects = await this.#unpackedAt(cut?.end.index ?? Infinity).catch((error: unknown) => {
+      // The read below reports a lost page.
+      if (isBucketError(error, 'missing', 'damaged')) return this.#objects;
+      throw error;
+    });
     const lastRemoved = this.#objects.findLast(({ end }) => end.nextOffset <= offset);
     if (lastRemoved !== undefined) await this.trimThrough(lastRemoved.end);
     const [first, ...later] = this.#objects;
@@ -128,7 +145,7 @@ export class BucketCopyWriter implements CopyWriter {
 
   async summary(start: LogPosition, { readsAll }: CheckOptions): Promise<CopySummary> {
     if (readsAll || !this.#summaries.has(start.index)) {
-      const copy = { start, objects: this.#objects.slice(this.#countThrough(start.index)) };
+      const copy = { start, objects: (await this.#splitAfter(start.index)).after };
       const entries = readCopy(copy, this.#with.onDamage, this.#with.backup);
       this.#summaries.set(start.index, await summaryOf({ start, end: this.tail, entries }));
     }
@@ -149,7 +166,9 @@ export class BucketCopyWriter implements CopyWriter {
 
   async close({ isUsable }: { readonly isUsable: boolean }): Promise<void> {
     await this.#uploaded;
-    if (isUsable && this.#isSynced) await this.#with.save(this.#stored);
+    if (!isUsable || !this.#isSynced) return;
+    this.#objects = await this.#with.withPages(this.#objects);
+    await this.#with.save(this.#stored);
   }
 
   get #stored(): ListedCopy {
@@ -180,6 +199,7 @@ export class BucketCopyWriter implements CopyWriter {
     let { bytes } = this.#unwritten;
     for (const object of this.#objects.toReversed()) {
       if (object.end.index <= this.#sealed.index) break;
+      if (isPage(object.key)) break;
       if (object.bytes > 2 * bytes || object.bytes + bytes > this.#with.backup.limits.objectBytes) break;
       small.unshift(object);
       bytes += object.bytes;
@@ -203,7 +223,9 @@ export class BucketCopyWriter implements CopyWriter {
 
   async #appendInOrder(upload: Promise<{ readonly object: CopyObject; readonly replaced: number }>): Promise<void> {
     const [{ object, replaced }] = await Promise.all([upload, this.#uploaded]);
-    this.#objects = this.#objects.toSpliced(this.#objects.length - replaced, replaced, object);
+    this.#objects = await this.#with.withPages(
+      this.#objects.toSpliced(this.#objects.length - replaced, replaced, object),
+    );
     // A part of a compacted copy is of no use to a later run.
     if (!this.#isCompacted) await this.#with.save(this.#stored);
   }
@@ -225,8 +247,10 @@ export class BucketCopyWriter implements CopyWriter {
 
   /** Two logs with the same entry at one position have the same entries before it (Raft, §5.3). */
   async #mend(object: CopyObject, fetch: Parameters<DamagedFile['mend']>[0]): Promise<void> {
-    const at = this.#objects.indexOf(object);
-    const start = endOfObjects(this.#stored, at);
+    await this.#uploaded;
+    const objects = isPage(object.key) ? this.#objects : await this.#unpackedAt(object.end.index);
+    const at = objects.findIndex(({ key }) => key === object.key);
+    const start = endOfObjects({ start: this.start, objects }, at);
     const part = new BucketCopyWriter({ start, objects: [] }, { ...this.#with, save: async () => {} });
     try {
       for await (const entry of fetch(start, object.end.index)) {
@@ -239,15 +263,28 @@ export class BucketCopyWriter implements CopyWriter {
     if (!isDeepStrictEqual(part.tail, object.end)) {
       throw new LogError('mend', `the fetched entries are not those of ${object.key}`);
     }
-    this.#objects = this.#objects.toSpliced(at, 1, ...part.#objects);
+    this.#objects = objects.toSpliced(at, 1, ...part.#objects);
     await this.#with.save(this.#stored);
   }
 
-  /** The number of objects up to an index, at which one of them must end. */
-  #countThrough(index: number): number {
-    const count = this.#objects.findIndex(({ end }) => end.index === index) + 1;
-    if (count === 0 && index !== this.start.index) throw new RangeError(`expected an object to end at index ${index}`);
-    return count;
+  /** Divides the objects at an index, at which one of them must end. */
+  async #splitAfter(index: number): Promise<Record<'before' | 'after', readonly CopyObject[]>> {
+    const endsThere = ({ end }: CopyObject): boolean => end.index === index;
+    if (index === this.start.index) return { before: [], after: this.#objects };
+    const objects = this.#objects.some(endsThere) ? this.#objects : await this.#unpackedAt(index);
+    const count = objects.findIndex(endsThere) + 1;
+    if (count === 0) throw new RangeError(`expected an object to end at index ${index}`);
+    return { before: objects.slice(0, count), after: objects.slice(count) };
+  }
+
+  /** The objects, with the page that covers an entry replaced by those that it names. */
+  async #unpackedAt(index: number): Promise<readonly CopyObject[]> {
+    const objects = this.#objects;
+    const at = objects.findIndex(({ end }) => end.index >= index);
+    if (at < 0 || !isPage(objects[at]!.key)) return objects;
+    const named = await readPage(objects[at]!.key, this.#with.backup);
+    if (named instanceof BucketError) throw named;
+    return objects.toSpliced(at, 1, ...named);
   }
 }
 

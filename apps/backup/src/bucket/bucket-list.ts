@@ -4,6 +4,7 @@ import type { LogPosition } from '@commitlog/log';
 import { directoriesOf, type StoredContents } from '../backup-contents.js';
 import { copyNamed } from '../backup-place.js';
 import type { CopySummary } from '../compacted-copy.js';
+import { isPage } from './keys.js';
 
 /** Everything that a backup in a bucket has. The list with the highest number is the valid one. */
 export interface BucketList {
@@ -32,18 +33,22 @@ export interface ListedCopy {
   readonly objects: readonly CopyObject[];
 }
 
-/** Has the entries from the end of the previous object to its own. */
+/** Has the entries from the end of the previous object to its own, or is a page that names them. */
 export interface CopyObject extends StoredObject {
   readonly end: LogPosition;
+  /** Only for a page: the number of its objects. `bytes` is then their size. */
+  readonly count?: number;
 }
 
 /** The state before the first run. It is never stored. */
 export const emptyList: BucketList = { number: 0, run: '', copies: {}, progress: {}, kept: {}, setAside: {} };
 
-const version = 1;
+/** A release that knows no pages must refuse them, or it would delete their objects. */
+const versions = { plain: 1, paged: 2 } as const;
 
 /** @throws BucketError `unsupported` if the list is too large to be read again */
 export function encodeList(list: BucketList, url: string): Buffer {
+  const version = listedKeys(list).some(isPage) ? versions.paged : versions.plain;
   const fields = JSON.stringify({ version, ...list }).slice(1);
   const content = Buffer.from(`{"checksum":${crc32(fields)},${fields}`);
   if (content.length < contentBytesMax) return content;
@@ -58,21 +63,22 @@ export function decodeList(content: Buffer, number: number, url: string): Bucket
   }
   const stored = JSON.parse(content.toString()) as BucketList & { checksum: number; version: number };
   const { checksum: _, version: found, ...list } = stored;
-  if (found !== version) {
-    throw new BucketError('unsupported', url, `expected format version ${version}, found ${found}: upgrade Commitlog`);
+  if (found !== versions.plain && found !== versions.paged) {
+    throw new BucketError('unsupported', url, `expected format version 1 or 2, found ${found}: upgrade Commitlog`);
   }
   if (list.number !== number) throw new BucketError('damaged', url, `expected list ${number}, found ${list.number}`);
   return list;
 }
 
-/** The keys of all objects that must stay. */
-export function namedKeys({ copies, progress, kept, setAside }: BucketList): Set<string> {
-  return new Set([
+/** The keys that a list has itself. `NamedObjects` adds those in its pages. */
+export function listedKeys({ copies, progress, kept, setAside }: BucketList): string[] {
+  const keys = new Set([
     ...Object.values(copies).flatMap(keysOf),
     ...Object.values(progress).flatMap(keysOf),
     ...Object.values(kept),
     ...Object.values(setAside).flat(),
   ]);
+  return [...keys];
 }
 
 /** The names of the copies that a restore reads, in its order. */

@@ -26,10 +26,12 @@ import { BackupError, backupError } from '../errors.js';
 import { changedError } from '../log-copy.js';
 import { type BackupBucket, type BucketLimits, defaultLimits } from './backup-bucket.js';
 import { BucketChange } from './bucket-change.js';
-import { type BucketList, endOfObjects, type ListedCopy, namedKeys, usedCopies } from './bucket-list.js';
+import { type BucketList, endOfObjects, type ListedCopy, usedCopies } from './bucket-list.js';
 import { CopyReader, type OnDamage } from './copy-reader.js';
-import { listKeys, newestNumber } from './keys.js';
+import { isPage, listKeys, newestNumber } from './keys.js';
+import { NamedObjects } from './named-objects.js';
 import { type FoundList, readNewestList } from './newest-list.js';
+import { checkSpare } from './pages.js';
 
 export interface BucketPlaceSettings {
   /** Aborts all requests. */
@@ -53,6 +55,8 @@ export class BucketPlace implements BackupPlace {
   #found: Promise<FoundList> | undefined;
   #reader: CopyReader | undefined;
   #change: BucketChange | undefined;
+  /** The objects of a list that another run has published since `#found`. */
+  #newer: { readonly number: number; readonly named: NamedObjects } | undefined;
 
   /** @param components the bucket must have retries */
   constructor(settings: BucketPlaceSettings, components: BucketComponents & { readonly bucket: Bucket }) {
@@ -154,7 +158,12 @@ export class BucketPlace implements BackupPlace {
       read.bytes += entry.length;
       progress(read.bytes, allBytes);
     }
-    return { isSound: findings.length === 0, findings, segments: listed.objects.length, ...read };
+    for (const { key } of listed.objects.filter((object) => isPage(object.key))) {
+      const error = await this.#checkSpare(key, list);
+      if (error !== undefined) report(error);
+    }
+    const segments = listed.objects.reduce((sum, { count = 1 }) => sum + count, 0);
+    return { isSound: findings.length === 0, findings, segments, ...read };
   }
 
   /** A BucketError keeps its class inside `work`, so that no single log is blamed for an outage. */
@@ -163,7 +172,7 @@ export class BucketPlace implements BackupPlace {
     try {
       const { list: base } = await this.#find();
       await this.#requireChangeable(options);
-      this.#change = new BucketChange({ base, ...options }, this.#backup);
+      this.#change = await BucketChange.create({ base, ...options }, this.#backup);
       return await work(this.#change).catch(async (error: unknown) => {
         if (isBucketError(error, 'missing')) await this.#change?.requireNewest();
         throw error;
@@ -212,8 +221,24 @@ export class BucketPlace implements BackupPlace {
 
   /** Readers take no lock, so a run may delete an object that they still need. */
   async #isReplaced(key: string, { number }: BucketList): Promise<boolean> {
-    if ((await newestNumber(this.#backup)) <= number) return false;
-    return !namedKeys((await readNewestList(this.#backup)).list).has(key);
+    const newest = await newestNumber(this.#backup);
+    if (newest <= number) return false;
+    if (this.#newer?.number !== newest) {
+      const { list } = await readNewestList(this.#backup);
+      this.#newer = { number: list.number, named: await NamedObjects.of(list, this.#backup) };
+    }
+    const { named, number: read } = this.#newer;
+    // Yet another run may have deleted the pages that seem lost.
+    return !named.mayName(key) || (named.lostPages.length > 0 && (await newestNumber(this.#backup)) > read);
+  }
+
+  async #checkSpare(page: string, list: BucketList): Promise<BucketError | undefined> {
+    try {
+      const error = await checkSpare(page, this.#backup);
+      return error === undefined || (await this.#isReplaced(page, list)) ? undefined : error;
+    } catch (error) {
+      throw backupError(error, 'unreadable-file');
+    }
   }
 
   async #current(): Promise<BucketList> {

@@ -2,8 +2,10 @@ import { BucketError, ObjectScan, urlOf } from '@commitlog/bucket';
 import { batchBytesMaxLargest, batches, indexOf } from '@commitlog/record';
 import type { BackupBucket } from './backup-bucket.js';
 import { type CopyObject, endOfObjects, type ListedCopy } from './bucket-list.js';
+import { isPage } from './keys.js';
+import { readPage } from './pages.js';
 
-/** Called once for each damaged object, after its intact entries. It may throw to end the read. */
+/** Called once for each damaged object or lost page, after its intact entries. It may throw. */
 export type OnDamage = (object: CopyObject, error: BucketError) => void | Promise<void>;
 
 /** Reads copies. Its read-ahead continues into the next copies, because most logs are small. */
@@ -14,7 +16,7 @@ export class CopyReader {
 
   /** @param copies in the order in which they will probably be read */
   constructor(copies: readonly ListedCopy[], backup: BackupBucket) {
-    const objects = copies.flatMap((copy) => copy.objects);
+    const objects = copies.flatMap((copy) => copy.objects).filter(({ key }) => !isPage(key));
     this.#backup = backup;
     this.#scan = new ObjectScan(backup.bucket, objects, {
       signal: backup.signal,
@@ -27,6 +29,12 @@ export class CopyReader {
   async *entriesOf(copy: ListedCopy, onDamage: OnDamage): AsyncGenerator<Buffer, void> {
     for (const [at, object] of copy.objects.entries()) {
       const before = endOfObjects(copy, at);
+      if (isPage(object.key)) {
+        const objects = await readPage(object.key, this.#backup);
+        if (objects instanceof BucketError) await onDamage(object, objects);
+        else yield* readCopy({ start: before, objects }, onDamage, this.#backup);
+        continue;
+      }
       const errors: BucketError[] = [];
       let unread = object.end.index - before.index;
       const slices = this.#scan.read(this.#positions.get(object.key)!, { onDamage: (error) => errors.push(error) });

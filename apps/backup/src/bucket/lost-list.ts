@@ -4,8 +4,9 @@ import { type LogPosition, positionAfter } from '@commitlog/log';
 import { baseOffsetOf, batchBytesMaxLargest, batches, indexOf } from '@commitlog/record';
 import { copyNamed, onlyCopy } from '../backup-place.js';
 import type { BackupBucket } from './backup-bucket.js';
-import { type BucketList, type CopyObject, emptyList, namedKeys } from './bucket-list.js';
+import { type BucketList, type CopyObject, emptyList } from './bucket-list.js';
 import type { DataObject } from './keys.js';
+import { NamedObjects } from './named-objects.js';
 
 interface LostList {
   readonly number: number;
@@ -35,9 +36,9 @@ export async function replaceLostList(
 ): Promise<BucketList> {
   const hasLogs = previous?.contents !== undefined && previous.contents.logs.length > 0;
   const list = hasLogs ? previous : { ...emptyList, copies: chained(await extentsOf(objects, backup)) };
-  const named = namedKeys(list);
+  const named = await NamedObjects.of(list, backup);
   const unused: Record<string, string[]> = {};
-  for (const { key, owner } of objects.filter((object) => !named.has(object.key))) {
+  for (const { key, owner } of objects.filter((object) => !named.mayName(object.key))) {
     const name = `damaged/${number}-${owner}`;
     unused[name] ??= [];
     unused[name].push(key);

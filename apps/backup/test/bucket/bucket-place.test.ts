@@ -1,7 +1,10 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
+import { SimulatedBucket } from '@commitlog/bucket/simulated';
+import { origin, positionAfter } from '@commitlog/log';
 import { stampBatch } from '@commitlog/record';
 import { mapAtOnce } from '@commitlog/runtime';
+import { SeededRandom } from '@commitlog/simulation';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { BucketWorld, type ChangeSettings, type Command } from '../../sim/bucket-world.js';
 import {
@@ -20,6 +23,8 @@ import {
 } from '../../sim/model.js';
 import { completeRun } from '../../sim/scenarios.js';
 import type { BackupChange } from '../../src/backup-place.js';
+import { defaultLimits } from '../../src/bucket/backup-bucket.js';
+import { withPages } from '../../src/bucket/pages.js';
 import { encodeHead, summaryOf } from '../../src/compacted-copy.js';
 import type { CopyWriter } from '../../src/copy-writer.js';
 
@@ -40,6 +45,18 @@ function run(work: (change: BackupChange) => Promise<unknown>, settings?: Change
 function write(work: (writer: CopyWriter) => Promise<void>, settings?: ChangeSettings) {
   return run((change) => withWriter(change, 'log', work), { ...settings, isOneLog: true });
 }
+
+const mendWith = (term: number) => async (writer: CopyWriter) => {
+  for (const file of await writer.damage({ readsAll: true, signal: new AbortController().signal })) {
+    await file.mend(async function* (before, lastIndex) {
+      for (let offset = before.index; offset < lastIndex; offset += 1) {
+        const entry = entryAt(offset);
+        stampBatch(entry, { index: offset + 1, term, baseOffset: offset, appendTime: offset });
+        yield entry;
+      }
+    });
+  }
+};
 
 describe('costs', () => {
   const namesOf = (length: number) => Array.from({ length }, (_, number) => `n${number}`);
@@ -139,18 +156,6 @@ describe('a copy', () => {
 });
 
 describe('damage', () => {
-  const mendWith = (term: number) => async (writer: CopyWriter) => {
-    for (const file of await writer.damage({ readsAll: true, signal: new AbortController().signal })) {
-      await file.mend(async function* (before, lastIndex) {
-        for (let offset = before.index; offset < lastIndex; offset += 1) {
-          const entry = entryAt(offset);
-          stampBatch(entry, { index: offset + 1, term, baseOffset: offset, appendTime: offset });
-          yield entry;
-        }
-      });
-    }
-  };
-
   it.each([
     ['damaged', damage],
     ['missing', (key: string) => world.objects.delete(key)],
@@ -227,6 +232,109 @@ describe('damage', () => {
   });
 });
 
+describe('pages', () => {
+  const limits = { objectBytes: 1, pageObjects: 4 };
+  const list = () => JSON.parse(`${world.objects.get(world.keysWith('lists/').at(-1)!)}`);
+  const counts = (): number[] => list().copies.log.objects.map(({ count = 0 }) => count);
+  const pages = () => world.keysWith('.page').filter((key) => key.endsWith('.page'));
+  const records = () => world.keysWith('data/').filter((key) => !key.includes('.page'));
+  const findings = async () => (await place().verify('log', () => {})).findings;
+
+  it('keep the list short, and change its version only when it has one', async () => {
+    await write((writer) => extend(writer, 4), { limits });
+    expect(list().version).toBe(1);
+    for (const end of [5, 9, 20]) await write((writer) => extend(writer, end), { limits });
+    expect([list().version, counts(), pages().length]).toEqual([2, [4, 4, 4, 4, 2, 0, 0], 5]);
+    expect(await entriesIn(place(), 'log')).toEqual(entriesUpTo(20));
+    expect(await place().verify('log', () => {})).toMatchObject({ isSound: true, segments: 20, records: 20 });
+  });
+
+  it('take the objects of a list from before pages, also of an unused copy', async () => {
+    await write((writer) => extend(writer, 10), { limits: { objectBytes: 1 } });
+    await run(async () => {}, { limits, isOneLog: true });
+    expect(counts()).toEqual([4, 4, 0, 0]);
+    expect(await entriesIn(place(), 'log')).toEqual(entriesUpTo(10));
+  });
+
+  it('begin earlier if many copies share the list', async () => {
+    const objects = Array.from({ length: 40 }, (_, at) => ({ key: `${at}`, bytes: 1, checksum: '', end: origin }));
+    const components = { clock: world.clock, random: new SeededRandom(1) };
+    const bucket = new SimulatedBucket({}, components);
+    const backup = { ...components, bucket, signal: undefined, hasConditionalWrites: true, limits: defaultLimits };
+    const lengthWith = async (copies: number) =>
+      (await withPages(objects, { number: 1, name: 'a', copies }, backup)).length;
+    expect([await lengthWith(100), await lengthWith(10_000)]).toEqual([40, 17]);
+  });
+
+  it('are read only when a reader reaches them', async () => {
+    await write((writer) => extend(writer, 20), { limits });
+    const reader = world.command();
+    const { entries } = (await reader.place.read('log'))!;
+    for await (const _ of entries) break;
+    expect(reader.requests.filter(({ key }) => key.includes('.page'))).toHaveLength(1);
+  });
+
+  it('can be cut at any of their objects', async () => {
+    await write((writer) => extend(writer, 20), { limits });
+    const work = async (writer: CopyWriter) => {
+      await writer.truncateAfter(14);
+      await writer.trimThrough(positionAfter(entryAt(4)));
+      await writer.sync();
+    };
+    await write(work, { limits });
+    expect(await entriesIn(place(), 'log')).toEqual(entriesUpTo(14).slice(5));
+    expect(records()).toHaveLength(9);
+  });
+
+  it('are trimmed without a copy of the objects that stay', async () => {
+    await write((writer) => extend(writer, 20), { limits });
+    const before = records();
+    await run((change) => change.trim('log', 6), { limits, isOneLog: true });
+    expect(await entriesIn(place(), 'log')).toEqual(entriesUpTo(20).slice(6));
+    expect(records().map((key) => before.includes(key))).toEqual(Array(14).fill(true));
+  });
+
+  it('name a missing object, which a repair replaces', async () => {
+    await write((writer) => extend(writer, 10), { limits });
+    const key = records()[3]!;
+    world.objects.delete(key);
+    await expect(write((writer) => extend(writer, 11), { limits })).rejects.toThrow(`${key} is missing`);
+    await write(mendWith(1), { limits, repairs: true });
+    expect(await entriesIn(place(), 'log')).toEqual(entriesUpTo(11));
+  });
+
+  it.each([
+    ['a damaged page', (key: string) => damage(key), false],
+    ['a missing spare copy', (key: string) => world.objects.delete(`${key}.copy`), false],
+    ['a damaged spare copy', (key: string) => damage(`${key}.copy`), true],
+  ])('survive and mend %s', async (_, harm, repairs) => {
+    await write((writer) => extend(writer, 10), { limits });
+    harm(pages()[0]!);
+    expect(await entriesIn(place(), 'log')).toEqual(entriesUpTo(10));
+    expect(await findings()).toHaveLength(1);
+    await write((writer) => extend(writer, 10), { limits, repairs });
+    expect(await findings()).toEqual([]);
+  });
+
+  it('leave a gap if both copies are lost, which a repair fills', async () => {
+    await write((writer) => extend(writer, 10), { limits });
+    for (const key of world.keysWith(list().copies.log.objects[0].key)) world.objects.delete(key);
+    expect(await entriesIn(place(), 'log')).toEqual(entriesUpTo(10).slice(4));
+    expect(await findings()).toMatchObject([{ message: expect.stringContaining('.page') }]);
+    await write(mendWith(1), { limits, repairs: true });
+    expect(await entriesIn(place(), 'log')).toEqual(entriesUpTo(10));
+    expect(records()).toHaveLength(10);
+  });
+
+  it('keep their objects while they are set aside', async () => {
+    await run((change) => withWriter(change, 'logs/a', (writer) => extend(writer, 10)), { limits });
+    await run((change) => change.setAside('logs/a'), { limits });
+    expect([list().version, records().length]).toEqual([2, 10]);
+    await run((change) => change.remove(Object.keys(list().setAside)[0]!), { limits });
+    expect([list().version, world.keysWith('data/')]).toEqual([1, []]);
+  });
+});
+
 describe('the bucket', () => {
   it('deletes the lists that it forgets, and leaves other keys alone', async () => {
     const foreign = ['data/lists/000000000001.json', 'data/000000000001-notes', 'lists/lists/000000000009.json'];
@@ -263,7 +371,7 @@ describe('the bucket', () => {
   it('is refused with another kind of backup, or a newer format', async () => {
     await completeRun(world);
     await expect(write((writer) => extend(writer, 1))).rejects.toThrow('is the backup of a cluster');
-    world.objects.set('lists/000000000009.json', Buffer.from(`{"checksum":${crc32('"version":2}')},"version":2}`));
+    world.objects.set('lists/000000000009.json', Buffer.from(`{"checksum":${crc32('"version":3}')},"version":3}`));
     await expect(backUp(world, place(), { repairs: true })).rejects.toThrow('upgrade Commitlog');
   });
 });
