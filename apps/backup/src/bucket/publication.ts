@@ -46,7 +46,7 @@ export async function publishList(draft: BucketList, backup: BackupBucket): Prom
 
 /**
  * Takes the place of a conditional write. Of two runs that store a claim and then list all claims,
- * at least one sees the other. The claim of a killed run blocks nothing: the next takes a higher one.
+ * at least one sees the other. The claim of a killed run only costs a number.
  *
  * @returns a number under which no other run stores a list
  */

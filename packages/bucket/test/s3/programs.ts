@@ -1,4 +1,4 @@
-/** Installs the S3 servers once, next to the tools of the harness, which a package cannot import. */
+/** Installs the S3 servers once, next to the harness's tools, which a package cannot import. */
 import { execFile, spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
