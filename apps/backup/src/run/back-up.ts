@@ -93,12 +93,7 @@ async function kindOf(
   // `default` has the same id in every cluster.
   if (name === 'default') return { logId: undefined };
   const log = client.log(name);
-  const { logId, isCompacted } = await identify(log, signal).finally(() => log.close());
-  if (logId === undefined) {
-    for await (const first of client.logs.list({ prefix: name, partitioned: true })) {
-      if (first.name === name) return { why: 'has partitions' };
-      break;
-    }
-  }
+  const { logId, isCompacted, isPartitioned } = await identify(log, signal).finally(() => log.close());
+  if (isPartitioned) return { why: 'has partitions' };
   return isCompacted ? { why: 'is compacted' } : { logId };
 }

@@ -11,10 +11,11 @@ import { BrokenOff } from './backup-log.js';
 export async function identify(
   log: Commitlog,
   signal: AbortSignal,
-): Promise<{ readonly logId?: string | undefined; readonly isCompacted: boolean }> {
+): Promise<{ readonly logId?: string | undefined; readonly isCompacted: boolean; readonly isPartitioned: boolean }> {
   const reading = log.read({ from: 'end', consistency: 'committed', forkSource: true, signal });
   for await (const _ of reading.batches()) break;
-  return { logId: reading.logId, isCompacted: reading.compaction !== undefined };
+  const { logId, compaction, isPartitioned = false } = reading;
+  return { logId, isCompacted: compaction !== undefined, isPartitioned };
 }
 
 /**

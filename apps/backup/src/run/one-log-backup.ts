@@ -1,8 +1,8 @@
 import type { Commitlog, LogDescription } from '@commitlog/client';
-import { hasErrorCode, untilAborted } from '@commitlog/runtime';
+import { untilAborted } from '@commitlog/runtime';
 import { type BackedUpLog, type BackupContents, onlyDirectory } from '../backup-contents.js';
 import { type BackupChange, type BackupPlace, type OpenBackup, onlyCopy } from '../backup-place.js';
-import { BackupError, isUnreached } from '../errors.js';
+import { BackupError, isExpected, isUnreached } from '../errors.js';
 import { damageOf } from '../points.js';
 import { BackupLog, type Update, type UpdateOptions } from './backup-log.js';
 import type { RunOptions } from './cluster-backup.js';
@@ -79,8 +79,8 @@ async function describe({ logs }: Commitlog, { name, logId, onWarning }: Options
     // The log with exactly this name comes first.
     for await (const log of logs.list({ prefix: name, forkSources: true })) return log.id === logId ? log : undefined;
   } catch (error) {
-    if (!isUnreached(error) && !hasErrorCode(error, 'UNSUPPORTED')) throw error;
-    onWarning(`the settings of "${name}" are not updated in the backup: ${(error as Error).message}`);
+    if (!isExpected(error)) throw error;
+    onWarning(`the settings of "${name}" are not updated in the backup: ${error.message}`);
   }
   return undefined;
 }

@@ -66,7 +66,8 @@ times. The command says what may be lost. To put one log back into a running clu
 
 Examples:
   commitlog restore /backup/cluster /var/lib/commitlog/data --node-id n1
-  commitlog restore s3://acme/cluster /var/lib/commitlog/data --node-id n1 --at 2h
+  commitlog restore s3://acme/cluster /var/lib/commitlog/data --node-id n1
+  commitlog restore /backup/cluster /var/lib/commitlog/data --node-id n1 --at 2027-01-04T14:00Z
   commitlog restore /var/lib/commitlog/old /mnt/n2/data /mnt/n3/data /var/lib/commitlog/data --node-id n1`,
     )
     .action((directories: string[], options: RestoreOptions) => restore(directories, options, invocation));

@@ -143,7 +143,10 @@ it('names each directory with erased values of a restored log, until it is delet
 
   // As after the run of an earlier release.
   const list = join(dir, 'backup/BACKUP.json');
-  await writeFile(list, (await readFile(list, 'utf8')).replaceAll(/"(checksum|earlierCopies)"/g, '"unknown"'));
+  await writeFile(
+    list,
+    (await readFile(list, 'utf8')).replaceAll(/"(checksum|earlierCopies|pointsSinceMs)"/g, '"unknown"'),
+  );
   expect(await named()).toEqual([former]);
   for (const name of await readdir(join(dir, 'backup'))) {
     if (name.startsWith('BACKUP-')) await rm(join(dir, 'backup', name));

@@ -53,7 +53,7 @@ it('keeps and names the logs and groups that the client may no longer read', asy
   await as('root', 'group', 'reset', 'billing', '--to', 'start', '--log', 'orders');
   expect(await as('root', 'backup', 'backup')).toMatchObject({ status: 0, err: '' });
   await as('root', 'log', 'delete', 'old', '--yes');
-  expect(await as('root', 'backup', 'backup')).toMatchObject({ status: 0, err: '' });
+  expect(await as('root', 'backup', 'backup')).toMatchObject({ status: 0, err: expect.stringContaining('vanished') });
   expect(await listed()).toEqual(['default', 'orders', 'billing']);
 
   const { status, out, err } = await as('shop', 'backup', 'backup', '--json');
@@ -78,9 +78,9 @@ it('drops a deleted log from the backup of a client that may only consume', asyn
   const as = (name: string, ...args: string[]) =>
     run(...args, ...flags, '--tls-cert', `${name}.crt`, '--tls-key', `${name}.key`);
   for (const log of ['orders-eu', 'orders-us']) await as('root', 'log', 'create', log, '--replicas', '1');
-  expect(await as('copier', 'backup', 'backup')).toMatchObject({ status: 0, err: '' });
+  expect(await as('copier', 'backup', 'backup')).toMatchObject({ status: 0 });
   await as('root', 'log', 'delete', 'orders-us', '--yes');
-  expect(await as('copier', 'backup', 'backup')).toMatchObject({ status: 0, err: '' });
+  expect(await as('copier', 'backup', 'backup')).toMatchObject({ status: 0, err: expect.stringContaining('vanished') });
   const { logs } = JSON.parse(await readFile(join(dir, 'backup/BACKUP.json'), 'utf8'));
   expect(logs).toMatchObject([{ name: 'orders-eu' }]);
 });

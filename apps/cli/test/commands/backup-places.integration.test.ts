@@ -18,7 +18,7 @@ const wordsOf = async (node: ConnectedNode, log: string): Promise<string> =>
 const listing = (fields: object): unknown => expect.arrayContaining([expect.objectContaining(fields)]);
 
 describe.each(['directory', 'bucket'])('a backup in a %s', (kind) => {
-  it('adds new records, and restores trimmed ones, partitions and cursors', async () => {
+  it('adds new records, and restores the remaining ones, partitions and cursors', async () => {
     const { client, place, json, append, restored } = await withPlace(kind);
     await client.logs.create('orders');
     await json('log create clicks --partitions 2');
@@ -38,7 +38,7 @@ describe.each(['directory', 'bucket'])('a backup in a %s', (kind) => {
     expect(await json('log verify PLACE')).toMatchObject({ dir: place, records: 5, unusedCopies: [] });
 
     const node = await restored();
-    expect(await wordsOf(node, 'orders')).toBe('tea milk bread');
+    expect(await wordsOf(node, 'orders')).toBe('milk bread');
     expect((await node.client.groups.describe('billing')).logs).toMatchObject([{ cursor: 2 }]);
     const { out } = await typed(['consume', '--log', 'clicks', '--from', 'start'], node);
     expect(out).toBe('left\nright\n');
@@ -104,8 +104,8 @@ describe.each(['directory', 'bucket'])('a backup in a %s', (kind) => {
       status: 1,
       err: expect.stringContaining('no longer has'),
     });
-    expect(await run('restore PLACE new --node-id n1')).toMatchObject({ status: 1 });
-    expect(await json('restore PLACE new --node-id n1 --skip-damaged')).toMatchObject({
+    expect(await run('restore PLACE new --node-id n1 --all-records')).toMatchObject({ status: 1 });
+    expect(await json('restore PLACE new --node-id n1 --all-records --skip-damaged')).toMatchObject({
       logs: listing({ log: 'other', records: 1 }),
       lost: listing({ log: 'orders' }),
     });
@@ -220,9 +220,9 @@ describe.each(['backup PLACE', 'log verify PLACE', 'restore PLACE new --node-id 
 });
 
 it.each([
-  { fault: 'deny', status: 2 },
-  { fault: 'hang', status: 130 },
-] as const)('says how to repeat a restore that ends with $status while it writes', async ({ fault, status }) => {
+  { fault: 'deny', status: 2, isLeft: false },
+  { fault: 'hang', status: 130, isLeft: true },
+] as const)('removes or names the directory of a restore that ends with $status', async ({ fault, status, isLeft }) => {
   const { dir, client, bucket, run, json, append } = await withPlace('bucket');
   await client.logs.create('orders');
   await append('orders', 'tea');
@@ -235,8 +235,9 @@ it.each([
   };
   expect(await run('restore PLACE new --node-id n1', { interruption: stop.signal })).toMatchObject({
     status,
-    err: expect.stringMatching(/new is incomplete: .*Remove the directory, then try again\n$/),
+    err: expect.stringMatching(isLeft ? /new is incomplete: .*Remove the directory, then try again\n$/ : /"deny"/),
   });
+  expect(existsSync(join(dir, 'new'))).toBe(isLeft);
 });
 
 it.each([

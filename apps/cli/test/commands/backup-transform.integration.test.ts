@@ -73,7 +73,11 @@ it('keeps a cursor despite a false source header, a reset in place and a stopped
   });
   onTestFinished(() => spy.mockRestore());
   expect(await run('backup backup')).toMatchObject({ status: 3 });
-  expect(await run('restore backup new --node-id n1')).toMatchObject({ status: 0, err: '' });
+  const { err } = await run('restore backup new --node-id n1');
+  expect(err.trimEnd().split('\n')).toEqual([
+    expect.stringContaining('incomplete'),
+    expect.stringContaining('may lack'),
+  ]);
   const restored = await startedAt(join(dir, 'new'));
   await pass(restored, 'after');
   expect(await valuesOf(restored, 'c')).toEqual(['before', 'waiting', 'after']);

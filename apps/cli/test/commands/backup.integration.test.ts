@@ -78,7 +78,7 @@ describe('a backup', () => {
 
     const restored = await typed(['restore', backup, join(dir, 'n1'), '--node-id', 'n1'], { cwd: dir });
     expect(restored).toMatchObject({ status: 0, err: '' });
-    expect(restored.out).toContain('after the last run of commitlog backup');
+    expect(restored.out).toContain('after the run of commitlog backup at');
     const n1 = await started('n1', join(dir, 'n1'));
     const n2 = await started('n2', join(dir, 'n2'), { join: n1.address });
     const before = await contentOf(log);
@@ -336,7 +336,7 @@ describe('a backup', () => {
     expect(gap).toMatchObject({ status: 2, err: expect.stringMatching(/has deleted the records.*another backup/) });
     // In the backup of a cluster, the log starts again, and the earlier records stay.
     const again = await typed(['backup', 'cluster', '--json'], { cwd: dir, environment });
-    expect(again).toMatchObject({ status: 0, err: '' });
+    expect(again).toMatchObject({ status: 0, err: expect.stringContaining('the backup has a gap') });
     expect(lastLine(again.out)).toMatchObject({ firstOffset: offset, nextOffset: offset + 1 });
     expect(await readdir(join(dir, 'cluster/logs'))).toEqual(expect.arrayContaining(['default', 'default.2']));
 

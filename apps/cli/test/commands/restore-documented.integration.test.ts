@@ -30,7 +30,7 @@ it('the commands of docs/backup.md bring all logs back into the configured data-
   await expect.poll(() => add(`single-${names.length}`, 1), patiently).toMatch(/n[23]/);
   await add('orders', 3);
   const run = async (block: string): Promise<void> => {
-    for (const line of block.split(/(?: &&)?\n/)) {
+    for (const line of block.replace(/(?<=--at )\S+/, new Date().toISOString()).split(/(?: &&)?\n/)) {
       const [program, ...args] = line.split(' ').map((word) => (word.startsWith('/') ? join(root, word) : word));
       if (program === 'mv') {
         await rename(args[0]!, args[1]!);
@@ -53,7 +53,7 @@ it('the commands of docs/backup.md bring all logs back into the configured data-
 
   // The block with `mv` needs the old directory, so it is first.
   const restores = ['mv', 'commitlog restore'].flatMap((start) => blocks.filter((each) => each.startsWith(start)));
-  expect(restores).toHaveLength(3);
+  expect(restores).toHaveLength(4);
   for (const block of restores) {
     await run(block);
     const restored = await startedAt(dataDir);

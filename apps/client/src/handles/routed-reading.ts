@@ -43,6 +43,10 @@ export class RoutedReading<T> implements Reading<T> {
     return this.#only?.trimmedOffset;
   }
 
+  get isPartitioned(): boolean {
+    return this.#partitions !== undefined;
+  }
+
   get lineage(): string | undefined {
     return this.#only?.lineage;
   }

@@ -136,6 +136,9 @@ export interface Reading<T> extends AsyncIterable<LogRecord<T>> {
   /** @internal The start of the log by the last response. 0 from servers of earlier releases. */
   readonly trimmedOffset?: number | undefined;
 
+  /** @internal Whether the first response has shown that the name is that of a partitioned log. */
+  readonly isPartitioned?: boolean;
+
   /** Ends the read. A pending `next()` resolves as done. */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
