@@ -73,10 +73,11 @@ export interface BackupPlace {
   /** All copies except {@link onlyCopy}, including unused ones and those of a running change. */
   copies(): Promise<readonly string[]>;
   /**
+   * @param fromOffset the entries may omit the records before it
    * @returns `undefined` if the copy does not exist
    * @throws LogError if it cannot be opened
    */
-  read(copy: string): Promise<StoredCopy | undefined>;
+  read(copy: string, fromOffset?: number): Promise<StoredCopy | undefined>;
   /** Reads every byte of a copy. The `file` of each finding is relative to the copy. */
   verify(copy: string, progress: (bytes: number, allBytes: number) => void): Promise<Verification>;
   /**

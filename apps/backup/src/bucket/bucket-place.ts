@@ -26,8 +26,8 @@ import { BackupError, backupError } from '../errors.js';
 import { changedError } from '../log-copy.js';
 import { type BackupBucket, type BucketLimits, defaultLimits } from './backup-bucket.js';
 import { BucketChange } from './bucket-change.js';
-import { type BucketList, endOfObjects, type ListedCopy, usedCopies } from './bucket-list.js';
-import { CopyReader, type OnDamage } from './copy-reader.js';
+import { type BucketList, endOfObjects, usedCopies } from './bucket-list.js';
+import { CopyReader, type OnDamage, type WantedCopy } from './copy-reader.js';
 import { isPage, listKeys, newestNumber } from './keys.js';
 import { NamedObjects } from './named-objects.js';
 import { type FoundList, readNewestList } from './newest-list.js';
@@ -41,6 +41,8 @@ export interface BucketPlaceSettings {
   readonly limits?: Partial<BucketLimits>;
 }
 
+type NamedCopy = readonly [name: string, copy: WantedCopy];
+
 /**
  * A backup in a bucket; docs/internals/bucket-backups.md explains its rules. It checks the access
  * at its first use. All reads then use the list of that moment, until a change begins or ends.
@@ -51,6 +53,7 @@ export class BucketPlace implements BackupPlace {
   readonly clock: Clock;
   readonly #backup: BackupBucket;
   readonly #requests: AbortController;
+  readonly #wanted: Map<string, WantedCopy> = new Map();
   #access: Promise<void> | undefined;
   #found: Promise<FoundList> | undefined;
   #reader: CopyReader | undefined;
@@ -131,11 +134,12 @@ export class BucketPlace implements BackupPlace {
     return [...inReadingOrder(list), ...Object.keys(list.setAside)].filter((name) => name !== onlyCopy);
   }
 
-  async read(name: string): Promise<StoredCopy | undefined> {
+  async read(name: string, fromOffset?: number): Promise<StoredCopy | undefined> {
     const { list, isSubstitute = false } = await this.#find();
-    const copy = list.copies[name];
-    if (copy === undefined) return undefined;
-    const entries = { [Symbol.asyncIterator]: () => this.#entriesOf(copy, list, () => {}) };
+    if (!Object.hasOwn(list.copies, name)) return undefined;
+    const copy = { ...list.copies[name]!, fromOffset };
+    this.#want([[name, copy]]);
+    const entries = { [Symbol.asyncIterator]: () => this.#entriesOf([name, copy], list, () => {}) };
     return { start: copy.start, end: endOfObjects(copy), summary: copy.summary, entries, isEndLost: isSubstitute };
   }
 
@@ -145,6 +149,7 @@ export class BucketPlace implements BackupPlace {
     if (listed === undefined) {
       throw new BackupError('wrong-file', `${this.pathOf(name)} has no complete backup`, { path: this.name });
     }
+    if (this.#wanted.get(name) !== listed) this.#want(Object.entries(list.copies));
     const findings: Finding[] = [];
     const report = ({ url, message }: BucketError): void =>
       void findings.push({ severity: 'damage', file: basename(url), message });
@@ -152,7 +157,7 @@ export class BucketPlace implements BackupPlace {
     if (name === onlyCopy && damage !== undefined) report(damage);
     const allBytes = listed.objects.reduce((sum, object) => sum + object.bytes, 0);
     const read = { batches: 0, records: 0, bytes: 0 };
-    for await (const entry of this.#entriesOf(listed, list, (_, error) => report(error))) {
+    for await (const entry of this.#entriesOf([name, listed], list, (_, error) => report(error))) {
       read.batches += 1;
       if (typeOf(entry) === batchTypes.data) read.records += countOf(entry);
       read.bytes += entry.length;
@@ -204,9 +209,16 @@ export class BucketPlace implements BackupPlace {
     await bucket.delete(`${probePrefix}deletion`, { signal });
   }
 
-  async *#entriesOf(copy: ListedCopy, list: BucketList, onDamage: OnDamage): AsyncGenerator<Buffer, void> {
+  /** The read-ahead covers only what callers have asked for, because downloads cost money. */
+  #want(copies: readonly NamedCopy[]): void {
+    for (const [name, copy] of copies) this.#wanted.set(name, copy);
+    this.#reader = undefined;
+  }
+
+  async *#entriesOf([name, copy]: NamedCopy, list: BucketList, onDamage: OnDamage): AsyncGenerator<Buffer, void> {
+    if (this.#wanted.get(name) !== copy) this.#want([[name, copy]]);
     this.#reader ??= new CopyReader(
-      inReadingOrder(list).map((name) => list.copies[name]!),
+      inReadingOrder(list).flatMap((each) => this.#wanted.get(each) ?? []),
       this.#backup,
     );
     try {
@@ -259,6 +271,7 @@ export class BucketPlace implements BackupPlace {
   #forgetList(): void {
     this.#reader?.close();
     this.#reader = undefined;
+    this.#wanted.clear();
     this.#found = undefined;
   }
 }

@@ -8,6 +8,12 @@ import { readPage } from './pages.js';
 /** Called once for each damaged object or lost page, after its intact entries. It may throw. */
 export type OnDamage = (object: CopyObject, error: BucketError) => void | Promise<void>;
 
+/** A copy of which a reader may need only the later records. */
+export interface WantedCopy extends ListedCopy {
+  /** The objects that end before this offset are not downloaded. Default: 0. */
+  readonly fromOffset?: number | undefined;
+}
+
 /** Reads copies. Its read-ahead continues into the next copies, because most logs are small. */
 export class CopyReader {
   readonly #backup: BackupBucket;
@@ -15,8 +21,10 @@ export class CopyReader {
   readonly #positions: ReadonlyMap<string, number>;
 
   /** @param copies in the order in which they will probably be read */
-  constructor(copies: readonly ListedCopy[], backup: BackupBucket) {
-    const objects = copies.flatMap((copy) => copy.objects).filter(({ key }) => !isPage(key));
+  constructor(copies: readonly WantedCopy[], backup: BackupBucket) {
+    const objects = copies.flatMap((copy) =>
+      copy.objects.filter((object) => isWanted(object, copy) && !isPage(object.key)),
+    );
     this.#backup = backup;
     this.#scan = new ObjectScan(backup.bucket, objects, {
       signal: backup.signal,
@@ -26,13 +34,14 @@ export class CopyReader {
   }
 
   /** @throws BucketError if a request fails. An outage is never damage */
-  async *entriesOf(copy: ListedCopy, onDamage: OnDamage): AsyncGenerator<Buffer, void> {
+  async *entriesOf(copy: WantedCopy, onDamage: OnDamage): AsyncGenerator<Buffer, void> {
     for (const [at, object] of copy.objects.entries()) {
+      if (!isWanted(object, copy)) continue;
       const before = endOfObjects(copy, at);
       if (isPage(object.key)) {
         const objects = await readPage(object.key, this.#backup);
         if (objects instanceof BucketError) await onDamage(object, objects);
-        else yield* readCopy({ start: before, objects }, onDamage, this.#backup);
+        else yield* readCopy({ start: before, objects, fromOffset: copy.fromOffset }, onDamage, this.#backup);
         continue;
       }
       const errors: BucketError[] = [];
@@ -59,9 +68,14 @@ export class CopyReader {
   }
 }
 
+/** The objects of a compacted log all end at offset 0. */
+function isWanted({ end }: CopyObject, { fromOffset = 0 }: WantedCopy): boolean {
+  return end.nextOffset === 0 || end.nextOffset > fromOffset;
+}
+
 /** The intact entries of one copy. */
 export async function* readCopy(
-  copy: ListedCopy,
+  copy: WantedCopy,
   onDamage: OnDamage,
   backup: BackupBucket,
 ): AsyncGenerator<Buffer, void> {

@@ -186,8 +186,7 @@ function unlistedLog(directory: string): BackedUpLog {
 
 /** Its records become `default`, unless the selection names the log. */
 async function onlyLogIn(place: BackupPlace, selection: Selection): Promise<FoundBackup> {
-  const stored = await place.read(onlyCopy);
-  if (stored === undefined) throw place.noBackupError();
+  if ((await place.read(onlyCopy)) === undefined) throw place.noBackupError();
   const found = await place.onlyLogContents().catch(damageOf);
   const other = selection.logs?.find((name) => name !== 'default');
   const current = found instanceof BackupError ? undefined : found;
@@ -197,8 +196,9 @@ async function onlyLogIn(place: BackupPlace, selection: Selection): Promise<Foun
   const points = await pointsFrom(place, current, selection.atMs);
   if (other !== undefined) return await clusterAt(points, selection, place);
   const point = current === undefined && selection.atMs === undefined ? undefined : points[0]!;
-  const copy = plainCopyOf(stored, place.name);
   const entry = (await point?.read())?.logs[0];
+  const stored = (await place.read(onlyCopy, selection.allRecords ? 0 : entry?.firstOffset))!;
+  const copy = plainCopyOf(stored, place.name);
   const first: FoundRecords = entry ? plainRecords(entry, copy, extentOf(point!, selection)) : { copies: [copy] };
   return {
     ...{ isOneLog: true, point: point && { name: point.name, timeMs: point.timeMs }, others: [], groups: [] },

@@ -22,7 +22,7 @@ export async function recordsOf(log: BackedUpLog, extent: Extent, place: BackupP
   const copies: BackedUpCopy[] = [];
   try {
     for (const name of directoriesOf(log).map(copyNamed)) {
-      const [stored, path] = [await place.read(name), place.pathOf(name)];
+      const [stored, path] = [await place.read(name, extent.allRecords ? 0 : log.firstOffset), place.pathOf(name)];
       if (stored === undefined) {
         const message = `the backup lacks the records of the log "${log.name}": expected them in ${path}`;
         return { copies: [], unreadable: [new BackupError('wrong-file', message, { path })] };

@@ -211,6 +211,22 @@ it('downloads each object once for a restore', async () => {
   expect(keys.sort()).toEqual([...bucket.objects.keys()].filter((key) => key.startsWith('data/')).sort());
 });
 
+it('downloads neither trimmed records nor other logs', async () => {
+  const { client, append, json, bucket } = await newPlace('bucket', await shared.emptied());
+  for (const log of ['orders', 'other']) await client.logs.create(log);
+  for (const log of ['orders', 'other']) await append(log, 'unwanted unwanted unwanted');
+  await json('backup PLACE');
+  await client.logs.trim('orders', { before: 3 });
+  await append('orders', 'tea');
+  await json('backup PLACE');
+  const getRange = vi.spyOn(bucket, 'getRange');
+
+  expect(rangeOf(await json('restore PLACE new --node-id n1 --log orders'), 'orders')).toEqual([3, 4]);
+
+  const keys = getRange.mock.calls.flatMap(([key, { bytes }]) => (bytes > 1 ? key : []));
+  expect(keys.map((key) => bucket.objects.get(key)!.includes('unwanted'))).toEqual([false]);
+});
+
 /** A directory whose last run had a record that the log has lost since. */
 async function withTrimmedLog(flags = '') {
   const place = await newPlace('directory', await shared.emptied());
