@@ -3,6 +3,8 @@ import type { Buffer } from 'node:buffer';
 export interface RequestOptions {
   /** Rejects the call with the signal's reason. An aborted write may still take effect. */
   readonly signal?: AbortSignal | undefined;
+  /** A read of an object calls it whenever a part of the content arrives, if it can tell. */
+  readonly onBytes?: (() => void) | undefined;
 }
 
 export interface PutOptions extends RequestOptions {

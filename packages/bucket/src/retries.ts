@@ -11,6 +11,7 @@ import {
 } from './bucket.js';
 import { BucketError, isBucketError } from './errors.js';
 import { objectBytesMax } from './limits.js';
+import { readRepeated } from './repeated-read.js';
 import { StallWatch } from './stall-watch.js';
 
 export interface RetrySettings {
@@ -29,6 +30,8 @@ export interface RetrySettings {
   readonly patience?: Patience | undefined;
   /** Called with each other error that is retried, for logs and metrics. */
   readonly onRetry?: ((error: BucketError) => void) | undefined;
+  /** Called whenever a read of an object receives a part of its content. */
+  readonly onBytes?: (() => void) | undefined;
   /** Called every 30 s while calls are waiting and none of them ends. */
   readonly onStall?: ((waitedMs: number) => void) | undefined;
 }
@@ -109,11 +112,11 @@ class RetryingBucket implements Bucket {
   }
 
   get(key: string, { signal }: RequestOptions = {}): Promise<Buffer> {
-    return this.#retry({ key, bytes: objectBytesMax, signal }, (signal) => this.#bucket.get(key, { signal }));
+    return this.#read({ key, bytes: objectBytesMax, signal }, (options) => this.#bucket.get(key, options));
   }
 
   getRange(key: string, range: ByteRange, { signal }: RequestOptions = {}): Promise<Buffer> {
-    return this.#retry({ key, bytes: range.bytes, signal }, (signal) => this.#bucket.getRange(key, range, { signal }));
+    return this.#read({ key, bytes: range.bytes, signal }, (options) => this.#bucket.getRange(key, range, options));
   }
 
   list(options: ListOptions = {}): Promise<Page> {
@@ -132,6 +135,11 @@ class RetryingBucket implements Bucket {
       if (isBucketError(error, 'missing')) return false;
       throw error;
     }
+  }
+
+  #read(request: Request, read: (options: RequestOptions) => Promise<Buffer>): Promise<Buffer> {
+    const { onBytes } = this.#settings;
+    return this.#retry(request, (signal) => readRepeated(read, { signal, onBytes }, this.#clock));
   }
 
   #retry<T>(request: Request, send: Send<T>): Promise<T> {

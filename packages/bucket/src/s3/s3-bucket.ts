@@ -51,19 +51,19 @@ export class S3Bucket implements Bucket {
     );
   }
 
-  async get(key: string, { signal }: RequestOptions = {}): Promise<Buffer> {
+  async get(key: string, { signal, onBytes }: RequestOptions = {}): Promise<Buffer> {
     const input = this.#locate(key);
     return await this.#request('s3:GetObject', key, signal, async (client, { GetObjectCommand }, options) =>
-      bodyOf(await client.send(new GetObjectCommand(input), options), urlOf(this, key)),
+      bodyOf(await client.send(new GetObjectCommand(input), options), urlOf(this, key), onBytes),
     );
   }
 
-  async getRange(key: string, range: ByteRange, { signal }: RequestOptions = {}): Promise<Buffer> {
+  async getRange(key: string, range: ByteRange, { signal, onBytes }: RequestOptions = {}): Promise<Buffer> {
     requireRange(range);
     const input = { ...this.#locate(key), Range: `bytes=${range.at}-${range.at + range.bytes - 1}` };
     return await this.#request('s3:GetObject', key, signal, async (client, { GetObjectCommand }, options) => {
       try {
-        return await bodyOf(await client.send(new GetObjectCommand(input), options), urlOf(this, key), range);
+        return await bodyOf(await client.send(new GetObjectCommand(input), options), urlOf(this, key), onBytes, range);
       } catch (error) {
         // The object ends before the range begins.
         if ((error as Failure).$response?.statusCode === 416) return Buffer.alloc(0);
@@ -179,7 +179,12 @@ async function md5Of(content: Uint8Array): Promise<string> {
   return hash.digest('base64');
 }
 
-async function bodyOf(answer: GetObjectCommandOutput, url: string, range?: ByteRange): Promise<Buffer> {
+async function bodyOf(
+  answer: GetObjectCommandOutput,
+  url: string,
+  onBytes: RequestOptions['onBytes'],
+  range?: ByteRange,
+): Promise<Buffer> {
   const body = answer.Body as Readable;
   if (range !== undefined && !hasRange(answer, range)) {
     body.destroy();
@@ -190,6 +195,7 @@ async function bodyOf(answer: GetObjectCommandOutput, url: string, range?: ByteR
   let bytes = 0;
   // Node.js throws if the connection ends before the body does.
   for await (const chunk of body as AsyncIterable<Buffer>) {
+    onBytes?.();
     bytes += chunk.length;
     if (bytes > bytesMax) throw damagedError(url, `expected at most ${bytesMax} bytes, found more`);
     chunks.push(chunk);

@@ -125,7 +125,9 @@ it('reports a broken body as temporary', async () => {
 it('ends a stalled body and its connection at the deadline', async () => {
   const { clock, components } = simulate();
   // This is more than the sockets buffer, so the callback runs while the client reads the body.
-  const { open, requests } = await mock((response) => response.write(Buffer.alloc(2 ** 24), () => clock.runNext()));
+  const { open, requests } = await mock((response) =>
+    response.write(Buffer.alloc(2 ** 24), () => clock.advance(600_000)),
+  );
   await expect(withRetries(open(), { attempts: 1 }, components).get('a')).rejects.toThrow('no complete answer');
   await expect.poll(() => requests[0]!.socket.destroyed).toBe(true);
 });
