@@ -44,6 +44,11 @@ export function reconnectAfter(delayMs: number): Buffer {
 /** A comment, which clients skip. It shows proxies that the connection is in use. */
 export const keepAlive: Buffer = Buffer.from(':\n');
 
+/** Tells a reader why its records are delayed. A browser may forget an id that an event lacks. */
+export function waitingEvent(reason: string, id: string | undefined): string {
+  return `event: waiting\ndata: ${JSON.stringify({ reason })}\n${id === undefined ? '' : `id: ${id}\n`}\n`;
+}
+
 /** The last event of a reader whose permission has ended. Clients skip unknown events. */
 export function expired(reason: string): string {
   return `event: expired\ndata: ${JSON.stringify({ reason })}\n\n`;

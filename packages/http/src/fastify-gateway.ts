@@ -5,7 +5,7 @@ import { errorCodes, type FastifyInstance, type FastifyReply, type FastifyReques
 import { bodyMsMax } from './body.js';
 import { BrowserLimit } from './browser-limit.js';
 import { StreamError } from './errors.js';
-import { eventHeaders, reconnectAfter, refusal } from './event-stream.js';
+import { eventHeaders, reconnectAfter, refusal, waitingEvent } from './event-stream.js';
 import { HttpError, httpErrorOf, retryAfter } from './http-error.js';
 import { refusedSuffix } from './offset.js';
 import { runPipelinedInOrder } from './pipelining.js';
@@ -221,7 +221,7 @@ function asEvents({ status, message, headers }: HttpError, request: FastifyReque
   // Clients of Durable Streams expect the status for their first request.
   if (id === undefined && !(isEventSource && request.url.startsWith(eventsPath))) return undefined;
   const retryAfterS = Number(headers['retry-after']);
-  if (retryAfterS > 0) return reconnectAfter(retryAfterS * 1000);
+  if (retryAfterS > 0) return `${reconnectAfter(retryAfterS * 1000)}${waitingEvent(message, id)}`;
   if (id === undefined) return undefined;
   const isPositionGone = status === 400 || status === 404 || status === 410;
   const isUntold = isEventSource && !id.endsWith(refusedSuffix);

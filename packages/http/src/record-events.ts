@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { type Clock, sleep } from '@commitlog/runtime';
 import type { FastifyReply } from 'fastify';
 import { clientGone } from './admission.js';
-import { expired, keepAlive, keepAliveMs, reconnectAfter, reconnectMs } from './event-stream.js';
+import { expired, keepAlive, keepAliveMs, reconnectAfter, reconnectMs, waitingEvent } from './event-stream.js';
 import type { LiveRead } from './live-reads.js';
 import type { KeyedRecord, RecordPage } from './record-store.js';
 
@@ -41,14 +41,15 @@ export class RecordEvents implements LiveRead {
   }
 
   /** Resolves when it is time for the next page. Rejects if the response ends while it is full. */
-  async send({ reset, records, position, isReady, mayBeOutdated }: RecordPage): Promise<void> {
+  async send({ reset, waiting, records, position, isReady, mayBeOutdated }: RecordPage): Promise<void> {
     const { response, ended, clock } = this.#with;
     this.#endIfExpired();
     // A browser takes an event together with its id, or neither. JSON has no line breaks.
     const event = (type: string, data: string): string => `event: ${type}\ndata: ${data}\nid: ${position}\n\n`;
     const data = JSON.stringify(reset === undefined ? records.map(recordJson) : { reason: reset });
     const ready = isReady ? event('ready', JSON.stringify({ mayBeOutdated })) : '';
-    const text = event(reset === undefined ? 'records' : 'reset', data) + ready;
+    const type = reset === undefined ? 'records' : 'reset';
+    const text = waiting === undefined ? event(type, data) + ready : waitingEvent(waiting, position);
     if (!this.#write(text)) await once(response, 'drain', { signal: ended.signal });
     await sleep(Math.max(0, Math.floor((position.length - data.length) / idBytesPerMs)), clock, ended.signal);
   }

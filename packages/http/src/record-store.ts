@@ -31,6 +31,8 @@ export interface RecordsStart {
 export interface RecordPage {
   /** Why the reader must discard all earlier pages. Such a page has no records. */
   readonly reset?: string | undefined;
+  /** Why a partition waits for its archive. Sent when such a wait begins, without records. */
+  readonly waiting?: string | undefined;
   readonly records: readonly KeyedRecord[];
   /** The place after these records, in base64url. */
   readonly position: string;

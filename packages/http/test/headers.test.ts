@@ -53,7 +53,9 @@ describe('the id of an event', () => {
     const { store, reconnect, ids } = await open();
     vi.spyOn(store, 'read').mockRejectedValue(new StreamError('unavailable', 'no leader'));
     expect((await reconnect()).status).toBe(503);
-    expect(await (await reconnect(ids[0])).text()).toBe('retry:1000\n');
+    expect(await (await reconnect(ids[0])).text()).toMatch(
+      /^retry:1000\nevent: waiting\ndata: {"reason":".+"}\nid: .+\n\n$/,
+    );
   });
 });
 

@@ -33,7 +33,10 @@ it('sends no event with an expired token', async () => {
 it('lets an EventSource repeat its first request, and gives other clients the status', async () => {
   const { url } = await open();
   const response = await fetch(`${url}/events/busy`, { headers: { accept: 'text/event-stream' } });
-  expect([response.status, await response.text()]).toEqual([200, 'retry:1000\n']);
+  expect([response.status, await response.text()]).toEqual([
+    200,
+    'retry:1000\nevent: waiting\ndata: {"reason":"no leader"}\n\n',
+  ]);
   expect((await fetch(`${url}/events/busy`)).status).toBe(503);
 });
 

@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -128,7 +129,9 @@ it('tells a reader whether the archive is down or damaged, and where records con
   onTestFinished(() => hasty.close());
   bucket.faultOf = () => 'deny';
   const outage = { code: 'UNAVAILABLE', retryable: true, archive: { problem: 'unavailable' } };
+  const warned = once(process, 'warning');
   await expect(hasty.log('orders').get(1)).rejects.toMatchObject(outage);
+  expect(String(await warned)).toContain('a read of log "orders" waits, because the archive is unavailable');
   bucket.faultOf = () => undefined;
   bucket.objects.delete(key);
   const damage = { code: 'UNAVAILABLE', archive: { problem: 'damaged', continueAt: 3 } };
@@ -178,4 +181,30 @@ it('copies the records and cursors after a lost object, and completes them in a 
   for (const [key, content] of archived) bucket.objects.set(key, content);
   expect(await run('backup new --repair --require-complete')).toMatchObject({ status: 0, err: '' });
   expect((await restore('new whole')).out).toMatch(/audit +6 +0 to 5/);
+});
+
+it('tells readers over HTTP that the bucket hangs', async () => {
+  const { bucket, node, run } = await withArchivedLog();
+  bucket.faultOf = ({ key }) => (key.includes('/logs/') ? 'hang' : undefined);
+  const cause = /the archive is unavailable: .*no answer for/;
+  const textOf = async (path: string, headers = {}) => {
+    let text = '';
+    for await (const chunk of (await fetch(`${node.agent.httpUrl}/${path}`, { headers })).body!) {
+      text += Buffer.from(chunk);
+      if (cause.test(text)) break;
+    }
+    return text;
+  };
+  const id = (await fetch(`${node.agent.httpUrl}/streams/orders`, { method: 'HEAD' })).headers.get(
+    'stream-next-offset',
+  );
+  const [events, reconnected, ...others] = await Promise.all([
+    textOf('events/orders'),
+    textOf('streams/orders?offset=-1&live=sse', { 'last-event-id': id!.replace('4_', '1_') }),
+    textOf('streams/orders'),
+    textOf('console/records?log=orders&offset=0'),
+  ]);
+  for (const text of [events, reconnected, ...others]) expect(text).toMatch(cause);
+  for (const text of [events, reconnected]) expect(text).toMatch(/event: waiting\ndata: {"reason":.*\nid: /);
+  expect((await run('cluster status')).out).toContain('no answer for');
 });

@@ -83,10 +83,20 @@ function startSpans(log: string, { entries, count }: PendingBatch): Span[] {
   });
 }
 
-/** Publishes an event each time a read continues on a new stream. */
+const archiveWarningEveryMs = 60_000;
+/** Of all clients, because an outage concerns all their reads. */
+let archiveWarnedMs = Number.NEGATIVE_INFINITY;
+
+/** Publishes an event each time a read continues on a new stream, and warns of a failing archive. */
 export const observeReads: ReadObserver = {
   resuming(error, nextOffset, delayMs) {
     if (resumeChannel.hasSubscribers) resumeChannel.publish({ error, nextOffset, delayMs });
+  },
+  waitingForArchive(log, { message }) {
+    if (performance.now() - archiveWarnedMs < archiveWarningEveryMs) return;
+    archiveWarnedMs = performance.now();
+    const warning = `a read of log "${log}" waits, because ${message}`;
+    process.emitWarning(warning, { type: 'CommitlogWarning', code: 'UNAVAILABLE' });
   },
 };
 

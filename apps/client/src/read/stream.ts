@@ -54,6 +54,8 @@ export interface ReadComponents extends LeaderPreferenceComponents {
 export interface ReadObserver {
   /** The stream broke. Another is opened after `delayMs`, or as soon as the servers are known. */
   resuming?(error: ApiError, nextOffset: number | undefined, delayMs: number): void;
+  /** A server cannot read a log's archive, and the read tries again. */
+  waitingForArchive?(log: string, error: ApiError): void;
 }
 
 /**
@@ -346,6 +348,7 @@ export class BatchStream {
       throw new CommitlogError('UNAVAILABLE', message, { retryable: true, offset: nextOffset, cause: trouble });
     }
     const delayMs = Math.min(this.#backoff.nextMs(), leftMs);
+    if (archive !== undefined) observer?.waitingForArchive?.(this.#init.log, trouble);
     observer?.resuming?.(failure, nextOffset, delayMs);
     void directory.refresh();
     await sleep(delayMs, clock, this.#init.signal);

@@ -21,6 +21,8 @@ export interface FeedRecord {
 export interface FeedPage {
   /** Why the reader must discard all earlier pages. Such a page has no records. */
   readonly reset?: string | undefined;
+  /** Why a partition waits for its archive. Sent when such a wait begins, without records. */
+  readonly waiting?: string | undefined;
   readonly records: readonly FeedRecord[];
   /** The place after these records in all partitions, in base64url. */
   readonly position: string;

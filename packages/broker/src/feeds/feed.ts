@@ -61,6 +61,8 @@ class Feed {
   /** These two have one entry for each partition. */
   #logs: readonly CatalogLog[] = [];
   #places: Place[] = [];
+  /** The reason of a wait that the reader has not heard of. */
+  #waiting: string | undefined;
 
   constructor(name: string, components: FeedComponents) {
     this.#name = name;
@@ -108,8 +110,15 @@ class Feed {
       const isReady: boolean = !wasReady && this.#logs.every((_, at) => this.#started.get(at)?.hasCaughtUp);
       wasReady ||= isReady;
       if (records.length > 0 || isReady) yield this.#pageOf(records, isReady);
+      else if (this.#waiting !== undefined) yield this.#waitingPage();
       else await this.#buffer.filled.next(checkMs, signal);
     }
+  }
+
+  #waitingPage(): FeedPage {
+    const waiting = this.#waiting;
+    this.#waiting = undefined;
+    return { ...this.#pageOf([], false), waiting };
   }
 
   /** The places match only while the buffer is empty. */
@@ -199,7 +208,11 @@ class Feed {
   #startPartitions(): void {
     if (this.#started.size === this.#logs.length) return;
     const { reader, clock } = this.#with;
-    const components = { reader, clock, caller: this.#caller, buffer: this.#buffer, turns: this.#turns };
+    const onWaiting = (reason: string): void => {
+      this.#waiting = reason;
+      this.#buffer.filled.ring();
+    };
+    const components = { reader, clock, onWaiting, caller: this.#caller, buffer: this.#buffer, turns: this.#turns };
     for (const [partition, log] of this.#logs.entries()) {
       if (this.#started.has(partition) || !this.#mayBegin(log)) continue;
       const settings = {

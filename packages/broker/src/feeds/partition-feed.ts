@@ -30,6 +30,8 @@ export interface PartitionFeedComponents {
   readonly buffer: PageBuffer;
   readonly turns: TaskLimit;
   readonly clock: Clock;
+  /** The archive cannot be read. Called again only after further records, or for another cause. */
+  readonly onWaiting: (reason: string) => void;
 }
 
 /** A turn ends after this size, so that a busy partition does not stop the others. */
@@ -56,6 +58,8 @@ export class PartitionFeed {
   readonly #settings: PartitionFeedSettings;
   readonly #with: PartitionFeedComponents;
   #firstEnd: number | undefined;
+  /** The archive's problem that was last reported, since the last records. */
+  #toldProblem: string | undefined;
 
   constructor(settings: PartitionFeedSettings, components: PartitionFeedComponents) {
     this.#settings = settings;
@@ -75,6 +79,7 @@ export class PartitionFeed {
         await this.#read(endTurn).finally(endTurn);
       } catch (error) {
         if (!(error instanceof ApiError) || error.retry === 'no') throw error;
+        this.#tellWait(error);
         await sleep(retryMs, clock, caller.signal);
       }
     }
@@ -96,12 +101,19 @@ export class PartitionFeed {
       this.hasCaughtUp ||= slice.nextOffset >= Math.max(this.#firstEnd, slice.compaction?.historyEnd ?? 0);
       buffer.filled.ring();
       readBytes += slice.bytes.length;
+      if (slice.bytes.length > 0) this.#toldProblem = undefined;
       if (hasTurn && readBytes >= turnBytes) return;
       if (slice.nextOffset < slice.endOffset) continue;
       if (slice.bytes.length > idleBytesMax) return;
       hasTurn = false;
       endTurn();
     }
+  }
+
+  #tellWait({ message, metadata: { archive: problem } }: ApiError): void {
+    if (problem === undefined || problem === this.#toldProblem) return;
+    this.#toldProblem = problem;
+    this.#with.onWaiting(message);
   }
 
   /** @throws ApiError if the reader may have a key that a compacted log has lost */

@@ -2,6 +2,7 @@ import { setMaxListeners } from 'node:events';
 import { type Bucket, BucketError, isBucketError, type RetrySettings, withRetries } from '@commitlog/bucket';
 import { type Clock, type Logger, type Random, untilAborted } from '@commitlog/runtime';
 import { closed, ReplicatedLogError } from '../errors.js';
+import { BucketWaits } from './bucket-waits.js';
 import { nextOffsetInKey } from './object-format.js';
 
 export interface ArchiveBucketComponents {
@@ -28,6 +29,8 @@ export interface ArchiveProblems {
   /** The addresses of up to 8 objects that are missing or damaged. */
   readonly damaged: readonly string[];
 }
+
+type ReadRequest<T> = (bucket: Bucket, signal: AbortSignal) => Promise<T>;
 
 interface Finding {
   readonly text: string;
@@ -62,6 +65,7 @@ export class ArchiveBucket {
   readonly #stopped = new AbortController();
   readonly #reads: Lane;
   readonly #writes: Lane;
+  readonly #waits: BucketWaits;
   /** The addresses of objects, by their damaged parts. */
   readonly #damaged: Map<string, Damage> = new Map();
   /** With a key, it concerns only that object. */
@@ -69,8 +73,9 @@ export class ArchiveBucket {
 
   constructor({ requestMs }: Pick<RetrySettings, 'requestMs'>, components: ArchiveBucketComponents) {
     this.#with = components;
+    this.#waits = new BucketWaits(components.clock);
     // A reader has its own retries, and other replicas to ask.
-    this.#reads = this.#newLane({ requestMs, attempts: 2 });
+    this.#reads = this.#newLane({ requestMs, attempts: 2, onBytes: () => this.#waits.noteBytes() });
     this.#writes = this.#newLane({ requestMs, attempts: 5 });
     setMaxListeners(0, this.#stopped.signal);
   }
@@ -83,7 +88,20 @@ export class ArchiveBucket {
   }
 
   /** Only `stop` aborts the request, because readers share it. */
-  async read<T>(key: string, request: (bucket: Bucket, signal: AbortSignal) => Promise<T>): Promise<T> {
+  read<T>(key: string, request: ReadRequest<T>): Promise<T> {
+    return this.#waits.track(key, () => this.#read(key, request));
+  }
+
+  /** Waits for the result of a `read`, but only until the bucket counts as silent or too slow. */
+  waitFor<T>(key: string, result: Promise<T>): Promise<T> {
+    return this.#waits.limit(key, result, (problem) => {
+      const { url = 'the bucket' } = this.#reads.opened?.given ?? {};
+      this.#reads.failure = this.#finding(`${url}: ${problem}`);
+      return unavailable(this.#reads.failure.text);
+    });
+  }
+
+  async #read<T>(key: string, request: ReadRequest<T>): Promise<T> {
     const { signal } = this.#stopped;
     const isPaused = this.#isRecent(this.#outage, pauseMs) && (this.#outage!.key ?? key) === key;
     if (isPaused) throw unavailable(this.#outage!.text);

@@ -91,7 +91,8 @@ export class Downloads {
       });
     try {
       // A shared request may fail because of another block.
-      const value = await untilAborted(this.#cache.get<Value>(part)?.catch(request) ?? request(), signal);
+      const loading = untilAborted(this.#cache.get<Value>(part)?.catch(request) ?? request(), signal);
+      const value = await this.#bucket.waitFor(keyOf(part), loading);
       this.#bucket.noteIntact(part);
       return value;
     } catch (error) {
@@ -134,4 +135,8 @@ export class Downloads {
 
 function partOf({ key }: OpenObject, { at }: Block): string {
   return `${key} ${at}`;
+}
+
+function keyOf(part: string): string {
+  return part.split(' ', 1)[0]!;
 }

@@ -122,9 +122,36 @@ describe('reads', () => {
     await expect(archive.all(archive.slices())).rejects.toMatchObject({ code: 'unconfirmed' });
     expect(archive.node.problems).toEqual({ unreachable: expect.stringContaining('s3://simulated'), damaged: [] });
     bucket.faultOf = () => undefined;
-    archive.clock.advance(1000);
+    // A request that hangs outlasts its reader.
+    await archive.settled(sleep(fault === 'hang' ? 12_000 : 1000, archive.clock));
     await archive.all(archive.slices());
     expect(archive.node.problems).toEqual({ damaged: [] });
+  });
+
+  it('fail within 3 s while the bucket is silent, and their requests still end in the cache', async () => {
+    const archive = new TestArchive({ latencyMs: 5000 });
+    await archive.add(1);
+    const beganMs = archive.clock.monotonicMs();
+    const read = () => archive.all(archive.slices());
+    await expect(read()).rejects.toMatchObject({ isOfBucket: true, message: expect.stringContaining('no answer') });
+    expect(archive.clock.monotonicMs() - beganMs).toBeLessThanOrEqual(3000);
+    expect(archive.node.problems.unreachable).toBe('s3://simulated: no answer for 3 s');
+    while (!(await read().catch(() => false))) expect(archive.clock.monotonicMs() - beganMs).toBeLessThan(12_000);
+  });
+
+  it.each([
+    { seconds: 7, outcome: 'read' },
+    { seconds: 9, outcome: 'no complete answer after 8 s' },
+  ])('wait for 8 s while a slow bucket sends bytes: $seconds s', async ({ seconds, outcome }) => {
+    const archive = new TestArchive();
+    await archive.add(1);
+    const getRange = archive.bucket.getRange.bind(archive.bucket);
+    archive.bucket.getRange = async (key, range, options) => {
+      for (let second = 0; second < seconds; second += 1) await sleep(1000, archive.clock).then(options!.onBytes);
+      return await getRange(key, range);
+    };
+    const read = archive.all(archive.slices()).then(() => 'read');
+    expect(await read.catch(({ message }) => message)).toContain(outcome);
   });
 
   it('continue while the server fails for only one other object', async () => {
