@@ -27,6 +27,7 @@ export type {
   ArchivedObject,
   ArchiveObjects,
   ArchiveStatus,
+  CheckedObject,
   GarbageNote,
 } from './archive/archive-types.js';
 export type { FrozenLog, MovedLog } from './carried/move-source.js';

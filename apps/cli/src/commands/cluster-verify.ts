@@ -13,6 +13,7 @@ interface VerifyOptions extends ConnectionOptions {
   readonly log?: string;
   /** In bytes per second. */
   readonly rate?: number;
+  readonly archive?: boolean;
 }
 
 const rateMin = 64 * 1024;
@@ -20,18 +21,20 @@ const rateMin = 64 * 1024;
 const lineEveryMs = 10_000;
 
 const help = `
-Exit status: 0 if all replicas agree, 1 if some differ, 3 if some could not be compared.
---deadline limits only the wait for a server.
+Exit status: 0 if all replicas agree, 1 if some differ or archived records are missing or damaged,
+3 if some could not be compared or read. --deadline limits only the wait for a server.
 
 Examples:
   commitlog cluster verify
-  commitlog cluster verify --log orders --rate 100MiB`;
+  commitlog cluster verify --log orders --rate 100MiB
+  commitlog cluster verify --archive`;
 
 export function clusterVerifyCommand(parent: Command, invocation: Invocation): void {
   withConnection(parent.command('verify'))
     .description('compare the records on all replicas by checksums; exit status 1 if they differ')
     .option('--log <name>', 'only this log, or the partitions of this log (default: all logs)', nonEmpty)
     .option('--rate <size>', 'maximum size of the records that a node reads per second (default: 16MiB)', rate)
+    .option('--archive', 'also download all archived records, and verify their checksums')
     .addHelpText('after', help)
     .action((options: VerifyOptions) => withAdmin(options, invocation, (admin) => verify(admin, options, invocation)));
 }
@@ -40,8 +43,9 @@ async function verify(admin: Admin, options: VerifyOptions, invocation: Invocati
   const { err, clock } = invocation.world;
   const client = await admin.service(replicasV1.ReplicasServiceDefinition);
   const signal = invocation.world.interruption();
-  const request = { name: options.log ?? '', bytesPerSecond: BigInt(options.rate ?? 0) };
-  const report = new VerifyReport();
+  const { log: name = '', archive: readsArchive = false } = options;
+  const request = { name, bytesPerSecond: BigInt(options.rate ?? 0), readsArchive };
+  const report = new VerifyReport({ readsArchive });
   const progress = new Progress(err, clock);
   let lineMs = clock.monotonicMs();
   try {

@@ -208,3 +208,15 @@ it('tells readers over HTTP that the bucket hangs', async () => {
   for (const text of [events, reconnected]) expect(text).toMatch(/event: waiting\ndata: {"reason":.*\nid: /);
   expect((await run('cluster status')).out).toContain('no answer for');
 });
+
+it('verifies archived records only with --archive, and says so', async () => {
+  const { bucket, run, key } = await withArchivedLog();
+  const intact = await run('cluster verify --archive');
+  expect(intact).toMatchObject({ status: 0, out: expect.stringContaining('intact in archives: 3 records') });
+  const content = bucket.objects.get(key)!;
+  content[content.length - 2]! ^= 1;
+  const unread = await run('cluster verify');
+  expect(unread).toMatchObject({ status: 0, out: expect.stringContaining('not read: 3 archived records of orders') });
+  const line = `damaged in the archive of orders, offsets 0 to 2: ${url}/${key}`;
+  expect(await run('cluster verify --archive')).toMatchObject({ status: 1, out: expect.stringContaining(line) });
+});

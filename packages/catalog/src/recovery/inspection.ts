@@ -64,19 +64,24 @@ export class Inspection implements Inspector {
   }
 
   async checkArchive(
-    { logId }: inspectionV1.CheckArchiveRequest,
+    { logId, readOffset }: inspectionV1.CheckArchiveRequest,
     { signal }: { readonly signal: AbortSignal },
   ): Promise<inspectionV1.CheckArchiveResponse> {
     const replica = await this.#replicaOf(await this.#logOf(logId));
     // A replica that has missed a trim names objects that were rightly deleted.
     if (!(await this.#isConfirmed(replica))) throw refusal('no leader confirms that the replica is up to date');
     const missing: string[] = [];
+    const { firstOffset: startOffset, archiveStatus } = replica;
+    const archived = { startOffset, endOffset: Math.max(startOffset, archiveStatus?.endOffset ?? 0) };
     try {
+      if (readOffset !== undefined) {
+        return { missing, archived, object: await objectAt(readOffset, replica, signal), problem: '' };
+      }
       for await (const object of replica.missingObjects(signal)) if (missing.push(object) === missingMax) break;
-      return { missing, problem: '' };
+      return { missing, archived, problem: '' };
     } catch (error) {
       if (!isOfLog(error)) throw error;
-      return { missing, problem: error.message };
+      return { missing, archived, problem: error.message };
     }
   }
 
@@ -135,6 +140,17 @@ export class Inspection implements Inspector {
       timer.cancel();
     }
   }
+}
+
+async function objectAt(
+  offset: number,
+  replica: ServedLog,
+  signal: AbortSignal,
+): Promise<inspectionV1.ReadObject | undefined> {
+  const checked = await replica.checkObjectAt(offset, signal);
+  if (checked === undefined) return undefined;
+  const { firstOffset: startOffset, nextOffset: endOffset, bytes, damage } = checked;
+  return { startOffset, endOffset, bytes, damaged: damage?.url ?? '', message: damage?.message ?? '' };
 }
 
 /** A read checks each body against the CRC in its header, so the header stands for the batch. */

@@ -5,6 +5,7 @@ import { notFound } from '../records/catalog-error.js';
 import type { Catalog, CatalogLog } from '../records/catalog-types.js';
 import { checksumBytesMax, type Inspector } from './inspection.js';
 import { LogComparison, type LogComparisonComponents } from './log-comparison.js';
+import { withArchive } from './verify-archive.js';
 
 export interface VerifyLogsComponents extends Omit<LogComparisonComponents, 'catalog' | 'silent' | 'onStep'> {
   readonly catalog: Pick<Catalog, 'find' | 'entries' | 'revision'>;
@@ -40,11 +41,11 @@ export async function verifyLogs(
     () => true,
   );
   const logs = await logsNamed(name, catalog);
-  const progress = { logsTotal: logs.length, logsDone: 0, records: 0n, bytes: 0n, isCatalogUnconfirmed };
+  const { readsArchive = false } = request;
+  const sizes = { records: 0n, bytes: 0n, archiveBytes: readsArchive ? 0n : undefined };
+  const progress = { logsTotal: logs.length, logsDone: 0, ...sizes, isCatalogUnconfirmed };
   let dueMs = clock.monotonicMs();
-  const onStep = async (records: number, bytes: number): Promise<void> => {
-    progress.records += BigInt(records);
-    progress.bytes += BigInt(bytes);
+  const pace = async (bytes: number): Promise<void> => {
     const nowMs = clock.monotonicMs();
     // The step's own time counts, but a pause saves up nothing for later.
     dueMs = Math.max(nowMs, dueMs + (1000 * Math.max(bytes, stepBytesMin)) / bytesPerSecond);
@@ -53,14 +54,23 @@ export async function verifyLogs(
       onProgress({ ...progress, verified: undefined }),
     ]);
   };
+  const onStep = (records: number, bytes: number): Promise<void> => {
+    progress.records += BigInt(records);
+    progress.bytes += BigInt(bytes);
+    return pace(bytes);
+  };
+  const onObject = (bytes: number): Promise<void> => {
+    progress.archiveBytes! += BigInt(bytes);
+    return pace(bytes);
+  };
   const stepBytes = Math.min(Math.max(Math.floor(bytesPerSecond / comparingMax), stepBytesMin), checksumBytesMax);
-  const ofLogs = { ...components, onStep, silent: new Map<string, string>() };
+  const ofLogs = { ...components, onStep, onObject, silent: new Map<string, string>() };
   const waiting = logs.values();
   const compareNext = async (): Promise<void> => {
     for (const log of waiting) {
       const compared = await new LogComparison({ log, stepBytes }, ofLogs).run();
       const hasArchive = log.settings.archive !== undefined && compared.nodes.length > 0;
-      const verified = hasArchive ? await withArchive(log, compared, components) : compared;
+      const verified = hasArchive ? await withArchive(compared, { logId: log.id, readsArchive }, ofLogs) : compared;
       progress.logsDone += 1;
       await onProgress({ ...progress, verified });
       // A log without replicas waits for nothing, and thousands of them would block other work.
@@ -69,30 +79,6 @@ export async function verifyLogs(
   };
   await onProgress({ ...progress, verified: undefined });
   await Promise.all(Array.from({ length: comparingMax }, compareNext));
-}
-
-/** Adds what one replica finds out about the log's objects. */
-async function withArchive(
-  { id: logId }: CatalogLog,
-  compared: replicasV1.VerifiedLog,
-  { inspectorOf, signal }: VerifyLogsComponents,
-): Promise<replicasV1.VerifiedLog> {
-  const { nodes, omissions } = compared;
-  const node = nodes.find((each) => !omissions.some((omission) => omission.node === each));
-  // The comparison has already reported why no replica answers.
-  if (node === undefined) return compared;
-  const { missing, problem } = await inspectorOf(node)
-    .checkArchive({ logId }, { signal })
-    .catch((error: unknown) => {
-      if (signal.aborted || !(error instanceof ApiError)) throw error;
-      return { missing: [], problem: error.message };
-    });
-  const unchecked = { node, startOffset: 0n, reason: `the archive could not be checked: ${problem}` };
-  return {
-    ...compared,
-    omissions: problem === '' ? omissions : [...omissions, unchecked],
-    missingObjects: missing.length === 0 ? undefined : { names: missing },
-  };
 }
 
 function rateOf({ bytesPerSecond }: replicasV1.VerifyLogsRequest): number {

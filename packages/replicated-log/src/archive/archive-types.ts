@@ -67,6 +67,15 @@ export interface ArchiveReads {
   firstAppendTimeMs(archive: Archive): Promise<number | undefined>;
 }
 
+/** The result of reading the object with a range of records. */
+export interface CheckedObject {
+  readonly firstOffset: number;
+  readonly nextOffset: number;
+  /** Size of the object. 0 if it is missing or damaged. */
+  readonly bytes: number;
+  readonly damage?: { readonly url: string; readonly message: string };
+}
+
 /** Also stores, checks and deletes them. */
 export interface ArchiveObjects extends ArchiveReads {
   /**
@@ -85,6 +94,12 @@ export interface ArchiveObjects extends ArchiveReads {
   deleteThrough(offset: number, mayDelete: () => Promise<boolean>, signal: AbortSignal): Promise<boolean>;
   /** The addresses of objects that are missing or have a wrong size, and of damaged indexes. */
   missing(archive: Archive, signal: AbortSignal): AsyncIterable<string>;
+  /**
+   * Reads the whole object with an offset, and the indexes above it.
+   *
+   * @returns `undefined` at the archive's end
+   */
+  check?(archive: Archive, offset: number, signal: AbortSignal): Promise<CheckedObject | undefined>;
   /** Forgets damage before the log's first offset, and checks whether later damage is repaired. */
   reviewDamageFrom(offset: number): void;
 }

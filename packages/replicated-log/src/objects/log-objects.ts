@@ -3,10 +3,11 @@ import { checksumOf, ObjectWriter, type Page, putAndCompare } from '@commitlog/b
 import { appendTimeOf, BatchError, baseOffsetOf, nextOffsetOf, termOf } from '@commitlog/record';
 import { plainOf } from '@commitlog/record/format';
 import { type Random, type TaskLimit, untilAborted } from '@commitlog/runtime';
-import type { Archive, ArchivedObject, ArchiveObjects } from '../archive/archive-types.js';
+import type { Archive, ArchivedObject, ArchiveObjects, CheckedObject } from '../archive/archive-types.js';
 import { highestTimeOf } from '../state/time-index.js';
 import type { ArchiveBucket } from './archive-bucket.js';
 import { MissingObjects } from './missing-objects.js';
+import { ObjectChecks } from './object-checks.js';
 import { encodeIndex, type ObjectKeys } from './object-format.js';
 import { ObjectReads, type ObjectReadsComponents } from './object-reads.js';
 
@@ -71,6 +72,10 @@ export class LogObjects extends ObjectReads implements ArchiveObjects {
 
   missing(archive: Archive, signal: AbortSignal): AsyncIterable<string> {
     return new MissingObjects({ keys: this.#keys, archive, signal }, this.#with).among(archive.objects);
+  }
+
+  check(archive: Archive, offset: number, signal: AbortSignal): Promise<CheckedObject | undefined> {
+    return new ObjectChecks(this.#keys, this.#with.bucket).check(archive, offset, signal);
   }
 
   reviewDamageFrom(offset: number): void {

@@ -82,6 +82,11 @@ export class CarriedLog extends ServedLog {
     return this.#successor?.missingObjects(signal) ?? super.missingObjects(signal);
   }
 
+  /** @internal */
+  override checkObjectAt(offset: number, signal: AbortSignal): ReturnType<ServedLog['checkObjectAt']> {
+    return this.#successor?.checkObjectAt(offset, signal) ?? super.checkObjectAt(offset, signal);
+  }
+
   override firstAppendTimeMs(): Promise<number | undefined> {
     return this.#successor?.firstAppendTimeMs() ?? super.firstAppendTimeMs();
   }

@@ -7,7 +7,13 @@ import type { DataToAppend } from '../append/appender.js';
 import type { AppendResult } from '../append/in-flight.js';
 import { RequestRefusal } from '../append/leader-state.js';
 import type { LogAppender } from '../append/log-appender.js';
-import type { ArchivedObject, ArchiveObjects, ArchiveStatus, TimeSearch } from '../archive/archive-types.js';
+import type {
+  ArchivedObject,
+  ArchiveObjects,
+  ArchiveStatus,
+  CheckedObject,
+  TimeSearch,
+} from '../archive/archive-types.js';
 import type { CompactionProgress, CompactionStatus, Compactor } from '../compaction/compactor.js';
 import { noBucket, ReplicatedLogError, requireInteger } from '../errors.js';
 import { changeOf } from '../producers/log-request.js';
@@ -239,6 +245,19 @@ export class ServedLog {
   async *missingObjects(signal: AbortSignal): AsyncGenerator<string, void, undefined> {
     const { archive } = this.#with.state;
     if (archive !== undefined) yield* this.#objects.missing(archive, signal);
+  }
+
+  /**
+   * Reads the whole object with an archived offset. The result is `undefined` for a later offset.
+   *
+   * @throws ReplicatedLogError `unconfirmed`
+   * @internal
+   */
+  async checkObjectAt(offset: number, signal: AbortSignal): Promise<CheckedObject | undefined> {
+    const { archive } = this.#with.state;
+    if (archive === undefined) return undefined;
+    if (this.#objects.check === undefined) throw noBucket();
+    return await this.#objects.check(archive, offset, signal);
   }
 
   get #objects(): ArchiveObjects {

@@ -309,3 +309,27 @@ it('names the objects that the bucket lacks, except trimmed ones', async () => {
   for (const [key, content] of original) bucket.objects.set(key, content);
   expect([await missing(), archive.node.counts.readBytes]).toEqual([[], 0]);
 });
+
+it('checks each object in the bucket, also if readers have it in the cache', async () => {
+  const { archive, bucket, keys, indexes } = await tree();
+  await archive.all(archive.slices());
+  bucket.objects.get(keys[1]!)!.fill(0, bucket.objects.get(keys[1]!)!.length - 2);
+  bucket.objects.delete(indexes[1]!);
+  const found = [];
+  for (const offset of [0, 2, 4, 8, 10]) {
+    const checked = await archive.settled(archive.objects.check!({ ...archive.state, firstOffset: 1 }, offset, signal));
+    found.push(checked && [checked.firstOffset, checked.nextOffset, checked.damage?.url]);
+  }
+  const damaged = [keys[1], indexes[1]].map((key) => `s3://simulated/${key}`);
+  expect(found).toEqual([[1, 2, undefined], [2, 4, damaged[0]], [4, 8, damaged[1]], [8, 10, undefined], undefined]);
+  expect(archive.node.problems).toEqual({ damaged });
+});
+
+it('checks the last block of an object that takes several requests', async () => {
+  const archive = new TestArchive();
+  const content = archive.bucket.objects.get(await archive.add(20, { valueBytes: blockBytes }))!;
+  const check = () => archive.settled(archive.objects.check!(archive.state, 0, signal));
+  expect(await check()).toEqual({ firstOffset: 0, nextOffset: 20, bytes: content.length });
+  content[content.length - 2]! ^= 1;
+  expect((await check())!.damage!.message).toContain('wrong checksum');
+});

@@ -9,6 +9,8 @@ export interface VerifyLogsRequest {
   name: string;
   /** Maximum rate at which each node reads records, at least 65,536. 0: 16 MiB. */
   bytesPerSecond: bigint;
+  /** Also download all archived records, and verify their checksums. The rate applies to them too. */
+  readsArchive?: boolean | undefined;
 }
 
 /** The progress so far. */
@@ -25,6 +27,11 @@ export interface VerifyLogsResponse {
     | undefined;
   /** The catalog has no leader, so the newest logs may be missing. */
   isCatalogUnconfirmed: boolean;
+  /**
+   * Size of the archived objects that were read. Present with `reads_archive`, unless the server
+   * runs an earlier release, which ignores that field.
+   */
+  archiveBytes?: bigint | undefined;
 }
 
 export interface VerifiedLog {
@@ -35,7 +42,30 @@ export interface VerifiedLog {
   differences: Difference[];
   omissions: Omission[];
   /** Only if the bucket lacks objects of the log's archive. */
-  missingObjects?: MissingObjects | undefined;
+  missingObjects?:
+    | MissingObjects
+    | undefined;
+  /** Only for a log with archived records. */
+  archive?: VerifiedArchive | undefined;
+}
+
+export interface VerifiedArchive {
+  /** Number of archived records that were read, and are intact. */
+  intactRecords: bigint;
+  /** Number of those that were not read. */
+  unreadRecords: bigint;
+  /** At most 100. The check of the log ends there. */
+  damaged: DamagedObject[];
+}
+
+/** An object that is missing or damaged. */
+export interface DamagedObject {
+  startOffset: bigint;
+  /** The offset after its last record. */
+  endOffset: bigint;
+  url: string;
+  /** Names the address and the cause. */
+  message: string;
 }
 
 export interface MissingObjects {
@@ -115,7 +145,7 @@ export interface RecoverLogResponse {
 }
 
 function createBaseVerifyLogsRequest(): VerifyLogsRequest {
-  return { name: "", bytesPerSecond: 0n };
+  return { name: "", bytesPerSecond: 0n, readsArchive: undefined };
 }
 
 export const VerifyLogsRequest: MessageFns<VerifyLogsRequest> = {
@@ -128,6 +158,9 @@ export const VerifyLogsRequest: MessageFns<VerifyLogsRequest> = {
         throw new globalThis.Error("value provided for field message.bytesPerSecond of type uint64 too large");
       }
       writer.uint32(16).uint64(message.bytesPerSecond);
+    }
+    if (message.readsArchive !== undefined) {
+      writer.uint32(24).bool(message.readsArchive);
     }
     return writer;
   },
@@ -161,6 +194,14 @@ export const VerifyLogsRequest: MessageFns<VerifyLogsRequest> = {
             message.bytesPerSecond = reader.uint64() as bigint;
             continue;
           }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.readsArchive = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -182,12 +223,21 @@ export const VerifyLogsRequest: MessageFns<VerifyLogsRequest> = {
     message.bytesPerSecond = (object.bytesPerSecond !== undefined && object.bytesPerSecond !== null)
       ? BigInt(object.bytesPerSecond)
       : 0n;
+    message.readsArchive = object.readsArchive ?? undefined;
     return message;
   },
 };
 
 function createBaseVerifyLogsResponse(): VerifyLogsResponse {
-  return { logsTotal: 0, logsDone: 0, records: 0n, bytes: 0n, verified: undefined, isCatalogUnconfirmed: false };
+  return {
+    logsTotal: 0,
+    logsDone: 0,
+    records: 0n,
+    bytes: 0n,
+    verified: undefined,
+    isCatalogUnconfirmed: false,
+    archiveBytes: undefined,
+  };
 }
 
 export const VerifyLogsResponse: MessageFns<VerifyLogsResponse> = {
@@ -215,6 +265,12 @@ export const VerifyLogsResponse: MessageFns<VerifyLogsResponse> = {
     }
     if (message.isCatalogUnconfirmed !== false) {
       writer.uint32(48).bool(message.isCatalogUnconfirmed);
+    }
+    if (message.archiveBytes !== undefined) {
+      if (BigInt.asUintN(64, message.archiveBytes) !== message.archiveBytes) {
+        throw new globalThis.Error("value provided for field message.archiveBytes of type uint64 too large");
+      }
+      writer.uint32(56).uint64(message.archiveBytes);
     }
     return writer;
   },
@@ -280,6 +336,14 @@ export const VerifyLogsResponse: MessageFns<VerifyLogsResponse> = {
             message.isCatalogUnconfirmed = reader.bool();
             continue;
           }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.archiveBytes = reader.uint64() as bigint;
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -305,12 +369,15 @@ export const VerifyLogsResponse: MessageFns<VerifyLogsResponse> = {
       ? VerifiedLog.fromPartial(object.verified)
       : undefined;
     message.isCatalogUnconfirmed = object.isCatalogUnconfirmed ?? false;
+    message.archiveBytes = (object.archiveBytes !== undefined && object.archiveBytes !== null)
+      ? BigInt(object.archiveBytes)
+      : undefined;
     return message;
   },
 };
 
 function createBaseVerifiedLog(): VerifiedLog {
-  return { log: "", nodes: [], differences: [], omissions: [], missingObjects: undefined };
+  return { log: "", nodes: [], differences: [], omissions: [], missingObjects: undefined, archive: undefined };
 }
 
 export const VerifiedLog: MessageFns<VerifiedLog> = {
@@ -329,6 +396,9 @@ export const VerifiedLog: MessageFns<VerifiedLog> = {
     }
     if (message.missingObjects !== undefined) {
       MissingObjects.encode(message.missingObjects, writer.uint32(42).fork()).join();
+    }
+    if (message.archive !== undefined) {
+      VerifiedArchive.encode(message.archive, writer.uint32(50).fork()).join();
     }
     return writer;
   },
@@ -386,6 +456,14 @@ export const VerifiedLog: MessageFns<VerifiedLog> = {
             message.missingObjects = MissingObjects.decode(reader, reader.uint32());
             continue;
           }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.archive = VerifiedArchive.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -410,6 +488,197 @@ export const VerifiedLog: MessageFns<VerifiedLog> = {
     message.missingObjects = (object.missingObjects !== undefined && object.missingObjects !== null)
       ? MissingObjects.fromPartial(object.missingObjects)
       : undefined;
+    message.archive = (object.archive !== undefined && object.archive !== null)
+      ? VerifiedArchive.fromPartial(object.archive)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseVerifiedArchive(): VerifiedArchive {
+  return { intactRecords: 0n, unreadRecords: 0n, damaged: [] };
+}
+
+export const VerifiedArchive: MessageFns<VerifiedArchive> = {
+  encode(message: VerifiedArchive, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.intactRecords !== 0n) {
+      if (BigInt.asUintN(64, message.intactRecords) !== message.intactRecords) {
+        throw new globalThis.Error("value provided for field message.intactRecords of type uint64 too large");
+      }
+      writer.uint32(8).uint64(message.intactRecords);
+    }
+    if (message.unreadRecords !== 0n) {
+      if (BigInt.asUintN(64, message.unreadRecords) !== message.unreadRecords) {
+        throw new globalThis.Error("value provided for field message.unreadRecords of type uint64 too large");
+      }
+      writer.uint32(16).uint64(message.unreadRecords);
+    }
+    for (const v of message.damaged) {
+      DamagedObject.encode(v!, writer.uint32(26).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): VerifiedArchive {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseVerifiedArchive();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.intactRecords = reader.uint64() as bigint;
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.unreadRecords = reader.uint64() as bigint;
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.damaged.push(DamagedObject.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<VerifiedArchive>, I>>(base?: I): VerifiedArchive {
+    return VerifiedArchive.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<VerifiedArchive>, I>>(object: I): VerifiedArchive {
+    const message = createBaseVerifiedArchive();
+    message.intactRecords = (object.intactRecords !== undefined && object.intactRecords !== null)
+      ? BigInt(object.intactRecords)
+      : 0n;
+    message.unreadRecords = (object.unreadRecords !== undefined && object.unreadRecords !== null)
+      ? BigInt(object.unreadRecords)
+      : 0n;
+    message.damaged = object.damaged?.map((e) => DamagedObject.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseDamagedObject(): DamagedObject {
+  return { startOffset: 0n, endOffset: 0n, url: "", message: "" };
+}
+
+export const DamagedObject: MessageFns<DamagedObject> = {
+  encode(message: DamagedObject, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.startOffset !== 0n) {
+      if (BigInt.asUintN(64, message.startOffset) !== message.startOffset) {
+        throw new globalThis.Error("value provided for field message.startOffset of type uint64 too large");
+      }
+      writer.uint32(8).uint64(message.startOffset);
+    }
+    if (message.endOffset !== 0n) {
+      if (BigInt.asUintN(64, message.endOffset) !== message.endOffset) {
+        throw new globalThis.Error("value provided for field message.endOffset of type uint64 too large");
+      }
+      writer.uint32(16).uint64(message.endOffset);
+    }
+    if (message.url !== "") {
+      writer.uint32(26).string(message.url);
+    }
+    if (message.message !== "") {
+      writer.uint32(34).string(message.message);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DamagedObject {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDamagedObject();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.startOffset = reader.uint64() as bigint;
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.endOffset = reader.uint64() as bigint;
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.url = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.message = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<DamagedObject>, I>>(base?: I): DamagedObject {
+    return DamagedObject.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<DamagedObject>, I>>(object: I): DamagedObject {
+    const message = createBaseDamagedObject();
+    message.startOffset = (object.startOffset !== undefined && object.startOffset !== null)
+      ? BigInt(object.startOffset)
+      : 0n;
+    message.endOffset = (object.endOffset !== undefined && object.endOffset !== null) ? BigInt(object.endOffset) : 0n;
+    message.url = object.url ?? "";
+    message.message = object.message ?? "";
     return message;
   },
 };

@@ -133,6 +133,8 @@ export interface CheckBucketResponse {
 
 export interface CheckArchiveRequest {
   logId: string;
+  /** Read the object with this offset, instead of listing all objects. */
+  readOffset?: number | undefined;
 }
 
 export interface CheckArchiveResponse {
@@ -140,6 +142,26 @@ export interface CheckArchiveResponse {
   problem: string;
   /** The log's objects that the bucket lacks: at most 100. */
   missing: string[];
+  /** The archived offsets. Absent from nodes of earlier releases, which ignore `read_offset`. */
+  archived?:
+    | OffsetRange
+    | undefined;
+  /** With `read_offset`, unless the archive ends before it. */
+  object?: ReadObject | undefined;
+}
+
+export interface OffsetRange {
+  startOffset: number;
+  endOffset: number;
+}
+
+export interface ReadObject {
+  startOffset: number;
+  endOffset: number;
+  bytes: number;
+  /** If it is missing or damaged: its address, and a message that names the address and the cause. */
+  damaged: string;
+  message: string;
 }
 
 export interface GetLogSizesRequest {
@@ -1284,13 +1306,16 @@ export const CheckBucketResponse: MessageFns<CheckBucketResponse> = {
 };
 
 function createBaseCheckArchiveRequest(): CheckArchiveRequest {
-  return { logId: "" };
+  return { logId: "", readOffset: undefined };
 }
 
 export const CheckArchiveRequest: MessageFns<CheckArchiveRequest> = {
   encode(message: CheckArchiveRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.logId !== "") {
       writer.uint32(10).string(message.logId);
+    }
+    if (message.readOffset !== undefined) {
+      writer.uint32(16).uint64(message.readOffset);
     }
     return writer;
   },
@@ -1316,6 +1341,14 @@ export const CheckArchiveRequest: MessageFns<CheckArchiveRequest> = {
             message.logId = reader.string();
             continue;
           }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.readOffset = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1334,12 +1367,13 @@ export const CheckArchiveRequest: MessageFns<CheckArchiveRequest> = {
   fromPartial<I extends Exact<DeepPartial<CheckArchiveRequest>, I>>(object: I): CheckArchiveRequest {
     const message = createBaseCheckArchiveRequest();
     message.logId = object.logId ?? "";
+    message.readOffset = object.readOffset ?? undefined;
     return message;
   },
 };
 
 function createBaseCheckArchiveResponse(): CheckArchiveResponse {
-  return { problem: "", missing: [] };
+  return { problem: "", missing: [], archived: undefined, object: undefined };
 }
 
 export const CheckArchiveResponse: MessageFns<CheckArchiveResponse> = {
@@ -1349,6 +1383,12 @@ export const CheckArchiveResponse: MessageFns<CheckArchiveResponse> = {
     }
     for (const v of message.missing) {
       writer.uint32(18).string(v!);
+    }
+    if (message.archived !== undefined) {
+      OffsetRange.encode(message.archived, writer.uint32(26).fork()).join();
+    }
+    if (message.object !== undefined) {
+      ReadObject.encode(message.object, writer.uint32(34).fork()).join();
     }
     return writer;
   },
@@ -1382,6 +1422,22 @@ export const CheckArchiveResponse: MessageFns<CheckArchiveResponse> = {
             message.missing.push(reader.string());
             continue;
           }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.archived = OffsetRange.decode(reader, reader.uint32());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.object = ReadObject.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1401,6 +1457,182 @@ export const CheckArchiveResponse: MessageFns<CheckArchiveResponse> = {
     const message = createBaseCheckArchiveResponse();
     message.problem = object.problem ?? "";
     message.missing = object.missing?.map((e) => e) || [];
+    message.archived = (object.archived !== undefined && object.archived !== null)
+      ? OffsetRange.fromPartial(object.archived)
+      : undefined;
+    message.object = (object.object !== undefined && object.object !== null)
+      ? ReadObject.fromPartial(object.object)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseOffsetRange(): OffsetRange {
+  return { startOffset: 0, endOffset: 0 };
+}
+
+export const OffsetRange: MessageFns<OffsetRange> = {
+  encode(message: OffsetRange, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.startOffset !== 0) {
+      writer.uint32(8).uint64(message.startOffset);
+    }
+    if (message.endOffset !== 0) {
+      writer.uint32(16).uint64(message.endOffset);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): OffsetRange {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseOffsetRange();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.startOffset = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.endOffset = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<OffsetRange>, I>>(base?: I): OffsetRange {
+    return OffsetRange.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<OffsetRange>, I>>(object: I): OffsetRange {
+    const message = createBaseOffsetRange();
+    message.startOffset = object.startOffset ?? 0;
+    message.endOffset = object.endOffset ?? 0;
+    return message;
+  },
+};
+
+function createBaseReadObject(): ReadObject {
+  return { startOffset: 0, endOffset: 0, bytes: 0, damaged: "", message: "" };
+}
+
+export const ReadObject: MessageFns<ReadObject> = {
+  encode(message: ReadObject, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.startOffset !== 0) {
+      writer.uint32(8).uint64(message.startOffset);
+    }
+    if (message.endOffset !== 0) {
+      writer.uint32(16).uint64(message.endOffset);
+    }
+    if (message.bytes !== 0) {
+      writer.uint32(24).uint64(message.bytes);
+    }
+    if (message.damaged !== "") {
+      writer.uint32(34).string(message.damaged);
+    }
+    if (message.message !== "") {
+      writer.uint32(42).string(message.message);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ReadObject {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseReadObject();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.startOffset = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.endOffset = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.bytes = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.damaged = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.message = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<ReadObject>, I>>(base?: I): ReadObject {
+    return ReadObject.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<ReadObject>, I>>(object: I): ReadObject {
+    const message = createBaseReadObject();
+    message.startOffset = object.startOffset ?? 0;
+    message.endOffset = object.endOffset ?? 0;
+    message.bytes = object.bytes ?? 0;
+    message.damaged = object.damaged ?? "";
+    message.message = object.message ?? "";
     return message;
   },
 };
