@@ -2,6 +2,7 @@ import { CommandError } from './errors.js';
 import type { World } from './world.js';
 
 const verbs = {
+  claim: { doing: 'claiming', done: 'changed' },
   compact: { doing: 'compacting', done: 'changed' },
   delete: { doing: 'deleting', done: 'deleted' },
   grow: { doing: 'adding partitions to', done: 'changed' },
@@ -16,7 +17,7 @@ const verbs = {
  */
 export async function confirmName(
   name: string,
-  what: 'log' | 'group' | 'prefix',
+  what: 'log' | 'group' | 'prefix' | 'word',
   world: Pick<World, 'in' | 'err'>,
   verb: keyof typeof verbs = 'delete',
 ): Promise<void> {
@@ -24,9 +25,8 @@ export async function confirmName(
   if (!world.in.isTerminal) {
     throw new CommandError('usage', `${doing} "${name}" needs a terminal to ask you, or the flag --yes`);
   }
-  world.err.write(
-    what === 'prefix' ? 'Type the prefix to delete them: ' : `Type the name of the ${what} to ${verb} it: `,
-  );
+  const typedText = what === 'word' ? `"${name}"` : `the name of the ${what}`;
+  world.err.write(what === 'prefix' ? 'Type the prefix to delete them: ' : `Type ${typedText} to ${verb} it: `);
   let typed = '';
   for await (const chunk of world.in.chunks()) {
     typed += Buffer.from(chunk).toString();

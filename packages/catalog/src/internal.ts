@@ -5,9 +5,10 @@
  */
 
 export { probeSender } from './archive/access-check.js';
-export { firstClaims } from './archive/claims.js';
+export { firstClaims, isClaimOfMove } from './archive/claims.js';
 export { ClusterArchive } from './archive/cluster-archive.js';
 export { foundArchive, isArchiveOf } from './archive/marked-bucket.js';
+export type { ClusterNode } from './archive/node-addresses.js';
 export { contentTypeOf } from './logs/deletion.js';
 export { logsMax } from './logs/log-count.js';
 export { copyAdvice, defaultSettings } from './logs/log-settings.js';

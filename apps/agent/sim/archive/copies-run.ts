@@ -160,6 +160,8 @@ export class CopiesRun {
         bucket,
         store,
         isLeader: () => true,
+        // Copies with the original's address are the harder case.
+        nodes: () => [{ id: 'a', isVoter: true, address: 'a:7654' }],
         nodesToRescue: () => [],
         isRemoved: () => false,
         sendProbe: async () => '',

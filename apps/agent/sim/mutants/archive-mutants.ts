@@ -36,7 +36,7 @@ export const archiveMutants: readonly Mutant[] = [
         find: 'listAll(bucket,',
         replace: 'listAll({ list: (page) => bucket.list(page).catch(() => ({ objects: [] })) },',
       },
-      { file: claims, find: 'if (!listed.has(newest))', replace: 'if (false)' },
+      { file: claims, find: 'if (absent !== undefined)', replace: 'if (false)' },
     ],
   },
   {

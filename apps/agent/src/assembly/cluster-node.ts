@@ -172,7 +172,10 @@ export class ClusterNode implements ClientServices {
       cursorsAhead: (ends) => cursorsAhead(ends, { store: system.store, clock }),
       isUp: (node) => node === nodeId || parts.mayAnswer(node),
     });
-    this.replicasService = replicasService;
+    this.replicasService = {
+      ...replicasService,
+      claimArchive: async () => ({ deletedClaims: await withCatalog(() => logs.archive!.takeOver()) }),
+    };
     this.inspectionService = {
       ...inspector,
       checkBucket: async ({ probe }) => ({ problem: await logs.archive!.access.answer(probe) }),

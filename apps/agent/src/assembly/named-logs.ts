@@ -2,6 +2,7 @@ import type { Bucket } from '@commitlog/bucket';
 import { NodeLogs } from '@commitlog/catalog';
 import {
   ClusterArchive,
+  type ClusterNode,
   probeSender,
   type SharedLogSettings,
   type SmallLogLimits,
@@ -9,6 +10,7 @@ import {
 } from '@commitlog/catalog/internal';
 import type { NodeComponents, NodeParts } from '@commitlog/cluster/internal';
 import { rewindCursors } from '@commitlog/groups/internal';
+import { type MemberId, nodeOf } from '@commitlog/raft';
 import { retentionIn } from '../configuration/retention.js';
 import type { Configuration } from '../configuration/settings.js';
 import type { Metrics } from '../observability/metrics.js';
@@ -77,16 +79,29 @@ export function namedLogsOf(configuration: Configuration, parts: NodeParts, comp
 
 function archiveOf(
   { 'archive.read-memory': readBytesMax }: Configuration,
-  { identity, system, forwarding, check }: NodeParts,
+  parts: NodeParts,
   { bucket, archiveRoundMs: roundMs, quarantine, clock, random, logger }: NamedLogsComponents,
   isRemoved: (node: string) => boolean,
 ): ClusterArchive {
+  const { identity, system, forwarding, check } = parts;
+  const nodes = (): readonly ClusterNode[] => nodesOf(parts);
   const sendProbe = probeSender(forwarding);
   const isLeader = (): boolean => system.isLeader;
   const nodesToRescue = (): readonly string[] =>
     quarantine.hasReplicas ? [identity.nodeId, ...check.quarantinedNodes] : check.quarantinedNodes;
   return new ClusterArchive(
     { clusterId: identity.clusterId, node: identity.nodeId, readBytesMax, roundMs },
-    { bucket, store: system.store, isLeader, nodesToRescue, isRemoved, sendProbe, clock, random, logger },
+    { bucket, store: system.store, isLeader, nodes, nodesToRescue, isRemoved, sendProbe, clock, random, logger },
   );
+}
+
+/** The address of a node that is not alive may be the one that was saved on a copied disk. */
+function nodesOf({ log, gossip, roster }: NodeParts): readonly ClusterNode[] {
+  const { voters, learners } = log.member.status.configuration.configuration;
+  const described = (member: MemberId): ClusterNode => {
+    const id = nodeOf(member);
+    const address = gossip.member(id)?.status === 'alive' ? roster.addressOf(id) : undefined;
+    return { id, isVoter: voters.includes(member), address };
+  };
+  return [...voters, ...learners].map(described);
 }

@@ -1,5 +1,5 @@
 import { sumArchives } from '@commitlog/api';
-import type { ClusterArchive } from '@commitlog/catalog/internal';
+import { type ClusterArchive, isClaimOfMove } from '@commitlog/catalog/internal';
 import type { Alarm } from '@commitlog/cluster/internal';
 import type { ArchiveStatus } from '@commitlog/replicated-log';
 import type { Registry } from 'prom-client';
@@ -58,15 +58,21 @@ export function* archiveAlarms(archives: Archives): Generator<Alarm, void, undef
     const message = `Objects of the archive are missing or damaged: ${damaged.join(', ')}. Put them back, or trim their records.`;
     yield { kind: 'archive-damaged', message };
   }
-  if (foreignClaim !== undefined) {
-    const folder = foreignClaim.slice(0, foreignClaim.lastIndexOf('/') + 1);
-    const message = `The archive has the unknown claim ${foreignClaim}, so this cluster's disks were copied, or restored from snapshots. No archived records are deleted meanwhile. Once only one cluster remains, delete the objects in ${folder}.`;
-    yield { kind: 'archive-shared', message };
-  }
+  if (foreignClaim !== undefined) yield sharedAlarm(foreignClaim);
   if (heldFor.length > 0) {
     const message = `No archived records are deleted, because replicas on ${heldFor.join(', ')} were put in quarantine or set aside, and may need them. Rescue their records and delete set-aside/ there. Deletions resume when each of these nodes runs without such data, or is removed.`;
     yield { kind: 'archive-held', message, isWarning: true };
   }
+}
+
+function sharedAlarm(claim: string): Alarm {
+  const command = '`commitlog cluster claim-archive`';
+  if (isClaimOfMove(claim)) {
+    const message = `Deletions in the archive wait, because all voters have new addresses, so this cluster may run on copies of another one's disks. If it was only moved, and no other cluster needs the archive, run ${command}.`;
+    return { kind: 'archive-shared', message, isWarning: true };
+  }
+  const message = `The archive has the unknown claim ${claim}, so this cluster's disks were copied, or restored from snapshots. No archived records are deleted meanwhile. Once only this cluster remains, run ${command}.`;
+  return { kind: 'archive-shared', message };
 }
 
 function isBehind({ backlogBytes, problem }: ArchiveStatus): boolean {

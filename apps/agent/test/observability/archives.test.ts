@@ -37,7 +37,8 @@ it.each([
   ['archive-unreachable', true, 'denied', archivesOf({}, { unreachable: 'denied' })],
   ['archive-held', true, 'on a, b', archivesOf({}, { heldFor: ['a', 'b'] })],
   ['archive-damaged', false, 's3://a/1', archivesOf({}, { damaged: ['s3://a/1'] })],
-  ['archive-shared', false, 'objects in s3://a/claims/.', archivesOf({}, { foreignClaim: 's3://a/claims/1' })],
+  ['archive-shared', true, 'cluster claim-archive', archivesOf({}, { foreignClaim: 's3://a/claims/new-addresses' })],
+  ['archive-shared', false, 'cluster claim-archive', archivesOf({}, { foreignClaim: 's3://a/claims/1' })],
 ])('raises only %s (%#)', (kind, isWarning, text, archives) => {
   const alarms = Array.from(archiveAlarms(archives), (alarm) => ({ isWarning: false, ...alarm }));
   expect(alarms).toEqual([{ kind, isWarning, message: expect.stringContaining(text) }]);

@@ -6,6 +6,7 @@ import { backupCommand } from './backup.js';
 import { benchCommands } from './bench.js';
 import { certCommands } from './cert.js';
 import { clusterCommands } from './cluster.js';
+import { clusterClaimArchiveCommand } from './cluster-claim-archive.js';
 import { clusterVerifyCommand } from './cluster-verify.js';
 import { completionCommands } from './completion.js';
 import { configCommands } from './config.js';
@@ -49,6 +50,7 @@ export function addCommands(program: Command, invocation: Invocation): void {
   benchCommands(program, invocation);
   const cluster = clusterCommands(program, invocation);
   clusterVerifyCommand(cluster, invocation);
+  clusterClaimArchiveCommand(cluster, invocation);
   groupCommands(program, invocation);
   contextCommands(program, invocation);
   const log = program

@@ -220,3 +220,13 @@ it('verifies archived records only with --archive, and says so', async () => {
   const line = `damaged in the archive of orders, offsets 0 to 2: ${url}/${key}`;
   expect(await run('cluster verify --archive')).toMatchObject({ status: 1, out: expect.stringContaining(line) });
 });
+
+it('claims the archive only after a confirmation, and deletes the foreign claims', async () => {
+  const { bucket, first, run } = await withBucket();
+  await first.client.logs.create('orders', { archive: { after: '1d' } });
+  const claim = [...bucket.objects.keys()].find((key) => key.endsWith('/ARCHIVE'))!.replace('ARCHIVE', 'claims/other');
+  bucket.objects.set(claim, Buffer.alloc(0));
+  expect(await run('cluster claim-archive')).toMatchObject({ status: 2, err: expect.stringContaining('--yes') });
+  expect(lastLine((await run('cluster claim-archive --yes --json')).out)).toEqual({ deletedClaims: 1 });
+  expect(bucket.objects.has(claim)).toBe(false);
+});

@@ -1,5 +1,6 @@
 import { setMaxListeners } from 'node:events';
-import type { Bucket } from '@commitlog/bucket';
+import { ApiError } from '@commitlog/api';
+import { type Bucket, BucketError } from '@commitlog/bucket';
 import type { SystemStore } from '@commitlog/cluster';
 import { type ArchiveComponents, type ArchiveObjects, NodeArchive } from '@commitlog/replicated-log';
 import type { Clock, Logger, Random } from '@commitlog/runtime';
@@ -7,7 +8,7 @@ import { readCurrentLog } from '../records/catalog-records.js';
 import type { CatalogLog, LogArchive } from '../records/catalog-types.js';
 import { AccessCheck, type SendProbe } from './access-check.js';
 import { ArchiveUse } from './archive-use.js';
-import { Claims, type ClaimsInit } from './claims.js';
+import { Claims, type ClaimsComponents, type ClaimsInit } from './claims.js';
 import { readNote, writeNote } from './garbage-notes.js';
 import { Holds, type HoldsComponents } from './holds.js';
 import { MarkedBucket } from './marked-bucket.js';
@@ -21,7 +22,9 @@ export interface ClusterArchiveInit extends ClaimsInit {
   readonly roundMs?: number | undefined;
 }
 
-export interface ClusterArchiveComponents extends Pick<HoldsComponents, 'nodesToRescue' | 'isRemoved'> {
+export interface ClusterArchiveComponents
+  extends Pick<HoldsComponents, 'nodesToRescue' | 'isRemoved'>,
+    Pick<ClaimsComponents, 'nodes'> {
   /** `undefined` if the node's settings name no bucket. */
   readonly bucket: Bucket | undefined;
   readonly store: SystemStore;
@@ -49,6 +52,8 @@ export class ClusterArchive {
   readonly access: AccessCheck;
   readonly use: ArchiveUse;
   readonly #store: SystemStore;
+  readonly #bucket: MarkedBucket;
+  readonly #hasBucket: boolean;
   readonly #claims: Claims;
   readonly #rounds: Rounds;
   readonly #transfers: NodeArchive;
@@ -66,6 +71,8 @@ export class ClusterArchive {
     const claims = new Claims(init, { ...components, holds, signal });
     const shared = { ...components, bucket, claims, holds, signal };
     this.#store = components.store;
+    this.#bucket = bucket;
+    this.#hasBucket = components.bucket !== undefined;
     this.#claims = claims;
     this.#transfers = new NodeArchive({ readBytesMax }, { ...components, bucket: () => bucket.open() });
     this.#objectsOf = (logId) => this.#transfers.objectsOf(clusterId, logId);
@@ -86,8 +93,25 @@ export class ClusterArchive {
   }
 
   start(): void {
-    if (!this.#isStarted) void this.#rounds.run();
+    if (this.#isStarted) return;
     this.#isStarted = true;
+    void this.#rounds.run();
+    if (this.#hasBucket) void this.#rounds.noteAddress();
+  }
+
+  /**
+   * Lets deletions resume after the disks were copied or moved.
+   *
+   * @returns the number of foreign claims that were deleted
+   * @throws ApiError `FAILED_PRECONDITION` if the bucket cannot be used
+   */
+  async takeOver(): Promise<number> {
+    try {
+      return await this.#claims.takeOver(await this.#bucket.open());
+    } catch (error) {
+      if (!(error instanceof BucketError)) throw error;
+      throw new ApiError('FAILED_PRECONDITION', `cannot claim the archive: ${error.message}`, { cause: error });
+    }
   }
 
   stop(): void {

@@ -22,6 +22,8 @@ export interface RoundsComponents {
 
 /** A failed round is repeated at the next check. */
 const checksPerRound = 5;
+/** A node that has started stores its address before a rolling restart reaches the last voter. */
+const addressTries = { count: 60, delayMs: 1000 } as const;
 
 /**
  * Renews the claims on the leader of the system group. Every node measures the time since the last
@@ -73,12 +75,26 @@ export class Rounds {
     }
   }
 
+  /** Call this at the node's start. Later, the leader's checks store the addresses. Never rejects. */
+  async noteAddress(): Promise<void> {
+    const { claims, clock, logger, signal } = this.#with;
+    for (let tries = 0; tries < addressTries.count && !signal.aborted; tries += 1) {
+      try {
+        if (await claims.noteAddresses({ isCurrent: true })) return;
+      } catch (error) {
+        logger.debug({ error }, "could not store this node's address for the archive: trying again");
+      }
+      await sleep(addressTries.delayMs, clock, signal);
+    }
+  }
+
   /** Between its rounds, the leader learns nothing new about a problem of the last one. */
   async #check(): Promise<'fine' | 'unknown'> {
     const { use, claims, holds, bucket, isLeader, clock } = this.#with;
     const record = await this.#refresh();
     if (record === undefined) return 'fine';
     await holds.update();
+    if (isLeader()) await claims.noteAddresses({ isCurrent: false });
     const isDue = isLeader() && clock.monotonicMs() - this.#seenMs >= this.#roundMs;
     if (bucket.isOpen && !isDue) return isLeader() ? 'unknown' : 'fine';
     if (!(await use.isInUse())) return 'fine';

@@ -49,7 +49,10 @@ it('refuses a deletion during a hold without waking the system group', async () 
   const { system, holds } = await withHold();
   const { store, clock, random } = system;
   const { signal } = new AbortController();
-  const claims = new Claims({ clusterId: 'cluster', node: 'a' }, { store, holds, clock, random, signal });
+  const claims = new Claims(
+    { clusterId: 'cluster', node: 'a' },
+    { store, holds, nodes: () => [], clock, random, signal },
+  );
   const value = Buffer.from(JSON.stringify({ tokens: [], isStored: true, round: 100, cleanSince: 0 }));
   await system.result(store.transact({ do: [{ kind: 'put', key: firstClaims().key, value }] }));
   const [get, range] = [vi.spyOn(system.member, 'get'), vi.spyOn(system.member, 'range')];

@@ -9,6 +9,7 @@ it('reports a denied deletion of old claims until a later round succeeds', async
   let [round, isDenied] = [0, true];
   const claims = {
     read: async () => ({ record: { round } }),
+    async noteAddresses() {},
     async renew() {
       round += 1;
       if (isDenied) throw new BucketError('settings', 's3://acme', 'deletion is denied');

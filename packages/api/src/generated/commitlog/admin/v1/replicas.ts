@@ -144,6 +144,14 @@ export interface RecoverLogRequest {
 export interface RecoverLogResponse {
 }
 
+export interface ClaimArchiveRequest {
+}
+
+export interface ClaimArchiveResponse {
+  /** Number of objects in the bucket that had stopped the deletions. */
+  deletedClaims: number;
+}
+
 function createBaseVerifyLogsRequest(): VerifyLogsRequest {
   return { name: "", bytesPerSecond: 0n, readsArchive: undefined };
 }
@@ -1446,6 +1454,104 @@ export const RecoverLogResponse: MessageFns<RecoverLogResponse> = {
   },
 };
 
+function createBaseClaimArchiveRequest(): ClaimArchiveRequest {
+  return {};
+}
+
+export const ClaimArchiveRequest: MessageFns<ClaimArchiveRequest> = {
+  encode(_: ClaimArchiveRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ClaimArchiveRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseClaimArchiveRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<ClaimArchiveRequest>, I>>(base?: I): ClaimArchiveRequest {
+    return ClaimArchiveRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<ClaimArchiveRequest>, I>>(_: I): ClaimArchiveRequest {
+    const message = createBaseClaimArchiveRequest();
+    return message;
+  },
+};
+
+function createBaseClaimArchiveResponse(): ClaimArchiveResponse {
+  return { deletedClaims: 0 };
+}
+
+export const ClaimArchiveResponse: MessageFns<ClaimArchiveResponse> = {
+  encode(message: ClaimArchiveResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.deletedClaims !== 0) {
+      writer.uint32(8).uint32(message.deletedClaims);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ClaimArchiveResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseClaimArchiveResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.deletedClaims = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<ClaimArchiveResponse>, I>>(base?: I): ClaimArchiveResponse {
+    return ClaimArchiveResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<ClaimArchiveResponse>, I>>(object: I): ClaimArchiveResponse {
+    const message = createBaseClaimArchiveResponse();
+    message.deletedClaims = object.deletedClaims ?? 0;
+    return message;
+  },
+};
+
 /**
  * Compares the replicas of logs, and recovers logs that have lost most of them. Every server
  * answers. All methods need `admin` on `*`.
@@ -1486,6 +1592,19 @@ export const ReplicasServiceDefinition = {
       requestType: RecoverLogRequest as typeof RecoverLogRequest,
       requestStream: false,
       responseType: RecoverLogResponse as typeof RecoverLogResponse,
+      responseStream: false,
+      options: { _unknownFields: { 407290: [new Uint8Array([5, 97, 100, 109, 105, 110]) as Uint8Array] } },
+    },
+    /**
+     * Declares that no other cluster needs the archive, after the nodes' disks were copied or moved.
+     * Deletions of trimmed and purged records then resume. Can be repeated.
+     */
+    claimArchive: {
+      isAddedLater: true,
+      name: "ClaimArchive",
+      requestType: ClaimArchiveRequest as typeof ClaimArchiveRequest,
+      requestStream: false,
+      responseType: ClaimArchiveResponse as typeof ClaimArchiveResponse,
       responseStream: false,
       options: { _unknownFields: { 407290: [new Uint8Array([5, 97, 100, 109, 105, 110]) as Uint8Array] } },
     },
