@@ -155,6 +155,9 @@ export class CarriedReplica implements ServedLogComponents, AppendedLog {
   }
 
   async *batches(options: ReadOptions): AsyncGenerator<DataSlice, void, undefined> {
+    // After a restart, entries that are not applied yet may say that the log begins after offset 0.
+    const { applied, group } = this.#with;
+    if (this.carried.isNew && !this.isEnded) await applied.reached(group.status.commitIndex, options.signal);
     this.#reads ??= this.#newReads();
     const reads = this.#reads;
     reads.count += 1;

@@ -40,3 +40,18 @@ test('restored logs share a group, and keep their offsets, terms and times throu
   const { value: batch } = await logs.settled(stored.batchesOf('early').next());
   expect([termOf(batch!), appendTimeOf(batch!), stored.logs.get('early')?.isClosed]).toEqual([2, 9, true]);
 });
+
+test('a read right after the start begins at the first offset of a restored log', async () => {
+  const logs = new Logs('early read', { carriesLogs: true });
+  const carrier = new RestoredCarrier(
+    { dir: '/member', node: 'a' },
+    { files: logs.disks[0]!.files, clock: logs.clock },
+  );
+  await logs.settled(carrier.add('late', { batches: stamped(1, 7, 3, 4) }));
+  await logs.settled(carrier.finish().then(() => carrier.close()));
+
+  const group = await logs.start(0);
+
+  expect(await logs.settled(valuesIn(group.carried('late')))).toEqual(['3 x', '4 x']);
+  await logs.stop();
+});
