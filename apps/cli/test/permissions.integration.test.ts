@@ -204,11 +204,6 @@ it.each([
   expect(await runAsTeam('backup', 'backup', '--require-complete')).toMatchObject({ status: 1 });
 });
 
-it('backup fails if the client may read nothing', async () => {
-  const { runAsTeam } = await nodeWith();
-  expect(await runAsTeam('backup', 'backup')).toMatchObject({ status: 4, err: expect.stringContaining('"consume"') });
-});
-
 it('names similar logs to a client that may only administer them', async () => {
   const { root, create, runAsTeam } = await nodeWith('orders*, admin');
   await create('orders-eu', 'order-ue');

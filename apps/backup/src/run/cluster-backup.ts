@@ -92,12 +92,6 @@ export async function updateBackup(
       `${dir} is the backup of "${only}", but this client finds no such partitioned or compacted log`,
     );
   }
-  if (listed.length === 0) {
-    throw new ApiError(
-      'PERMISSION_DENIED',
-      'this client may not read any log: a backup needs the permission "consume"',
-    );
-  }
   const entries = earlierEntries(listed, before.logs);
   const mayHaveGap = checkCluster(dir, before, { clusterId, entries }) === 'accepted';
   const isSameCluster = clusterId !== undefined && clusterId === before.clusterId;
@@ -119,6 +113,12 @@ export async function updateBackup(
     ? (await answerTo(partitionedLogsOf(client))).filter(({ name }) => isWanted(name))
     : undefined;
   const { contents, failures, known } = await answerTo(entriesAfter(run.outcomes, { before, entries }, client));
+  if (contents.length + failures.length === 0) {
+    throw new ApiError(
+      'PERMISSION_DENIED',
+      'this client may not read any log: a backup needs the permission "consume"',
+    );
+  }
   const deniedGroups = await deniedOf(before.groups, groups, ({ name }) => answerTo(client.groups.describe(name)));
   const idOf = entryIds(contents, entries);
   const withIds = (group: BackedUpGroup): BackedUpGroup => withCursorIds(group, idOf);

@@ -78,7 +78,8 @@ describe('costs', () => {
     const reader = world.command({ latencyMs: 30 });
     await world.run(reader.place.kind());
     const [startMs, requests] = [world.clock.monotonicMs(), reader.requests.length];
-    for (const name of [...names, ...names]) await world.run(entriesIn(reader.place, `logs/${name}`));
+    const copies = await world.run(Promise.all(names.map((name) => reader.place.read(`logs/${name}`))));
+    for (const copy of [...copies, ...copies]) await world.run(summaryOf(copy!));
     expect([world.clock.monotonicMs() - startMs, reader.requests.length - requests]).toEqual([8 * 30, 128]);
   });
 

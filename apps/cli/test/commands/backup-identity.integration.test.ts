@@ -237,6 +237,8 @@ it.each([
   const cluster = await withChangeAfterListing((each) => each.rename('m', 'a'), isListed);
   const { status, err } = await cluster.run('backup', 'backup');
   expect({ status, err }).toEqual({ status: 4, err: expect.stringContaining('the log "a" was not backed up') });
+  const selected = await cluster.run('restore', 'backup', 'only', '--node-id', 'n3', '--log', 'a');
+  expect(selected.err).toContain('the log "a" may lack records');
   expect(await (await restore(cluster)).valuesOf('a')).toEqual(['old']);
   await backUp(cluster);
 });

@@ -65,7 +65,7 @@ it('keeps and names the logs and groups that the client may no longer read', asy
   expect(lastLine(out).failed).toMatchObject([{ log: 'default' }, { log: 'orders', code: 'PERMISSION_DENIED' }]);
 
   const first = await as('shop', 'backup', 'new');
-  expect(first.err).toContain('warning: this client may not read any log');
+  expect(first).toMatchObject({ status: 4, err: expect.stringContaining('this client may not read any log') });
 });
 
 it('drops a deleted log from the backup of a client that may only consume', async () => {

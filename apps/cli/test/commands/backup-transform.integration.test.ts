@@ -74,10 +74,7 @@ it('keeps a cursor despite a false source header, a reset in place and a stopped
   onTestFinished(() => spy.mockRestore());
   expect(await run('backup backup')).toMatchObject({ status: 3 });
   const { err } = await run('restore backup new --node-id n1');
-  expect(err.trimEnd().split('\n')).toEqual([
-    expect.stringContaining('incomplete'),
-    expect.stringContaining('may lack'),
-  ]);
+  expect(err.trimEnd().split('\n')).toEqual([expect.stringContaining('is incomplete')]);
   const restored = await startedAt(join(dir, 'new'));
   await pass(restored, 'after');
   expect(await valuesOf(restored, 'c')).toEqual(['before', 'waiting', 'after']);
