@@ -52,6 +52,8 @@ export interface KeptHeader {
 }
 
 export interface KeptWriterSettings {
+  /** Number of entries that the run has already. Default: 0. */
+  readonly firstOrdinal?: number;
   /** See {@link KeptHeader.run}. 0 to 2^53 − 1. */
   readonly run: number;
   /** An entry takes batches up to this size together, or a single larger one. Default: 256 KiB. */
@@ -122,13 +124,14 @@ export class KeptWriter {
   #bytes = 0;
   #lastAt = 0;
   #records = 0;
-  #ordinal = 0;
+  #ordinal: number;
 
   /** @throws BatchError `number` for a setting out of range */
-  constructor({ run, entryBytes = entryBytesDefault }: KeptWriterSettings) {
+  constructor({ run, entryBytes = entryBytesDefault, firstOrdinal = 0 }: KeptWriterSettings) {
     requireInteger('run', run, 0, Number.MAX_SAFE_INTEGER);
     requireInteger('entryBytes', entryBytes, 1, batchBytesMaxLargest - batchesAt);
     this.#run = run;
+    this.#ordinal = firstOrdinal;
     this.#entryBytes = entryBytes;
   }
 

@@ -16,6 +16,7 @@ import { Reader } from './read/reader.js';
 import { Administration, type TrimOptions } from './serving/administration.js';
 import type { CarriedLog } from './serving/carried-log.js';
 import { type CarriedSize, Carrier } from './serving/carrier.js';
+import { Restoration, type RestoreStep } from './serving/restoration.js';
 import { ServedLog } from './serving/served-log.js';
 import type { ReplicatedLogComponents, ReplicatedLogSettings } from './settings.js';
 import type { CopyRequest } from './space/disk-budget.js';
@@ -48,6 +49,8 @@ export class ReplicatedLog extends ServedLog {
   readonly #carrier: Carrier;
   readonly #carriedProducers: CarriedProducers;
   readonly #jobs: LogJobs;
+  readonly #entryBytesMax: number;
+  #restoration: Restoration | undefined;
   #closing: Promise<void> | undefined;
 
   private constructor(
@@ -134,6 +137,7 @@ export class ReplicatedLog extends ServedLog {
     this.#reader = reader;
     this.#carrier = carrier;
     this.#jobs = jobs;
+    this.#entryBytesMax = settings.batchBytesMax ?? batchBytesMaxDefault;
   }
 
   /**
@@ -320,6 +324,26 @@ export class ReplicatedLog extends ServedLog {
   override async trim(beforeOffset: number, options?: TrimOptions): Promise<number> {
     requireNoCarried(this.#storage);
     return await super.trim(beforeOffset, options);
+  }
+
+  /**
+   * Adds records of a former log, with their offsets and append times. Those that the log has
+   * already are left out. Works only on the leader, and all members need `isRestoring`.
+   *
+   * @returns the offset after the last restored record. At `endOffset`, the log is complete
+   * @throws BatchError, ReplicatedLogError as `append` does. The step can then be repeated
+   * @internal
+   */
+  restore(step: RestoreStep): Promise<number> {
+    this.#restoration ??= new Restoration({
+      state: this.#storage.state,
+      format: this.#storage.format,
+      group: this.#group,
+      appender: new LogAppender(this.#appender, this.#own),
+      confirm: () => this.confirm(),
+      entryBytesMax: this.#entryBytesMax,
+    });
+    return this.#restoration.step(step);
   }
 
   /** Number of remembered producers in all logs of this Raft group, including those of HTTP. */

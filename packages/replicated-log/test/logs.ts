@@ -49,6 +49,7 @@ export class Logs {
   /** For the member that starts next. */
   reserve: Reserve | undefined;
   canExpireProducers = false;
+  isRestoring = false;
   readonly #hosts: RaftHost[] = [];
   readonly #paused: Set<number> = new Set();
   readonly #settings: Partial<ReplicatedLogSettings>;
@@ -92,6 +93,7 @@ export class Logs {
       housekeeper,
       diskBudget,
       canExpireProducers: () => this.canExpireProducers,
+      isRestoring: () => this.isRestoring,
       ...(this.moves && { moves: this.moves }),
       ...(this.compaction && { compaction: this.compaction }),
       ...(this.turns && { turns: this.turns }),

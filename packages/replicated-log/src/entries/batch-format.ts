@@ -15,6 +15,7 @@ import {
   lengthOf,
   stampBatch,
   termOf,
+  typeOf,
 } from '@commitlog/record';
 import { bufferOf, type Clock } from '@commitlog/runtime';
 import { type CarriedRecord, encodeCarried } from './carried-batch.js';
@@ -27,6 +28,11 @@ export interface BatchFormatComponents {
   readonly tail: () => LogPosition;
   /** Whether a full disk must accept a batch of records. Default: never. */
   readonly isEssentialData?: ((batch: Buffer) => boolean) | undefined;
+  /**
+   * Whether older records are still to come, as in `ReplicatedLog.restore`. Entries without records
+   * then get the time of the previous one, because append times never decrease. Default: false.
+   */
+  readonly isRestoring?: (() => boolean) | undefined;
 }
 
 /** Types that may be proposed. Other code decides who may propose them. */
@@ -56,6 +62,8 @@ export class BatchFormat implements EntryFormat {
   readonly #ofRequests: AdmitOptions;
   readonly #with: BatchFormatComponents;
   readonly #admitted: WeakSet<Buffer> = new WeakSet();
+  /** The append times of restored batches. */
+  #keptTimes: WeakMap<Buffer, number> | undefined;
   /**
    * The position after the last batch; `undefined` if the log was truncated or replaced, or if
    * nothing was appended yet.
@@ -110,6 +118,12 @@ export class BatchFormat implements EntryFormat {
     this.#admitted.delete(batch);
   }
 
+  /** A batch that is about to be proposed gets this append time instead of the clock's. */
+  keepTime(batch: Buffer, appendTime: number): void {
+    this.#keptTimes ??= new WeakMap();
+    this.#keptTimes.set(batch, appendTime);
+  }
+
   isEssential(payload: Uint8Array): boolean {
     const batch = bufferOf(payload);
     return isEssential(batch) || this.#with.isEssentialData?.(batch) === true;
@@ -129,7 +143,7 @@ export class BatchFormat implements EntryFormat {
       const message = `this batch is entry ${found} already: encode it again to append it once more`;
       throw new BatchError('stamped', message, { expected: 0, found });
     }
-    stampBatch(batch, { index, term, baseOffset, appendTime: Math.max(appendTime, this.#with.clock.wallMs()) });
+    stampBatch(batch, { index, term, baseOffset, appendTime: Math.max(appendTime, this.#timeFor(batch)) });
     return batch;
   }
 
@@ -167,6 +181,12 @@ export class BatchFormat implements EntryFormat {
 
   replaced(): void {
     this.#end = undefined;
+  }
+
+  #timeFor(batch: Buffer): number {
+    const { clock, isRestoring } = this.#with;
+    if (typeOf(batch) === batchTypes.data) return this.#keptTimes?.get(batch) ?? clock.wallMs();
+    return isRestoring?.() ? 0 : clock.wallMs();
   }
 
   #endBefore(index: Index): LogPosition {

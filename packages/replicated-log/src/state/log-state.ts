@@ -13,7 +13,15 @@ import { changeOf } from '../producers/log-request.js';
 import type { ProducerTable } from '../producers/producer-table.js';
 import type { RequestTable } from '../producers/request-table.js';
 import { type DerivedState, decodeState, encodeState } from './derived-state.js';
-import { type Copies, type History, hasCompaction, historyBytesMax, isBoundToStart, type Switched } from './history.js';
+import {
+  type Copies,
+  type History,
+  hasCompaction,
+  historyBytesMax,
+  isBoundToStart,
+  type Part,
+  type Switched,
+} from './history.js';
 import { afterArchiving, afterKept, afterSwitch, afterTrim, withCut } from './history-changes.js';
 import { LiveTables, type StateTables } from './state-tables.js';
 import type { TimeIndex } from './time-index.js';
@@ -98,6 +106,11 @@ export class LogState {
   /** The index of the last of these entries; 0 if there is none. */
   get lastCopyIndex(): number {
     return this.#copies?.lastIndex ?? 0;
+  }
+
+  /** @internal The kept entries that wait for their switch. */
+  get pendingParts(): readonly Part[] {
+    return this.#copies?.pending?.parts ?? [];
   }
 
   /** Whether a compaction has ever begun in the log. */

@@ -26,6 +26,8 @@ import { bufferOf, type Clock, type Files, removeIfThere } from '@commitlog/runt
 import { CarriedLogs } from '../carried/carried-logs.js';
 import { BatchFormat, type BatchFormatComponents } from '../entries/batch-format.js';
 import { beginsCopy, entriesOf, entryOf, isCopy, isKept, trimmedThrough } from '../entries/entries.js';
+import { stateFrom } from '../state/derived-state.js';
+import { awaitedHistory } from '../state/history.js';
 import { LogState } from '../state/log-state.js';
 import { Appends } from './appends.js';
 import { ArchiveMark } from './archive-mark.js';
@@ -66,6 +68,11 @@ export interface LogStorageSettings extends Omit<LogSettings, 'checkpoint' | 'co
    */
   readonly firstOffset?: number;
   /**
+   * For a new group whose records have gaps, and come from `ReplicatedLog.restore`: the offset
+   * after the last one, and its append time. The same on each founder.
+   */
+  readonly historyEnd?: Pick<LogPosition, 'nextOffset' | 'appendTime'>;
+  /**
    * Number of producers to remember: those that were last seen in the log. Must be the same on each
    * member. Default: 100,000.
    */
@@ -93,7 +100,7 @@ export interface LogStorageSettings extends Omit<LogSettings, 'checkpoint' | 'co
   readonly isCompacted?: boolean;
 }
 
-export interface LogStorageComponents extends Pick<BatchFormatComponents, 'isEssentialData'> {
+export interface LogStorageComponents extends Pick<BatchFormatComponents, 'isEssentialData' | 'isRestoring'> {
   readonly files: Files;
   readonly clock: Clock;
   /**
@@ -209,8 +216,16 @@ export class LogStorage implements RaftStorage {
    */
   static async open(settings: LogStorageSettings, components: LogStorageComponents): Promise<LogStorage> {
     checkSettings(settings);
-    const { files, clock, journal, newAppendClock, isEssentialData, reserve: shared } = components;
-    const { dir, founders, firstOffset = 0, producersMax, isSnapshotDerivable = true, ...others } = settings;
+    const { files, clock, journal, newAppendClock, isEssentialData, isRestoring, reserve: shared } = components;
+    const {
+      dir,
+      founders,
+      firstOffset = 0,
+      historyEnd,
+      producersMax,
+      isSnapshotDerivable = true,
+      ...others
+    } = settings;
     const { carriesLogs = false, carriedRangeBytes, isCompacted = false, ...ofLog } = others;
     const { batchBytesMax = batchBytesMaxDefault, segmentBytes: bytesMax = segmentBytesDefault } = settings;
     const segmentBytes = carriesLogs ? await carrierSegmentBytes(bytesMax, dir, files) : bytesMax;
@@ -254,7 +269,7 @@ export class LogStorage implements RaftStorage {
         isCopy(batch) ? reserve.hasSurplus : isEssentialData?.(batch) === true;
       const format = new BatchFormat(
         { batchBytesMax },
-        { clock: newAppendClock?.(tail) ?? clock, tail, isEssentialData: isLent },
+        { clock: newAppendClock?.(tail) ?? clock, tail, isEssentialData: isLent, isRestoring },
       );
       const storage = new LogStorage(
         { segmentBytes, isDerivable: isSnapshotDerivable, carriesLogs, isCompacted },
@@ -265,10 +280,12 @@ export class LogStorage implements RaftStorage {
       await storage.#growReserve();
       await reserve.fill();
       if (first !== undefined && log.tail.index === 0) {
-        if (firstOffset === 0) await storage.#found(first);
+        if (firstOffset === 0 && historyEnd === undefined) await storage.#found(first);
         else {
-          const start = { index: indexOf(first), term: termOf(first), nextOffset: firstOffset, appendTime: 0 };
-          await beginAfter(storage, start, { ...founders!, outgoing: [] });
+          const { nextOffset = firstOffset, appendTime = 0 } = historyEnd ?? {};
+          const start = { index: indexOf(first), term: termOf(first), nextOffset, appendTime };
+          const history = historyEnd && awaitedHistory(firstOffset);
+          await beginAfter(storage, start, { ...founders!, outgoing: [] }, { ...stateFrom(start), history });
         }
       }
       return storage;

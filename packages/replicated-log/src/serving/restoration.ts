@@ -1,0 +1,186 @@
+import { Buffer } from 'node:buffer';
+import type { RaftGroup, Term } from '@commitlog/raft';
+import {
+  admitBatch,
+  appendTimeOf,
+  baseOffsetOf,
+  batchBytesMaxLargest,
+  batches,
+  KeptWriter,
+  keepableBatches,
+  nextOffsetOf,
+  stampBatch,
+} from '@commitlog/record';
+import type { LogAppender } from '../append/log-appender.js';
+import type { BatchFormat } from '../entries/batch-format.js';
+import { encodeSwitch } from '../entries/switch-batch.js';
+import { notLeader, outcomeError, ReplicatedLogError } from '../errors.js';
+import { encodeRequest } from '../producers/log-request.js';
+import { fieldsOf } from '../state/history.js';
+import type { LogState } from '../state/log-state.js';
+
+/** The next records of a log that is filled from a backup. */
+export interface RestoreStep {
+  /** Stamped data batches without producers. They keep their offsets and append times. */
+  readonly batches: Buffer;
+  /** Where the previous step has ended. Nothing is written if the log lacks earlier records. */
+  readonly fromOffset: number;
+  /** The offset after the last record of the complete log. */
+  readonly endOffset: number;
+  /** Whether the log is closed after that record. */
+  readonly isClosed?: boolean | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface RestorationComponents {
+  readonly state: LogState;
+  readonly group: Pick<RaftGroup, 'isLeader' | 'leader' | 'term' | 'propose'>;
+  readonly format: Pick<BatchFormat, 'keepTime'>;
+  readonly appender: Pick<LogAppender, 'append'>;
+  /** Waits until everything that is committed is applied. */
+  readonly confirm: () => Promise<void>;
+  /** The largest entry that the log stores, in bytes. */
+  readonly entryBytesMax: number;
+}
+
+/** A batch without its stamp, and what it keeps of it. */
+interface RestoredBatch {
+  readonly batch: Buffer;
+  readonly baseOffset: number;
+  readonly nextOffset: number;
+  readonly appendTime: number;
+}
+
+/**
+ * Fills a new log with the batches of a former one, on the leader. The log itself says how far it
+ * is, so a step may be repeated, also on another leader. See docs/internals/log-restore.md.
+ */
+export class Restoration {
+  readonly #with: RestorationComponents;
+  #last: Promise<unknown> = Promise.resolve();
+
+  constructor(components: RestorationComponents) {
+    this.#with = components;
+  }
+
+  /** See `ReplicatedLog.restore`. Steps run one at a time, because each begins with the state. */
+  async step(step: RestoreStep): Promise<number> {
+    // On a former leader that is cut off, the previous step may never end.
+    this.#requireLeader(this.#with.group.term);
+    const done = this.#last.then(() => this.#step(step));
+    // The caller gets the error.
+    this.#last = done.catch(() => {});
+    return await done;
+  }
+
+  async #step(step: RestoreStep): Promise<number> {
+    const { state, group, confirm } = this.#with;
+    step.signal?.throwIfAborted();
+    const { term } = group;
+    this.#requireLeader(term);
+    const given = batchesOf(step);
+    await confirm();
+    const filled = this.#filledOffset;
+    if (filled < step.fromOffset) return filled;
+    const missing = given.filter(({ nextOffset }) => nextOffset > filled);
+    this.#requireFollowing(missing);
+    await (this.#awaitsHistory ? this.#keep(missing, term) : this.#append(missing));
+    const nextOffset = missing.at(-1)?.nextOffset ?? filled;
+    if (nextOffset < step.endOffset) return nextOffset;
+    await confirm();
+    if (this.#awaitsHistory) await this.#switch(term);
+    if (step.isClosed && !state.isClosed) await this.#appendOne(encodeRequest({ close: true }), { isRequest: true });
+    return nextOffset;
+  }
+
+  /** Only a history can have gaps. So a compacted log begins at its end, as after a compaction. */
+  get #awaitsHistory(): boolean {
+    return this.#with.state.history?.generation === 0;
+  }
+
+  /** The offset after the last restored record. */
+  get #filledOffset(): number {
+    const { applied, firstOffset, pendingParts } = this.#with.state;
+    if (!this.#awaitsHistory) return applied.nextOffset;
+    return pendingParts.length === 0 ? firstOffset : fieldsOf(pendingParts.at(-1)!).nextOffset;
+  }
+
+  #requireFollowing(missing: readonly RestoredBatch[]): void {
+    const { applied, pendingParts } = this.#with.state;
+    const hasGaps = this.#awaitsHistory;
+    const lastKept = pendingParts.at(-1);
+    let end = {
+      nextOffset: this.#filledOffset,
+      appendTime: hasGaps ? (lastKept ? fieldsOf(lastKept).appendTime : 0) : applied.appendTime,
+    };
+    for (const next of missing) {
+      const isInPlace = hasGaps ? next.baseOffset >= end.nextOffset : next.baseOffset === end.nextOffset;
+      if (!isInPlace || next.appendTime < end.appendTime) {
+        const expected = `offset ${end.nextOffset} with a time from ${end.appendTime} on`;
+        throw invalid(`expected a batch at ${expected}, found offset ${next.baseOffset} and time ${next.appendTime}`);
+      }
+      end = next;
+    }
+  }
+
+  /** After a refusal, the expected offsets refuse the later batches too. */
+  async #append(missing: readonly RestoredBatch[]): Promise<void> {
+    const appends = missing.map(({ batch, baseOffset, appendTime }) => {
+      this.#with.format.keepTime(batch, appendTime);
+      return this.#appendOne(batch, { expectedOffset: baseOffset });
+    });
+    for (const result of await Promise.allSettled(appends)) if (result.status === 'rejected') throw result.reason;
+  }
+
+  #appendOne(batch: Buffer, terms: { readonly expectedOffset?: number; readonly isRequest?: true }): Promise<unknown> {
+    const defaults = { subject: '', expectedOffset: undefined, expectedMetadata: undefined };
+    return this.#with.appender.append({ kind: 'data', batch, ...defaults, ...terms });
+  }
+
+  async #keep(missing: readonly RestoredBatch[], term: Term): Promise<void> {
+    const { state, entryBytesMax } = this.#with;
+    const { start } = state;
+    const writer = new KeptWriter({ run: start.index, firstOrdinal: state.pendingParts.length });
+    const entries = missing.flatMap(({ batch, baseOffset, appendTime }) => {
+      admitBatch(batch, { batchBytesMax: batchBytesMaxLargest });
+      // Terms never decrease along a log, and those of the former group mean nothing here.
+      stampBatch(batch, { index: start.index, term: start.term, baseOffset, appendTime });
+      return keepableBatches(batch, entryBytesMax).map((part) => writer.add(part));
+    });
+    for (const entry of [...entries, writer.finish()]) if (entry !== undefined) await this.#commit(entry, term);
+  }
+
+  #switch(term: Term): Promise<void> {
+    const { start: boundary, pendingParts, firstOffset: copiedFrom } = this.#with.state;
+    return this.#commit(encodeSwitch({ boundary, parts: pendingParts.length, copiedFrom }), term);
+  }
+
+  async #commit(entry: Buffer, term: Term): Promise<void> {
+    this.#requireLeader(term);
+    const outcome = await this.#with.group.propose(entry);
+    if (outcome.kind !== 'committed') throw outcomeError(outcome);
+  }
+
+  /** In between two terms, another leader may have written the same records. */
+  #requireLeader(term: Term): void {
+    const { group } = this.#with;
+    if (!group.isLeader || group.term !== term) throw notLeader(group.leader);
+  }
+}
+
+/** @throws BatchError for a damaged batch */
+function batchesOf(step: RestoreStep): readonly RestoredBatch[] {
+  return Array.from(batches(step.batches, { batchBytesMax: batchBytesMaxLargest }), (stamped) => {
+    const [baseOffset, nextOffset, appendTime] = [baseOffsetOf(stamped), nextOffsetOf(stamped), appendTimeOf(stamped)];
+    if (nextOffset > step.endOffset) {
+      throw invalid(`expected records before offset ${step.endOffset}, found a batch that ends at ${nextOffset}`);
+    }
+    const batch = Buffer.from(stamped);
+    stampBatch(batch, { index: 0, term: 0, baseOffset: 0, appendTime: 0 });
+    return { batch, baseOffset, nextOffset, appendTime };
+  });
+}
+
+function invalid(message: string): ReplicatedLogError {
+  return new ReplicatedLogError('invalid', message, { field: 'batches' });
+}
