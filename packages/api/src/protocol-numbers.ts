@@ -104,6 +104,8 @@ export const protocolNumbers = {
   journal: 17,
   /** Cursors with the shares of several owners, kept jobs, and notes on jobs. */
   groupShares: 17,
+  /** Logs that are filled from a backup while the cluster runs. */
+  logRestore: 17,
 } as const;
 
 /** The protocol numbers that this release knows, both included. */

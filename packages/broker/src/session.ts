@@ -26,6 +26,7 @@ import type {
 } from './calls/read-types.js';
 import { follow } from './feeds/feed.js';
 import { LogAdministration } from './log-administration.js';
+import { LogRestores } from './log-restores.js';
 import { PartitionedLookup } from './reads/partitioned-lookup.js';
 import { SessionAppends, type SessionAppendsComponents } from './requests/session-appends.js';
 import { Streams, type StreamsComponents } from './requests/streams.js';
@@ -71,6 +72,11 @@ export class Session {
   /** Creates, describes, lists, changes, trims, compacts and deletes logs. */
   get logs(): LogAdministration {
     return new LogAdministration(this.#caller, this.permissions, this.#with);
+  }
+
+  /** Fills new logs from a backup. @internal */
+  get restores(): LogRestores {
+    return new LogRestores(this.#caller, this.permissions, this.#with);
   }
 
   /** Logs for clients that keep no state between requests, and name their producers themselves. */

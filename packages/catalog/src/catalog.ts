@@ -24,6 +24,7 @@ import {
 } from './logs/log-settings.js';
 import { Lookup, type LookupComponents } from './logs/lookup.js';
 import { urgentPurge } from './logs/purges.js';
+import { Restores } from './logs/restores.js';
 import { undeletion } from './logs/undeletion.js';
 import { PartitionedLogs } from './partitioned/partitioned-logs.js';
 import { CatalogError, conflict, notFound } from './records/catalog-error.js';
@@ -59,6 +60,7 @@ import type {
   NameOptions,
   OpenedLog,
   OpenOptions,
+  RestoreCatalog,
 } from './records/catalog-types.js';
 import { type Plan, transact, transactionOf } from './records/transact.js';
 
@@ -74,6 +76,8 @@ export interface SystemCatalogComponents
   readonly isPartitioning?: () => boolean;
   /** Whether all nodes know logs that grow. Default: true. */
   readonly hasGrowth?: () => boolean;
+  /** Whether all nodes know logs that are restored. Default: true. */
+  readonly hasRestores?: () => boolean;
   /** Whether all nodes can delete large partitioned logs on full disks. Default: true. */
   readonly hasDeletionReserves?: () => boolean;
   /** Whether the store accepts only essential writes, because disks are full. Default: false. */
@@ -92,6 +96,8 @@ const pageMax = 1000;
  */
 export class SystemCatalog implements Catalog {
   readonly partitioned: PartitionedLogs;
+  /** @internal */
+  readonly restores: RestoreCatalog;
   readonly #with: SystemCatalogComponents;
   readonly #store: SystemStore;
   readonly #count: LogCount;
@@ -115,6 +121,7 @@ export class SystemCatalog implements Catalog {
     this.#creation = creation;
     this.#deadLetterLogs = new DeadLetterLogs({ ...shared, creation });
     this.partitioned = new PartitionedLogs({ ...shared, creation, deadLetterLogs: this.#deadLetterLogs });
+    this.restores = new Restores({ ...shared, catalog: this });
   }
 
   find(name: string, options?: FindOptions): Promise<CatalogEntry | undefined> {

@@ -15,6 +15,7 @@ export type {
   LogArchive,
   LogCompaction,
   LogFork,
+  LogInBackup,
   LogPartition,
   LogPurpose,
   LogSettings,
@@ -25,6 +26,7 @@ export type {
   PartitionedLog,
   WantedGrowth,
   WantedPartitions,
+  WantedRestore,
 } from './records/catalog-types.js';
 export { NodeLogs } from './replicas/node-logs.js';
 export type { StreamCatalog } from './replicas/stream-catalog.js';

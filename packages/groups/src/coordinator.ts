@@ -38,6 +38,7 @@ import {
   requireProgressFormat,
   requireWish,
 } from './requests.js';
+import { CursorRestore } from './restore/cursor-restore.js';
 import { ExpiryScan } from './rounds/expiry-scan.js';
 import { expirePurgedCursors } from './rounds/purged-cursors.js';
 import { type FindGroup, Rounds } from './rounds/rounds.js';
@@ -88,6 +89,8 @@ const answeredProgressBytesMax = 4 * 1024 * 1024;
 export class GroupCoordinator {
   /** Lists, describes, resets and deletes groups. */
   readonly administration: GroupAdministration;
+  /** @internal */
+  readonly restore: CursorRestore;
   /** Serves the members that are Kafka clients. */
   readonly kafka: KafkaGroups;
   readonly #progressRoom: ProgressRoom;
@@ -135,6 +138,7 @@ export class GroupCoordinator {
       },
     });
     this.administration = new GroupAdministration({ ...components, access, index, rounds: this.#rounds });
+    this.restore = new CursorRestore({ ...components, access, index, rounds: this.#rounds });
     const shared = { isLeading: () => true, ...components, index, rounds: this.#rounds };
     this.#progressRoom = new ProgressRoom(shared);
     this.#replays = new ReplayMembers({ index, rounds: this.#rounds, room: this.#progressRoom });

@@ -13,7 +13,7 @@ export { type KafkaCoordinator, remoteKafkaCoordinator, type SendKafkaCall } fro
 export type { Committed } from './kafka/kafka-groups.js';
 export { NodeGroups } from './node-groups.js';
 export { cursorsAhead, rewindCursors } from './restore/cursor-rewind.js';
-export { currentEpoch, endOfEpoch } from './restore/log-epochs.js';
+export { beginEpoch, currentEpoch, endOfEpoch } from './restore/log-epochs.js';
 export type { GroupToRestore } from './restore/restored-cursors.js';
 export { groupsIn, RestoredGroups } from './restore/restored-groups.js';
 export {

@@ -35,7 +35,7 @@ import {
   type NodeParts,
 } from '@commitlog/cluster/internal';
 import type { GroupCoordinator } from '@commitlog/groups';
-import { cursorsAhead, type GroupLag, NodeGroups, type PendingLetters } from '@commitlog/groups/internal';
+import { beginEpoch, cursorsAhead, type GroupLag, NodeGroups, type PendingLetters } from '@commitlog/groups/internal';
 import type { DiskBudget, ReplicatedLog } from '@commitlog/replicated-log';
 import type { Configuration } from '../configuration/settings.js';
 import { type ClientServices, clientServices } from '../grpc/client-services.js';
@@ -131,6 +131,7 @@ export class ClusterNode implements ClientServices {
       observeAppend: components.metrics.observeAppend,
       followers: local.followers,
       sizes,
+      beginEpoch: (ends: Parameters<typeof beginEpoch>[0]) => beginEpoch(ends, { store: system.store, clock }),
       legacyClients: configuration['legacy-clients'],
       groups: {
         ...{ self: nodeId, coordinator: this.groups, deadLetters: this.#nodeGroups.deadLetters, forwarding },

@@ -10,7 +10,7 @@ import { type GroupsServiceComponents, groupsService } from './groups-service.js
 import { type AddressOf, type Listener, serversOf } from './listener.js';
 import { LogHandlers } from './log-service.js';
 import type { LogSizes } from './log-sizes.js';
-import { logsService } from './logs-service.js';
+import { type LogsServiceComponents, logsService } from './logs-service.js';
 import { ManyLogsService } from './many-logs-service.js';
 
 /** Services for clients. They name the addresses that these clients can reach. */
@@ -22,7 +22,9 @@ export interface ClientServices {
   readonly adminService: CompleteHandlers<typeof adminV1.AdminServiceDefinition>;
 }
 
-export interface ClientServicesComponents extends Omit<Listener, 'addressOf'> {
+export interface ClientServicesComponents
+  extends Omit<Listener, 'addressOf'>,
+    Pick<LogsServiceComponents, 'beginEpoch'> {
   readonly broker: Broker;
   readonly gossip: Pick<Gossip, 'members'>;
   readonly followers: Pick<Followers, 'report'>;

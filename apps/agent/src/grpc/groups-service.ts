@@ -155,6 +155,12 @@ export function groupsService(components: GroupsServiceComponents): CompleteHand
         there: (client, settings) => client.resetGroup(request, settings),
       }),
 
+    restoreCursors: (request, context) =>
+      atLeader(context, {
+        here: () => coordinator.restore.add(request, context.principal),
+        there: (client, settings) => client.restoreCursors(request, settings),
+      }),
+
     deleteGroup: (request, context) =>
       atLeader(context, {
         here: () => coordinator.administration.delete(request, context.principal, context.signal),

@@ -1,17 +1,20 @@
 import { ApiError, type CallContext, type CompleteHandlers, logsV1, requireInteger } from '@commitlog/api';
 import type { CatalogLog, LogPurpose, LogSettings, PartitionedLog } from '@commitlog/broker';
 import { type LogAdministration, withAddress } from '@commitlog/broker';
-import { contentTypeOf, isForksOnly, partitionedNameOf } from '@commitlog/broker/internal';
-import { defaultContentType } from '@commitlog/runtime';
+import { contentTypeOf, isForksOnly, partitionedNameOf, withCatalog } from '@commitlog/broker/internal';
+import { bufferOf, defaultContentType } from '@commitlog/runtime';
 import { statusOf } from './compaction-messages.js';
 import { type CreateTokenComponents, createToken } from './create-token.js';
 import type { AddressOf } from './listener.js';
 import { growthOf } from './log-messages.js';
 import type { LogSizes } from './log-sizes.js';
+import { settingsOf, wantedRestoreOf } from './settings-messages.js';
 
 export interface LogsServiceComponents extends CreateTokenComponents {
   readonly addressOf: AddressOf;
   readonly sizes: Pick<LogSizes, 'of'>;
+  /** Tells Kafka's consumers where these logs end, by their ids. */
+  readonly beginEpoch: (ends: readonly (readonly [log: string, endOffset: number])[]) => Promise<void>;
 }
 
 const { LogState } = logsV1;
@@ -174,6 +177,24 @@ export function logsService(components: LogsServiceComponents): CompleteHandlers
       return { partitioned: describedPartitioned(await logsOf(context).partitioned.purge(request.name, request.id)) };
     },
 
+    async beginRestore(request, context) {
+      const { id, logs } = await broker.session(context).restores.begin(wantedRestoreOf(request));
+      // A consumer of the former log may be beyond the end of this one.
+      await withCatalog(() => components.beginEpoch(logs.map((log) => [log.id, log.restore!.endOffset])));
+      return { id, logIds: logs.map((log) => log.id) };
+    },
+
+    async restoreRecords({ log, logId, fromOffset, batches }, context) {
+      const records = { log, logId, fromOffset: requireInteger('from_offset', fromOffset), batches: bufferOf(batches) };
+      const nextOffset = await broker.session(context).restores.add(records).catch(withLeader);
+      return { nextOffset: BigInt(nextOffset ?? 0), isComplete: nextOffset === undefined };
+    },
+
+    async finishRestore(request, context) {
+      await broker.session(context).restores.finish(request).catch(withLeader);
+      return {};
+    },
+
     createToken(request, context) {
       return createToken(request, context, components);
     },
@@ -210,6 +231,7 @@ function described(log: CatalogLog): logsV1.LogDescription {
     ...(deletedMs !== undefined && { deleteTimeMs: BigInt(deletedMs) }),
     ...(deadLettersOf !== undefined && { deadLettersOf }),
     contentType: contentTypeOf(log),
+    restore: describedRestore(log),
     ...(ttlSeconds !== undefined && { ttlMs: BigInt(ttlSeconds * 1000) }),
     ...(expiresAtMs !== undefined && { expireTimeMs: BigInt(expiresAtMs) }),
     fork: fork && {
@@ -233,10 +255,15 @@ function describedPartitioned(log: PartitionedLog): logsV1.PartitionedLogDescrip
   return {
     ...{ name, id, partitions, hash, contentType },
     growth: growthOf(log),
+    restore: describedRestore(log),
     ...describedSettings(settings),
     createTimeMs: BigInt(createdMs),
     ...(deletedMs !== undefined && { deleteTimeMs: BigInt(deletedMs) }),
   };
+}
+
+function describedRestore({ restore }: CatalogLog | PartitionedLog): logsV1.UnfinishedRestore | undefined {
+  return restore && (restore.pointMs === undefined ? {} : { pointTimeMs: BigInt(restore.pointMs) });
 }
 
 function describedSettings({
@@ -268,34 +295,5 @@ function purposeOf({ contentType, ttlMs }: logsV1.CreateLogRequest): LogPurpose 
   return {
     ...(contentType !== undefined && { contentType }),
     ...(ttlMs !== undefined && { ttlSeconds: requireInteger('ttl_ms', ttlMs, 1) / 1000 }),
-  };
-}
-
-/** The catalog checks the values. */
-function settingsOf({
-  replicas,
-  retention,
-  compaction,
-  archive,
-}: Pick<logsV1.CreateLogRequest, 'replicas' | 'retention' | 'compaction' | 'archive'>): Partial<LogSettings> {
-  const { maxAgeMs, maxBytes } = retention ?? {};
-  const { minAgeMs, tombstoneMs } = compaction ?? {};
-  return {
-    ...(replicas !== undefined && { replicas: replicas as LogSettings['replicas'] }),
-    ...(retention !== undefined && {
-      retention: {
-        ...(maxAgeMs !== undefined && { maxAgeMs: requireInteger('retention.max_age_ms', maxAgeMs, 1) }),
-        ...(maxBytes !== undefined && { maxBytes: requireInteger('retention.max_bytes', maxBytes, 1) }),
-      },
-    }),
-    ...(compaction !== undefined && {
-      compaction: {
-        ...(minAgeMs !== undefined && { minAgeMs: requireInteger('compaction.min_age_ms', minAgeMs) }),
-        ...(tombstoneMs !== undefined && { tombstoneMs: requireInteger('compaction.tombstone_ms', tombstoneMs) }),
-      },
-    }),
-    ...(archive !== undefined && {
-      archive: archive.afterMs === undefined ? {} : { afterMs: requireInteger('archive.after_ms', archive.afterMs) },
-    }),
   };
 }

@@ -28,7 +28,7 @@ function serviceWith(
     logs: () => catalog && { catalog },
     features,
   });
-  return logsService({ broker, features, tokens, addressOf, sizes, clock });
+  return logsService({ broker, features, tokens, addressOf, sizes, clock, beginEpoch: async () => {} });
 }
 
 const listed = { prefix: '', after: '', limit: 0, deleted: false };
@@ -133,6 +133,7 @@ describe('the service that manages logs', () => {
 
   it('explains why a cluster with older nodes has one log', async () => {
     const service = logsService({
+      beginEpoch: async () => {},
       sizes,
       broker: brokerWith({ features: featuresOf(() => 1) }),
       features: featuresOf(() => 1),

@@ -179,6 +179,7 @@ export function described(log: logsV1.LogDescription | undefined): LogDescriptio
     ...(fork !== undefined && { fork: forkOf(fork) }),
     ...(log.forks && { forks: log.forks }),
     ...(deleteTimeMs !== undefined && { deleteTimeMs: Number(deleteTimeMs) }),
+    ...restoreOf(log),
     ...(deadLettersOf !== undefined && { deadLettersOf }),
     ...(partition !== undefined && { partition: placeOf(partition) }),
   };
@@ -205,7 +206,13 @@ export function describedPartitioned(log: logsV1.PartitionedLogDescription | und
     ...topicSettingsOf(log),
     createTimeMs: Number(createTimeMs),
     ...(deleteTimeMs !== undefined && { deleteTimeMs: Number(deleteTimeMs) }),
+    ...restoreOf(log),
   };
+}
+
+function restoreOf({ restore }: Pick<logsV1.LogDescription, 'restore'>): Pick<LogDescription, 'restore'> {
+  if (restore === undefined) return {};
+  return { restore: restore.pointTimeMs === undefined ? {} : { pointTimeMs: Number(restore.pointTimeMs) } };
 }
 
 function forkOf({ sourceId, offset, requestedOffset, requestedSubOffset }: logsV1.LogFork): LogFork {

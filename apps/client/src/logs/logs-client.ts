@@ -37,6 +37,7 @@ import {
   wireSettings,
 } from './log-messages.js';
 import { adoptPartitions, createPartitioned, describePartitioned, isMissingOrDenied } from './partitions-client.js';
+import { type RestoreCalls, restoreCalls } from './restore-calls.js';
 
 /** Number of logs on a page with sizes. */
 const sizedPageLogs = 500;
@@ -62,6 +63,10 @@ export class LogsClient implements Logs {
 
   constructor(scope: LogScope) {
     this.#scope = scope;
+  }
+
+  get restoreCalls(): RestoreCalls {
+    return restoreCalls(this.#scope);
   }
 
   async create(name: string, settings: NewLogSettings = {}): Promise<LogDescription> {
@@ -253,7 +258,9 @@ export class LogsClient implements Logs {
     const lastMsOf = async (kind: LogKind, filter = {}): Promise<number> => {
       const request = { prefix: name, deleted: true, after: '', limit: 0, ...filter };
       const { logs } = await kind.list(this.#scope.logs, request, how);
-      return Math.max(0, ...logs.filter((log) => log.name === name).map(({ deleteTimeMs = 0 }) => deleteTimeMs));
+      // An unfinished restore counts only if there is nothing else. The server then refuses it.
+      const times = logs.filter((log) => log.name === name).map((log) => (log.restore ? 1 : (log.deleteTimeMs ?? 0)));
+      return Math.max(0, ...times);
     };
     const partitionedMs = await lastMsOf(partitionedLogs);
     if (partitionedMs === 0) return plainLogs;

@@ -1,3 +1,4 @@
+import type { RestoreCalls } from '../logs/restore-calls.js';
 import type { Duration } from './duration.js';
 import type { Token, TokenSettings } from './tokens.js';
 
@@ -228,6 +229,11 @@ export interface LogDescription {
   readonly bytes?: number;
   /** Only for a deleted log. */
   readonly deleteTimeMs?: number;
+  /**
+   * Only for a log that `commitlog log restore` has not finished. It is listed as deleted, but
+   * cannot be undeleted. `pointTimeMs` is the time of the backup's restore point.
+   */
+  readonly restore?: { readonly pointTimeMs?: number };
   /** Only for a dead-letter log: the id of the log that its records come from. */
   readonly deadLettersOf?: string;
   /** Only for a partitioned log: the number of its partitions. */
@@ -351,4 +357,6 @@ export interface Logs {
    * @throws CommitlogError `PERMISSION_DENIED` if this client may not do what the token allows
    */
   createToken(settings: TokenSettings): Promise<Token>;
+  /** For `restoreLog` of `@commitlog/backup`. @internal */
+  readonly restoreCalls?: RestoreCalls;
 }

@@ -65,3 +65,13 @@ export interface PartitionedAdministration {
   undelete(log: string, newName?: string, naming?: Naming): Promise<PartitionedLog>;
   purge(log: string, id: string): Promise<PartitionedLog>;
 }
+
+/** The next records of a log that is being restored. */
+export interface RestoredBatches {
+  readonly log: string;
+  readonly logId: string;
+  /** Where the previous call has ended. */
+  readonly fromOffset: number;
+  /** Stamped data batches. May be empty. */
+  readonly batches: Buffer;
+}

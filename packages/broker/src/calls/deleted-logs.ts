@@ -3,7 +3,7 @@ import { isForksOnly, partitionNames } from '@commitlog/catalog/internal';
 
 /* Finds the logs that an undeletion brings back. */
 
-/** The log with this name that was deleted last. */
+/** The log with this name that was deleted last. An unfinished restore counts as the earliest. */
 export async function lastDeleted(name: string, catalog: Catalog): Promise<CatalogLog | undefined> {
   const named = await catalog.find(name, { isCurrent: true, hasForksOnly: true });
   if (named !== undefined && isForksOnly(named.log)) return named.log;
@@ -11,7 +11,7 @@ export async function lastDeleted(name: string, catalog: Catalog): Promise<Catal
   for await (const log of listedLogs({ prefix: name, isDeleted: true }, catalog)) {
     // Logs with exactly this name come first.
     if (log.name !== name) break;
-    if ((log.deletedMs ?? 0) > (latest?.deletedMs ?? -1)) latest = log;
+    if (rankOf(log) > rankOf(latest)) latest = log;
   }
   return latest;
 }
@@ -24,9 +24,14 @@ export async function deletedPartitioned(
 ): Promise<PartitionedLog | undefined> {
   let found: PartitionedLog | undefined;
   for await (const each of catalog.partitioned.list({ prefix: `${name} `, isDeleted: true })) {
-    if (id === undefined ? each.deletedMs! > (found?.deletedMs ?? -1) : each.id === id) found = each;
+    if (id === undefined ? rankOf(each) > rankOf(found) : each.id === id) found = each;
   }
   return found;
+}
+
+function rankOf(log: CatalogLog | PartitionedLog | undefined): number {
+  if (log === undefined) return -1;
+  return log.restore === undefined ? (log.deletedMs ?? 0) : 0;
 }
 
 /** The partitions of a deleted log. */

@@ -3,6 +3,7 @@ import { requestsV1 } from '@commitlog/api/peer';
 import type { ForwardedCall } from '@commitlog/cluster';
 import type { CompactionStatus, ReadFrom, TrimOptions } from '@commitlog/replicated-log';
 import { bufferOf } from '@commitlog/runtime';
+import type { RestoredBatches } from '../calls/administration-types.js';
 import type { ProducerAnswer, ProducerRequest } from '../calls/append-types.js';
 import type { Call } from '../calls/call.js';
 import type {
@@ -135,6 +136,13 @@ export class LogPeer {
     const request = { log, logId, since: toBigInt(since), onlyStatus };
     const answer = await this.#channel.client(logsV1.LogsDefinition).compactLog(request, this.#settings);
     return { ...decodedStatus(answer.status), logId: answer.logId, since: Number(answer.since), isDone: answer.isDone };
+  }
+
+  /** @returns the offset after the last restored record; `undefined` if the log is complete */
+  async restoreRecords(records: RestoredBatches): Promise<number | undefined> {
+    const request = { ...records, fromOffset: BigInt(records.fromOffset) };
+    const answer = await this.#channel.client(logsV1.LogsDefinition).restoreRecords(request, this.#settings);
+    return answer.isComplete ? undefined : Number(answer.nextOffset);
   }
 
   async findStrayKeys(log: string, { keys, fromOffset }: StrayKeySearch): Promise<FoundStrayKeys> {

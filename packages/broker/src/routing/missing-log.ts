@@ -15,6 +15,7 @@ const comparedCharactersMax = 64;
 const namedMax = 3;
 /** Maximum number of wrong characters in a name. */
 const mistakesMax = 3;
+const restoreText = 'its restore from a backup is not finished';
 
 /**
  * The error for a log that does not exist. It names similar logs that the caller may use, and the
@@ -33,6 +34,10 @@ export async function missingLog(
   if (timesForwarded > 0) return notFound(`there is no log "${name}"`);
   const reserved = catalog && mayUse(name, anyAction) ? await reservedName(name, catalog) : undefined;
   if (reserved !== undefined) return reserved;
+  if (catalog !== undefined && mayUse(name, anyAction) && (await isBeingRestored(name, catalog))) {
+    // A new log would keep the restored one from getting its name.
+    return notFound(`there is no log "${name}": ${restoreText}`);
+  }
   if (catalog !== undefined && (await mayBePartitioned(name, mayUse, catalog))) {
     const hint = `if it is a partitioned log, ${adoptionText(name)}. Until then, use one partition, such as "${partitionName(name, 0)}". A consumer group reads all of them as "${name}/*"`;
     return notFound(`there is no log "${name}": ${hint}`);
@@ -79,7 +84,7 @@ export async function reservedName(
   if (parent.deletedMs !== undefined) {
     // Producers that still run would create some of the partitions again, as ordinary logs.
     if (place.index >= parent.count) return undefined;
-    hint = undeletionText(parent.name);
+    hint = parent.restore === undefined ? undeletionText(parent.name) : restoreText;
   } else if (place.index < parent.count) {
     hint = (await isDeletedPartition(name, catalog))
       ? undeletionText(name)
@@ -156,6 +161,12 @@ async function isDeletedPartition(name: string, catalog: Pick<Catalog, 'list'>):
     log.stream?.fork === undefined &&
     log.stream?.expiresAtMs === undefined
   );
+}
+
+async function isBeingRestored(name: string, catalog: Pick<Catalog, 'list' | 'partitioned'>): Promise<boolean> {
+  if ((await catalog.partitioned.find(name, { hasDeleted: true }))?.restore !== undefined) return true;
+  const { logs } = await catalog.list({ prefix: `${name} `, isDeleted: true });
+  return logs.some(({ restore }) => restore !== undefined);
 }
 
 /** Names with the same first letter, small or capital, which is rarely the wrong one. */

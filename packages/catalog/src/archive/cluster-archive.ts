@@ -141,7 +141,11 @@ export class ClusterArchive {
   }
 }
 
-/** A deleted log uploads nothing. Neither does one whose move out of a carrier may be given up. */
-function policyOf({ state, carrier, settings: { archive } }: CatalogLog): LogArchive | undefined {
-  return archive === undefined || (state === 'active' && carrier === undefined) ? archive : {};
+/**
+ * A deleted log uploads nothing. Neither does one whose move out of a carrier may be given up. One
+ * that is being restored does, because it may be larger than the disks.
+ */
+function policyOf({ state, carrier, restore, settings: { archive } }: CatalogLog): LogArchive | undefined {
+  const mayUpload = (state === 'active' && carrier === undefined) || (state === 'deleted' && restore !== undefined);
+  return archive === undefined || mayUpload ? archive : {};
 }

@@ -136,7 +136,7 @@ export function deleted(log: CatalogLog, deletedMs: number): CatalogLog {
 
 /** A log without the marks of its deletion. */
 export function undeleted(deleted: CatalogLog): CatalogLog {
-  const { deletedMs: _, ...log } = deleted;
+  const { deletedMs: _, restore: _restore, ...log } = deleted;
   const state = isPlaced(log) ? 'active' : 'created';
   if (log.stream === undefined) return { ...log, state };
   const { forksOnlyMs: _since, ...stream } = log.stream;

@@ -90,8 +90,10 @@ export class Purges {
   }
 
   #dueMsOf(entry: CatalogEntry | StoredEntry): number | undefined {
-    const { state, deletedMs } = entry.log;
+    const { state, deletedMs, restore } = entry.log;
     if (state === 'purged') return isStoredNowhere(entry) ? 0 : undefined;
+    // A restore may take days.
+    if (restore !== undefined) return undefined;
     return state === 'deleted' && deletedMs !== undefined ? deletedMs + this.#init.keepDeletedMs : undefined;
   }
 

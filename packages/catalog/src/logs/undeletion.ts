@@ -1,5 +1,5 @@
 import { defaultLog } from '@commitlog/api';
-import { CatalogError } from '../records/catalog-error.js';
+import { CatalogError, halfRestored } from '../records/catalog-error.js';
 import { isForksOnly, keys, type StoredEntry } from '../records/catalog-records.js';
 import type { CatalogLog, NameOptions } from '../records/catalog-types.js';
 import { joined, type Plan, transactionOf } from '../records/transact.js';
@@ -28,6 +28,7 @@ export async function undeletion(
     if (old.name === name) return { result: old };
     throw new CatalogError('exists', `the log is not deleted: its name is "${old.name}"`);
   }
+  if (old.restore !== undefined && !options.isRestored) throw halfRestored(old.name);
   // A log that forks read has kept its name, and its place in the count.
   const hasName = isForksOnly(old) && old.name === name;
   if (name === defaultLog || (!hasName && (await names.ownerOf(name, { isCurrent: true })) !== undefined)) {

@@ -20,7 +20,7 @@ import {
 import { newLogSettings } from '../logs/new-log-retention.js';
 import { findPartitions, otherCount, partitionNames } from '../logs/partitions.js';
 import { unreserved } from '../logs/reserved-names.js';
-import { CatalogError, needsUpgrade } from '../records/catalog-error.js';
+import { CatalogError, halfRestored, needsUpgrade } from '../records/catalog-error.js';
 import type {
   Cancellation,
   CatalogLog,
@@ -139,6 +139,7 @@ export class PartitionedCreation {
         if (log.name === name) return { result: log };
         throw new CatalogError('exists', `the log is not deleted: its name is "${log.name}"`);
       }
+      if (log.restore !== undefined && !options.isRestored) throw halfRestored(log.name);
       requireWanted(name, { count: log.count }, this.#with);
       const task = { kind: 'undelete', formerName: log.name, isForced: options.isForced === true } as const;
       const naming = await this.#naming(stored, { ...log, name }, task);
@@ -241,7 +242,7 @@ export class PartitionedCreation {
   }
 }
 
-function requireWanted(name: string, wanted: WantedPartitions, components: SettingsComponents): void {
+export function requireWanted(name: string, wanted: WantedPartitions, components: SettingsComponents): void {
   const { count, hash, settings = {}, contentType } = wanted;
   requireSettings(settings, components);
   requireName(partitionNames(name, count).at(-1)!, components);

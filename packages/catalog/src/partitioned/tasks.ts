@@ -142,7 +142,7 @@ function lengthOf(log: PartitionedLog, task: Task): number {
 function finished(log: PartitionedLog, { kind, isForced = false }: Task): PartitionedRecord | undefined {
   if (kind === 'purge') return undefined;
   if (kind !== 'undelete') return { log };
-  const { deletedMs: _, missingFrom, ...live } = log;
+  const { deletedMs: _, restore: _restore, missingFrom, ...live } = log;
   return { log: live, task: missingFrom === undefined ? undefined : { kind: 'create', next: missingFrom, isForced } };
 }
 

@@ -48,6 +48,11 @@ export function notFound(which: string): CatalogError {
   return new CatalogError('not-found', `there is no log ${which}: list the logs, or create it`);
 }
 
+export function halfRestored(name: string): CatalogError {
+  const message = `the restore of "${name}" is not finished, so the log cannot be undeleted: run \`commitlog log restore\` again, or erase it with \`commitlog log purge\``;
+  return new CatalogError('invalid', message, { field: 'log' });
+}
+
 export function conflict(name: string, { unchangedSince }: ChangeOptions): CatalogError {
   const message = `the log "${name}" has changed since revision ${unchangedSince}, so the call had no effect: try again with the current revision`;
   return new CatalogError('changed', message);

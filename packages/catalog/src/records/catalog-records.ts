@@ -18,6 +18,8 @@ export const keys = {
   fork: (source: string, id: string): string => `forks/${source}/${id}`,
   /** Since when the trimmed objects of an archived log wait for their deletion. */
   garbageNote: (id: string): string => `archive/trimmed/${id}`,
+  /** Each restore that begins writes it, so that two with one name find each other. */
+  lastRestore: 'last-restore',
 } as const;
 
 /** Begins the keys of all records of one kind. */
@@ -109,6 +111,20 @@ const logRecord = z.looseObject({
       isDeletedWithAll: z.boolean().exactOptional(),
     })
     .exactOptional(),
+  restore: z
+    .looseObject({
+      source: z.string(),
+      pointMs: z.number().exactOptional(),
+      endOffset: z.number(),
+      isClosed: z.boolean(),
+    })
+    .exactOptional(),
+  restoredStart: z
+    .looseObject({
+      firstOffset: z.number(),
+      historyEnd: z.looseObject({ nextOffset: z.number(), appendTime: z.number() }).exactOptional(),
+    })
+    .exactOptional(),
 });
 
 /** Whether a log was deleted, and is kept only because forks read it. */
@@ -117,7 +133,7 @@ export function isForksOnly({ stream }: CatalogLog): boolean {
 }
 
 /** Whether a log is past its expiry time. It counts as deleted, also before the catalog says so. */
-export function isExpired({ stream }: CatalogLog, nowMs: number): boolean {
+export function isExpired({ stream }: Pick<CatalogLog, 'stream'>, nowMs: number): boolean {
   return stream?.expiresAtMs !== undefined && nowMs >= stream.expiresAtMs;
 }
 

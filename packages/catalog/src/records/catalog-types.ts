@@ -70,6 +70,21 @@ export interface LogPartition extends Partitioning {
   readonly isDeletedWithAll?: boolean;
 }
 
+/** Marks a log that is being filled from a backup. Until it is complete, it counts as deleted. */
+export interface UnfinishedRestore {
+  /** Identifies the records, so that only a restore of the same ones continues this one. */
+  readonly source: string;
+  /** The time of the backup's restore point, in ms since 1970. */
+  readonly pointMs?: number;
+}
+
+/** Where a restored log begins. A founder may create its replica long after the restore. */
+export interface RestoredStart {
+  readonly firstOffset: number;
+  /** Only for a compacted log with records: the end and the append time of the last one. */
+  readonly historyEnd?: { readonly nextOffset: number; readonly appendTime: number };
+}
+
 /** A log as the catalog describes it. */
 export interface CatalogLog {
   /** Random, and never used again: a new log with an old name has another id. */
@@ -135,6 +150,9 @@ export interface CatalogLog {
   /** A dead-letter log that comes back when its source is undeleted. */
   readonly isDeletedWithSource?: boolean;
   readonly partition?: LogPartition;
+  /** The log is complete when it reaches `endOffset`, and is closed then if the former one was. */
+  readonly restore?: UnfinishedRestore & { readonly endOffset: number; readonly isClosed: boolean };
+  readonly restoredStart?: RestoredStart;
 }
 
 /**
@@ -176,6 +194,8 @@ export interface Cancellation {
 export interface NameOptions extends Cancellation {
   /** Takes the name even if a deleted log with it is not sealed yet. Default: false. */
   readonly isForced?: boolean | undefined;
+  /** The log's restore is complete, so an undeletion may show it. @internal */
+  readonly isRestored?: boolean | undefined;
 }
 
 export interface CreateOptions extends NameOptions {
@@ -235,6 +255,8 @@ export interface PartitionedLog extends Partitioning {
   readonly deletedMs?: number;
   /** The log was deleted before the partitions from this number on were created. */
   readonly missingFrom?: number;
+  /** `logCount` is the number of partitions that the backup has. */
+  readonly restore?: UnfinishedRestore & { readonly logCount: number };
 }
 
 /** A partitioned log together with its partitions. */
@@ -321,12 +343,55 @@ export interface PartitionedCatalog {
   purge(id: string, options?: Cancellation): Promise<PartitionedLog>;
 }
 
+/** What a backup has of a log, or of one partition. */
+export interface LogInBackup extends Pick<CatalogLog, 'settings' | 'stream'> {
+  readonly partition?: Pick<LogPartition, 'index' | 'generationEnds'>;
+  readonly firstOffset: number;
+  readonly endOffset: number;
+  /** The append time of the last record, in ms since 1970. Only a compacted log needs it. */
+  readonly lastAppendTimeMs: number;
+  readonly isClosed: boolean;
+}
+
+/** A log to restore: one of `logs`, or with `partitioned` its partitions. */
+export interface WantedRestore extends UnfinishedRestore {
+  readonly name: string;
+  readonly partitioned?: Pick<PartitionedLog, keyof Partitioning | 'settings' | 'contentType'>;
+  readonly logs: readonly LogInBackup[];
+  /** Only checks the settings and the name, and returns no logs. */
+  readonly isDryRun?: boolean;
+}
+
+/** Keeps logs hidden while they are filled from a backup. See docs/internals/log-restore.md. */
+export interface RestoreCatalog {
+  /**
+   * Creates the hidden logs, or finds those of an earlier call with the same source.
+   *
+   * @returns the id of the log or the partitioned log, and the logs in the wanted order
+   */
+  begin(
+    wanted: WantedRestore,
+    options?: Cancellation,
+  ): Promise<{ readonly id: string; readonly logs: readonly CatalogLog[] }>;
+  /**
+   * Gives a restored log its name. Succeeds if it has the name already.
+   *
+   * @param options `requireComplete` throws unless all these logs have their records
+   */
+  finish(
+    log: Pick<CatalogLog, 'id' | 'name'>,
+    options: Cancellation & { readonly requireComplete: (logs: readonly CatalogLog[]) => Promise<void> },
+  ): Promise<void>;
+}
+
 /**
  * Which logs exist, and where their replicas are. Works on every node. Calls fail with a
  * `CatalogError`, or with a `KvError` if the system group cannot answer.
  */
 export interface Catalog {
   readonly partitioned: PartitionedCatalog;
+  /** @internal */
+  readonly restores?: RestoreCatalog;
   /** A log by its name. */
   find(name: string, options?: FindOptions): Promise<CatalogEntry | undefined>;
   /** A log in any state, except `default`, as this node's copy has it. */

@@ -53,6 +53,9 @@ const parse = parserOf(
     createdMs: z.number(),
     deletedMs: z.number().exactOptional(),
     missingFrom: z.number().exactOptional(),
+    restore: z
+      .looseObject({ source: z.string(), pointMs: z.number().exactOptional(), logCount: z.number() })
+      .exactOptional(),
     task: z
       .looseObject({
         kind: z.enum(['create', 'adopt', 'change', 'grow', 'delete', 'undelete', 'purge']),

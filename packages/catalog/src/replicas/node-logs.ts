@@ -174,6 +174,7 @@ export class NodeLogs {
       isPartitioning: () => features.has('partitionedLogs'),
       hasHyphenParts: () => features.has('hyphenParts'),
       hasGrowth: () => features.has('growth'),
+      hasRestores: () => features.has('logRestore'),
       hasDeletionReserves: () => features.has('deletionReserves'),
       isFull() {
         const member = system.opened?.member;

@@ -167,6 +167,7 @@ export class ReplicaOpener {
         onLeader?.();
       },
       onCarried,
+      isRestoring: () => entry().log.restore !== undefined,
       nameOf: (id) => ((id === undefined ? undefined : carried.get(id)) ?? entry().log).name,
       isRetentionCurrent: (policy, id = entry().log.id) => this.#isRetentionCurrent(policy, id),
       onFailed: (error) => onFailed(replica, error),

@@ -25,6 +25,7 @@ export function replicaSettings(
     ...(log.isCarrier && carrierSettings(shared, carried)),
     ...(log.settings.compaction && compactedSettings(shared)),
     ...(log.stream?.fork && { firstOffset: log.stream.fork.offset }),
+    ...log.restoredStart,
     id: log.group,
     retention: { ...shared.retention, ...retentionOf(log) },
     // Clients name a log, and a new one may get the name.

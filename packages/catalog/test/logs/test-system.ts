@@ -30,6 +30,7 @@ export class TestSystem extends TestStore {
   hasTopics = true;
   hasHyphenParts = true;
   hasArchives = true;
+  hasRestores = true;
   requireBucket: () => Promise<void> = async () => {};
   readonly catalog: SystemCatalog = this.catalogOn(this.store);
 
@@ -47,6 +48,7 @@ export class TestSystem extends TestStore {
       hasMoreLogs: () => this.allowsMoreLogs,
       hasTopics: () => this.hasTopics,
       hasArchives: () => this.hasArchives,
+      hasRestores: () => this.hasRestores,
       requireBucket: () => this.requireBucket(),
     });
   }

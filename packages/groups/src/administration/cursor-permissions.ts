@@ -7,7 +7,7 @@ import { mayConsume } from '../logs/selections.js';
 /** What an administrator of a group wants to change. */
 interface CursorChange {
   readonly group: string;
-  readonly cursors: readonly { readonly log: IndexedLog }[];
+  readonly cursors: readonly { readonly log: Pick<IndexedLog, 'name' | 'deadLettersOf'> }[];
   /** Ends the message about a denied log. */
   readonly advice: string;
 }

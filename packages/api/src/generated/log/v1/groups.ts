@@ -1006,6 +1006,29 @@ export interface SkipJobRequest {
 export interface SkipJobResponse {
 }
 
+export interface RestoreCursorsRequest {
+  group: string;
+  /** At most 1,024. */
+  cursors: RestoredCursor[];
+  /** Only checks the permissions, so the logs need no ids yet. */
+  isDryRun: boolean;
+  /** Only Kafka clients have used the group. If it is created, it expires as theirs do. */
+  expires: boolean;
+}
+
+export interface RestoredCursor {
+  /** Name and id of a log or a partition, from BeginRestore. */
+  log: string;
+  logId: string;
+  /** An offset beyond the end of the log counts as that end. */
+  cursor: bigint;
+  /** What a Kafka client has committed together with it. */
+  metadata: string;
+}
+
+export interface RestoreCursorsResponse {
+}
+
 function createBaseSyncRequest(): DecodedSyncRequest {
   return { members: [] };
 }
@@ -7652,6 +7675,234 @@ export const SkipJobResponse: MessageFns<SkipJobResponse> = {
   },
 };
 
+function createBaseRestoreCursorsRequest(): RestoreCursorsRequest {
+  return { group: "", cursors: [], isDryRun: false, expires: false };
+}
+
+export const RestoreCursorsRequest: MessageFns<RestoreCursorsRequest> = {
+  encode(message: RestoreCursorsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.group !== "") {
+      writer.uint32(82).string(message.group);
+    }
+    for (const v of message.cursors) {
+      RestoredCursor.encode(v!, writer.uint32(90).fork()).join();
+    }
+    if (message.isDryRun !== false) {
+      writer.uint32(96).bool(message.isDryRun);
+    }
+    if (message.expires !== false) {
+      writer.uint32(104).bool(message.expires);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RestoreCursorsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRestoreCursorsRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.group = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.cursors.push(RestoredCursor.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.isDryRun = reader.bool();
+            continue;
+          }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.expires = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<RestoreCursorsRequest>, I>>(base?: I): RestoreCursorsRequest {
+    return RestoreCursorsRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<RestoreCursorsRequest>, I>>(object: I): RestoreCursorsRequest {
+    const message = createBaseRestoreCursorsRequest();
+    message.group = object.group ?? "";
+    message.cursors = object.cursors?.map((e) => RestoredCursor.fromPartial(e)) || [];
+    message.isDryRun = object.isDryRun ?? false;
+    message.expires = object.expires ?? false;
+    return message;
+  },
+};
+
+function createBaseRestoredCursor(): RestoredCursor {
+  return { log: "", logId: "", cursor: 0n, metadata: "" };
+}
+
+export const RestoredCursor: MessageFns<RestoredCursor> = {
+  encode(message: RestoredCursor, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.log !== "") {
+      writer.uint32(82).string(message.log);
+    }
+    if (message.logId !== "") {
+      writer.uint32(90).string(message.logId);
+    }
+    if (message.cursor !== 0n) {
+      if (BigInt.asUintN(64, message.cursor) !== message.cursor) {
+        throw new globalThis.Error("value provided for field message.cursor of type uint64 too large");
+      }
+      writer.uint32(96).uint64(message.cursor);
+    }
+    if (message.metadata !== "") {
+      writer.uint32(106).string(message.metadata);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RestoredCursor {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRestoredCursor();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.log = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.logId = reader.string();
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.cursor = reader.uint64() as bigint;
+            continue;
+          }
+          case 13: {
+            if (tag !== 106) {
+              break;
+            }
+
+            message.metadata = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<RestoredCursor>, I>>(base?: I): RestoredCursor {
+    return RestoredCursor.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<RestoredCursor>, I>>(object: I): RestoredCursor {
+    const message = createBaseRestoredCursor();
+    message.log = object.log ?? "";
+    message.logId = object.logId ?? "";
+    message.cursor = (object.cursor !== undefined && object.cursor !== null) ? BigInt(object.cursor) : 0n;
+    message.metadata = object.metadata ?? "";
+    return message;
+  },
+};
+
+function createBaseRestoreCursorsResponse(): RestoreCursorsResponse {
+  return {};
+}
+
+export const RestoreCursorsResponse: MessageFns<RestoreCursorsResponse> = {
+  encode(_: RestoreCursorsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RestoreCursorsResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRestoreCursorsResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<RestoreCursorsResponse>, I>>(base?: I): RestoreCursorsResponse {
+    return RestoreCursorsResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<RestoreCursorsResponse>, I>>(_: I): RestoreCursorsResponse {
+    const message = createBaseRestoreCursorsResponse();
+    return message;
+  },
+};
+
 /**
  * Every server answers. All methods can be repeated.
  *
@@ -7801,6 +8052,23 @@ export const GroupsDefinition = {
       requestType: ResetGroupRequest as typeof ResetGroupRequest,
       requestStream: false,
       responseType: ResetGroupResponse as typeof ResetGroupResponse,
+      responseStream: false,
+      options: {
+        _unknownFields: {
+          407290: [new Uint8Array([13, 97, 117, 116, 104, 101, 110, 116, 105, 99, 97, 116, 101, 100]) as Uint8Array],
+        },
+      },
+    },
+    /**
+     * Gives a group cursors in logs that are being restored, and creates it if needed. Cursors that
+     * it has already stay as they are. Needs the permissions of ResetGroup.
+     */
+    restoreCursors: {
+      isAddedLater: true,
+      name: "RestoreCursors",
+      requestType: RestoreCursorsRequest as typeof RestoreCursorsRequest,
+      requestStream: false,
+      responseType: RestoreCursorsResponse as typeof RestoreCursorsResponse,
       responseStream: false,
       options: {
         _unknownFields: {

@@ -159,7 +159,16 @@ export interface LogDescription {
    * Size of one replica on its disk, without the archive. Only from ListLogs with `sizes`, and if
    * a node with the log answers within a second.
    */
-  bytes?: bigint | undefined;
+  bytes?:
+    | bigint
+    | undefined;
+  /** Only for a log that is being restored. Its state is DELETED until it is complete. */
+  restore?: UnfinishedRestore | undefined;
+}
+
+export interface UnfinishedRestore {
+  /** As in BeginRestoreRequest. */
+  pointTimeMs?: bigint | undefined;
 }
 
 /** The logs that read records of another one: its forks, and their forks. */
@@ -221,6 +230,7 @@ export interface PartitionedLogDescription {
     | undefined;
   /** As in LogDescription. */
   archive?: Archive | undefined;
+  restore?: UnfinishedRestore | undefined;
 }
 
 /** A log whose first records are those of another one. */
@@ -738,6 +748,72 @@ export interface CreateTokenResponse {
 /** {@link CreateTokenResponse} as it is received: with the fields that a sender may leave out. */
 export interface DecodedCreateTokenResponse extends CreateTokenResponse {
   logs: string[];
+}
+
+export interface BeginRestoreRequest {
+  /** The name that the log gets. */
+  name: string;
+  /** Identifies the records and their offsets: 1 to 64 letters, digits, `-` or `_`. */
+  source: string;
+  /** The time of the backup's restore point, in milliseconds since 1970-01-01T00:00:00Z. */
+  pointTimeMs?:
+    | bigint
+    | undefined;
+  /** Only for a partitioned log. Its name, id and times are ignored. */
+  partitioned?:
+    | PartitionedLogDescription
+    | undefined;
+  /** One log, or the partitions that the backup has. */
+  logs: LogInBackup[];
+  /** Only checks the permissions, the settings and the name. The response is empty. */
+  isDryRun: boolean;
+}
+
+export interface LogInBackup {
+  /**
+   * Only its settings, type, time to live and expiry time count, and of a partition also its number
+   * and the ends of its generations.
+   */
+  log: LogDescription | undefined;
+  firstOffset: bigint;
+  /** The offset after the last record. */
+  endOffset: bigint;
+  /** Only for a compacted log: the append time of that record, in milliseconds since 1970. */
+  lastAppendTimeMs: bigint;
+  /** Whether nothing can be appended to the log. */
+  isClosed: boolean;
+}
+
+export interface BeginRestoreResponse {
+  /** The new id of the log or the partitioned log. */
+  id: string;
+  /** The new ids of `logs`, in their order. */
+  logIds: string[];
+}
+
+export interface RestoreRecordsRequest {
+  /** Name and id of a log or a partition. */
+  log: string;
+  logId: string;
+  /** Where the previous call has ended. Nothing is written if the log lacks earlier records. */
+  fromOffset: bigint;
+  /** Stamped data batches without producers, one after the other. Empty: only asks for the progress. */
+  batches: Uint8Array;
+}
+
+export interface RestoreRecordsResponse {
+  /** The offset after the last restored record. 0 if the log is complete. */
+  nextOffset: bigint;
+  isComplete: boolean;
+}
+
+export interface FinishRestoreRequest {
+  /** As in the request and the response of BeginRestore. */
+  name: string;
+  id: string;
+}
+
+export interface FinishRestoreResponse {
 }
 
 function createBaseRetention(): Retention {
@@ -1459,6 +1535,7 @@ function createBaseLogDescription(): LogDescription {
     kafka: undefined,
     archive: undefined,
     bytes: undefined,
+    restore: undefined,
   };
 }
 
@@ -1532,6 +1609,9 @@ export const LogDescription: MessageFns<LogDescription> = {
         throw new globalThis.Error("value provided for field message.bytes of type uint64 too large");
       }
       writer.uint32(216).uint64(message.bytes);
+    }
+    if (message.restore !== undefined) {
+      UnfinishedRestore.encode(message.restore, writer.uint32(226).fork()).join();
     }
     return writer;
   },
@@ -1693,6 +1773,14 @@ export const LogDescription: MessageFns<LogDescription> = {
             message.bytes = reader.uint64() as bigint;
             continue;
           }
+          case 28: {
+            if (tag !== 226) {
+              break;
+            }
+
+            message.restore = UnfinishedRestore.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1746,6 +1834,69 @@ export const LogDescription: MessageFns<LogDescription> = {
       ? Archive.fromPartial(object.archive)
       : undefined;
     message.bytes = (object.bytes !== undefined && object.bytes !== null) ? BigInt(object.bytes) : undefined;
+    message.restore = (object.restore !== undefined && object.restore !== null)
+      ? UnfinishedRestore.fromPartial(object.restore)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseUnfinishedRestore(): UnfinishedRestore {
+  return { pointTimeMs: undefined };
+}
+
+export const UnfinishedRestore: MessageFns<UnfinishedRestore> = {
+  encode(message: UnfinishedRestore, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.pointTimeMs !== undefined) {
+      if (BigInt.asIntN(64, message.pointTimeMs) !== message.pointTimeMs) {
+        throw new globalThis.Error("value provided for field message.pointTimeMs of type int64 too large");
+      }
+      writer.uint32(80).int64(message.pointTimeMs);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): UnfinishedRestore {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseUnfinishedRestore();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.pointTimeMs = reader.int64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<UnfinishedRestore>, I>>(base?: I): UnfinishedRestore {
+    return UnfinishedRestore.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<UnfinishedRestore>, I>>(object: I): UnfinishedRestore {
+    const message = createBaseUnfinishedRestore();
+    message.pointTimeMs = (object.pointTimeMs !== undefined && object.pointTimeMs !== null)
+      ? BigInt(object.pointTimeMs)
+      : undefined;
     return message;
   },
 };
@@ -1950,6 +2101,7 @@ function createBasePartitionedLogDescription(): PartitionedLogDescription {
     kafka: undefined,
     growth: undefined,
     archive: undefined,
+    restore: undefined,
   };
 }
 
@@ -2002,6 +2154,9 @@ export const PartitionedLogDescription: MessageFns<PartitionedLogDescription> = 
     }
     if (message.archive !== undefined) {
       Archive.encode(message.archive, writer.uint32(186).fork()).join();
+    }
+    if (message.restore !== undefined) {
+      UnfinishedRestore.encode(message.restore, writer.uint32(194).fork()).join();
     }
     return writer;
   },
@@ -2131,6 +2286,14 @@ export const PartitionedLogDescription: MessageFns<PartitionedLogDescription> = 
             message.archive = Archive.decode(reader, reader.uint32());
             continue;
           }
+          case 24: {
+            if (tag !== 194) {
+              break;
+            }
+
+            message.restore = UnfinishedRestore.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2177,6 +2340,9 @@ export const PartitionedLogDescription: MessageFns<PartitionedLogDescription> = 
       : undefined;
     message.archive = (object.archive !== undefined && object.archive !== null)
       ? Archive.fromPartial(object.archive)
+      : undefined;
+    message.restore = (object.restore !== undefined && object.restore !== null)
+      ? UnfinishedRestore.fromPartial(object.restore)
       : undefined;
     return message;
   },
@@ -6266,6 +6432,591 @@ export const CreateTokenResponse: MessageFns<CreateTokenResponse, DecodedCreateT
   },
 };
 
+function createBaseBeginRestoreRequest(): BeginRestoreRequest {
+  return { name: "", source: "", pointTimeMs: undefined, partitioned: undefined, logs: [], isDryRun: false };
+}
+
+export const BeginRestoreRequest: MessageFns<BeginRestoreRequest> = {
+  encode(message: BeginRestoreRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(82).string(message.name);
+    }
+    if (message.source !== "") {
+      writer.uint32(90).string(message.source);
+    }
+    if (message.pointTimeMs !== undefined) {
+      if (BigInt.asIntN(64, message.pointTimeMs) !== message.pointTimeMs) {
+        throw new globalThis.Error("value provided for field message.pointTimeMs of type int64 too large");
+      }
+      writer.uint32(96).int64(message.pointTimeMs);
+    }
+    if (message.partitioned !== undefined) {
+      PartitionedLogDescription.encode(message.partitioned, writer.uint32(106).fork()).join();
+    }
+    for (const v of message.logs) {
+      LogInBackup.encode(v!, writer.uint32(114).fork()).join();
+    }
+    if (message.isDryRun !== false) {
+      writer.uint32(120).bool(message.isDryRun);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): BeginRestoreRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseBeginRestoreRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.source = reader.string();
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.pointTimeMs = reader.int64() as bigint;
+            continue;
+          }
+          case 13: {
+            if (tag !== 106) {
+              break;
+            }
+
+            message.partitioned = PartitionedLogDescription.decode(reader, reader.uint32());
+            continue;
+          }
+          case 14: {
+            if (tag !== 114) {
+              break;
+            }
+
+            message.logs.push(LogInBackup.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 15: {
+            if (tag !== 120) {
+              break;
+            }
+
+            message.isDryRun = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<BeginRestoreRequest>, I>>(base?: I): BeginRestoreRequest {
+    return BeginRestoreRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<BeginRestoreRequest>, I>>(object: I): BeginRestoreRequest {
+    const message = createBaseBeginRestoreRequest();
+    message.name = object.name ?? "";
+    message.source = object.source ?? "";
+    message.pointTimeMs = (object.pointTimeMs !== undefined && object.pointTimeMs !== null)
+      ? BigInt(object.pointTimeMs)
+      : undefined;
+    message.partitioned = (object.partitioned !== undefined && object.partitioned !== null)
+      ? PartitionedLogDescription.fromPartial(object.partitioned)
+      : undefined;
+    message.logs = object.logs?.map((e) => LogInBackup.fromPartial(e)) || [];
+    message.isDryRun = object.isDryRun ?? false;
+    return message;
+  },
+};
+
+function createBaseLogInBackup(): LogInBackup {
+  return { log: undefined, firstOffset: 0n, endOffset: 0n, lastAppendTimeMs: 0n, isClosed: false };
+}
+
+export const LogInBackup: MessageFns<LogInBackup> = {
+  encode(message: LogInBackup, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.log !== undefined) {
+      LogDescription.encode(message.log, writer.uint32(82).fork()).join();
+    }
+    if (message.firstOffset !== 0n) {
+      if (BigInt.asUintN(64, message.firstOffset) !== message.firstOffset) {
+        throw new globalThis.Error("value provided for field message.firstOffset of type uint64 too large");
+      }
+      writer.uint32(88).uint64(message.firstOffset);
+    }
+    if (message.endOffset !== 0n) {
+      if (BigInt.asUintN(64, message.endOffset) !== message.endOffset) {
+        throw new globalThis.Error("value provided for field message.endOffset of type uint64 too large");
+      }
+      writer.uint32(96).uint64(message.endOffset);
+    }
+    if (message.lastAppendTimeMs !== 0n) {
+      if (BigInt.asIntN(64, message.lastAppendTimeMs) !== message.lastAppendTimeMs) {
+        throw new globalThis.Error("value provided for field message.lastAppendTimeMs of type int64 too large");
+      }
+      writer.uint32(104).int64(message.lastAppendTimeMs);
+    }
+    if (message.isClosed !== false) {
+      writer.uint32(112).bool(message.isClosed);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): LogInBackup {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseLogInBackup();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.log = LogDescription.decode(reader, reader.uint32());
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.firstOffset = reader.uint64() as bigint;
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.endOffset = reader.uint64() as bigint;
+            continue;
+          }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.lastAppendTimeMs = reader.int64() as bigint;
+            continue;
+          }
+          case 14: {
+            if (tag !== 112) {
+              break;
+            }
+
+            message.isClosed = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<LogInBackup>, I>>(base?: I): LogInBackup {
+    return LogInBackup.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<LogInBackup>, I>>(object: I): LogInBackup {
+    const message = createBaseLogInBackup();
+    message.log = (object.log !== undefined && object.log !== null)
+      ? LogDescription.fromPartial(object.log)
+      : undefined;
+    message.firstOffset = (object.firstOffset !== undefined && object.firstOffset !== null)
+      ? BigInt(object.firstOffset)
+      : 0n;
+    message.endOffset = (object.endOffset !== undefined && object.endOffset !== null) ? BigInt(object.endOffset) : 0n;
+    message.lastAppendTimeMs = (object.lastAppendTimeMs !== undefined && object.lastAppendTimeMs !== null)
+      ? BigInt(object.lastAppendTimeMs)
+      : 0n;
+    message.isClosed = object.isClosed ?? false;
+    return message;
+  },
+};
+
+function createBaseBeginRestoreResponse(): BeginRestoreResponse {
+  return { id: "", logIds: [] };
+}
+
+export const BeginRestoreResponse: MessageFns<BeginRestoreResponse> = {
+  encode(message: BeginRestoreResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.id !== "") {
+      writer.uint32(82).string(message.id);
+    }
+    for (const v of message.logIds) {
+      writer.uint32(90).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): BeginRestoreResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseBeginRestoreResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.id = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.logIds.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<BeginRestoreResponse>, I>>(base?: I): BeginRestoreResponse {
+    return BeginRestoreResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<BeginRestoreResponse>, I>>(object: I): BeginRestoreResponse {
+    const message = createBaseBeginRestoreResponse();
+    message.id = object.id ?? "";
+    message.logIds = object.logIds?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseRestoreRecordsRequest(): RestoreRecordsRequest {
+  return { log: "", logId: "", fromOffset: 0n, batches: new Uint8Array(0) };
+}
+
+export const RestoreRecordsRequest: MessageFns<RestoreRecordsRequest> = {
+  encode(message: RestoreRecordsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.log !== "") {
+      writer.uint32(82).string(message.log);
+    }
+    if (message.logId !== "") {
+      writer.uint32(90).string(message.logId);
+    }
+    if (message.fromOffset !== 0n) {
+      if (BigInt.asUintN(64, message.fromOffset) !== message.fromOffset) {
+        throw new globalThis.Error("value provided for field message.fromOffset of type uint64 too large");
+      }
+      writer.uint32(96).uint64(message.fromOffset);
+    }
+    if (message.batches.length !== 0) {
+      writer.uint32(106).bytes(message.batches);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RestoreRecordsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRestoreRecordsRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.log = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.logId = reader.string();
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.fromOffset = reader.uint64() as bigint;
+            continue;
+          }
+          case 13: {
+            if (tag !== 106) {
+              break;
+            }
+
+            message.batches = reader.bytes();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<RestoreRecordsRequest>, I>>(base?: I): RestoreRecordsRequest {
+    return RestoreRecordsRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<RestoreRecordsRequest>, I>>(object: I): RestoreRecordsRequest {
+    const message = createBaseRestoreRecordsRequest();
+    message.log = object.log ?? "";
+    message.logId = object.logId ?? "";
+    message.fromOffset = (object.fromOffset !== undefined && object.fromOffset !== null)
+      ? BigInt(object.fromOffset)
+      : 0n;
+    message.batches = object.batches ?? new Uint8Array(0);
+    return message;
+  },
+};
+
+function createBaseRestoreRecordsResponse(): RestoreRecordsResponse {
+  return { nextOffset: 0n, isComplete: false };
+}
+
+export const RestoreRecordsResponse: MessageFns<RestoreRecordsResponse> = {
+  encode(message: RestoreRecordsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.nextOffset !== 0n) {
+      if (BigInt.asUintN(64, message.nextOffset) !== message.nextOffset) {
+        throw new globalThis.Error("value provided for field message.nextOffset of type uint64 too large");
+      }
+      writer.uint32(80).uint64(message.nextOffset);
+    }
+    if (message.isComplete !== false) {
+      writer.uint32(88).bool(message.isComplete);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RestoreRecordsResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRestoreRecordsResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.nextOffset = reader.uint64() as bigint;
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.isComplete = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<RestoreRecordsResponse>, I>>(base?: I): RestoreRecordsResponse {
+    return RestoreRecordsResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<RestoreRecordsResponse>, I>>(object: I): RestoreRecordsResponse {
+    const message = createBaseRestoreRecordsResponse();
+    message.nextOffset = (object.nextOffset !== undefined && object.nextOffset !== null)
+      ? BigInt(object.nextOffset)
+      : 0n;
+    message.isComplete = object.isComplete ?? false;
+    return message;
+  },
+};
+
+function createBaseFinishRestoreRequest(): FinishRestoreRequest {
+  return { name: "", id: "" };
+}
+
+export const FinishRestoreRequest: MessageFns<FinishRestoreRequest> = {
+  encode(message: FinishRestoreRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(82).string(message.name);
+    }
+    if (message.id !== "") {
+      writer.uint32(90).string(message.id);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): FinishRestoreRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFinishRestoreRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.id = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<FinishRestoreRequest>, I>>(base?: I): FinishRestoreRequest {
+    return FinishRestoreRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<FinishRestoreRequest>, I>>(object: I): FinishRestoreRequest {
+    const message = createBaseFinishRestoreRequest();
+    message.name = object.name ?? "";
+    message.id = object.id ?? "";
+    return message;
+  },
+};
+
+function createBaseFinishRestoreResponse(): FinishRestoreResponse {
+  return {};
+}
+
+export const FinishRestoreResponse: MessageFns<FinishRestoreResponse> = {
+  encode(_: FinishRestoreResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): FinishRestoreResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFinishRestoreResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<FinishRestoreResponse>, I>>(base?: I): FinishRestoreResponse {
+    return FinishRestoreResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<FinishRestoreResponse>, I>>(_: I): FinishRestoreResponse {
+    const message = createBaseFinishRestoreResponse();
+    return message;
+  },
+};
+
 /**
  * Every server answers. All methods can be repeated, except that a second DeleteLog returns
  * LOG_NOT_FOUND.
@@ -6574,6 +7325,55 @@ export const LogsDefinition = {
       requestType: PurgePartitionedLogRequest as typeof PurgePartitionedLogRequest,
       requestStream: false,
       responseType: PurgePartitionedLogResponse as typeof PurgePartitionedLogResponse,
+      responseStream: false,
+      options: {
+        _unknownFields: {
+          407290: [new Uint8Array([13, 97, 117, 116, 104, 101, 110, 116, 105, 99, 97, 116, 101, 100]) as Uint8Array],
+        },
+      },
+    },
+    /**
+     * Creates a hidden log for the records of a backup, or finds that of an earlier call with the
+     * same `source`. Only lists of deleted logs show it, and a purge erases it. Needs `admin` and
+     * `produce` for the log, or for each partition, as do the next two methods. Returns
+     * ALREADY_EXISTS if a log has the name, or if a restore of another source is not finished.
+     */
+    beginRestore: {
+      isAddedLater: true,
+      name: "BeginRestore",
+      requestType: BeginRestoreRequest as typeof BeginRestoreRequest,
+      requestStream: false,
+      responseType: BeginRestoreResponse as typeof BeginRestoreResponse,
+      responseStream: false,
+      options: {
+        _unknownFields: {
+          407290: [new Uint8Array([13, 97, 117, 116, 104, 101, 110, 116, 105, 99, 97, 116, 101, 100]) as Uint8Array],
+        },
+      },
+    },
+    /**
+     * Adds records to a hidden log, with their offsets and append times. Those that it has already
+     * are left out.
+     */
+    restoreRecords: {
+      isAddedLater: true,
+      name: "RestoreRecords",
+      requestType: RestoreRecordsRequest as typeof RestoreRecordsRequest,
+      requestStream: false,
+      responseType: RestoreRecordsResponse as typeof RestoreRecordsResponse,
+      responseStream: false,
+      options: { _unknownFields: { 407290: [new Uint8Array([5, 97, 100, 109, 105, 110]) as Uint8Array] } },
+    },
+    /**
+     * Gives a hidden log its name. Returns FAILED_PRECONDITION if it lacks records, and
+     * ALREADY_EXISTS if another log has taken the name.
+     */
+    finishRestore: {
+      isAddedLater: true,
+      name: "FinishRestore",
+      requestType: FinishRestoreRequest as typeof FinishRestoreRequest,
+      requestStream: false,
+      responseType: FinishRestoreResponse as typeof FinishRestoreResponse,
       responseStream: false,
       options: {
         _unknownFields: {

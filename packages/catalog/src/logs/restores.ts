@@ -1,0 +1,256 @@
+import { defaultLog, partitionName } from '@commitlog/api';
+import { newId, pagesOf } from '@commitlog/cluster/internal';
+import { requireWanted } from '../partitioned/partitioned-creation.js';
+import { founding } from '../placement/founding.js';
+import { CatalogError, needsUpgrade } from '../records/catalog-error.js';
+import { isExpired, keys, ownCopy, prefixes, putLog, readEntry } from '../records/catalog-records.js';
+import type {
+  Cancellation,
+  Catalog,
+  CatalogLog,
+  LogInBackup,
+  PartitionedLog,
+  RestoreCatalog,
+  UnfinishedRestore,
+  WantedRestore,
+} from '../records/catalog-types.js';
+import {
+  endedAt,
+  placeIn,
+  readPartitioned,
+  recordChange,
+  type StoredPartitioned,
+} from '../records/partitioned-records.js';
+import { joined, type Part, type Plan, transact, transactionOf } from '../records/transact.js';
+import type { ActivationComponents } from './activation.js';
+import type { LogCount } from './log-count.js';
+import type { LogNames } from './log-names.js';
+import {
+  requireName,
+  requireSettings,
+  requireStream,
+  type SettingsComponents,
+  startsArchiving,
+} from './log-settings.js';
+import { unreserved } from './reserved-names.js';
+
+interface RestoresComponents extends ActivationComponents, SettingsComponents {
+  readonly catalog: Pick<Catalog, 'partitioned' | 'undelete'>;
+  readonly count: LogCount;
+  readonly names: LogNames;
+  readonly hasRestores?: () => boolean;
+}
+
+type Begun = Awaited<ReturnType<RestoreCatalog['begin']>>;
+
+/** Number of partitions that one transaction creates. */
+const stepPartitions = 16;
+const sourcePattern = /^[\w-]{1,64}$/;
+
+/**
+ * A log that is being restored is a deleted log with the field `restore`: it has replicas, but no
+ * client finds it. An undeletion ends the restore. `RestoreCatalog` describes the methods.
+ */
+export class Restores implements RestoreCatalog {
+  readonly #with: RestoresComponents;
+
+  constructor(components: RestoresComponents) {
+    this.#with = components;
+  }
+
+  async begin(wanted: WantedRestore, options: Cancellation = {}): Promise<Begun> {
+    const { store, hasRestores, requireBucket } = this.#with;
+    if (hasRestores?.() === false) throw needsUpgrade('to restore a log into a running cluster');
+    requireValid(wanted, this.#with);
+    if (wanted.logs.some(({ settings }) => startsArchiving(settings))) await requireBucket?.();
+    for (;;) {
+      const begun = await transact(store, () => this.#nextStep(wanted), options);
+      if (begun !== undefined) return begun;
+    }
+  }
+
+  async finish(
+    { id, name }: Pick<CatalogLog, 'id' | 'name'>,
+    { requireComplete, ...options }: Parameters<RestoreCatalog['finish']>[1],
+  ): Promise<void> {
+    const { store, catalog } = this.#with;
+    const before = await readPartitioned(store, id, { isCurrent: true });
+    const partitions = before && (await this.#hiddenLogs(name, before.log));
+    // After the partitions, because another call may show them meanwhile.
+    const all = before && (await readPartitioned(store, id, { isCurrent: false }));
+    const plain = (await readEntry(store, id, { isCurrent: false }))?.log;
+    const log = all?.log ?? plain;
+    const isDeleted = log?.deletedMs !== undefined && log.restore === undefined;
+    if (log?.name !== name || isDeleted || plain?.partition !== undefined) throw erased(name);
+    if (log.restore !== undefined && all?.task === undefined) {
+      const hidden = partitions ?? [plain!];
+      if (hidden.length < (all?.log.restore?.logCount ?? 1)) throw erased(name);
+      await requireComplete(hidden);
+    }
+    const logs = all === undefined ? catalog : catalog.partitioned;
+    const show = (): Promise<unknown> => logs.undelete(id, name, { ...options, isRestored: true });
+    // The first attempt may find the name taken by this very log, through another call.
+    await show()
+      .catch((error: unknown) => (isTaken(error) ? show() : Promise.reject(error)))
+      .catch((error: unknown) => Promise.reject(isTaken(error) ? takenMeanwhile(name) : error));
+  }
+
+  /** Plans to create some of the missing logs. Has a result if there are none. */
+  async #nextStep(wanted: WantedRestore): Promise<Plan<Begun | undefined>> {
+    const { store, count } = this.#with;
+    // This also makes this node's copy current.
+    const last = await store.get(keys.lastRestore);
+    const stored = await this.#hiddenPartitioned(wanted.name);
+    const hidden = await this.#hiddenLogs(wanted.name, stored?.log);
+    // After these reads, because another call may finish the restore meanwhile.
+    await this.#requireFree(wanted.name);
+    if (wanted.isDryRun) return { result: { id: '', logs: [] } };
+    const earlier = (stored?.log ?? hidden[0])?.restore;
+    const isSameKind = (stored === undefined) === (wanted.partitioned === undefined);
+    if (earlier !== undefined && (earlier.source !== wanted.source || !isSameKind)) throw otherRestore(wanted.name);
+    const byName = new Map(hidden.map((log) => [log.name, log]));
+    const missing = wanted.logs.filter((log) => !byName.has(nameOf(log, wanted)));
+    if (missing.length === 0) {
+      const logs = wanted.logs.map((log) => byName.get(nameOf(log, wanted))!);
+      return { result: { id: stored?.log.id ?? logs[0]!.id, logs } };
+    }
+    if (stored !== undefined && hidden.length + missing.length !== stored.log.restore!.logCount) {
+      throw otherRestore(wanted.name);
+    }
+    await count.requireRoom(...missing.map((log) => nameOf(log, wanted)));
+    const all = stored?.log ?? this.#newPartitioned(wanted);
+    const parts: Part[] = [
+      {
+        conditions: [{ key: keys.lastRestore, modRevision: last?.modRevision ?? 0 }],
+        operations: [{ kind: 'put', key: keys.lastRestore, value: Buffer.alloc(0) }],
+      },
+      ...(all === undefined ? [] : [recordChange(stored, { log: all })]),
+      ...missing.slice(0, stepPartitions).map((log) => this.#creation(this.#newLog(log, wanted, all))),
+    ];
+    return { result: undefined, transaction: transactionOf(joined(parts)) };
+  }
+
+  /** The undeletion checks the name again, in its transaction. */
+  async #requireFree(name: string): Promise<void> {
+    const { store, names, catalog } = this.#with;
+    const owner = (await names.ownerOf(name, { isCurrent: false })) ?? (await catalog.partitioned.find(name));
+    if (owner !== undefined || name === defaultLog) {
+      const message = `there is a log "${name}", and a restore never replaces one: choose another name with --as, or delete that log first`;
+      throw new CatalogError('exists', message);
+    }
+    await unreserved(store, { name });
+  }
+
+  async #hiddenPartitioned(name: string): Promise<StoredPartitioned | undefined> {
+    const { store, catalog } = this.#with;
+    for await (const { id, restore } of catalog.partitioned.list({ prefix: `${name} `, isDeleted: true })) {
+      if (restore !== undefined) return await readPartitioned(store, id, { isCurrent: false });
+    }
+    return undefined;
+  }
+
+  /** The plain logs with a name that are being restored, or the partitions of `all`. */
+  async #hiddenLogs(name: string, all: PartitionedLog | undefined): Promise<readonly CatalogLog[]> {
+    const prefix = `${prefixes.deleted}${name}${all === undefined ? ' ' : '/'}`;
+    const logs: CatalogLog[] = [];
+    for await (const { entries } of pagesOf({ prefix, ...ownCopy }, this.#with)) {
+      for (const { key } of entries) {
+        const found = await readEntry(this.#with.store, key.slice(key.lastIndexOf(' ') + 1), { isCurrent: false });
+        if (found?.log.restore !== undefined && found.log.partition?.of === all?.id) logs.push(found.log);
+      }
+    }
+    return logs;
+  }
+
+  #newPartitioned(wanted: WantedRestore): PartitionedLog | undefined {
+    const { name, partitioned, logs } = wanted;
+    const nowMs = this.#with.clock.wallMs();
+    const restore = { ...markOf(wanted), logCount: logs.length };
+    const id = newId(this.#with.random);
+    return partitioned && { ...partitioned, id, name, createdMs: nowMs, deletedMs: nowMs, restore };
+  }
+
+  /** Its creation time is new, so that a backup does not take it for the former log. */
+  #newLog(log: LogInBackup, wanted: WantedRestore, all: PartitionedLog | undefined): CatalogLog {
+    const { clock, random } = this.#with;
+    const { settings, stream, partition, firstOffset, endOffset, isClosed } = log;
+    const nowMs = clock.wallMs();
+    const hasHistory = settings.compaction !== undefined && firstOffset < endOffset;
+    const historyEnd = { nextOffset: endOffset, appendTime: log.lastAppendTimeMs };
+    const place = all && endedAt(placeIn(all, partition!.index, partition), endOffset);
+    return {
+      ...{ id: newId(random), name: nameOf(log, wanted), group: newId(random), settings },
+      ...{ state: 'deleted', createdMs: nowMs, deletedMs: nowMs },
+      ...(stream && { stream }),
+      ...(place && { partition: { ...place, isDeletedWithAll: true } }),
+      restore: { ...markOf(wanted), endOffset, isClosed },
+      restoredStart: { firstOffset, ...(hasHistory && { historyEnd }) },
+    };
+  }
+
+  /** A carrier's time cannot go back, so the log gets its own group, unless it was never used. */
+  #creation(log: CatalogLog): Part {
+    const { random, nodes, zones } = this.#with;
+    const isUsed = log.restore!.endOffset > 0 || log.restore!.isClosed;
+    const writes = isUsed ? founding(log, { random, nodes: nodes(), zones: zones?.() }).operations : [putLog(log)];
+    return { conditions: [], operations: [...writes, { kind: 'put', key: keys.deleted(log), value: Buffer.alloc(0) }] };
+  }
+}
+
+function nameOf({ partition }: LogInBackup, { name }: WantedRestore): string {
+  return partition === undefined ? name : partitionName(name, partition.index);
+}
+
+function markOf({ source, pointMs }: WantedRestore): UnfinishedRestore {
+  return { source, ...(pointMs !== undefined && { pointMs }) };
+}
+
+function requireValid(wanted: WantedRestore, components: RestoresComponents): void {
+  const { name, source, partitioned, logs } = wanted;
+  requireName(name, components);
+  if (!sourcePattern.test(source)) throw invalid('source', '1 to 64 letters, digits, "-" or "_"');
+  if (partitioned !== undefined) {
+    requireWanted(name, partitioned, components);
+    const counts = [...(partitioned.earlierCounts ?? []), partitioned.count];
+    if (counts.some((count, at) => count <= (counts[at - 1] ?? 0))) throw invalid('growth', 'rising counts');
+  }
+  const fits = ({ partition }: LogInBackup): boolean =>
+    partitioned === undefined
+      ? partition === undefined
+      : partition !== undefined && partition.index < partitioned.count;
+  const names = new Set(logs.map((log) => nameOf(log, wanted)));
+  if (logs.length === 0 || names.size < logs.length || !logs.every(fits)) {
+    throw invalid('logs', 'one log, or different partitions of the partitioned log');
+  }
+  for (const log of logs) {
+    requireSettings(log.settings, components);
+    if (log.stream !== undefined) requireStream(log.stream, log.settings);
+    if (log.firstOffset > log.endOffset) throw invalid('first_offset', 'at most end_offset');
+    if (isExpired(log, components.clock.wallMs())) {
+      const message = `the log expired at ${new Date(log.stream!.expiresAtMs!).toISOString()}, so it cannot be restored`;
+      throw new CatalogError('invalid', message, { field: 'expire_time_ms' });
+    }
+  }
+}
+
+function invalid(field: string, expected: string): CatalogError {
+  return new CatalogError('invalid', `${field}: expected ${expected}`, { field });
+}
+
+function otherRestore(name: string): CatalogError {
+  const message = `a restore of other records into "${name}" is not finished: run that command again, or erase its records with \`commitlog log purge ${name}\``;
+  return new CatalogError('exists', message);
+}
+
+function isTaken(error: unknown): boolean {
+  return error instanceof CatalogError && error.code === 'exists';
+}
+
+function takenMeanwhile(name: string): CatalogError {
+  const message = `another log has taken the name "${name}" during the restore, and is not replaced: delete it, and run the command again. The restored records are kept until \`commitlog log purge ${name}\``;
+  return new CatalogError('exists', message);
+}
+
+function erased(name: string): CatalogError {
+  return new CatalogError('not-found', `the restored log "${name}" was deleted or purged: begin the restore again`);
+}
