@@ -9,6 +9,12 @@ export { BucketPlace, type BucketPlaceSettings } from './bucket/bucket-place.js'
 export type { BackupComponents } from './components.js';
 export { DirectoryPlace } from './directory/directory-place.js';
 export { BackupError, type BackupErrorCode } from './errors.js';
+export {
+  type LogRestoreOptions,
+  type LogRestoreProgress,
+  type RestoredLog,
+  restoreLog,
+} from './log-restore/restore-log.js';
 export { listPoints, type PointSummary } from './points.js';
 export type { Selection } from './restore/backup-source.js';
 export {

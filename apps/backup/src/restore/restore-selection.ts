@@ -28,8 +28,10 @@ export function selectedIds(logs: readonly ListedLog[], names: readonly string[]
   return ids;
 }
 
+export class NoSuchLog extends BackupError {}
+
 export function noSuchLog(name: string, hint: string): BackupError {
-  return new BackupError('usage', `the source has no log ${JSON.stringify(name)}: ${hint}`);
+  return new NoSuchLog('usage', `the source has no log ${JSON.stringify(name)}: ${hint}`);
 }
 
 /** The groups that read any of these logs. */

@@ -25,6 +25,7 @@ import { logCompactCommand } from './log-compact.js';
 import { logInfoCommand, logTrimCommand } from './log-online.js';
 import { logPurgeCommand } from './log-purge.js';
 import { logRecoverCommand } from './log-recover.js';
+import { logRestoreCommand } from './log-restore.js';
 import { logsCommands } from './logs.js';
 import { produceCommand } from './produce.js';
 import { quarantineCommands } from './quarantine.js';
@@ -62,6 +63,7 @@ export function addCommands(program: Command, invocation: Invocation): void {
   logInfoCommand(log, invocation);
   logTrimCommand(log, invocation);
   logCompactCommand(log, invocation);
+  logRestoreCommand(log, invocation);
   logRecoverCommand(log, invocation);
   inspectCommand(log, invocation);
   verifyCommand(log, invocation);

@@ -142,7 +142,7 @@ export function logTable(logs: readonly LogDescription[], time: 'created' | 'del
   const hasPartitions = logs.some(({ partitions }) => partitions !== undefined);
   const rows = logs.map((log) => [
     log.name,
-    log.state,
+    log.restore === undefined ? log.state : 'restoring',
     ...(hasPartitions ? [log.partitions === undefined ? '-' : count(log.partitions)] : []),
     `${log.replicas}`,
     log.bytes === undefined ? '-' : size(log.bytes),

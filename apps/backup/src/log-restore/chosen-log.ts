@@ -1,0 +1,80 @@
+import type { ListedLog } from '@commitlog/agent';
+import { defaultLog } from '@commitlog/api';
+import type { BackupPlace } from '../backup-place.js';
+import { BackupError } from '../errors.js';
+import { clusterInBackup, type FoundBackup, type Selection } from '../restore/backup-source.js';
+import { NoSuchLog } from '../restore/restore-selection.js';
+
+type FoundLog = FoundBackup['others'][number];
+
+/** What a backup has under one name. */
+export interface ChosenLog {
+  /** One log, or the partitions of `partitioned`. */
+  readonly parts: readonly FoundLog[];
+  readonly partitioned: ListedLog['partitionOf'];
+  /** What is not restored with it. */
+  readonly warnings: readonly string[];
+}
+
+/** Opens the newest restore point that has a log. @throws BackupError, LogError */
+export async function pointWith(
+  name: string,
+  selection: Omit<Selection, 'logs'>,
+  place: BackupPlace,
+): Promise<FoundBackup> {
+  try {
+    return await clusterInBackup(place, { ...selection, logs: [name] });
+  } catch (error) {
+    if (!(error instanceof NoSuchLog)) throw error;
+    const when = selection.atMs === undefined ? '' : ' up to that time';
+    const message = `the backup has no log ${JSON.stringify(name)}${when}: check the name. If an earlier release has backed up only this log, use \`log restore default --as ${name}\``;
+    throw new BackupError('usage', message, { path: place.name });
+  }
+}
+
+/**
+ * Finds the log that is to be restored.
+ *
+ * @param source from {@link pointWith}
+ * @param target the name that it gets
+ * @throws BackupError `usage`
+ */
+export function chosenLog(source: FoundBackup, name: string, target: string): ChosenLog {
+  const partitions = source.others.filter(({ log }) => log.partitionOf?.name === name);
+  const parts = partitions.length > 0 ? partitions : [plainLog(source, name, target)];
+  // A run may have copied some partitions before a growth.
+  const [partitioned] = partitions.map(({ log }) => log.partitionOf!).sort((one, other) => other.count - one.count);
+  const ids = new Set(parts.map(({ log }) => log.id));
+  const letters = source.others.find(({ log }) => ids.has(log.deadLettersOf ?? ''))?.log.name;
+  const missing = (partitioned?.count ?? 1) - parts.length;
+  const warnings = [
+    ...(letters === undefined
+      ? []
+      : [`dead letters are not restored. To read them, use \`commitlog log restore ${letters} --as NAME\``]),
+    ...(missing === 0
+      ? []
+      : [`the backup lacks ${missing} of the partitions of "${name}". To use the log, create them again`]),
+    ...(name === defaultLog
+      ? [`a backup has no settings for "${name}", so "${target}" gets 3 replicas and keeps all records`]
+      : []),
+  ];
+  return { parts, partitioned, warnings };
+}
+
+function plainLog(source: FoundBackup, name: string, target: string): FoundLog {
+  if (name === defaultLog) {
+    const settings = { replicas: 3, retention: {} } as const;
+    return { log: { id: defaultLog, name, settings, createdMs: 0 }, found: source.first };
+  }
+  const found = source.others.find(({ log }) => log.name === name)!;
+  const { stream, deadLettersOf } = found.log;
+  if (stream?.fork !== undefined) {
+    const message = `"${name}" is a fork, whose first records belong to its source: restore both into a new cluster with \`commitlog restore --log ${name}\``;
+    throw new BackupError('usage', message);
+  }
+  if (deadLettersOf !== undefined && target === name) {
+    const message = `"${name}" has the dead letters of another log, and can only become an ordinary log: name that with --as`;
+    throw new BackupError('usage', message);
+  }
+  return found;
+}

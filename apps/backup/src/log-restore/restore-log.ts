@@ -1,0 +1,198 @@
+import { Buffer } from 'node:buffer';
+import { defaultLog, isLogName, logNameProblem } from '@commitlog/api';
+import type { Commitlog, Logs } from '@commitlog/client';
+import { appendTimeOf, nextOffsetOf } from '@commitlog/record';
+import { type Clock, mapAtOnce } from '@commitlog/runtime';
+import type { BackupPlace } from '../backup-place.js';
+import { BackupError } from '../errors.js';
+import type { FoundBackup, Selection } from '../restore/backup-source.js';
+import { timeText } from '../words.js';
+import { chosenLog, pointWith } from './chosen-log.js';
+import { contentOf, type PartContent } from './log-content.js';
+import { cursorRequests, describedLogs, partNames } from './restore-messages.js';
+
+export interface LogRestoreOptions extends Omit<Selection, 'logs'> {
+  /** The name of a log or a partitioned log in the backup. */
+  readonly name: string;
+  /** The name that it gets. Default: the same. */
+  readonly as?: string | undefined;
+  /** Whether the groups get the cursors that they had in the log. Default: true. */
+  readonly cursors?: boolean | undefined;
+  /** Ends the restore. Another call continues it. */
+  readonly signal?: AbortSignal | undefined;
+  readonly onProgress?: ((progress: LogRestoreProgress) => void) | undefined;
+  /** Gets what the restored log lacks, or is about to lose. */
+  readonly onWarning?: ((warning: string) => void) | undefined;
+  /** Default: the system's. */
+  readonly clock?: Pick<Clock, 'wallMs'> | undefined;
+}
+
+/** The offsets count over all partitions, and include the gaps of a compacted log. */
+export interface LogRestoreProgress {
+  readonly doneOffsets: number;
+  readonly totalOffsets: number;
+}
+
+/** A log that is back in its cluster. */
+export interface RestoredLog {
+  readonly name: string;
+  /** Not that of the former log. */
+  readonly id: string;
+  /** The log, or each of its partitions. `endOffset` is the offset of the next record. */
+  readonly logs: readonly { readonly name: string; readonly firstOffset: number; readonly endOffset: number }[];
+  /** The groups whose cursors were restored. */
+  readonly groups: readonly string[];
+  /** The time of the restore point, in ms since 1970. Backups of earlier releases have none. */
+  readonly pointTimeMs: number | undefined;
+}
+
+type RestoreCalls = NonNullable<Logs['restoreCalls']>;
+
+/** One log or partition that is being filled. */
+interface Filling {
+  readonly log: string;
+  readonly logId: string;
+  readonly signal: AbortSignal;
+  readonly onBatch: (batch: Buffer) => void;
+  readonly onReached: (offset: number) => void;
+}
+
+/** Size of the batches in one request, unless a single one is larger. */
+const requestBytes = 1024 * 1024;
+/** Number of partitions that are filled at the same time. */
+const fillingMax = 8;
+
+/**
+ * Puts one log of a backup into a running cluster, with its offsets, append times and settings.
+ * Clients see it only when it is complete. After a failure, the same call continues where this one
+ * has ended. Needs `admin` and `produce` for the log, and a reset's permissions for each group.
+ *
+ * @throws BackupError, LogError if the backup lacks the log, or cannot be read; CommitlogError
+ *   `LOG_EXISTS`, `PERMISSION_DENIED` and other errors of the cluster; the signal's reason
+ */
+export async function restoreLog(
+  place: BackupPlace,
+  { logs }: Pick<Commitlog, 'logs'>,
+  options: LogRestoreOptions,
+): Promise<RestoredLog> {
+  const { name, as: target = name, cursors = true, signal = new AbortController().signal } = options;
+  const { onProgress = () => {}, onWarning = () => {}, clock = { wallMs: Date.now } } = options;
+  const calls = logs.restoreCalls;
+  if (calls === undefined) throw new TypeError('client: expected one of a current @commitlog/client');
+  requireTarget(target);
+  if ((await place.kind()) === 'node') {
+    throw new BackupError('usage', `expected a backup, but ${place.name} is the data directory of a node`);
+  }
+  const { source, note } = await sourceOf(place, logs, options);
+  const chosen = chosenLog(source, name, target);
+  const groups = cursors ? source.groups : [];
+  await calls.begin({ name: target, source: 'unknown', isDryRun: true, ...describedLogs(chosen) }, signal);
+  for (const request of cursorRequests(groups, chosen, target)) await calls.addCursors(request, signal);
+
+  const { parts, digest, warnings } = await contentOf(source, chosen, { from: place.name, signal });
+  const pointTimeMs = source.point?.timeMs;
+  const point = { source: digest, pointTimeMs: pointTimeMs === undefined ? undefined : BigInt(pointTimeMs) };
+  const { id, logIds } = await calls.begin(
+    { name: target, isDryRun: false, ...point, ...describedLogs(chosen, parts) },
+    signal,
+  );
+  for (const warning of [note ?? [], chosen.warnings, warnings].flat()) onWarning(warning);
+
+  const names = partNames(chosen, target);
+  const totalOffsets = parts.reduce((sum, { firstOffset, endOffset }) => sum + endOffset - firstOffset, 0);
+  let [doneOffsets, hasWarned] = [0, false];
+  await mapAtOnce([...parts.entries()], fillingMax, ([at, part]) => {
+    const { maxAgeMs = Number.POSITIVE_INFINITY } = part.settings.retention;
+    let reached = part.firstOffset;
+    const onReached = (offset: number): void => {
+      doneOffsets += offset - reached;
+      reached = offset;
+      onProgress({ doneOffsets, totalOffsets });
+    };
+    const onBatch = (batch: Buffer): void => {
+      if (hasWarned || clock.wallMs() - appendTimeOf(batch) <= maxAgeMs) return;
+      hasWarned = true;
+      onWarning(`some records are older than the retention of "${target}", which removes them after the restore`);
+    };
+    return fill(part, { log: names[at]!, logId: logIds[at]!, signal, onBatch, onReached }, calls);
+  });
+
+  const requests = cursorRequests(groups, chosen, target, logIds);
+  for (const request of requests) await calls.addCursors(request, signal);
+  await calls.finish({ name: target, id }, signal);
+  const restored = parts.map(({ firstOffset, endOffset }, at) => ({ name: names[at]!, firstOffset, endOffset }));
+  return { name: target, id, logs: restored, groups: requests.map(({ group }) => group), pointTimeMs };
+}
+
+/** An unfinished restore keeps its restore point, although later runs have added others. */
+async function sourceOf(
+  place: BackupPlace,
+  logs: Logs,
+  { name, as: target = name, atMs, allRecords }: LogRestoreOptions,
+): Promise<{ readonly source: FoundBackup; readonly note?: string }> {
+  const source = await pointWith(name, { atMs, allRecords }, place);
+  const begunMs = atMs === undefined ? await unfinishedPointOf(target, logs) : undefined;
+  if (begunMs === undefined || begunMs >= (source.point?.timeMs ?? 0)) return { source };
+  try {
+    const note = `the unfinished restore continues with its restore point of ${timeText(begunMs)}, although the backup has a later one`;
+    return { source: await pointWith(name, { atMs: begunMs, allRecords }, place), note };
+  } catch (error) {
+    // It has begun with another backup. The cluster refuses this one, and says what to do.
+    if (error instanceof BackupError && error.code === 'usage') return { source };
+    throw error;
+  }
+}
+
+async function unfinishedPointOf(name: string, logs: Logs): Promise<number | undefined> {
+  for (const partitioned of [false, true]) {
+    for await (const log of logs.list({ prefix: name, deleted: true, partitioned })) {
+      // Logs with exactly this name come first.
+      if (log.name !== name) break;
+      if (log.restore !== undefined) return log.restore.pointTimeMs;
+    }
+  }
+  return undefined;
+}
+
+function requireTarget(name: string): void {
+  if (!isLogName(name)) throw new BackupError('usage', logNameProblem(name));
+  if (name === defaultLog) {
+    throw new BackupError('usage', `every cluster has its own log "${defaultLog}": choose another name with --as`);
+  }
+}
+
+/** Sends the batches that the log lacks. Another caller may send the same ones meanwhile. */
+async function fill({ batches, endOffset }: PartContent, filling: Filling, calls: RestoreCalls): Promise<void> {
+  const { log, logId, signal, onBatch, onReached } = filling;
+  let reached = 0;
+  let pending: Buffer[] = [];
+  let pendingBytes = 0;
+  /** @returns whether the log is complete */
+  const send = async (): Promise<boolean> => {
+    const request = { log, logId, fromOffset: BigInt(reached), batches: Buffer.concat(pending) };
+    const { nextOffset, isComplete } = await calls.addRecords(request, signal);
+    if (!isComplete && nextOffset < reached) throw unfinished(log, nextOffset);
+    [reached, pending, pendingBytes] = [isComplete ? endOffset : Number(nextOffset), [], 0];
+    onReached(reached);
+    return isComplete;
+  };
+  if (await send()) return;
+  for await (const batch of batches) {
+    signal.throwIfAborted();
+    onBatch(batch);
+    if (pendingBytes > 0 && pendingBytes + batch.length > requestBytes && (await send())) return;
+    if (nextOffsetOf(batch) <= reached) continue;
+    // The reader of the backup may use its buffer again.
+    pending.push(Buffer.from(batch));
+    pendingBytes += batch.length;
+  }
+  if (!(await send())) throw unfinished(log, reached);
+}
+
+/** For example after the recovery of a log that has lost its quorum. */
+function unfinished(log: string, nextOffset: number | bigint): BackupError {
+  return new BackupError(
+    'wrong-input',
+    `the restored log "${log}" ends at offset ${nextOffset}: run the command again`,
+  );
+}

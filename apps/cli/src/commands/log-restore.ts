@@ -1,0 +1,76 @@
+import { type LogRestoreProgress, type RestoredLog, restoreLog } from '@commitlog/backup';
+import type { Command } from 'commander';
+import { type ConnectionOptions, withConnection } from '../connection.js';
+import type { Invocation } from '../invocation.js';
+import { nonEmpty } from '../kinds.js';
+import { withClient } from '../log-client.js';
+import { awaitChange } from '../pause.js';
+import { type PlaceOptions, placeOf, requireBucketForFlags, withPlaceOptions } from '../place-options.js';
+import { type PointOptions, withPointOptions } from '../point-options.js';
+import { Progress } from '../presentation/progress.js';
+import { count, some } from '../presentation/quantity.js';
+
+interface LogRestoreOptions extends ConnectionOptions, PlaceOptions, PointOptions {
+  readonly from: string;
+  readonly as?: string;
+  readonly cursors: boolean;
+}
+
+export function logRestoreCommand(parent: Command, invocation: Invocation): void {
+  const command = parent
+    .command('restore')
+    .description('put one log from a backup into the running cluster')
+    .argument('<name>', 'name of a log or a partitioned log in the backup', nonEmpty)
+    .requiredOption('--from <backup>', 'directory or s3://BUCKET/PREFIX of the backup, which is only read', nonEmpty)
+    .option('--as <name>', 'give the log another name', nonEmpty)
+    .option('--no-cursors', 'do not restore the cursors of its consumer groups');
+  withConnection(withPlaceOptions(withPointOptions(command)))
+    .addHelpText(
+      'after',
+      `
+The log keeps its offsets, append times and settings, and never replaces an existing one. Clients see it once it is complete.
+After an interruption, run the command again to continue. Until then, \`log list --deleted\` shows the log, and \`log purge\` erases it.
+
+Examples:
+  commitlog log restore orders --from s3://acme/cluster
+  commitlog log restore orders --from /backup/cluster --at 2h --as orders-before --no-cursors`,
+    )
+    .action((name: string, options: LogRestoreOptions) => restore(name, options, invocation));
+}
+
+async function restore(name: string, options: LogRestoreOptions, invocation: Invocation): Promise<void> {
+  const { world, print } = invocation;
+  requireBucketForFlags([options.from], options);
+  const place = await placeOf(options.from, options, invocation);
+  await withClient(options, invocation, async (client, signal) => {
+    const progress = new Progress(world.err, world.clock);
+    const onProgress = (state: LogRestoreProgress): void => progress.show(() => progressText(name, state));
+    const onWarning = (warning: string): void => {
+      progress.end();
+      world.err.write(`commitlog: warning: ${warning}\n`);
+    };
+    const { clock } = world;
+    const { as, cursors, allRecords } = options;
+    const wanted = { name, as, cursors, allRecords, atMs: options.at?.(clock.wallMs()) };
+    const restoring = restoreLog(place, client, { ...wanted, signal, onProgress, onWarning, clock });
+    const outcome = 'the restore is not finished. To continue it, run the same command again';
+    const restored = await awaitChange(restoring, signal, outcome).finally(() => progress.end());
+    const { name: log, ...rest } = restored;
+    print({ json: { log, ...rest }, text: reportOf(restored) });
+  });
+}
+
+function progressText(name: string, { doneOffsets, totalOffsets }: LogRestoreProgress): string {
+  const percent = Math.floor((100 * doneOffsets) / Math.max(totalOffsets, 1));
+  return `restoring ${name}: ${count(doneOffsets)} of ${some(totalOffsets, 'offset')}, ${percent} %`;
+}
+
+function reportOf({ name, logs, groups, pointTimeMs }: RestoredLog): string {
+  const { name: first, firstOffset, endOffset } = logs[0]!;
+  const range = firstOffset === endOffset ? 'no records' : `the offsets ${firstOffset} to ${endOffset - 1}`;
+  const lines = [`restored the log "${name}" with ${first === name ? range : some(logs.length, 'partition')}`];
+  if (pointTimeMs !== undefined)
+    lines.push(`It comes from the restore point of ${new Date(pointTimeMs).toISOString()}.`);
+  if (groups.length > 0) lines.push(`These groups continue at their cursors in the backup: ${groups.join(', ')}`);
+  return `${lines.join('\n')}\n`;
+}
