@@ -24,7 +24,6 @@ import {
 } from './logs/log-settings.js';
 import { Lookup, type LookupComponents } from './logs/lookup.js';
 import { urgentPurge } from './logs/purges.js';
-import { Restores } from './logs/restores.js';
 import { undeletion } from './logs/undeletion.js';
 import { PartitionedLogs } from './partitioned/partitioned-logs.js';
 import { CatalogError, conflict, notFound } from './records/catalog-error.js';
@@ -63,6 +62,7 @@ import type {
   RestoreCatalog,
 } from './records/catalog-types.js';
 import { type Plan, transact, transactionOf } from './records/transact.js';
+import { Restores } from './restore/restores.js';
 
 export interface SystemCatalogComponents
   extends ActivationComponents,

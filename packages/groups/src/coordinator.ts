@@ -13,6 +13,7 @@ import type { SystemStore } from '@commitlog/cluster';
 import { replayGroupOf } from '@commitlog/record';
 import type { Clock, Logger } from '@commitlog/runtime';
 import { GroupAdministration, requireNoKafkaMembers } from './administration/administration.js';
+import { CursorRestore } from './administration/cursor-restore.js';
 import { expireKafkaGroups } from './kafka/kafka-expiry.js';
 import { KafkaGroups } from './kafka/kafka-groups.js';
 import { GroupAccess } from './logs/group-access.js';
@@ -38,7 +39,6 @@ import {
   requireProgressFormat,
   requireWish,
 } from './requests.js';
-import { CursorRestore } from './restore/cursor-restore.js';
 import { ExpiryScan } from './rounds/expiry-scan.js';
 import { expirePurgedCursors } from './rounds/purged-cursors.js';
 import { type FindGroup, Rounds } from './rounds/rounds.js';

@@ -1,12 +1,12 @@
 import { type BackupPlace, backUp, deleteCopies, listPoints, returnTo } from '@commitlog/backup';
 import { type Command, Option } from 'commander';
+import { backupMessages, backupReport, damageLines, pointsReport } from '../backup/backup-report.js';
+import { type PlaceOptions, placeOf, requireBucketForFlags, withPlaceOptions } from '../backup/place-options.js';
 import { type ConnectionOptions, withConnection } from '../connection.js';
 import { exitStatus, statusOf } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { durationWithUnit, listOf, nonEmpty } from '../kinds.js';
 import { withClient } from '../log-client.js';
-import { type PlaceOptions, placeOf, requireBucketForFlags, withPlaceOptions } from '../place-options.js';
-import { backupMessages, backupReport, damageLines, pointsReport } from '../presentation/backup-report.js';
 import { visibleLines } from '../presentation/invisible.js';
 import { Progress } from '../presentation/progress.js';
 import { some } from '../presentation/quantity.js';

@@ -1,12 +1,12 @@
 import { type LogRestoreProgress, type RestoredLog, restoreLog } from '@commitlog/backup';
 import type { Command } from 'commander';
+import { type PlaceOptions, placeOf, requireBucketForFlags, withPlaceOptions } from '../backup/place-options.js';
+import { type PointOptions, withPointOptions } from '../backup/point-options.js';
 import { type ConnectionOptions, withConnection } from '../connection.js';
 import type { Invocation } from '../invocation.js';
 import { nonEmpty } from '../kinds.js';
 import { withClient } from '../log-client.js';
 import { awaitChange } from '../pause.js';
-import { type PlaceOptions, placeOf, requireBucketForFlags, withPlaceOptions } from '../place-options.js';
-import { type PointOptions, withPointOptions } from '../point-options.js';
 import { Progress } from '../presentation/progress.js';
 import { count, some } from '../presentation/quantity.js';
 

@@ -3,16 +3,16 @@ import { isBucketAddress } from '@commitlog/bucket';
 import { hasErrorCode } from '@commitlog/runtime';
 import { type Command, Option } from 'commander';
 import { requireValidSetting } from '../agent-settings.js';
+import { placeOf, requireBucketForFlags, withPlaceOptions } from '../backup/place-options.js';
+import { type PointOptions, withPointOptions } from '../backup/point-options.js';
+import { type ArchiveOptions, openArchives } from '../backup/restore-archives.js';
+import { restoreReport } from '../backup/restore-report.js';
 import { CommandError } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { listOf, nonEmpty } from '../kinds.js';
 import { requireGoing } from '../pause.js';
-import { placeOf, requireBucketForFlags, withPlaceOptions } from '../place-options.js';
-import { type PointOptions, withPointOptions } from '../point-options.js';
 import { Progress } from '../presentation/progress.js';
 import { some } from '../presentation/quantity.js';
-import { restoreReport } from '../presentation/restore-report.js';
-import { type ArchiveOptions, openArchives } from '../restore-archives.js';
 
 interface RestoreOptions extends ArchiveOptions, PointOptions {
   readonly nodeId: string;

@@ -3,10 +3,10 @@ import { isDataDirectory, logDirectoryIn, verifyEach } from '@commitlog/backup/i
 import { type Finding, type StoredJournal, type Verification, type VerifySettings, verifyLog } from '@commitlog/log';
 import type { Files } from '@commitlog/runtime';
 import type { Command } from 'commander';
+import { type PlaceOptions, placeOf, requireBucketForFlags, withPlaceOptions } from '../backup/place-options.js';
 import { exitStatus } from '../errors.js';
 import type { Invocation } from '../invocation.js';
 import { otherLogsIn, withJournalOf } from '../log-directory.js';
-import { type PlaceOptions, placeOf, requireBucketForFlags, withPlaceOptions } from '../place-options.js';
 import { Progress } from '../presentation/progress.js';
 import { duration, range, size, some } from '../presentation/quantity.js';
 

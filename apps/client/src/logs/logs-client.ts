@@ -21,6 +21,7 @@ import type {
   NewLogSettings,
 } from '../public/logs.js';
 import { optionsCheck, requireOptions } from '../public/options.js';
+import type { RestoreCalls } from '../public/restore-calls.js';
 import { requireSettings } from '../public/settings.js';
 import type { Token, TokenSettings } from '../public/tokens.js';
 import { compactLogs } from './compaction-runs.js';
@@ -37,7 +38,7 @@ import {
   wireSettings,
 } from './log-messages.js';
 import { adoptPartitions, createPartitioned, describePartitioned, isMissingOrDenied } from './partitions-client.js';
-import { type RestoreCalls, restoreCalls } from './restore-calls.js';
+import { restoreCalls } from './restore-calls.js';
 
 /** Number of logs on a page with sizes. */
 const sizedPageLogs = 500;

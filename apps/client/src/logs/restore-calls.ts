@@ -1,21 +1,13 @@
-import type { groupsV1, logsV1 } from '@commitlog/api/client';
 import { askAnyServer, type CallTimeout } from '../connection/any-server.js';
 import type { LogScope } from '../connection/log-scope.js';
-
-type Call<Request, Response> = (request: Request, signal?: AbortSignal) => Promise<Response>;
-
-/** The calls that fill a log from a backup. Each is repeated until a server answers. @internal */
-export interface RestoreCalls {
-  readonly begin: Call<logsV1.BeginRestoreRequest, logsV1.BeginRestoreResponse>;
-  readonly addRecords: Call<logsV1.RestoreRecordsRequest, logsV1.RestoreRecordsResponse>;
-  readonly addCursors: Call<groupsV1.RestoreCursorsRequest, unknown>;
-  readonly finish: Call<logsV1.FinishRestoreRequest, unknown>;
-}
+import type { RestoreCall, RestoreCalls } from '../public/restore-calls.js';
 
 /** @internal */
 export function restoreCalls(scope: LogScope): RestoreCalls {
   const repeated =
-    <Request, Response>(call: (request: Request, how: CallTimeout) => Promise<Response>): Call<Request, Response> =>
+    <Request, Response>(
+      call: (request: Request, how: CallTimeout) => Promise<Response>,
+    ): RestoreCall<Request, Response> =>
     (request, signal) =>
       askAnyServer(scope, (how) => call(request, { ...how, ...(signal && { signal }) }), {
         feature: 'restore a log into a running cluster',

@@ -1,5 +1,5 @@
-import type { RestoreCalls } from '../logs/restore-calls.js';
 import type { Duration } from './duration.js';
+import type { RestoreCalls } from './restore-calls.js';
 import type { Token, TokenSettings } from './tokens.js';
 
 /** Selects the partition of a key: CRC-32 as in zlib, or murmur2 as in Kafka's Java client. */

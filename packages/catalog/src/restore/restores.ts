@@ -1,5 +1,16 @@
 import { defaultLog, partitionName } from '@commitlog/api';
 import { newId, pagesOf } from '@commitlog/cluster/internal';
+import type { ActivationComponents } from '../logs/activation.js';
+import type { LogCount } from '../logs/log-count.js';
+import type { LogNames } from '../logs/log-names.js';
+import {
+  requireName,
+  requireSettings,
+  requireStream,
+  type SettingsComponents,
+  startsArchiving,
+} from '../logs/log-settings.js';
+import { unreserved } from '../logs/reserved-names.js';
 import { requireWanted } from '../partitioned/partitioned-creation.js';
 import { founding } from '../placement/founding.js';
 import { CatalogError, needsUpgrade } from '../records/catalog-error.js';
@@ -22,17 +33,6 @@ import {
   type StoredPartitioned,
 } from '../records/partitioned-records.js';
 import { joined, type Part, type Plan, transact, transactionOf } from '../records/transact.js';
-import type { ActivationComponents } from './activation.js';
-import type { LogCount } from './log-count.js';
-import type { LogNames } from './log-names.js';
-import {
-  requireName,
-  requireSettings,
-  requireStream,
-  type SettingsComponents,
-  startsArchiving,
-} from './log-settings.js';
-import { unreserved } from './reserved-names.js';
 
 interface RestoresComponents extends ActivationComponents, SettingsComponents {
   readonly catalog: Pick<Catalog, 'partitioned' | 'undelete'>;

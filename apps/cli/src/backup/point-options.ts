@@ -1,6 +1,6 @@
 import { parseQuantity, timeUnits } from '@commitlog/runtime';
 import { type Command, InvalidArgumentError } from 'commander';
-import { timeOf } from './time.js';
+import { timeOf } from '../time.js';
 
 export interface PointOptions {
   /** Returns the time of `--at`, in ms since 1970. */

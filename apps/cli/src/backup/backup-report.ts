@@ -2,8 +2,8 @@ import { isRehearsalId } from '@commitlog/api';
 import type { BackupResult, ClusterUpdate, OneLogUpdate, PointSummary } from '@commitlog/backup';
 import { listed } from '@commitlog/backup/internal';
 import type { Result } from '../invocation.js';
-import { count, moment, range, some } from './quantity.js';
-import { numeric, table } from './table.js';
+import { count, moment, range, some } from '../presentation/quantity.js';
+import { numeric, table } from '../presentation/table.js';
 
 /** Maximum number of logs in a list for people. */
 const rowsMax = 50;

@@ -1,8 +1,8 @@
 import type { RestoreResult } from '@commitlog/backup';
 import { missingInWords } from '@commitlog/backup/internal';
 import type { Result } from '../invocation.js';
-import { count, moment, range, some } from './quantity.js';
-import { numeric, table } from './table.js';
+import { count, moment, range, some } from '../presentation/quantity.js';
+import { numeric, table } from '../presentation/table.js';
 
 interface Request {
   readonly sources: readonly string[];

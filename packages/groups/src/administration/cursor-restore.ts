@@ -2,14 +2,14 @@ import { ApiError, type groupsV1, type Principal, partitionsMax, requireInteger,
 import { decodeLog, keys, ownCopy } from '@commitlog/catalog/internal';
 import type { SystemStore } from '@commitlog/cluster';
 import { revisionOf } from '@commitlog/cluster/internal';
-import { requireGroup } from '../administration/administration.js';
-import { requireCursors } from '../administration/cursor-permissions.js';
 import type { GroupAccess } from '../logs/group-access.js';
 import type { LogIndex } from '../logs/log-index.js';
 import { invalid, requireAnyGroupName } from '../requests.js';
 import type { Rounds } from '../rounds/rounds.js';
 import { type Commit, kafkaLimits } from '../state/kafka-protocol.js';
 import { cursorGrowth } from '../state/key-limits.js';
+import { requireGroup } from './administration.js';
+import { requireCursors } from './cursor-permissions.js';
 
 interface CursorRestoreComponents {
   readonly store: SystemStore;

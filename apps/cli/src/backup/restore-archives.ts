@@ -1,7 +1,7 @@
 import type { RestoreOptions } from '@commitlog/backup';
 import { backupError } from '@commitlog/backup/internal';
 import { checkAccess } from '@commitlog/bucket';
-import type { Invocation } from './invocation.js';
+import type { Invocation } from '../invocation.js';
 import { interruptionOf, openBucket, type PlaceOptions } from './place-options.js';
 
 export interface ArchiveOptions extends PlaceOptions {

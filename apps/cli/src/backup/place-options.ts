@@ -1,11 +1,11 @@
 import { type BackupPlace, BucketPlace, DirectoryPlace } from '@commitlog/backup';
 import { type Bucket, BucketError, isBucketAddress, withRetries } from '@commitlog/bucket';
 import { type Command, Option } from 'commander';
-import { CommandError } from './errors.js';
-import type { Invocation } from './invocation.js';
-import { nonEmpty } from './kinds.js';
-import { whenAborted } from './pause.js';
-import type { World } from './world.js';
+import { CommandError } from '../errors.js';
+import type { Invocation } from '../invocation.js';
+import { nonEmpty } from '../kinds.js';
+import { whenAborted } from '../pause.js';
+import type { World } from '../world.js';
 
 export interface PlaceOptions {
   readonly s3Endpoint?: string;

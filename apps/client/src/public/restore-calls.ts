@@ -1,0 +1,12 @@
+import type { groupsV1, logsV1 } from '@commitlog/api/client';
+
+/** @internal */
+export type RestoreCall<Request, Response> = (request: Request, signal?: AbortSignal) => Promise<Response>;
+
+/** The calls that fill a log from a backup. Each is repeated until a server answers. @internal */
+export interface RestoreCalls {
+  readonly begin: RestoreCall<logsV1.BeginRestoreRequest, logsV1.BeginRestoreResponse>;
+  readonly addRecords: RestoreCall<logsV1.RestoreRecordsRequest, logsV1.RestoreRecordsResponse>;
+  readonly addCursors: RestoreCall<groupsV1.RestoreCursorsRequest, unknown>;
+  readonly finish: RestoreCall<logsV1.FinishRestoreRequest, unknown>;
+}
