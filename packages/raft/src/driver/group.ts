@@ -261,10 +261,22 @@ export class RaftGroup {
    *   `ERR_RAFT_FAILED` with its cause
    */
   read(): Promise<Index> {
+    return this.#beginRead((token) => this.#step({ kind: 'read-index', token }));
+  }
+
+  /**
+   * Like `read`, but asks no leader: waits only for the entries that this member knows to be
+   * committed.
+   */
+  readLocally(): Promise<Index> {
+    return this.#beginRead((token) => this.#reads.confirmed(token, this.#core.commitIndex, this.#applier.applied));
+  }
+
+  #beginRead(confirm: (token: number) => void): Promise<Index> {
     if (this.#state !== 'running') return Promise.reject(this.#endError());
     return new Promise((resolve, reject) => {
       const token = this.#reads.open({ resolve, reject }, this.#components.clock.monotonicMs());
-      if (token !== null) this.#step({ kind: 'read-index', token });
+      if (token !== null) confirm(token);
     });
   }
 

@@ -1,6 +1,7 @@
 import type { Buffer } from 'node:buffer';
 import { type Log, Watermark } from '@commitlog/log';
 import type { RaftGroup } from '@commitlog/raft';
+import { untilAborted } from '@commitlog/runtime';
 import type { Appender } from '../append/appender.js';
 import type { AppendedLog } from '../append/leadership.js';
 import { LogAppender } from '../append/log-appender.js';
@@ -156,8 +157,8 @@ export class CarriedReplica implements ServedLogComponents, AppendedLog {
 
   async *batches(options: ReadOptions): AsyncGenerator<DataSlice, void, undefined> {
     // After a restart, entries that are not applied yet may say that the log begins after offset 0.
-    const { applied, group } = this.#with;
-    if (this.carried.isNew && !this.isEnded) await applied.reached(group.status.commitIndex, options.signal);
+    // If that wait fails, the reader makes its own checks, and reports what is wrong.
+    if (this.carried.isNew) await untilAborted(this.group.readLocally(), options.signal).catch(() => {});
     this.#reads ??= this.#newReads();
     const reads = this.#reads;
     reads.count += 1;

@@ -55,3 +55,12 @@ test('a read right after the start begins at the first offset of a restored log'
   expect(await logs.settled(valuesIn(group.carried('late')))).toEqual(['3 x', '4 x']);
   await logs.stop();
 });
+
+test('a read of an empty small log ends, although the last entry is that of an election', async () => {
+  const logs = await new Logs('empty read', { carriesLogs: true }).startAll();
+  const group = await logs.leading();
+  await logs.settled(group.member.read());
+
+  expect(await logs.settled(valuesIn(group.carried('empty')))).toEqual([]);
+  await logs.stop();
+});
