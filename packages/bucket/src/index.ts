@@ -23,4 +23,4 @@ export { type Block, checksumOf, type StoredObject } from './objects/object-inde
 export { ObjectReader, type ReadOptions } from './objects/object-reader.js';
 export { type FinishedObject, ObjectWriter, uploadObject } from './objects/object-writer.js';
 export { ObjectScan, type ScanOptions } from './objects/scan.js';
-export { type BucketComponents, type Patience, type RetrySettings, withRetries } from './retries.js';
+export { type BucketComponents, type Patience, patienceOf, type RetrySettings, withRetries } from './retries.js';

@@ -1,5 +1,12 @@
 import { setMaxListeners } from 'node:events';
-import { type Bucket, BucketError, isBucketError, type RetrySettings, withRetries } from '@commitlog/bucket';
+import {
+  type Bucket,
+  BucketError,
+  isBucketError,
+  patienceOf,
+  type RetrySettings,
+  withRetries,
+} from '@commitlog/bucket';
 import { type Clock, type Logger, type Random, untilAborted } from '@commitlog/runtime';
 import { closed, ReplicatedLogError } from '../errors.js';
 import { BucketWaits } from './bucket-waits.js';
@@ -196,7 +203,11 @@ export class ArchiveBucket {
       signal.throwIfAborted();
       throw this.#failed(lane, error as Error);
     });
-    if (lane.opened?.given !== given) lane.opened = { given, retrying: withRetries(given, lane.retries, this.#with) };
+    if (lane.opened?.given !== given) {
+      // A restore brings a bucket that waits for the end of throttling.
+      const retries = { ...lane.retries, patience: patienceOf(given) };
+      lane.opened = { given, retrying: withRetries(given, retries, this.#with) };
+    }
     return lane.opened.retrying;
   }
 

@@ -44,11 +44,12 @@ export class BucketWaits {
 
   /** Waits for a part of an object, whose request may still be in a queue. */
   async limit<T>(key: string, part: Promise<T>, errorOf: (problem: string) => Error): Promise<T> {
+    const sinceMs = this.#clock.monotonicMs();
     let timer: Timer | undefined;
     const late = new Promise<never>((_, reject) => {
       // It takes two checks, because timers run before I/O after a pause of this process.
       const check = (wasLate: boolean): void => {
-        const problem = this.#problemOf(key);
+        const problem = this.#problemOf(key, sinceMs);
         if (problem !== undefined && wasLate) reject(errorOf(problem));
         else timer = this.#clock.after(checkMs, () => check(problem !== undefined));
       };
@@ -61,12 +62,13 @@ export class BucketWaits {
     }
   }
 
-  #problemOf(key: string): string | undefined {
+  /** @param sinceMs when the reader began to wait. The request may be older */
+  #problemOf(key: string, sinceMs: number): string | undefined {
     const nowMs = this.#clock.monotonicMs();
     const requests = [...this.#requests];
     const silentMs = nowMs - Math.max(this.#heardMs, requests[0]?.beganMs ?? nowMs);
     if (silentMs >= silenceMsMax) return `no answer for ${Math.round(silentMs / 1000)} s`;
-    const tookMs = nowMs - (requests.find((each) => each.key === key)?.beganMs ?? nowMs);
+    const tookMs = nowMs - Math.max(sinceMs, requests.find((each) => each.key === key)?.beganMs ?? nowMs);
     return tookMs >= requestMsMax ? `no complete answer after ${Math.round(tookMs / 1000)} s` : undefined;
   }
 }

@@ -1,4 +1,4 @@
-import { ObjectWriter } from '@commitlog/bucket';
+import { ObjectWriter, withRetries } from '@commitlog/bucket';
 import { compressBatch, encodeBatch, stampBatch } from '@commitlog/record';
 import { sleep } from '@commitlog/runtime';
 import { SeededRandom } from '@commitlog/simulation';
@@ -152,6 +152,19 @@ describe('reads', () => {
     };
     const read = archive.all(archive.slices()).then(() => 'read');
     expect(await read.catch(({ message }) => message)).toContain(outcome);
+  });
+
+  it('count the 8 s from their own start, also if they join an older request', async () => {
+    const archive = new TestArchive();
+    await archive.add(1);
+    const getRange = archive.bucket.getRange.bind(archive.bucket);
+    let seconds = 12;
+    archive.bucket.getRange = async (key, range, options) => {
+      for (; seconds > 0; seconds -= 1) await sleep(1000, archive.clock).then(options!.onBytes);
+      return await getRange(key, range);
+    };
+    await expect(archive.all(archive.slices())).rejects.toThrow('no complete answer');
+    expect(await archive.all(archive.slices())).toHaveLength(1);
   });
 
   it('continue while the server fails for only one other object', async () => {
@@ -332,4 +345,16 @@ it('checks the last block of an object that takes several requests', async () =>
   expect(await check()).toEqual({ firstOffset: 0, nextOffset: 20, bytes: content.length });
   content[content.length - 2]! ^= 1;
   expect((await check())!.damage!.message).toContain('wrong checksum');
+});
+
+it('keeps waiting for a bucket that throttles, if the given one is patient', async () => {
+  const archive = new TestArchive();
+  const components = { clock: archive.clock, random: new SeededRandom('patient') };
+  const patient = withRetries(archive.bucket, { patience: { waitMs: 900_000 } }, components);
+  const objects = new NodeArchive({}, { ...components, bucket: async () => patient }).objectsOf('cluster', 'log');
+  archive.bucket.faultOf = () => (archive.clock.monotonicMs() < 300_000 ? 'throttle' : undefined);
+
+  await archive.settled(objects.store(async (add) => void add(batchAt(0)), signal));
+
+  expect(archive.bucket.objects.size).toBe(1);
 });
