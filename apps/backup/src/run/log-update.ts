@@ -81,9 +81,12 @@ async function copyRecords(
     };
     try {
       const update = await withoutStaleProgress(copyNamed(directory), attempt, components);
-      // An earlier run may have begun this copy after a lost object that no longer counts.
-      const beginsLate = update.firstOffset > Math.max(update.logStart, ownStartOf(log), unreadable?.end ?? 0);
-      if (log.archive !== undefined && beginsLate && update.added < update.records) continue;
+      const start = Math.max(update.logStart, ownStartOf(log), unreadable?.end ?? 0);
+      if (log.archive !== undefined && update.firstOffset > start && update.added < update.records) {
+        // An earlier run has begun this copy after lost objects, which may be back.
+        if ((await firstReadable(source, start, toUpdate)) < update.firstOffset) continue;
+        unreadable = { directories: unreadable?.directories ?? [], end: update.firstOffset };
+      }
       return { directory, update, unreadable };
     } catch (error) {
       if (error instanceof BrokenOff) requireNewStart(error, directory, toUpdate, components);

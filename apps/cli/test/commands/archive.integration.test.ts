@@ -167,7 +167,7 @@ it('continues a backup after the archive has lost records that the backup has', 
 });
 
 it('copies the records and cursors after a lost object, and completes them in a repair', async () => {
-  const { run, restore, node, archived, bucket } = await withArchivedRecords();
+  const { dir, run, restore, node, archived, bucket } = await withArchivedRecords();
   for await (const _ of node.client.log('audit').read({ cursor: 'billing', from: 'end' }));
 
   for (const value of ['salt', 'rice']) {
@@ -177,6 +177,9 @@ it('copies the records and cursors after a lost object, and completes them in a 
   }
   expect(await restore('new none')).toMatchObject({ status: 1, err: expect.stringContaining('damaged: 0 to 2') });
   expect((await restore('new rest --skip-damaged --keep newest')).out).toMatch(/1 consumer group.*audit +3 +3 to 5/s);
+  const copies = await readdir(join(dir, 'new/logs'));
+  expect((await run('backup new --repair')).err).toContain('lacks records before offset 3');
+  expect(await readdir(join(dir, 'new/logs'))).toEqual(copies);
 
   for (const [key, content] of archived) bucket.objects.set(key, content);
   expect(await run('backup new --repair --require-complete')).toMatchObject({ status: 0, err: '' });
