@@ -9,6 +9,7 @@ export { BucketPlace, type BucketPlaceSettings } from './bucket/bucket-place.js'
 export type { BackupComponents } from './components.js';
 export { DirectoryPlace } from './directory/directory-place.js';
 export { BackupError, type BackupErrorCode } from './errors.js';
+export type { OffsetRange } from './history-parts.js';
 export {
   type LogRestoreOptions,
   type LogRestoreProgress,

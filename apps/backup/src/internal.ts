@@ -10,7 +10,6 @@ export { listKeys } from './bucket/keys.js';
 export { isCompactedBackup } from './compacted-copy.js';
 export { readContents } from './directory/list-files.js';
 export { backupError } from './errors.js';
-export type { OffsetRange } from './history-parts.js';
 export { copyInBackup, storedIn } from './log-copy.js';
 export { isDataDirectory, logDirectoryIn } from './log-directory.js';
 export { missingInWords } from './restore/losses.js';

@@ -1,4 +1,4 @@
-import { type BackedUpLog, type BackupContents, listName, timeOfKeptName } from './backup-contents.js';
+import { type BackupContents, listName, timeOfKeptName } from './backup-contents.js';
 import type { BackupPlace } from './backup-place.js';
 import { BackupError } from './errors.js';
 import { timeText } from './words.js';
@@ -15,7 +15,7 @@ export interface Point {
   /** When its run ended. Unknown for the last run of an earlier release. */
   readonly timeMs: number | undefined;
   /** @throws BackupError `wrong-file` if it is damaged or missing, `unreadable-file` */
-  read(): Promise<BackupContents>;
+  readonly read: () => Promise<BackupContents>;
 }
 
 export interface EarlierPoint extends Point {
@@ -33,8 +33,14 @@ export interface PointSummary extends Pick<Point, 'name' | 'timeMs'> {
   readonly isIncomplete?: boolean;
   readonly logs?: number;
   readonly groups?: number;
-  /** The range of the log that the caller has asked for; for a partitioned log, of each partition. */
-  readonly ranges?: readonly ({ readonly log: string } & Pick<BackedUpLog, 'firstOffset' | 'nextOffset'>)[];
+  /**
+   * The range of the log that the caller has asked for; for a partitioned log, of each partition.
+   */
+  readonly ranges?: readonly {
+    readonly log: string;
+    readonly firstOffset?: number | undefined;
+    readonly nextOffset: number;
+  }[];
 }
 
 /** The current point of a backup of either kind; `undefined` if it has no list. */

@@ -164,9 +164,9 @@ it.each(['directory', 'bucket'])('each listed point of a %s restores what the cl
       const reader = open().place;
       if ((await reader.kind()) === 'empty') return;
       const times = (await listPoints(reader)).map(({ timeMs }) => timeMs!);
-      if (isComplete) expect(times.at(-1)).toBe(time.nowMs);
-      if (isComplete && keepWithinMs)
-        expect(times.slice(0, -2).filter((ms) => ms < time.nowMs - keepWithinMs)).toEqual([]);
+      const oldestMs = isComplete && keepWithinMs ? time.nowMs - keepWithinMs : 0;
+      expect(times.slice(0, -2).filter((ms) => ms < oldestMs)).toEqual([]);
+      expect(!isComplete || times.at(-1) === time.nowMs, 'a complete run stores its point').toBe(true);
       if (times.length < states.size) seen.forgotten += 1;
       for (const timeMs of times) {
         const [found, expected] = [await stateOfPoint(reader, timeMs), structuredClone(states.get(timeMs)!)];

@@ -77,7 +77,11 @@ export class DirectoryChange implements BackupChange {
     // Opening would create a copy that is missing.
     if ((await readLog({ dir }, this.#with)).start.nextOffset >= offset) return false;
     const writer = await DirectoryCopyWriter.open(dir, this.#with);
-    return await writer.trimBefore(offset).finally(() => writer.close({ isUsable: true }));
+    try {
+      return await writer.trimBefore(offset);
+    } finally {
+      await writer.close({ isUsable: true });
+    }
   }
 
   keep(name: string, contents: BackupContents): Promise<void> {

@@ -191,7 +191,8 @@ async function onlyLogIn(place: BackupPlace, selection: Selection): Promise<Foun
   const other = selection.logs?.find((name) => name !== 'default');
   const current = found instanceof BackupError ? undefined : found;
   if (other !== undefined && current === undefined) {
-    throw found ?? noSuchLog(other, 'this backup of one log has no name and becomes "default", so leave out --log');
+    if (found instanceof BackupError) throw found;
+    throw noSuchLog(other, 'this backup of one log has no name and becomes "default", so leave out --log');
   }
   const points = await pointsFrom(place, current, selection.atMs);
   if (other !== undefined) return await clusterAt(points, selection, place);

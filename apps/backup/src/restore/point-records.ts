@@ -59,7 +59,9 @@ export function plainRecords(log: BackedUpLog, copy: LogCopy, { isExact, allReco
   return { copies, mayLackResults: true, warnings: [warning] };
 }
 
-/** The copies around records that the cluster could not read. A repair may have made them overlap. */
+/**
+ * The copies around records that the cluster could not read. A repair may have made them overlap.
+ */
 function joined(copies: readonly LogCopy[], { nextOffset: end }: BackedUpLog): LogCopy {
   const batches = async function* (): AsyncGenerator<Buffer> {
     let nextOffset = 0;

@@ -10,7 +10,8 @@ export function isNamed(log: Pick<ListedLog, 'name' | 'partitionOf'>, name: stri
 }
 
 /**
- * The ids of some logs and partitioned logs, with their dead letters and the sources of their forks.
+ * The ids of some logs and partitioned logs, with their dead letters and the sources of their
+ * forks.
  *
  * @throws BackupError `usage` if one of the names is unknown
  */

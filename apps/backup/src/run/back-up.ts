@@ -11,7 +11,9 @@ import { removeUnneededRecords } from './unneeded-records.js';
 export interface BackupOptions {
   /** Copies only this log or partitioned log, and no groups. Later runs keep to that. */
   readonly log?: string | undefined;
-  /** Whether to check all earlier records and points, and replace what is damaged. Default: false. */
+  /**
+   * Whether to check all earlier records and points, and replace what is damaged. Default: false.
+   */
   readonly repairs?: boolean | undefined;
   /** Removes older restore points, and the records that only they need. Default: no record goes. */
   readonly keepWithinMs?: number | undefined;
@@ -93,7 +95,11 @@ async function kindOf(
   // `default` has the same id in every cluster.
   if (name === 'default') return { logId: undefined };
   const log = client.log(name);
-  const { logId, isCompacted, isPartitioned } = await identify(log, signal).finally(() => log.close());
-  if (isPartitioned) return { why: 'has partitions' };
-  return isCompacted ? { why: 'is compacted' } : { logId };
+  try {
+    const { logId, isCompacted, isPartitioned } = await identify(log, signal);
+    if (isPartitioned) return { why: 'has partitions' };
+    return isCompacted ? { why: 'is compacted' } : { logId };
+  } finally {
+    await log.close();
+  }
 }

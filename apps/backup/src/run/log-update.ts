@@ -77,7 +77,11 @@ async function copyRecords(
     const attempt = async (): Promise<Update> => {
       const backup = await open(directory, toUpdate, components);
       const options = { ...toUpdate, logId: log.id, findStart, isLastArchived };
-      return await backup.update(source, options).finally(() => backup.close());
+      try {
+        return await backup.update(source, options);
+      } finally {
+        await backup.close();
+      }
     };
     try {
       const update = await withoutStaleProgress(copyNamed(directory), attempt, components);
@@ -165,8 +169,8 @@ function requireNewStart(
 }
 
 /**
- * The directories of the last run, then others up to an unused one. These contain the id of the log,
- * so no other log chooses them. But a restored log may already own one, so `owned` is skipped.
+ * The directories of the last run, then others up to an unused one. These contain the id of the
+ * log, so no other log chooses them. But a restored log may already own one, so `owned` is skipped.
  */
 function* directoriesFor(
   id: string,

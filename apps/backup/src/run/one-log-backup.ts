@@ -64,7 +64,11 @@ export async function updateOneLog(place: BackupPlace, client: Commitlog, option
     const timeMs = await publishPoint({ before, after }, { place, change }, options);
     return { ...update, log: name, timeMs, setAside: await place.copies() };
   };
-  return await place.change(run, { isOneLog: true, repairs }).finally(() => log.close());
+  try {
+    return await place.change(run, { isOneLog: true, repairs });
+  } finally {
+    await log.close();
+  }
 }
 
 const unknownSettings: Omit<BackedUpLog, 'nextOffset' | 'term'> = {

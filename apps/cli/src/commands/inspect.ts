@@ -1,6 +1,6 @@
 import { basename, dirname, join } from 'node:path';
 import type { SavedRanges } from '@commitlog/agent';
-import type { OffsetRange } from '@commitlog/backup/internal';
+import type { OffsetRange } from '@commitlog/backup';
 import { copyInBackup, isCompactedBackup, logDirectoryIn, readContents, storedIn } from '@commitlog/backup/internal';
 import { inspectLog, type LogDescription, LogError } from '@commitlog/log';
 import type { Command } from 'commander';

@@ -87,7 +87,9 @@ const archiveWarningEveryMs = 60_000;
 /** Of all clients, because an outage concerns all their reads. */
 let archiveWarnedMs = Number.NEGATIVE_INFINITY;
 
-/** Publishes an event each time a read continues on a new stream, and warns of a failing archive. */
+/**
+ * Publishes an event each time a read continues on a new stream, and warns of a failing archive.
+ */
 export const observeReads: ReadObserver = {
   resuming(error, nextOffset, delayMs) {
     if (resumeChannel.hasSubscribers) resumeChannel.publish({ error, nextOffset, delayMs });

@@ -39,9 +39,9 @@ export interface ServerProcesses {
   /** Holds the objects, if another process answers the requests. */
   readonly storage?: Running;
   /** Starts the process that answers S3 requests. */
-  startGateway(): Running;
+  readonly startGateway: () => Running;
   /** Removes the files outside of the server's directory. */
-  cleanUp?(): Promise<void>;
+  readonly cleanUp?: () => Promise<void>;
 }
 
 export interface ServerSettings {

@@ -47,14 +47,13 @@ describe.skipIf(!products.every(canStartS3Server)).each(products)('%s (needs mic
     expect((await bucket.list()).objects).toEqual([]);
   });
 
-  if (product === 'SeaweedFS') {
-    it('accepts read-only keys only for reading', async () => {
-      const reader = open(undefined, server.readOnlyEnvironment);
-      await open(reader.url).put('a', Buffer.from('x'));
-      await checkAccess(reader, { access: 'read' }, { clock, random });
-      await expect(check(reader)).rejects.toThrow('allow s3:PutObject');
-    });
-  }
+  // Only this server has a second user.
+  it.each(product === 'SeaweedFS' ? [product] : [])('accepts read-only keys of %s only for reading', async () => {
+    const reader = open(undefined, server.readOnlyEnvironment);
+    await open(reader.url).put('a', Buffer.from('x'));
+    await checkAccess(reader, { access: 'read' }, { clock, random });
+    await expect(check(reader)).rejects.toThrow('allow s3:PutObject');
+  });
 
   it('fails during an outage, and has its objects after a restart', async () => {
     const bucket = open();

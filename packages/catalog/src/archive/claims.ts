@@ -2,7 +2,8 @@
  * A cluster that is started from copied disks has the ids of the original, and so its objects.
  * Nothing on a disk tells a copy from a restart. So each cluster regularly stores a claim with a
  * new random name, and deletes nothing while it sees a claim that it has not made. An
- * original that is stopped makes no claims, so a cluster with new addresses stores one in its place.
+ * original that is stopped makes no claims, so a cluster with new addresses stores one in its
+ * place.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { type Bucket, BucketError, listAll, urlOf } from '@commitlog/bucket';

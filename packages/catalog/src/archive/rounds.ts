@@ -75,7 +75,9 @@ export class Rounds {
     }
   }
 
-  /** Call this at the node's start. Later, the leader's checks store the addresses. Never rejects. */
+  /**
+   * Call this at the node's start. Later, the leader's checks store the addresses. Never rejects.
+   */
   async noteAddress(): Promise<void> {
     const { claims, clock, logger, signal } = this.#with;
     for (let tries = 0; tries < addressTries.count && !signal.aborted; tries += 1) {

@@ -163,7 +163,7 @@ it('shows a move that fails until it succeeds', async () => {
   leave('abc', 10_000_000);
   await nodes.system.until('the log has moved', () => carried.hasMoved);
   await nodes.system.pass(500);
-  expect([...'abc'].flatMap(failuresOf)).toEqual([]);
+  expect(['a', 'b', 'c'].flatMap(failuresOf)).toEqual([]);
 });
 
 it('forgets the failed move of a log that is purged', async () => {
@@ -171,7 +171,7 @@ it('forgets the failed move of a log that is purged', async () => {
   await nodes.system.result(nodes.system.catalog.delete('orders'));
   await nodes.system.result(nodes.system.catalog.purge(log));
   await nodes.system.pass(500);
-  expect([...'abc'].flatMap(failuresOf)).toEqual([]);
+  expect(['a', 'b', 'c'].flatMap(failuresOf)).toEqual([]);
 });
 
 it('shows a move whose end the catalog does not take', async () => {
@@ -179,10 +179,10 @@ it('shows a move whose end the catalog does not take', async () => {
   const ended = vi.spyOn(ReplicaRegister.prototype, 'setMoved').mockRejectedValue(new Error('full'));
   await nodes.system.until('the leader has tried three times', () => ended.mock.calls.length >= 3);
   ended.mockRestore();
-  expect([...'abc'].flatMap(failuresOf)).toMatchObject([{ kind: 'moving', log: 'orders', message: 'full' }]);
+  expect(['a', 'b', 'c'].flatMap(failuresOf)).toMatchObject([{ kind: 'moving', log: 'orders', message: 'full' }]);
   await nodes.system.until('the log has moved', () => carried.hasMoved);
   await nodes.system.pass(500);
-  expect([...'abc'].flatMap(failuresOf)).toEqual([]);
+  expect(['a', 'b', 'c'].flatMap(failuresOf)).toEqual([]);
 });
 
 it('does not freeze a log while the disk has lost the space that it had at the start', async () => {

@@ -55,7 +55,7 @@ test.each([
 test.each([
   [0, 'busy'],
   [1000, 'granted'],
-])('a step that fits beside another claim, with %i MiB uncompacted, is %s', async (uncompacted, kind) => {
+])('a step that fits next to another claim, with %i MiB uncompacted, is %s', async (uncompacted, kind) => {
   const disks = disksOf({ a: { freeBytes: 100 * mib, claimedBytes: 40 * mib, uncompactedBytes: uncompacted * mib } });
   expect(await disks.claim([16 * mib], true)).toMatchObject({ kind });
 });
