@@ -29,7 +29,8 @@ export function logRestoreCommand(parent: Command, invocation: Invocation): void
       'after',
       `
 The log keeps its offsets, append times and settings, and never replaces an existing one. Clients see it once it is complete.
-After an interruption, run the command again to continue. Until then, \`log list --deleted\` shows the log, and \`log purge\` erases it.
+After an interruption, run the command again to continue. Until then, \`log list --deleted --json\` shows the log and its id.
+To give up, use \`log purge NAME --id ID\`. Without --id, that also erases a deleted log with the same name.
 
 Examples:
   commitlog log restore orders --from s3://acme/cluster

@@ -205,10 +205,13 @@ it('leaves a deleted log alone, refuses other records, and purges an abandoned r
   await run('backup second');
   const { id } = await client.logs.delete('jobs');
   await restorePart(client, 'jobs', join(dir, 'first'));
-  expect((await run('log restore jobs --from second')).err).toContain('a restore of other records');
+  const [, advice] = /other records.*`commitlog (.*)`/.exec((await run('log restore jobs --from second')).err)!;
+  expect((await run('log list --deleted --json')).out).toContain(advice!.split(' ').at(-1));
   expect((await client.logs.undelete('jobs')).id).toBe(id);
   expect((await run('log restore jobs --from first')).err).toContain('never replaces');
-  expect((await run('log purge jobs --yes')).out).toContain('purged 1 deleted log');
+  await client.logs.delete('jobs');
+  expect((await run(`${advice} --yes`)).out).toContain('purged 1 deleted log');
+  expect((await client.logs.undelete('jobs')).id).toBe(id);
   await client.logs.delete('jobs');
   expect(await run('log restore jobs --from second')).toMatchObject({ status: 0 });
   expect((await recordsOf(client, 'jobs')).map(({ key }) => key).join('')).toBe('abdefc');

@@ -2,6 +2,7 @@ import { defaultLog } from '@commitlog/api';
 import { CatalogError, halfRestored } from '../records/catalog-error.js';
 import { isForksOnly, keys, type StoredEntry } from '../records/catalog-records.js';
 import type { CatalogLog, NameOptions } from '../records/catalog-types.js';
+import { wholeOf } from '../records/partitioned-records.js';
 import { joined, type Plan, transactionOf } from '../records/transact.js';
 import type { DeadLetterLogs } from './dead-letter-logs.js';
 import { type DeletionComponents, isDeleted, rewriting, undeleted } from './deletion.js';
@@ -28,7 +29,7 @@ export async function undeletion(
     if (old.name === name) return { result: old };
     throw new CatalogError('exists', `the log is not deleted: its name is "${old.name}"`);
   }
-  if (old.restore !== undefined && !options.isRestored) throw halfRestored(old.name);
+  if (old.restore !== undefined && !options.isRestored) throw halfRestored(wholeOf(old));
   // A log that forks read has kept its name, and its place in the count.
   const hasName = isForksOnly(old) && old.name === name;
   if (name === defaultLog || (!hasName && (await names.ownerOf(name, { isCurrent: true })) !== undefined)) {

@@ -139,7 +139,7 @@ export class PartitionedCreation {
         if (log.name === name) return { result: log };
         throw new CatalogError('exists', `the log is not deleted: its name is "${log.name}"`);
       }
-      if (log.restore !== undefined && !options.isRestored) throw halfRestored(log.name);
+      if (log.restore !== undefined && !options.isRestored) throw halfRestored(log);
       requireWanted(name, { count: log.count }, this.#with);
       const task = { kind: 'undelete', formerName: log.name, isForced: options.isForced === true } as const;
       const naming = await this.#naming(stored, { ...log, name }, task);

@@ -1,4 +1,4 @@
-import type { ChangeOptions } from './catalog-types.js';
+import type { CatalogLog, ChangeOptions } from './catalog-types.js';
 
 /** Error codes of the catalog, for programs. The message explains the problem and the remedy. */
 export type CatalogErrorCode =
@@ -48,8 +48,13 @@ export function notFound(which: string): CatalogError {
   return new CatalogError('not-found', `there is no log ${which}: list the logs, or create it`);
 }
 
-export function halfRestored(name: string): CatalogError {
-  const message = `the restore of "${name}" is not finished, so the log cannot be undeleted: run \`commitlog log restore\` again, or erase it with \`commitlog log purge\``;
+/** Without the id, the command would also erase a deleted log with the same name. */
+export function purgeCommand({ name, id }: Pick<CatalogLog, 'name' | 'id'>): string {
+  return `\`commitlog log purge ${name} --id ${id}\``;
+}
+
+export function halfRestored(log: Pick<CatalogLog, 'name' | 'id'>): CatalogError {
+  const message = `the restore of "${log.name}" is not finished, so the log cannot be undeleted: run \`commitlog log restore\` again, or erase it with ${purgeCommand(log)}`;
   return new CatalogError('invalid', message, { field: 'log' });
 }
 

@@ -155,6 +155,11 @@ export function partitionedNameOf({ name, partition }: Pick<CatalogLog, 'name' |
   return partition && name.slice(0, name.lastIndexOf('/'));
 }
 
+/** The partitioned log of a partition, or else the log itself. */
+export function wholeOf(log: CatalogLog): Pick<CatalogLog, 'name' | 'id'> {
+  return { name: partitionedNameOf(log) ?? log.name, id: log.partition?.of ?? log.id };
+}
+
 /** @param before the place that the same log has had. It keeps the ends of its generations */
 export function placeIn(
   all: PartitionedLog,

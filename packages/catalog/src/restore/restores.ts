@@ -13,7 +13,7 @@ import {
 import { unreserved } from '../logs/reserved-names.js';
 import { requireWanted } from '../partitioned/partitioned-creation.js';
 import { founding } from '../placement/founding.js';
-import { CatalogError, needsUpgrade } from '../records/catalog-error.js';
+import { CatalogError, needsUpgrade, purgeCommand } from '../records/catalog-error.js';
 import { isExpired, keys, ownCopy, prefixes, putLog, readEntry } from '../records/catalog-records.js';
 import type {
   Cancellation,
@@ -92,7 +92,7 @@ export class Restores implements RestoreCatalog {
     // The first attempt may find the name taken by this very log, through another call.
     await show()
       .catch((error: unknown) => (isTaken(error) ? show() : Promise.reject(error)))
-      .catch((error: unknown) => Promise.reject(isTaken(error) ? takenMeanwhile(name) : error));
+      .catch((error: unknown) => Promise.reject(isTaken(error) ? takenMeanwhile(log) : error));
   }
 
   /** Plans to create some of the missing logs. Has a result if there are none. */
@@ -105,9 +105,10 @@ export class Restores implements RestoreCatalog {
     // After these reads, because another call may finish the restore meanwhile.
     await this.#requireFree(wanted.name);
     if (wanted.isDryRun) return { result: { id: '', logs: [] } };
-    const earlier = (stored?.log ?? hidden[0])?.restore;
+    const earlier = stored?.log ?? hidden[0];
     const isSameKind = (stored === undefined) === (wanted.partitioned === undefined);
-    if (earlier !== undefined && (earlier.source !== wanted.source || !isSameKind)) throw otherRestore(wanted.name);
+    if (earlier !== undefined && (earlier.restore?.source !== wanted.source || !isSameKind))
+      throw otherRestore(earlier);
     const byName = new Map(hidden.map((log) => [log.name, log]));
     const missing = wanted.logs.filter((log) => !byName.has(nameOf(log, wanted)));
     if (missing.length === 0) {
@@ -115,7 +116,7 @@ export class Restores implements RestoreCatalog {
       return { result: { id: stored?.log.id ?? logs[0]!.id, logs } };
     }
     if (stored !== undefined && hidden.length + missing.length !== stored.log.restore!.logCount) {
-      throw otherRestore(wanted.name);
+      throw otherRestore(stored.log);
     }
     await count.requireRoom(...missing.map((log) => nameOf(log, wanted)));
     const all = stored?.log ?? this.#newPartitioned(wanted);
@@ -237,8 +238,8 @@ function invalid(field: string, expected: string): CatalogError {
   return new CatalogError('invalid', `${field}: expected ${expected}`, { field });
 }
 
-function otherRestore(name: string): CatalogError {
-  const message = `a restore of other records into "${name}" is not finished: run that command again, or erase its records with \`commitlog log purge ${name}\``;
+function otherRestore(log: Pick<CatalogLog, 'name' | 'id'>): CatalogError {
+  const message = `a restore of other records into "${log.name}" is not finished: run that command again, or erase its records with ${purgeCommand(log)}`;
   return new CatalogError('exists', message);
 }
 
@@ -246,8 +247,8 @@ function isTaken(error: unknown): boolean {
   return error instanceof CatalogError && error.code === 'exists';
 }
 
-function takenMeanwhile(name: string): CatalogError {
-  const message = `another log has taken the name "${name}" during the restore, and is not replaced: delete it, and run the command again. The restored records are kept until \`commitlog log purge ${name}\``;
+function takenMeanwhile(log: Pick<CatalogLog, 'name' | 'id'>): CatalogError {
+  const message = `another log has taken the name "${log.name}" during the restore, and is not replaced: delete it, and run the command again. The restored records are kept until ${purgeCommand(log)}`;
   return new CatalogError('exists', message);
 }
 

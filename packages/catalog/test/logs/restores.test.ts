@@ -37,9 +37,9 @@ both('hides %s until it is complete, and then shows it once', (_, wanted) =>
     expect(again).toEqual(begun);
     const named = { id: begun.id, name: 'orders' };
     await expect((wanted.partitioned ? catalog.partitioned : catalog).undelete(begun.id)).rejects.toThrow(
-      'not finished',
+      `log purge orders --id ${begun.id}`,
     );
-    await expect(catalog.undelete(begun.logs[0]!.id, 'other')).rejects.toThrow('not finished');
+    await expect(catalog.undelete(begun.logs[0]!.id, 'other')).rejects.toThrow(`log purge orders --id ${begun.id}`);
     const requireComplete = () => Promise.reject(new Error('lacks records'));
     await expect(catalog.restores.finish(named, { requireComplete })).rejects.toThrow('lacks records');
     expect(await namesIn(catalog)).toEqual([]);
@@ -57,7 +57,9 @@ both('never gives %s the name of another one', (_, wanted) =>
     const { id } = await catalog.restores.begin(wanted);
     await catalog.create('orders', {});
     await expect(catalog.restores.begin(wanted)).rejects.toThrow('never replaces');
-    await expect(catalog.restores.finish({ id, name: 'orders' }, complete)).rejects.toThrow('has taken the name');
+    await expect(catalog.restores.finish({ id, name: 'orders' }, complete)).rejects.toThrow(
+      new RegExp(`has taken the name.*log purge orders --id ${id}`),
+    );
     await catalog.delete('orders');
     expect((await catalog.restores.begin(wanted)).id).toBe(id);
   }),
@@ -70,7 +72,9 @@ both('keeps %s from other records, until it is purged on request', (_, wanted) =
     purges.note({ log: logs[0]!, replicas: [] });
     await purges.check(Number.MAX_SAFE_INTEGER);
     const other = { ...wanted, source: 'other' };
-    await expect(catalog.restores.begin(other)).rejects.toThrow('a restore of other records');
+    await expect(catalog.restores.begin(other)).rejects.toThrow(
+      new RegExp(`other records.*log purge orders --id ${id}`),
+    );
     await (wanted.partitioned ? catalog.partitioned.purge(id) : catalog.purge({ id, name: 'orders' }));
     await expect(catalog.restores.finish({ id, name: 'orders' }, complete)).rejects.toThrow('was deleted or purged');
     expect((await catalog.restores.begin(other)).id).not.toBe(id);
