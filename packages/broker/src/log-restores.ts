@@ -3,7 +3,7 @@ import { ApiError, requireLogName } from '@commitlog/api';
 import type { Catalog, CatalogLog, WantedRestore } from '@commitlog/catalog';
 import { ReplicatedLog } from '@commitlog/replicated-log';
 import { TaskLimit } from '@commitlog/runtime';
-import type { RestoredBatches } from './calls/administration-types.js';
+import type { Naming, RestoredBatches } from './calls/administration-types.js';
 import type { Caller } from './calls/call.js';
 import { requireCatalog, withCatalog } from './calls/catalog-errors.js';
 import { deletedPartitioned } from './calls/deleted-logs.js';
@@ -73,7 +73,7 @@ export class LogRestores {
   }
 
   /** Gives the log its name, once the leaders of all its parts say that they are complete. */
-  finish({ name, id }: Pick<CatalogLog, 'name' | 'id'>): Promise<void> {
+  finish({ name, id }: Pick<CatalogLog, 'name' | 'id'>, options: Naming): Promise<void> {
     const asking = new TaskLimit(askingMax);
     const requireComplete = async (logs: readonly CatalogLog[]): Promise<void> => {
       await Promise.all(logs.map((log) => asking.run(() => this.#requireComplete(log))));
@@ -84,7 +84,7 @@ export class LogRestores {
         (await deletedPartitioned(requireLogName(name), requireId(id), this.#catalog)) ??
         (await partitioned.resolve(name))?.partitioned;
       this.#require({ name, count: all?.count });
-      await this.#restores.finish({ name, id }, { requireComplete, signal: this.#caller.signal });
+      await this.#restores.finish({ name, id }, { ...options, requireComplete, signal: this.#caller.signal });
     }, name);
   }
 

@@ -191,7 +191,7 @@ export function logsService(components: LogsServiceComponents): CompleteHandlers
     },
 
     async finishRestore(request, context) {
-      await broker.session(context).restores.finish(request).catch(withLeader);
+      await broker.session(context).restores.finish(request, { isForced: request.force }).catch(withLeader);
       return {};
     },
 

@@ -40,9 +40,10 @@ export function wantedRestoreOf({
   partitioned,
   logs,
   isDryRun,
+  force: isForced,
 }: logsV1.BeginRestoreRequest): WantedRestore {
   return {
-    ...{ name, source, isDryRun, logs: logs.map(logInBackupOf) },
+    ...{ name, source, isDryRun, isForced, logs: logs.map(logInBackupOf) },
     ...(pointTimeMs !== undefined && { pointMs: requireInteger('point_time_ms', pointTimeMs) }),
     ...(partitioned !== undefined && { partitioned: partitionedOf(partitioned) }),
   };

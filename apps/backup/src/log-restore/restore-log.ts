@@ -18,6 +18,8 @@ export interface LogRestoreOptions extends Omit<Selection, 'logs'> {
   readonly as?: string | undefined;
   /** Whether the groups get the cursors that they had in the log. Default: true. */
   readonly cursors?: boolean | undefined;
+  /** Takes the name even if the deletion of its former log waits for a quorum. Default: false. */
+  readonly force?: boolean | undefined;
   /** Ends the restore. Another call continues it. */
   readonly signal?: AbortSignal | undefined;
   readonly onProgress?: ((progress: LogRestoreProgress) => void) | undefined;
@@ -75,7 +77,7 @@ export async function restoreLog(
   { logs }: Pick<Commitlog, 'logs'>,
   options: LogRestoreOptions,
 ): Promise<RestoredLog> {
-  const { name, as: target = name, cursors = true, signal = new AbortController().signal } = options;
+  const { name, as: target = name, cursors = true, force = false, signal = new AbortController().signal } = options;
   const { onProgress = () => {}, onWarning = () => {}, clock = { wallMs: Date.now } } = options;
   const calls = logs.restoreCalls;
   if (calls === undefined) throw new TypeError('client: expected one of a current @commitlog/client');
@@ -86,7 +88,7 @@ export async function restoreLog(
   const { source, note } = await sourceOf(place, logs, options);
   const chosen = chosenLog(source, name, target);
   const groups = cursors ? source.groups : [];
-  await calls.begin({ name: target, source: 'unknown', isDryRun: true, ...describedLogs(chosen) }, signal);
+  await calls.begin({ name: target, source: 'unknown', isDryRun: true, force, ...describedLogs(chosen) }, signal);
   for (const request of cursorRequests(groups, chosen, target)) await calls.addCursors(request, signal);
 
   const { parts, digest, warnings } = await contentOf(source, chosen, { from: place.name, signal });
@@ -119,7 +121,7 @@ export async function restoreLog(
 
   const requests = cursorRequests(groups, chosen, target, logIds);
   for (const request of requests) await calls.addCursors(request, signal);
-  await calls.finish({ name: target, id }, signal);
+  await calls.finish({ name: target, id, force }, signal);
   const restored = parts.map(({ firstOffset, endOffset }, at) => ({ name: names[at]!, firstOffset, endOffset }));
   return { name: target, id, logs: restored, groups: requests.map(({ group }) => group), pointTimeMs };
 }

@@ -9,11 +9,13 @@ import { withClient } from '../log-client.js';
 import { awaitChange } from '../pause.js';
 import { Progress } from '../presentation/progress.js';
 import { count, some } from '../presentation/quantity.js';
+import { forceHelp } from './logs.js';
 
 interface LogRestoreOptions extends ConnectionOptions, PlaceOptions, PointOptions {
   readonly from: string;
   readonly as?: string;
   readonly cursors: boolean;
+  readonly force?: boolean;
 }
 
 export function logRestoreCommand(parent: Command, invocation: Invocation): void {
@@ -23,7 +25,8 @@ export function logRestoreCommand(parent: Command, invocation: Invocation): void
     .argument('<name>', 'name of a log or a partitioned log in the backup', nonEmpty)
     .requiredOption('--from <backup>', 'directory or s3://BUCKET/PREFIX of the backup, which is only read', nonEmpty)
     .option('--as <name>', 'give the log another name', nonEmpty)
-    .option('--no-cursors', 'do not restore the cursors of its consumer groups');
+    .option('--no-cursors', 'do not restore the cursors of its consumer groups')
+    .option('--force', forceHelp);
   withConnection(withPlaceOptions(withPointOptions(command)))
     .addHelpText(
       'after',
@@ -51,8 +54,8 @@ async function restore(name: string, options: LogRestoreOptions, invocation: Inv
       world.err.write(`commitlog: warning: ${warning}\n`);
     };
     const { clock } = world;
-    const { as, cursors, allRecords } = options;
-    const wanted = { name, as, cursors, allRecords, atMs: options.at?.(clock.wallMs()) };
+    const { as, cursors, force, allRecords } = options;
+    const wanted = { name, as, cursors, force, allRecords, atMs: options.at?.(clock.wallMs()) };
     const restoring = restoreLog(place, client, { ...wanted, signal, onProgress, onWarning, clock });
     const outcome = 'the restore is not finished. To continue it, run the same command again';
     const restored = await awaitChange(restoring, signal, outcome).finally(() => progress.end());

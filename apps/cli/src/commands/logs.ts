@@ -70,7 +70,7 @@ interface UndeleteOptions extends ConnectionOptions, NameOptions {
 /** Number of partitions that are asked at a time. */
 const askedMax = 32;
 
-const forceHelp =
+export const forceHelp =
   'take the name of a deleted log that has no quorum; if its nodes return, it may get appends that are meant for this log';
 
 export function logsCommands(parent: Command, invocation: Invocation): void {

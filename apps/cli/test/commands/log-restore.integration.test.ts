@@ -5,7 +5,7 @@ import { DirectoryPlace, restoreLog } from '@commitlog/backup';
 import { SimulatedBucket } from '@commitlog/bucket/simulated';
 import { type Commitlog, connect, type LogDescription, text } from '@commitlog/client';
 import { nodeClock, nodeFiles, nodeRandom } from '@commitlog/runtime/node';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { lastLine, scratch, typed } from '../command-line.js';
 import { startedAt } from '../restored-node.js';
 import { nodeWith } from '../team-node.js';
@@ -196,7 +196,7 @@ it('hides an interrupted restore, and a running worker then continues at its cur
 });
 
 it('leaves a deleted log alone, refuses other records, and purges an abandoned restore', async () => {
-  const { client, dir, run } = await started();
+  const { client, agent, dir, run } = await started();
   await client.logs.create('jobs', { compact: true });
   await fillLarge(client, 'jobs');
   await client.log('jobs').append('new', { key: 'c' });
@@ -213,7 +213,10 @@ it('leaves a deleted log alone, refuses other records, and purges an abandoned r
   expect((await run(`${advice} --yes`)).out).toContain('purged 1 deleted log');
   expect((await client.logs.undelete('jobs')).id).toBe(id);
   await client.logs.delete('jobs');
-  expect(await run('log restore jobs --from second')).toMatchObject({ status: 0 });
+  const restores = agent.node.logs.catalog.restores!;
+  const [begin, finish] = [vi.spyOn(restores, 'begin'), vi.spyOn(restores, 'finish')];
+  expect(await run('log restore jobs --from second --force')).toMatchObject({ status: 0 });
+  expect([begin.mock.calls[0]![0].isForced, finish.mock.calls[0]![1].isForced]).toEqual([true, true]);
   expect((await recordsOf(client, 'jobs')).map(({ key }) => key).join('')).toBe('abdefc');
 });
 

@@ -354,7 +354,7 @@ export interface LogInBackup extends Pick<CatalogLog, 'settings' | 'stream'> {
 }
 
 /** A log to restore: one of `logs`, or with `partitioned` its partitions. */
-export interface WantedRestore extends UnfinishedRestore {
+export interface WantedRestore extends UnfinishedRestore, Pick<NameOptions, 'isForced'> {
   readonly name: string;
   readonly partitioned?: Pick<PartitionedLog, keyof Partitioning | 'settings' | 'contentType'>;
   readonly logs: readonly LogInBackup[];
@@ -380,7 +380,7 @@ export interface RestoreCatalog {
    */
   finish(
     log: Pick<CatalogLog, 'id' | 'name'>,
-    options: Cancellation & { readonly requireComplete: (logs: readonly CatalogLog[]) => Promise<void> },
+    options: NameOptions & { readonly requireComplete: (logs: readonly CatalogLog[]) => Promise<void> },
   ): Promise<void>;
 }
 

@@ -10,6 +10,7 @@ import {
   type SettingsComponents,
   startsArchiving,
 } from '../logs/log-settings.js';
+import { partitionNames } from '../logs/partitions.js';
 import { unreserved } from '../logs/reserved-names.js';
 import { requireWanted } from '../partitioned/partitioned-creation.js';
 import { founding } from '../placement/founding.js';
@@ -104,7 +105,10 @@ export class Restores implements RestoreCatalog {
     const hidden = await this.#hiddenLogs(wanted.name, stored?.log);
     // After these reads, because another call may finish the restore meanwhile.
     await this.#requireFree(wanted.name);
-    if (wanted.isDryRun) return { result: { id: '', logs: [] } };
+    if (wanted.isDryRun) {
+      await this.#requireSealed(wanted);
+      return { result: { id: '', logs: [] } };
+    }
     const earlier = stored?.log ?? hidden[0];
     const isSameKind = (stored === undefined) === (wanted.partitioned === undefined);
     if (earlier !== undefined && (earlier.restore?.source !== wanted.source || !isSameKind))
@@ -140,6 +144,13 @@ export class Restores implements RestoreCatalog {
       throw new CatalogError('exists', message);
     }
     await unreserved(store, { name });
+  }
+
+  /** Otherwise the undeletion would fail, after all records have been copied. */
+  async #requireSealed({ name, partitioned, isForced }: WantedRestore): Promise<void> {
+    for (const each of [name, ...(partitioned ? partitionNames(name, partitioned.count) : [])]) {
+      await this.#with.names.vacancy({ id: '', name: each }, { isForced });
+    }
   }
 
   async #hiddenPartitioned(name: string): Promise<StoredPartitioned | undefined> {

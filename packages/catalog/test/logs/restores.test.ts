@@ -3,6 +3,7 @@ import { ClusterArchive } from '../../src/archive/cluster-archive.js';
 import type { SystemCatalog } from '../../src/catalog.js';
 import type { LogInBackup, WantedRestore } from '../../src/index.js';
 import { Purges } from '../../src/logs/purges.js';
+import { putSeal, sealKey } from '../../src/records/pending-seals.js';
 import { compactionOf, retentionOf } from '../../src/replicas/replica-settings.js';
 import { TestSystem } from './test-system.js';
 
@@ -154,3 +155,15 @@ both('notices when another caller finishes %s between two reads', async (_, want
     }
   }
 });
+
+both('needs force for %s whose former log is not sealed, also in the dry run', (_, wanted) =>
+  inCatalog(async ({ restores }, { store }) => {
+    const key = sealKey(wanted.partitioned ? 'orders/19' : 'orders');
+    await store.transact({ do: [putSeal({ key, log: 'former', revision: 1 })] });
+    await expect(restores.begin({ ...wanted, isDryRun: true })).rejects.toMatchObject({ code: 'unsealed' });
+    await restores.begin({ ...wanted, isDryRun: true, isForced: true });
+    const named = { id: (await restores.begin(wanted)).id, name: 'orders' };
+    await expect(restores.finish(named, complete)).rejects.toMatchObject({ code: 'unsealed' });
+    await restores.finish(named, { ...complete, isForced: true });
+  }),
+);

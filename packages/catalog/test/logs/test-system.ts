@@ -31,6 +31,7 @@ export class TestSystem extends TestStore {
   hasHyphenParts = true;
   hasArchives = true;
   hasRestores = true;
+  isFull = false;
   requireBucket: () => Promise<void> = async () => {};
   readonly catalog: SystemCatalog = this.catalogOn(this.store);
 
@@ -49,6 +50,7 @@ export class TestSystem extends TestStore {
       hasTopics: () => this.hasTopics,
       hasArchives: () => this.hasArchives,
       hasRestores: () => this.hasRestores,
+      isFull: () => this.isFull,
       requireBucket: () => this.requireBucket(),
     });
   }

@@ -767,6 +767,8 @@ export interface BeginRestoreRequest {
   logs: LogInBackup[];
   /** Only checks the permissions, the settings and the name. The response is empty. */
   isDryRun: boolean;
+  /** The dry run accepts a name that FinishRestore takes only with `force`. */
+  force?: boolean | undefined;
 }
 
 export interface LogInBackup {
@@ -811,6 +813,8 @@ export interface FinishRestoreRequest {
   /** As in the request and the response of BeginRestore. */
   name: string;
   id: string;
+  /** As in CreateLogRequest. */
+  force?: boolean | undefined;
 }
 
 export interface FinishRestoreResponse {
@@ -6433,7 +6437,15 @@ export const CreateTokenResponse: MessageFns<CreateTokenResponse, DecodedCreateT
 };
 
 function createBaseBeginRestoreRequest(): BeginRestoreRequest {
-  return { name: "", source: "", pointTimeMs: undefined, partitioned: undefined, logs: [], isDryRun: false };
+  return {
+    name: "",
+    source: "",
+    pointTimeMs: undefined,
+    partitioned: undefined,
+    logs: [],
+    isDryRun: false,
+    force: undefined,
+  };
 }
 
 export const BeginRestoreRequest: MessageFns<BeginRestoreRequest> = {
@@ -6458,6 +6470,9 @@ export const BeginRestoreRequest: MessageFns<BeginRestoreRequest> = {
     }
     if (message.isDryRun !== false) {
       writer.uint32(120).bool(message.isDryRun);
+    }
+    if (message.force !== undefined) {
+      writer.uint32(128).bool(message.force);
     }
     return writer;
   },
@@ -6523,6 +6538,14 @@ export const BeginRestoreRequest: MessageFns<BeginRestoreRequest> = {
             message.isDryRun = reader.bool();
             continue;
           }
+          case 16: {
+            if (tag !== 128) {
+              break;
+            }
+
+            message.force = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -6550,6 +6573,7 @@ export const BeginRestoreRequest: MessageFns<BeginRestoreRequest> = {
       : undefined;
     message.logs = object.logs?.map((e) => LogInBackup.fromPartial(e)) || [];
     message.isDryRun = object.isDryRun ?? false;
+    message.force = object.force ?? undefined;
     return message;
   },
 };
@@ -6908,7 +6932,7 @@ export const RestoreRecordsResponse: MessageFns<RestoreRecordsResponse> = {
 };
 
 function createBaseFinishRestoreRequest(): FinishRestoreRequest {
-  return { name: "", id: "" };
+  return { name: "", id: "", force: undefined };
 }
 
 export const FinishRestoreRequest: MessageFns<FinishRestoreRequest> = {
@@ -6918,6 +6942,9 @@ export const FinishRestoreRequest: MessageFns<FinishRestoreRequest> = {
     }
     if (message.id !== "") {
       writer.uint32(90).string(message.id);
+    }
+    if (message.force !== undefined) {
+      writer.uint32(96).bool(message.force);
     }
     return writer;
   },
@@ -6951,6 +6978,14 @@ export const FinishRestoreRequest: MessageFns<FinishRestoreRequest> = {
             message.id = reader.string();
             continue;
           }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.force = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -6970,6 +7005,7 @@ export const FinishRestoreRequest: MessageFns<FinishRestoreRequest> = {
     const message = createBaseFinishRestoreRequest();
     message.name = object.name ?? "";
     message.id = object.id ?? "";
+    message.force = object.force ?? undefined;
     return message;
   },
 };
