@@ -18,6 +18,7 @@ export interface LogRestoresComponents {
 }
 
 type RestoreCatalog = NonNullable<Catalog['restores']>;
+type FinishOptions = Parameters<RestoreCatalog['finish']>[1];
 
 /** Number of partitions that are asked at the same time whether they are complete. */
 const askingMax = 32;
@@ -73,7 +74,10 @@ export class LogRestores {
   }
 
   /** Gives the log its name, once the leaders of all its parts say that they are complete. */
-  finish({ name, id }: Pick<CatalogLog, 'name' | 'id'>, options: Naming): Promise<void> {
+  finish(
+    { name, id }: Pick<CatalogLog, 'name' | 'id'>,
+    options: Naming & Pick<FinishOptions, 'beforeNaming'>,
+  ): Promise<void> {
     const asking = new TaskLimit(askingMax);
     const requireComplete = async (logs: readonly CatalogLog[]): Promise<void> => {
       await Promise.all(logs.map((log) => asking.run(() => this.#requireComplete(log))));

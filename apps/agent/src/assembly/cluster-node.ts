@@ -131,7 +131,8 @@ export class ClusterNode implements ClientServices {
       observeAppend: components.metrics.observeAppend,
       followers: local.followers,
       sizes,
-      beginEpoch: (ends: Parameters<typeof beginEpoch>[0]) => beginEpoch(ends, { store: system.store, clock }),
+      beginEpoch: (ends: Parameters<typeof beginEpoch>[0]) =>
+        beginEpoch(ends, { store: system.store, clock }, { isOnce: true }),
       legacyClients: configuration['legacy-clients'],
       groups: {
         ...{ self: nodeId, coordinator: this.groups, deadLetters: this.#nodeGroups.deadLetters, forwarding },

@@ -1,7 +1,7 @@
 import { ApiError, type CallContext, type CompleteHandlers, logsV1, requireInteger } from '@commitlog/api';
 import type { CatalogLog, LogPurpose, LogSettings, PartitionedLog } from '@commitlog/broker';
 import { type LogAdministration, withAddress } from '@commitlog/broker';
-import { contentTypeOf, isForksOnly, partitionedNameOf, withCatalog } from '@commitlog/broker/internal';
+import { contentTypeOf, isForksOnly, partitionedNameOf } from '@commitlog/broker/internal';
 import { bufferOf, defaultContentType } from '@commitlog/runtime';
 import { statusOf } from './compaction-messages.js';
 import { type CreateTokenComponents, createToken } from './create-token.js';
@@ -13,7 +13,7 @@ import { settingsOf, wantedRestoreOf } from './settings-messages.js';
 export interface LogsServiceComponents extends CreateTokenComponents {
   readonly addressOf: AddressOf;
   readonly sizes: Pick<LogSizes, 'of'>;
-  /** Tells Kafka's consumers where these logs end, by their ids. */
+  /** Tells Kafka's consumers where these logs end, by their ids. Each log counts only once. */
   readonly beginEpoch: (ends: readonly (readonly [log: string, endOffset: number])[]) => Promise<void>;
 }
 
@@ -179,8 +179,6 @@ export function logsService(components: LogsServiceComponents): CompleteHandlers
 
     async beginRestore(request, context) {
       const { id, logs } = await broker.session(context).restores.begin(wantedRestoreOf(request));
-      // A consumer of the former log may be beyond the end of this one.
-      await withCatalog(() => components.beginEpoch(logs.map((log) => [log.id, log.restore!.endOffset])));
       return { id, logIds: logs.map((log) => log.id) };
     },
 
@@ -191,7 +189,13 @@ export function logsService(components: LogsServiceComponents): CompleteHandlers
     },
 
     async finishRestore(request, context) {
-      await broker.session(context).restores.finish(request, { isForced: request.force }).catch(withLeader);
+      // A consumer of the former log may be beyond the end of this one.
+      const beforeNaming = (logs: readonly CatalogLog[]): Promise<void> =>
+        components.beginEpoch(logs.map((log) => [log.id, log.restore!.endOffset]));
+      await broker
+        .session(context)
+        .restores.finish(request, { isForced: request.force, beforeNaming })
+        .catch(withLeader);
       return {};
     },
 

@@ -183,6 +183,7 @@ it('hides an interrupted restore, and a running worker then continues at its cur
   expect((await run('log list --deleted')).out).toMatch(/jobs +restoring/);
   const [hidden] = lastLine((await run('log list --deleted --json')).out).logs as LogDescription[];
   expect(handled).toEqual([]);
+  expect(await agent.node.system.store.get('epoch')).toBeUndefined();
 
   const restored = lastLine((await run('log restore jobs --from backup --json')).out);
   expect(restored).toMatchObject({ log: 'jobs', id: hidden!.id, groups: ['work'] });
@@ -190,7 +191,7 @@ it('hides an interrupted restore, and a running worker then continues at its cur
   await expect.poll(() => handled, patiently).toEqual([4, 5]);
   // Kafka's consumers of the former log learn where this one ends.
   const { entries } = await agent.node.system.store.range({ prefix: `epoch-ends/${hidden!.id}/` });
-  expect(new Set(entries.map(({ value }) => Buffer.from(value).toString()))).toEqual(new Set(['6']));
+  expect(entries.map(({ value }) => Buffer.from(value).toString())).toEqual(['6']);
   await run('log restore jobs --from backup --as jobs-2 --no-cursors');
   await expect.poll(() => handled.length, patiently).toBe(8);
 });

@@ -158,6 +158,7 @@ function removal(stored: StoredEntry): Transaction {
   return entryChange(stored, [
     { kind: 'delete', key: keys.log(stored.log.id) },
     { kind: 'delete', key: keys.deleted(stored.log) },
+    { kind: 'delete-prefix', prefix: `${prefixes.epochEnds}${stored.log.id}/` },
     ...archivePurge(stored.log),
   ]);
 }

@@ -31,6 +31,8 @@ export const prefixes = {
   seals: 'seals/',
   /** Followed by the id of a purged log whose objects may still be in the bucket. */
   purgedArchives: 'archive/purged/',
+  /** Followed by the id of a log that went back, and by the epoch in which it did. */
+  epochEnds: 'epoch-ends/',
 } as const;
 
 /**

@@ -376,11 +376,15 @@ export interface RestoreCatalog {
   /**
    * Gives a restored log its name. Succeeds if it has the name already.
    *
-   * @param options `requireComplete` throws unless all these logs have their records
+   * @param options `requireComplete` throws unless all these logs have their records.
+   *   `beforeNaming` is called after it, if the name is free
    */
   finish(
     log: Pick<CatalogLog, 'id' | 'name'>,
-    options: NameOptions & { readonly requireComplete: (logs: readonly CatalogLog[]) => Promise<void> },
+    options: NameOptions & {
+      readonly requireComplete: (logs: readonly CatalogLog[]) => Promise<void>;
+      readonly beforeNaming?: (logs: readonly CatalogLog[]) => Promise<void>;
+    },
   ): Promise<void>;
 }
 

@@ -72,7 +72,7 @@ export class Restores implements RestoreCatalog {
 
   async finish(
     { id, name }: Pick<CatalogLog, 'id' | 'name'>,
-    { requireComplete, ...options }: Parameters<RestoreCatalog['finish']>[1],
+    { requireComplete, beforeNaming, ...options }: Parameters<RestoreCatalog['finish']>[1],
   ): Promise<void> {
     const { store, catalog } = this.#with;
     const before = await readPartitioned(store, id, { isCurrent: true });
@@ -87,6 +87,9 @@ export class Restores implements RestoreCatalog {
       const hidden = partitions ?? [plain!];
       if (hidden.length < (all?.log.restore?.logCount ?? 1)) throw erased(name);
       await requireComplete(hidden);
+      const owner = await this.#ownerOf(name);
+      if (owner === undefined) await beforeNaming?.(hidden);
+      else if (owner !== id) throw takenMeanwhile(log);
     }
     const logs = all === undefined ? catalog : catalog.partitioned;
     const show = (): Promise<unknown> => logs.undelete(id, name, { ...options, isRestored: true });
@@ -137,13 +140,17 @@ export class Restores implements RestoreCatalog {
 
   /** The undeletion checks the name again, in its transaction. */
   async #requireFree(name: string): Promise<void> {
-    const { store, names, catalog } = this.#with;
-    const owner = (await names.ownerOf(name, { isCurrent: false })) ?? (await catalog.partitioned.find(name));
-    if (owner !== undefined || name === defaultLog) {
+    if ((await this.#ownerOf(name)) !== undefined || name === defaultLog) {
       const message = `there is a log "${name}", and a restore never replaces one: choose another name with --as, or delete that log first`;
       throw new CatalogError('exists', message);
     }
-    await unreserved(store, { name });
+    await unreserved(this.#with.store, { name });
+  }
+
+  /** The id of the log or the partitioned log that has a name. */
+  async #ownerOf(name: string): Promise<string | undefined> {
+    const { names, catalog } = this.#with;
+    return ((await names.ownerOf(name, { isCurrent: false }))?.log ?? (await catalog.partitioned.find(name)))?.id;
   }
 
   /** Otherwise the undeletion would fail, after all records have been copied. */

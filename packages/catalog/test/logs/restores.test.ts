@@ -58,7 +58,8 @@ both('never gives %s the name of another one', (_, wanted) =>
     const { id } = await catalog.restores.begin(wanted);
     await catalog.create('orders', {});
     await expect(catalog.restores.begin(wanted)).rejects.toThrow('never replaces');
-    await expect(catalog.restores.finish({ id, name: 'orders' }, complete)).rejects.toThrow(
+    const options = { ...complete, beforeNaming: () => expect.unreachable() };
+    await expect(catalog.restores.finish({ id, name: 'orders' }, options)).rejects.toThrow(
       new RegExp(`has taken the name.*log purge orders --id ${id}`),
     );
     await catalog.delete('orders');
@@ -167,3 +168,15 @@ both('needs force for %s whose former log is not sealed, also in the dry run', (
     await restores.finish(named, { ...complete, isForced: true });
   }),
 );
+
+it('removes the ends of its epochs with a log', () =>
+  inCatalog(async (catalog, { store }) => {
+    const { id } = await catalog.restores.begin({ ...plain, logs: [{ ...log, firstOffset: 0, endOffset: 0 }] });
+    const keys = [`epoch-ends/${id}/7`, `epoch-ends/${id}0/7`];
+    await store.transact({ do: keys.map((key) => ({ kind: 'put', key, value: Buffer.from('0') })) });
+    await catalog.purge({ id, name: 'orders' });
+    const purges = new Purges({ keepDeletedMs: 0 }, { store, logger: { info() {} } as never });
+    purges.note((await catalog.findById(id))!);
+    await purges.check(1);
+    expect((await store.range({ prefix: 'epoch-ends/' })).entries.map(({ key }) => key)).toEqual([keys[1]]);
+  }));
