@@ -40,6 +40,7 @@ interface RestoresComponents extends ActivationComponents, SettingsComponents {
   readonly count: LogCount;
   readonly names: LogNames;
   readonly hasRestores?: () => boolean;
+  readonly isFull?: () => boolean;
 }
 
 type Begun = Awaited<ReturnType<RestoreCatalog['begin']>>;
@@ -101,7 +102,9 @@ export class Restores implements RestoreCatalog {
 
   /** Plans to create some of the missing logs. Has a result if there are none. */
   async #nextStep(wanted: WantedRestore): Promise<Plan<Begun | undefined>> {
-    const { store, count } = this.#with;
+    const { store, count, isFull } = this.#with;
+    // The store would take the transaction for a deletion, and spend its reserve on it.
+    if (isFull?.()) throw new CatalogError('unavailable', 'disks are full, so no log is restored: free some space');
     // This also makes this node's copy current.
     const last = await store.get(keys.lastRestore);
     const stored = await this.#hiddenPartitioned(wanted.name);

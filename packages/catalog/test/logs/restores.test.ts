@@ -95,7 +95,7 @@ it('shows no partitioned log that has lost a partition, and creates that again',
     expect(ends).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 9, ...Array(10).fill(0)]);
   }));
 
-it('stores nothing in a dry run, for bad input, or before all nodes know restores', () =>
+it('stores nothing in a dry run, for bad input, on full disks, or before an upgrade', () =>
   inCatalog(async (catalog, system) => {
     const before = await catalog.revision();
     await catalog.restores.begin({ ...plain, isDryRun: true });
@@ -110,6 +110,8 @@ it('stores nothing in a dry run, for bad input, or before all nodes know restore
     ]) {
       await expect(catalog.restores.begin({ ...plain, ...wrong })).rejects.toMatchObject({ code: 'invalid' });
     }
+    system.isFull = true;
+    await expect(catalog.restores.begin(plain)).rejects.toThrow('disks are full');
     system.hasRestores = false;
     await expect(catalog.restores.begin(plain)).rejects.toMatchObject({ code: 'needs-upgrade' });
     expect(await catalog.revision()).toBe(before);
