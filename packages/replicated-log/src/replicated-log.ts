@@ -49,7 +49,6 @@ export class ReplicatedLog extends ServedLog {
   readonly #carrier: Carrier;
   readonly #carriedProducers: CarriedProducers;
   readonly #jobs: LogJobs;
-  readonly #entryBytesMax: number;
   #restoration: Restoration | undefined;
   #closing: Promise<void> | undefined;
 
@@ -137,7 +136,6 @@ export class ReplicatedLog extends ServedLog {
     this.#reader = reader;
     this.#carrier = carrier;
     this.#jobs = jobs;
-    this.#entryBytesMax = settings.batchBytesMax ?? batchBytesMaxDefault;
   }
 
   /**
@@ -341,7 +339,7 @@ export class ReplicatedLog extends ServedLog {
       group: this.#group,
       appender: new LogAppender(this.#appender, this.#own),
       confirm: () => this.confirm(),
-      entryBytesMax: this.#entryBytesMax,
+      bytesMax: this.#own.bytesMax,
     });
     return this.#restoration.step(step);
   }

@@ -7,10 +7,11 @@ import {
   batchBytesMaxLargest,
   batches,
   KeptWriter,
-  keepableBatches,
   nextOffsetOf,
+  plainLengthOf,
   stampBatch,
 } from '@commitlog/record';
+import { batchWithin } from '@commitlog/record/format';
 import type { LogAppender } from '../append/log-appender.js';
 import type { BatchFormat } from '../entries/batch-format.js';
 import { encodeSwitch } from '../entries/switch-batch.js';
@@ -39,8 +40,8 @@ export interface RestorationComponents {
   readonly appender: Pick<LogAppender, 'append'>;
   /** Waits until everything that is committed is applied. */
   readonly confirm: () => Promise<void>;
-  /** The largest entry that the log stores, in bytes. */
-  readonly entryBytesMax: number;
+  /** The largest batch that the log accepts now. In a compacted log, it fits into a kept entry. */
+  readonly bytesMax: () => number;
 }
 
 /** A batch without its stamp, and what it keeps of it. */
@@ -50,6 +51,8 @@ interface RestoredBatch {
   readonly nextOffset: number;
   readonly appendTime: number;
 }
+
+const noStamp = { index: 0, term: 0, baseOffset: 0, appendTime: 0 } as const;
 
 /**
  * Fills a new log with the batches of a former one, on the leader. The log itself says how far it
@@ -74,7 +77,7 @@ export class Restoration {
   }
 
   async #step(step: RestoreStep): Promise<number> {
-    const { state, group, confirm } = this.#with;
+    const { state, group, confirm, bytesMax } = this.#with;
     step.signal?.throwIfAborted();
     const { term } = group;
     this.#requireLeader(term);
@@ -82,7 +85,11 @@ export class Restoration {
     await confirm();
     const filled = this.#filledOffset;
     if (filled < step.fromOffset) return filled;
-    const missing = given.filter(({ nextOffset }) => nextOffset > filled);
+    const missing = given
+      .filter(({ nextOffset }) => nextOffset > filled)
+      // An earlier step may have stored only some parts of a batch.
+      .map((each, at) => (at === 0 && each.baseOffset < filled ? partOf(each, filled, each.nextOffset) : each))
+      .flatMap((each) => fitting(each, bytesMax()));
     this.#requireFollowing(missing);
     await (this.#awaitsHistory ? this.#keep(missing, term) : this.#append(missing));
     const nextOffset = missing.at(-1)?.nextOffset ?? filled;
@@ -138,14 +145,14 @@ export class Restoration {
   }
 
   async #keep(missing: readonly RestoredBatch[], term: Term): Promise<void> {
-    const { state, entryBytesMax } = this.#with;
+    const { state } = this.#with;
     const { start } = state;
     const writer = new KeptWriter({ run: start.index, firstOrdinal: state.pendingParts.length });
-    const entries = missing.flatMap(({ batch, baseOffset, appendTime }) => {
+    const entries = missing.map(({ batch, baseOffset, appendTime }) => {
       admitBatch(batch, { batchBytesMax: batchBytesMaxLargest });
       // Terms never decrease along a log, and those of the former group mean nothing here.
       stampBatch(batch, { index: start.index, term: start.term, baseOffset, appendTime });
-      return keepableBatches(batch, entryBytesMax).map((part) => writer.add(part));
+      return writer.add(batch);
     });
     for (const entry of [...entries, writer.finish()]) if (entry !== undefined) await this.#commit(entry, term);
   }
@@ -176,9 +183,30 @@ function batchesOf(step: RestoreStep): readonly RestoredBatch[] {
       throw invalid(`expected records before offset ${step.endOffset}, found a batch that ends at ${nextOffset}`);
     }
     const batch = Buffer.from(stamped);
-    stampBatch(batch, { index: 0, term: 0, baseOffset: 0, appendTime: 0 });
+    stampBatch(batch, noStamp);
     return { batch, baseOffset, nextOffset, appendTime };
   });
+}
+
+/** Splits a batch from a cluster with a higher record limit. */
+function fitting(whole: RestoredBatch, expected: number): readonly RestoredBatch[] {
+  const { batch, baseOffset, nextOffset } = whole;
+  const actual = Math.max(plainLengthOf(batch), batch.length);
+  if (actual <= expected) return [whole];
+  const middle = baseOffset + Math.floor((nextOffset - baseOffset) / 2);
+  if (middle === baseOffset) {
+    const message = `the record at offset ${baseOffset} needs ${actual} bytes, and this log accepts at most ${expected}`;
+    throw new ReplicatedLogError('too-large', message, { expected, actual });
+  }
+  const halves = [partOf(whole, baseOffset, middle), partOf(whole, middle, nextOffset)];
+  return halves.flatMap((half) => fitting(half, expected));
+}
+
+function partOf(whole: RestoredBatch, baseOffset: number, nextOffset: number): RestoredBatch {
+  admitBatch(whole.batch, { batchBytesMax: batchBytesMaxLargest });
+  const batch = batchWithin(whole.batch, baseOffset - whole.baseOffset, nextOffset - whole.baseOffset);
+  stampBatch(batch, noStamp);
+  return { ...whole, batch, baseOffset, nextOffset };
 }
 
 function invalid(message: string): ReplicatedLogError {

@@ -1,4 +1,5 @@
 import { appendTimeOf, baseOffsetOf, batches, stampBatch, termOf } from '@commitlog/record';
+import { batchWithin } from '@commitlog/record/format';
 import { describe, expect, test } from 'vitest';
 import type { ReadFrom, ReplicatedLog } from '../../src/index.js';
 import { batchOf, Logs, valuesIn } from '../logs.js';
@@ -36,8 +37,8 @@ describe.each(['plain', 'compacted'] as const)('a %s log', (kind) => {
     fromOffset: from === 0 ? 0 : offsets[from - 1]! + 2,
     endOffset,
   });
-  const started = async (): Promise<Logs> => {
-    const logs = new Logs(`restore ${kind}`, { firstOffset: 10, ...settings });
+  const started = async (more = {}): Promise<Logs> => {
+    const logs = new Logs(`restore ${kind}`, { firstOffset: 10, ...settings, ...more });
     logs.isRestoring = true;
     await logs.pass(1000);
     return await logs.startAll();
@@ -78,6 +79,26 @@ describe.each(['plain', 'compacted'] as const)('a %s log', (kind) => {
     expect(ends).toEqual([10, offsets[1]! + 2, offsets[2]! + 2, endOffset, endOffset]);
     await logs.settle();
     expect([(await logs.settled(valuesIn(leader))).length, leader.isClosed]).toEqual([8, true]);
+  });
+
+  test('splits batches above the record limit, and continues within one', async () => {
+    let limit = batchOf(['at 10']).length - 1;
+    const logs = await started({ appendBytesMax: () => limit });
+    const leader = await logs.leading();
+    await expect(logs.settled(leader.restore(stepOf(0, 4)))).rejects.toMatchObject({
+      code: 'too-large',
+      message: expect.stringContaining(`the record at offset ${offsets[0]} `),
+    });
+    limit += 1;
+    await logs.settled(
+      leader.restore({ ...stepOf(0, 1), batches: batchWithin(stamped(offsets[0]!), 0, offsets[0]! + 1) }),
+    );
+    expect(await logs.settled(leader.restore(stepOf(0, 4)))).toBe(endOffset);
+    await logs.settle();
+    expect((await logs.settled(stampsIn(leader))).offsets).toEqual(offsets.flatMap((offset) => [offset, offset + 1]));
+    expect(await logs.settled(valuesIn(leader))).toEqual(
+      offsets.flatMap((offset) => [`${offset} at ${offset}`, `${offset + 1} next`]),
+    );
   });
 
   test('refuses batches that overlap, go back in time, pass the end or are damaged', async () => {
