@@ -23,7 +23,8 @@ export async function pointWith(
   place: BackupPlace,
 ): Promise<FoundBackup> {
   try {
-    return await clusterInBackup(place, { ...selection, logs: [name] });
+    // After the next backup, an interrupted restore must find the same records in this point.
+    return await clusterInBackup(place, { ...selection, logs: [name], isExact: true });
   } catch (error) {
     if (!(error instanceof NoSuchLog)) throw error;
     const when = selection.atMs === undefined ? '' : ' up to that time';

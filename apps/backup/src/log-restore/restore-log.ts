@@ -11,7 +11,7 @@ import { chosenLog, pointWith } from './chosen-log.js';
 import { contentOf, type PartContent } from './log-content.js';
 import { cursorRequests, describedLogs, partNames } from './restore-messages.js';
 
-export interface LogRestoreOptions extends Omit<Selection, 'logs'> {
+export interface LogRestoreOptions extends Pick<Selection, 'atMs' | 'allRecords'> {
   /** The name of a log or a partitioned log in the backup. */
   readonly name: string;
   /** The name that it gets. Default: the same. */

@@ -23,6 +23,8 @@ export interface Selection {
   readonly atMs?: number | undefined;
   /** Includes the records that a trim or retention had removed before the point. Default: false. */
   readonly allRecords?: boolean | undefined;
+  /** Leaves out what an interrupted run has added to the newest point, as `atMs` does. @internal */
+  readonly isExact?: boolean | undefined;
 }
 
 export interface FoundBackup extends FoundCluster {
@@ -78,7 +80,7 @@ async function clusterAt(points: readonly Point[], selection: Selection, place: 
   const logs = await mapAtOnce(
     entries.filter(({ entry }) => !entry.isErased),
     openedMax,
-    async ({ entry, log, point }) => ({ log, found: await recordsOf(entry, extentOf(point, selection), place) }),
+    async ({ entry, log, point }) => ({ log, found: await recordsOf(entry, extentOf(point, entry, selection), place) }),
   );
   const groups = new Map<string, GroupToRestore>();
   for (const group of parts.flatMap((part) => part.groups)) {
@@ -97,8 +99,10 @@ async function clusterAt(points: readonly Point[], selection: Selection, place: 
 }
 
 /** Without `--at`, a restore includes what an interrupted run has added to the current point. */
-function extentOf({ name }: Point, { atMs, allRecords = false }: Selection): Extent {
-  return { isExact: name !== listName || atMs !== undefined, allRecords };
+function extentOf({ name, timeMs }: Point, log: BackedUpLog, { atMs, isExact, allRecords = false }: Selection): Extent {
+  // The newer copy of a compacted log may have a key only after the point.
+  const isCut = isExact === true && timeMs !== undefined && !log.compaction;
+  return { isExact: name !== listName || atMs !== undefined || isCut, allRecords };
 }
 
 async function wholePart(point: Point): Promise<Part> {
@@ -200,7 +204,9 @@ async function onlyLogIn(place: BackupPlace, selection: Selection): Promise<Foun
   const entry = (await point?.read())?.logs[0];
   const stored = (await place.read(onlyCopy, selection.allRecords ? 0 : entry?.firstOffset))!;
   const copy = plainCopyOf(stored, place.name);
-  const first: FoundRecords = entry ? plainRecords(entry, copy, extentOf(point!, selection)) : { copies: [copy] };
+  const first: FoundRecords = entry
+    ? plainRecords(entry, copy, extentOf(point!, entry, selection))
+    : { copies: [copy] };
   return {
     ...{ isOneLog: true, point: point && { name: point.name, timeMs: point.timeMs }, others: [], groups: [] },
     first: { ...first, isEndLost: stored.isEndLost === true },

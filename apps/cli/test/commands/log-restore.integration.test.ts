@@ -1,4 +1,4 @@
-import { readdir, readFile, writeFile } from 'node:fs/promises';
+import { cp, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestCluster } from '@commitlog/agent';
 import { DirectoryPlace, restoreLog } from '@commitlog/backup';
@@ -317,6 +317,19 @@ it('says what to do with default, forks, dead letters and wrong names', async ()
   }
   const values = await Promise.all(['second', 'third'].map(async (name) => (await recordsOf(client, name))[0]!.value));
   expect(values).toEqual(['tea', 'coffee']);
+});
+
+it('leaves out what an interrupted backup has added, so that it continues after the next', async () => {
+  const { client, dir, run } = await started();
+  await client.logs.create('orders');
+  await fillLarge(client, 'orders');
+  await run('backup backup');
+  await cp(join(dir, 'backup'), join(dir, 'interrupted'), { recursive: true });
+  await client.log('orders').append('later');
+  await run('backup backup');
+  await cp(join(dir, 'backup/logs'), join(dir, 'interrupted/logs'), { recursive: true });
+  await restorePart(client, 'orders', join(dir, 'interrupted'), 'begun');
+  expect((await run('log restore orders --from backup --as begun')).out).toContain('offsets 0 to 5');
 });
 
 it('takes an earlier point, and continues with its point after a later backup', async () => {
