@@ -90,6 +90,8 @@ export type { LogDescription, TrimOptions } from './serving/administration.js';
 export type { CarriedLog } from './serving/carried-log.js';
 export type { LogMoves } from './serving/carried-replica.js';
 export type { CarriedSize } from './serving/carrier.js';
+/** @internal */
+export { restoredAheadMsMax } from './serving/restoration.js';
 export type {
   AppendOptions,
   Member,

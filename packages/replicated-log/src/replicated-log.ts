@@ -49,6 +49,7 @@ export class ReplicatedLog extends ServedLog {
   readonly #carrier: Carrier;
   readonly #carriedProducers: CarriedProducers;
   readonly #jobs: LogJobs;
+  readonly #clock: ReplicatedLogComponents['clock'];
   #restoration: Restoration | undefined;
   #closing: Promise<void> | undefined;
 
@@ -128,6 +129,7 @@ export class ReplicatedLog extends ServedLog {
     });
     this.#storage = storage;
     this.#host = host;
+    this.#clock = clock;
     this.#group = group;
     this.#committed = committed;
     this.#own = own;
@@ -339,6 +341,7 @@ export class ReplicatedLog extends ServedLog {
       group: this.#group,
       appender: new LogAppender(this.#appender, this.#own),
       confirm: () => this.confirm(),
+      clock: this.#clock,
       bytesMax: this.#own.bytesMax,
     });
     return this.#restoration.step(step);

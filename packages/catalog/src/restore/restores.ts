@@ -1,5 +1,6 @@
 import { defaultLog, partitionName } from '@commitlog/api';
 import { newId, pagesOf } from '@commitlog/cluster/internal';
+import { restoredAheadMsMax } from '@commitlog/replicated-log';
 import type { ActivationComponents } from '../logs/activation.js';
 import type { LogCount } from '../logs/log-count.js';
 import type { LogNames } from '../logs/log-names.js';
@@ -47,6 +48,8 @@ type Begun = Awaited<ReturnType<RestoreCatalog['begin']>>;
 
 /** Number of partitions that one transaction creates. */
 const stepPartitions = 16;
+/** Leaves room for later appends, whose offsets must be safe integers. */
+const offsetMax = 2 ** 52;
 const sourcePattern = /^[\w-]{1,64}$/;
 
 /**
@@ -248,6 +251,10 @@ function requireValid(wanted: WantedRestore, components: RestoresComponents): vo
     requireSettings(log.settings, components);
     if (log.stream !== undefined) requireStream(log.stream, log.settings);
     if (log.firstOffset > log.endOffset) throw invalid('first_offset', 'at most end_offset');
+    if (log.endOffset > offsetMax) throw invalid('end_offset', `at most ${offsetMax}`);
+    if (log.lastAppendTimeMs > components.clock.wallMs() + restoredAheadMsMax) {
+      throw invalid('last_append_time_ms', "a time that is at most a day ahead of this node's clock");
+    }
     if (isExpired(log, components.clock.wallMs())) {
       const message = `the log expired at ${new Date(log.stream!.expiresAtMs!).toISOString()}, so it cannot be restored`;
       throw new CatalogError('invalid', message, { field: 'expire_time_ms' });

@@ -104,6 +104,8 @@ it('stores nothing in a dry run, for bad input, on full disks, or before an upgr
       { logs: [] },
       { logs: [log, log] },
       { logs: [{ ...log, endOffset: 4 }] },
+      { logs: [{ ...log, endOffset: 2 ** 52 + 1 }] },
+      { logs: [{ ...log, lastAppendTimeMs: 2 ** 50 }] },
       { logs: [expired] },
       { source: '' },
       { logs: partitioned.logs },

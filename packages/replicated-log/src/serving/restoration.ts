@@ -9,9 +9,11 @@ import {
   KeptWriter,
   nextOffsetOf,
   plainLengthOf,
+  producerIdOf,
   stampBatch,
 } from '@commitlog/record';
 import { batchWithin } from '@commitlog/record/format';
+import type { Clock } from '@commitlog/runtime';
 import type { LogAppender } from '../append/log-appender.js';
 import type { BatchFormat } from '../entries/batch-format.js';
 import { encodeSwitch } from '../entries/switch-batch.js';
@@ -38,6 +40,7 @@ export interface RestorationComponents {
   readonly group: Pick<RaftGroup, 'isLeader' | 'leader' | 'term' | 'propose'>;
   readonly format: Pick<BatchFormat, 'keepTime'>;
   readonly appender: Pick<LogAppender, 'append'>;
+  readonly clock: Pick<Clock, 'wallMs'>;
   /** Waits until everything that is committed is applied. */
   readonly confirm: () => Promise<void>;
   /** The largest batch that the log accepts now. In a compacted log, it fits into a kept entry. */
@@ -52,6 +55,8 @@ interface RestoredBatch {
   readonly appendTime: number;
 }
 
+/** Append times never decrease, so a time in the future would pass to later records. */
+export const restoredAheadMsMax = 86_400_000;
 const noStamp = { index: 0, term: 0, baseOffset: 0, appendTime: 0 } as const;
 
 /**
@@ -113,8 +118,9 @@ export class Restoration {
   }
 
   #requireFollowing(missing: readonly RestoredBatch[]): void {
-    const { applied, pendingParts } = this.#with.state;
+    const { applied, pendingParts, start } = this.#with.state;
     const hasGaps = this.#awaitsHistory;
+    const latestMs = hasGaps ? start.appendTime : this.#with.clock.wallMs() + restoredAheadMsMax;
     const lastKept = pendingParts.at(-1);
     let end = {
       nextOffset: this.#filledOffset,
@@ -125,6 +131,12 @@ export class Restoration {
       if (!isInPlace || next.appendTime < end.appendTime) {
         const expected = `offset ${end.nextOffset} with a time from ${end.appendTime} on`;
         throw invalid(`expected a batch at ${expected}, found offset ${next.baseOffset} and time ${next.appendTime}`);
+      }
+      if (next.appendTime > latestMs) {
+        const limit = hasGaps ? 'that of the last record' : "a day ahead of the leader's clock";
+        throw invalid(
+          `expected a time up to ${latestMs}, ${limit}, found ${next.appendTime} at offset ${next.baseOffset}`,
+        );
       }
       end = next;
     }
@@ -182,6 +194,8 @@ function batchesOf(step: RestoreStep): readonly RestoredBatch[] {
     if (nextOffset > step.endOffset) {
       throw invalid(`expected records before offset ${step.endOffset}, found a batch that ends at ${nextOffset}`);
     }
+    if (producerIdOf(stamped) !== 0)
+      throw invalid(`expected batches without producers, found one at offset ${baseOffset}`);
     const batch = Buffer.from(stamped);
     stampBatch(batch, noStamp);
     return { batch, baseOffset, nextOffset, appendTime };

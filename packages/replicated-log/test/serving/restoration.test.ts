@@ -1,4 +1,4 @@
-import { appendTimeOf, baseOffsetOf, batches, stampBatch, termOf } from '@commitlog/record';
+import { appendTimeOf, baseOffsetOf, batches, encodeBatch, stampBatch, termOf } from '@commitlog/record';
 import { batchWithin } from '@commitlog/record/format';
 import { describe, expect, test } from 'vitest';
 import type { ReadFrom, ReplicatedLog } from '../../src/index.js';
@@ -101,12 +101,15 @@ describe.each(['plain', 'compacted'] as const)('a %s log', (kind) => {
     );
   });
 
-  test('refuses batches that overlap, go back in time, pass the end or are damaged', async () => {
+  test('refuses batches that overlap, pass the end, are damaged, or have a wrong time or a producer', async () => {
     const logs = await started();
     const leader = await logs.leading();
     const [first, second] = offsets as [number, number];
     const damaged = stamped(second).fill(0, 70, 80);
-    for (const wrong of [stamped(first + 1), stamped(second, 1), stamped(endOffset), damaged]) {
+    const late = stamped(second, kind === 'plain' ? 2 ** 50 : 41);
+    const ofProducer = encodeBatch([{ value: Buffer.from('a') }], { producerId: 7, producerEpoch: 1, baseSequence: 0 });
+    stampBatch(ofProducer, { index: 77, term: 5000, baseOffset: second, appendTime: second });
+    for (const wrong of [late, ofProducer, stamped(first + 1), stamped(second, 1), stamped(endOffset), damaged]) {
       const step = { batches: Buffer.concat([stamped(first), wrong]), fromOffset: 0, endOffset };
       await expect(logs.settled(leader.restore(step))).rejects.toThrow(/expected|checksum/);
     }
