@@ -38,7 +38,7 @@ export function settled(stored: readonly CatalogLog[], records: readonly Partiti
   const partitioned = new Map<string, PartitionedLog>();
   // A tentative task has changed no partition yet, and may still fail.
   for (const record of records.filter(({ task }) => !task?.isTentative)) {
-    const { deletedMs, missingFrom: _, ...live } = record.log;
+    const { deletedMs, missingFrom: _, restore: _restore, ...live } = record.log;
     if (deletedMs === undefined || record.task?.kind === 'undelete')
       partitioned.set(live.id, record.task?.next ? targetOf(live, record.task) : live);
     for (const log of remainingChanges(record, stored)) logs.set(log.id, log);
@@ -101,7 +101,7 @@ function emptyPartition(whole: PartitionedLog, index: number): CatalogLog {
   };
 }
 
-function undeleted(log: CatalogLog, formerName: string, name: string): CatalogLog {
+function undeleted({ restore: _restore, ...log }: CatalogLog, formerName: string, name: string): CatalogLog {
   const { forksOnlyMs: _, ...stream } = log.stream ?? { contentType: contentTypeOf(log) };
   return {
     ...log,

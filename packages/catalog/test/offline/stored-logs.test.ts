@@ -21,3 +21,10 @@ it.each([
   expect([...logs.values()]).toMatchObject([expected]);
   expect(partitioned.has('w')).toBe(kind !== 'delete');
 });
+
+it('ends a restore whose last step was interrupted', () => {
+  const restore = { source: 'one', logCount: 2, endOffset: 1, isClosed: false };
+  const record = { log: { ...whole, deletedMs: 2, restore }, task: { kind: 'undelete', next: 1 } } as const;
+  const { logs, partitioned } = settled([{ ...deleted, restore }], [record]);
+  expect([logs.get('p')!.restore, partitioned.get('w')!.restore]).toEqual([undefined, undefined]);
+});
