@@ -24,6 +24,7 @@ import {
 } from './records/catalog-records.js';
 import type { Catalog, CatalogEntry, CatalogReplica } from './records/catalog-types.js';
 import { type Plan, transact } from './records/transact.js';
+import { UnfinishedRestores } from './restore/unfinished-restores.js';
 
 export interface PlacerInit {
   /** Interval between two checks of all logs, in ms. */
@@ -96,6 +97,7 @@ export class Placer {
   readonly #entries: Map<string, CatalogEntry> = new Map();
   /** The ids of the other active logs, by the id of their carrier. */
   readonly #carried: Map<string, Set<string>> = new Map();
+  readonly #restores: UnfinishedRestores = new UnfinishedRestores();
   #watching: AbortController | undefined;
   #zoneAlarms: readonly Alarm[] = [];
   #balanceDueMs = 0;
@@ -131,6 +133,11 @@ export class Placer {
    */
   get zoneAlarms(): readonly Alarm[] {
     return this.#zoneAlarms;
+  }
+
+  /** Empty unless this node leads. @internal */
+  get restoreAlarms(): readonly Alarm[] {
+    return this.#restores.alarms(this.#with.clock.wallMs());
   }
 
   start(): void {
@@ -264,6 +271,7 @@ export class Placer {
     // A log that is undeleted gets its whole time to live again.
     if (isDeleted || wasDeleted) this.#with.uses.forget(id);
     this.#purges.note(entry);
+    this.#restores.note(entry.log);
     this.#expiry.note(entry.log);
     if (!this.#hasCopyEnded && isCopied(this.#entries.get(id)) && !isCopied(entry)) {
       this.#hasCopyEnded = true;
@@ -288,6 +296,7 @@ export class Placer {
     this.#carried.clear();
     this.#expiry.clear();
     this.#purges.clear();
+    this.#restores.clear();
   }
 
   #isDue(entry: CatalogEntry, nodes: Nodes): boolean {

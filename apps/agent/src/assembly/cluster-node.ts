@@ -100,7 +100,7 @@ export class ClusterNode implements ClientServices {
     const founding = foundingState(configuration, identity);
     this.view = local.view;
     local.alarms.watch(() => [...logs.sealer.alarms, ...logs.catchUp.alarms(), ...backgroundAlarms(logs.replicas)]);
-    local.alarms.watch(() => [...logs.zoneAlarms, ...archiveAlarms(logs)]);
+    local.alarms.watch(() => [...logs.zoneAlarms, ...logs.restoreAlarms, ...archiveAlarms(logs)]);
     const namedLogs = () => (features.has('system') ? logs : undefined);
     const { forwarding, host } = parts;
     const broker = new Broker({

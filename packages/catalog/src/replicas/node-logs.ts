@@ -307,6 +307,11 @@ export class NodeLogs {
     return this.#placer.zoneAlarms;
   }
 
+  /** A warning about unfinished restores, if this node leads the catalog. @internal */
+  get restoreAlarms(): readonly Alarm[] {
+    return this.#placer.restoreAlarms;
+  }
+
   /** Whether a node was removed from the cluster. @internal */
   isRemoved(node: string): boolean {
     return this.#nodes().get(node) === 'removed';

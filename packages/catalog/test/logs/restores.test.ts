@@ -5,6 +5,7 @@ import type { LogInBackup, WantedRestore } from '../../src/index.js';
 import { Purges } from '../../src/logs/purges.js';
 import { putSeal, sealKey } from '../../src/records/pending-seals.js';
 import { compactionOf, retentionOf } from '../../src/replicas/replica-settings.js';
+import { UnfinishedRestores } from '../../src/restore/unfinished-restores.js';
 import { TestSystem } from './test-system.js';
 
 async function inCatalog(test: (catalog: SystemCatalog, system: TestSystem) => Promise<void>): Promise<void> {
@@ -184,3 +185,18 @@ it('removes the ends of its epochs with a log', () =>
     await purges.check(1);
     expect((await store.range({ prefix: 'epoch-ends/' })).entries.map(({ key }) => key)).toEqual([keys[1]]);
   }));
+
+both('warns after an hour that %s is not finished, until it is purged', (_, wanted) =>
+  inCatalog(async (catalog, { clock }) => {
+    const { id, logs } = await catalog.restores.begin(wanted);
+    const unfinished = new UnfinishedRestores();
+    const warningsAfter = async (ms: number) => {
+      for (const each of logs) unfinished.note((await catalog.findById(each.id))!.log);
+      return unfinished.alarms(clock.wallMs() + ms).map(({ message }) => message);
+    };
+    expect(await warningsAfter(3_000_000)).toEqual([]);
+    expect(await warningsAfter(7_200_000)).toEqual([expect.stringMatching(`"orders" began 2 h ago.*--id ${id}\`.$`)]);
+    await (wanted.partitioned ? catalog.partitioned.purge(id) : catalog.purge({ id, name: 'orders' }));
+    expect(await warningsAfter(7_200_000)).toEqual([]);
+  }),
+);
