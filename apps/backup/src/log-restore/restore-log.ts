@@ -88,7 +88,9 @@ export async function restoreLog(
   const { source, note } = await sourceOf(place, logs, options);
   const chosen = chosenLog(source, name, target);
   const groups = cursors ? source.groups : [];
-  await calls.begin({ name: target, source: 'unknown', isDryRun: true, force, ...describedLogs(chosen) }, signal);
+  const partitions = chosen.partitioned?.count;
+  const dryRun = { name: target, source: 'unknown', isDryRun: true, force, ...describedLogs(chosen) };
+  await calls.begin(dryRun, signal, partitions);
   for (const request of cursorRequests(groups, chosen, target)) await calls.addCursors(request, signal);
 
   const { parts, digest, warnings } = await contentOf(source, chosen, { from: place.name, signal });
@@ -97,6 +99,7 @@ export async function restoreLog(
   const { id, logIds } = await calls.begin(
     { name: target, isDryRun: false, ...point, ...describedLogs(chosen, parts) },
     signal,
+    partitions,
   );
   for (const warning of [note ?? [], chosen.warnings, warnings].flat()) onWarning(warning);
 
@@ -121,7 +124,7 @@ export async function restoreLog(
 
   const requests = cursorRequests(groups, chosen, target, logIds);
   for (const request of requests) await calls.addCursors(request, signal);
-  await calls.finish({ name: target, id, force }, signal);
+  await calls.finish({ name: target, id, force }, signal, partitions);
   const restored = parts.map(({ firstOffset, endOffset }, at) => ({ name: names[at]!, firstOffset, endOffset }));
   return { name: target, id, logs: restored, groups: requests.map(({ group }) => group), pointTimeMs };
 }

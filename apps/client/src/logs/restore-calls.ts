@@ -2,19 +2,27 @@ import { askAnyServer, type CallTimeout } from '../connection/any-server.js';
 import type { LogScope } from '../connection/log-scope.js';
 import type { RestoreCall, RestoreCalls } from '../public/restore-calls.js';
 
+/** Time that an attempt gets for each partition, in addition to its share of the deadline. */
+const partitionMs = 100;
+
 /** @internal */
 export function restoreCalls(scope: LogScope): RestoreCalls {
   const repeated =
     <Request, Response>(
       call: (request: Request, how: CallTimeout) => Promise<Response>,
     ): RestoreCall<Request, Response> =>
-    (request, signal) =>
-      askAnyServer(scope, (how) => call(request, { ...how, ...(signal && { signal }) }), {
-        feature: 'restore a log into a running cluster',
-        // A leader that is cut off does not answer, and another one needs time too.
-        isShortRead: true,
-        signal,
-      });
+    (request, signal, partitions = 0) =>
+      askAnyServer(
+        scope,
+        ({ timeoutMs }) =>
+          call(request, { timeoutMs: timeoutMs + partitions * partitionMs, ...(signal && { signal }) }),
+        {
+          feature: 'restore a log into a running cluster',
+          // A leader that is cut off does not answer, and another one needs time too.
+          isShortRead: true,
+          signal,
+        },
+      );
   return {
     begin: repeated((request, how) => scope.logs.beginRestore(request, how)),
     addRecords: repeated((request, how) => scope.logs.restoreRecords(request, how)),

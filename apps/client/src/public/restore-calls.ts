@@ -1,7 +1,11 @@
 import type { groupsV1, logsV1 } from '@commitlog/api/client';
 
-/** @internal */
-export type RestoreCall<Request, Response> = (request: Request, signal?: AbortSignal) => Promise<Response>;
+/** @param partitions the number of partitions that the call works on. Each adds time. @internal */
+export type RestoreCall<Request, Response> = (
+  request: Request,
+  signal?: AbortSignal,
+  partitions?: number,
+) => Promise<Response>;
 
 /** The calls that fill a log from a backup. Each is repeated until a server answers. @internal */
 export interface RestoreCalls {
