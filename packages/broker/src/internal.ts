@@ -4,6 +4,7 @@
  * @internal
  */
 
+export type { LogInBackup, WantedRestore } from '@commitlog/catalog';
 export {
   contentTypeOf,
   defaultSettings,

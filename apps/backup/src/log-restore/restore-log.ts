@@ -2,7 +2,7 @@ import { Buffer } from 'node:buffer';
 import { defaultLog, isLogName, logNameProblem } from '@commitlog/api';
 import type { Commitlog, Logs } from '@commitlog/client';
 import { appendTimeOf, nextOffsetOf } from '@commitlog/record';
-import { type Clock, mapAtOnce } from '@commitlog/runtime';
+import { mapAtOnce } from '@commitlog/runtime';
 import type { BackupPlace } from '../backup-place.js';
 import { BackupError } from '../errors.js';
 import type { FoundBackup, Selection } from '../restore/backup-source.js';
@@ -25,8 +25,6 @@ export interface LogRestoreOptions extends Pick<Selection, 'atMs' | 'allRecords'
   readonly onProgress?: ((progress: LogRestoreProgress) => void) | undefined;
   /** Gets what the restored log lacks, or is about to lose. */
   readonly onWarning?: ((warning: string) => void) | undefined;
-  /** Default: the system's. */
-  readonly clock?: Pick<Clock, 'wallMs'> | undefined;
 }
 
 /** The offsets count over all partitions, and include the gaps of a compacted log. */
@@ -78,7 +76,7 @@ export async function restoreLog(
   options: LogRestoreOptions,
 ): Promise<RestoredLog> {
   const { name, as: target = name, cursors = true, force = false, signal = new AbortController().signal } = options;
-  const { onProgress = () => {}, onWarning = () => {}, clock = { wallMs: Date.now } } = options;
+  const { onProgress = () => {}, onWarning = () => {} } = options;
   const calls = logs.restoreCalls;
   if (calls === undefined) throw new TypeError('client: expected one of a current @commitlog/client');
   requireTarget(target);
@@ -115,7 +113,7 @@ export async function restoreLog(
       onProgress({ doneOffsets, totalOffsets });
     };
     const onBatch = (batch: Buffer): void => {
-      if (hasWarned || clock.wallMs() - appendTimeOf(batch) <= maxAgeMs) return;
+      if (hasWarned || place.clock.wallMs() - appendTimeOf(batch) <= maxAgeMs) return;
       hasWarned = true;
       onWarning(`some records are older than the retention of "${target}", which removes them after the restore`);
     };

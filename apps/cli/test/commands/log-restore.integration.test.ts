@@ -253,9 +253,9 @@ it('keeps the setting of the archive, and warns of records that retention will r
   await run('backup backup');
   await erase(client, 'events');
   const warnings: string[] = [];
-  const clock = { wallMs: () => Date.now() + 7_200_000 };
-  const place = new DirectoryPlace(join(dir, 'backup'), world);
-  await restoreLog(place, client, { name: 'events', clock, onWarning: (warning) => warnings.push(warning) });
+  const clock = Object.create(nodeClock, { wallMs: { value: () => Date.now() + 7_200_000 } });
+  const place = new DirectoryPlace(join(dir, 'backup'), { ...world, clock });
+  await restoreLog(place, client, { name: 'events', onWarning: (warning) => warnings.push(warning) });
   expect(warnings).toEqual([expect.stringContaining('older than the retention')]);
   expect(await recordsOf(client, 'events')).toEqual(before);
   expect((await client.logs.describe('events')).archive).toEqual({ afterMs: 1000 });

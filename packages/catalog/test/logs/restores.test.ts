@@ -23,17 +23,17 @@ const partitioned: WantedRestore = {
   logs: Array.from({ length: 20 }, (_, index) => ({ ...log, partition: { index, generationEnds: [index + 1] } })),
 };
 const complete = { requireComplete: async () => {} };
-const both = it.each([
+const both = [
   ['a plain log', plain],
   ['a partitioned log', partitioned],
-]);
+] as const;
 
 async function namesIn(catalog: SystemCatalog): Promise<string[]> {
   const names = (await catalog.list({ prefix: 'orders' })).logs.map(({ name }) => name);
   return (await catalog.partitioned.find('orders')) ? [...names, 'orders'] : names;
 }
 
-both('hides %s until it is complete, and then shows it once', (_, wanted) =>
+it.each(both)('hides %s until it is complete, and then shows it once', (_, wanted) =>
   inCatalog(async (catalog) => {
     const [begun, again] = await Promise.all([catalog.restores.begin(wanted), catalog.restores.begin(wanted)]);
     expect(again).toEqual(begun);
@@ -54,7 +54,7 @@ both('hides %s until it is complete, and then shows it once', (_, wanted) =>
   }),
 );
 
-both('never gives %s the name of another one', (_, wanted) =>
+it.each(both)('never gives %s the name of another one', (_, wanted) =>
   inCatalog(async (catalog) => {
     const { id } = await catalog.restores.begin(wanted);
     await catalog.create('orders', {});
@@ -68,7 +68,7 @@ both('never gives %s the name of another one', (_, wanted) =>
   }),
 );
 
-both('keeps %s from other records, until it is purged on request', (_, wanted) =>
+it.each(both)('keeps %s from other records, until it is purged on request', (_, wanted) =>
   inCatalog(async (catalog, { store }) => {
     const { id, logs } = await catalog.restores.begin(wanted);
     const purges = new Purges({ keepDeletedMs: 0 }, { store, logger: { info() {} } as never });
@@ -139,7 +139,7 @@ it('lets a hidden log upload to its archive, but not remove records', () =>
     expect([retentionOf(events), compactionOf(table)]).toEqual([{}, undefined]);
   }));
 
-both('notices when another caller finishes %s between two reads', async (_, wanted) => {
+it.each(both)('notices when another caller finishes %s between two reads', async (_, wanted) => {
   for (const call of ['begin', 'finish'] as const) {
     for (const key of ['names/orders', 'deleted/orders', 'partitioned/deleted/orders']) {
       await inCatalog(async (catalog, system) => {
@@ -155,14 +155,15 @@ both('notices when another caller finishes %s between two reads', async (_, want
           version: { value: undefined },
         });
         const { restores } = system.catalogOn(store, {});
-        if (call === 'finish') await restores.finish(named, complete);
-        else await expect(restores.begin(wanted)).rejects.toThrow('never replaces');
+        const done = call === 'finish' ? restores.finish(named, complete) : restores.begin(wanted);
+        const outcome = await done.then(() => 'done', String);
+        expect(outcome).toContain(call === 'finish' ? 'done' : 'never replaces');
       });
     }
   }
 });
 
-both('needs force for %s whose former log is not sealed, also in the dry run', (_, wanted) =>
+it.each(both)('needs force for %s whose former log is not sealed, also in the dry run', (_, wanted) =>
   inCatalog(async ({ restores }, { store }) => {
     const key = sealKey(wanted.partitioned ? 'orders/19' : 'orders');
     await store.transact({ do: [putSeal({ key, log: 'former', revision: 1 })] });
@@ -186,7 +187,7 @@ it('removes the ends of its epochs with a log', () =>
     expect((await store.range({ prefix: 'epoch-ends/' })).entries.map(({ key }) => key)).toEqual([keys[1]]);
   }));
 
-both('warns after an hour that %s is not finished, until it is purged', (_, wanted) =>
+it.each(both)('warns after an hour that %s is not finished, until it is purged', (_, wanted) =>
   inCatalog(async (catalog, { clock }) => {
     const { id, logs } = await catalog.restores.begin(wanted);
     const unfinished = new UnfinishedRestores();
