@@ -345,6 +345,10 @@ it('takes an earlier point, and continues with its point after a later backup', 
   await run('backup backup');
   const rangeOf = async (line: string) =>
     lastLine((await run(`log restore orders --from backup --json ${line}`)).out).logs;
+  // An age leads to another point when the command is repeated later.
+  const { err } = await run(`log restore orders --from backup --as begun --at ${new Date().toISOString()}`);
+  const begunAt = /continue it with --at (\S+Z)/.exec(err)?.[1];
+  expect(await rangeOf(`--as same --at ${begunAt}`)).toMatchObject([{ firstOffset: 1, endOffset: 6 }]);
   expect(await run('log restore orders --from backup --as begun')).toMatchObject({
     out: expect.stringContaining('offsets 1 to 5'),
     err: expect.stringContaining('continues with its restore point'),

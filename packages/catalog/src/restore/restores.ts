@@ -266,8 +266,13 @@ function invalid(field: string, expected: string): CatalogError {
   return new CatalogError('invalid', `${field}: expected ${expected}`, { field });
 }
 
-function otherRestore(log: Pick<CatalogLog, 'name' | 'id'>): CatalogError {
-  const message = `a restore of other records into "${log.name}" is not finished: run that command again, or erase its records with ${purgeCommand(log)}`;
+function otherRestore(log: CatalogLog | PartitionedLog): CatalogError {
+  const pointMs = log.restore?.pointMs;
+  const remedy =
+    pointMs === undefined
+      ? 'run that command again'
+      : `continue it with --at ${new Date(pointMs).toISOString()} and the same backup`;
+  const message = `a restore of other records into "${log.name}" is not finished: ${remedy}, or erase its records with ${purgeCommand(log)}`;
   return new CatalogError('exists', message);
 }
 
