@@ -43,6 +43,8 @@ export interface BackedUpGroup {
   readonly subscriptions?: readonly GroupSubscription[];
   /** The next offset to process in each log, by the id of the log. */
   readonly cursors: Readonly<Record<string, number>>;
+  /** The true cursors, where the run has held `cursors` back because another log has failed. */
+  readonly laterCursors?: Readonly<Record<string, number>>;
   /**
    * The epoch of each cursor's last reset. With it, a restore moves the cursor to the last result
    * of `transform`. Earlier releases did not store it.

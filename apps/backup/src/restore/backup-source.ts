@@ -134,8 +134,13 @@ async function partsWith(names: readonly string[], points: readonly Point[], war
     }
     const logs = all.map(({ log }) => log);
     const ids = new Set([...selectedIds(logs, found)].filter((id) => !taken.has(id)));
-    const groups = contents.groups.map((group) => groupOf(group, ids));
-    parts.push({ point, contents, entries: all.filter(({ log }) => ids.has(log.id)), groups: readersOf(groups, ids) });
+    const entries = all.filter(({ log }) => ids.has(log.id));
+    // Only a log that lacks records can lack the results of a group.
+    const isWhole = entries.every(({ entry }) => !entry.isOutdated);
+    const groups = contents.groups.map(({ cursors, ...group }) =>
+      groupOf({ ...group, cursors: isWhole ? { ...cursors, ...group.laterCursors } : cursors }, ids),
+    );
+    parts.push({ point, contents, entries, groups: readersOf(groups, ids) });
     for (const id of ids) taken.add(id);
     wanted = wanted.filter((name) => !found.includes(name));
     if (point !== points[0])

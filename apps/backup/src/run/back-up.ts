@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import type { Commitlog } from '@commitlog/client';
 import { untilAborted } from '@commitlog/runtime';
 import type { BackupChange, BackupPlace } from '../backup-place.js';
@@ -42,8 +43,10 @@ export async function backUp(
   client: Commitlog,
   options: BackupOptions = {},
 ): Promise<BackupResult> {
-  const { keepWithinMs, repairs = false, signal = new AbortController().signal } = options;
-  const { onProgress = () => {}, onWarning = () => {} } = options;
+  const { keepWithinMs, repairs = false, onProgress = () => {}, onWarning = () => {} } = options;
+  // Each log that is being read listens to it, and Node.js warns of more than ten listeners.
+  const signal = AbortSignal.any(options.signal ? [options.signal] : []);
+  setMaxListeners(0, signal);
   if (keepWithinMs !== undefined && !(keepWithinMs > 0)) {
     throw new BackupError('usage', `keepWithinMs: expected a positive number, found ${keepWithinMs}`);
   }

@@ -1,4 +1,4 @@
-import { ApiError, partitionName } from '@commitlog/api';
+import { ApiError } from '@commitlog/api';
 import type { Commitlog, CommitlogError, LogDescription } from '@commitlog/client';
 import { untilAborted } from '@commitlog/runtime';
 import { requireDistinct, unreadableText } from '../backup-check.js';
@@ -14,13 +14,15 @@ import { withEarlierCopies } from '../earlier-copies.js';
 import { BackupError, type ExpectedError } from '../errors.js';
 import { BackupRun, type Outcome } from './backup-run.js';
 import {
-  checkCluster,
-  earlierEntries,
-  entryIds,
-  requireOwnBackup,
+  completeLogs,
+  groupsOf,
   withCursorIds,
-  withSourceIds,
-} from './log-identity.js';
+  withDeniedCursors,
+  withEarlierCursors,
+  withoutLostDeadLetters,
+  withWriters,
+} from './group-cursors.js';
+import { checkCluster, earlierEntries, entryIds, requireOwnBackup, withSourceIds } from './log-identity.js';
 import { settingsOf, type UpdatedLog } from './log-update.js';
 import { type KeptPoint, type PointOptions, publishPoint } from './new-point.js';
 import { gapsOf, type Removals, removalWarnings, vanishedOf } from './removals.js';
@@ -112,7 +114,9 @@ export async function updateBackup(
   const partitioned = hasPartitions
     ? (await answerTo(partitionedLogsOf(client))).filter(({ name }) => isWanted(name))
     : undefined;
-  const { contents, failures, known } = await answerTo(entriesAfter(run.outcomes, { before, entries }, client));
+  const { contents, failures, known, deniedIds } = await answerTo(
+    entriesAfter(run.outcomes, { before, entries }, client),
+  );
   if (contents.length + failures.length === 0) {
     throw new ApiError(
       'PERMISSION_DENIED',
@@ -124,11 +128,12 @@ export async function updateBackup(
   const withIds = (group: BackedUpGroup): BackedUpGroup => withCursorIds(group, idOf);
   const outcomes = [...run.outcomes.values()];
   const current = withoutLostDeadLetters(groups, outcomes).map(withIds);
+  const earlier = before.groups.map(withIds);
   const saved =
     failures.length === 0
       ? current
-      : withEarlierCursors(current, before.groups.map(withIds), completeLogs(outcomes, contents), partitioned);
-  const kept = deniedGroups.map(({ earlier }) => withIds(earlier));
+      : withEarlierCursors(current, earlier, completeLogs(outcomes, contents), partitioned);
+  const kept = deniedGroups.map((denied) => withIds(denied.earlier));
   const hidden = only === undefined ? await answerTo(hiddenOf(client)) : { logs: false, groups: false };
   const hasFailures = failures.length + deniedGroups.length > 0 || contents.some(({ unreadable }) => unreadable);
   const isIncomplete = hasFailures || hidden.logs || hidden.groups;
@@ -137,7 +142,7 @@ export async function updateBackup(
     isIncomplete: isIncomplete || undefined,
     clusterId: clusterId ?? before.clusterId,
     logs: await withEarlierCopies(withSourceIds(contents, before.logs, idOf), before, place),
-    groups: [...saved, ...kept],
+    groups: [...withDeniedCursors(saved, earlier, deniedIds), ...kept],
     partitioned,
     only,
   };
@@ -198,12 +203,21 @@ async function openContents(
   return contents;
 }
 
-/** The list of logs after a run, its failures, and the ids of all logs that it has seen. */
+interface Entries {
+  /** The list of logs after a run. */
+  readonly contents: readonly BackedUpLog[];
+  readonly failures: readonly Failure[];
+  /** The ids of all logs that the run has seen. */
+  readonly known: ReadonlySet<string>;
+  /** The ids of the logs that stay in the list although the client may no longer read them. */
+  readonly deniedIds: ReadonlySet<string>;
+}
+
 async function entriesAfter(
   outcomes: ReadonlyMap<string, Outcome>,
   { before, entries }: { readonly before: BackupContents; readonly entries: ReadonlyMap<string, BackedUpLog> },
   client: Commitlog,
-): Promise<{ readonly contents: BackedUpLog[]; readonly failures: Failure[]; readonly known: ReadonlySet<string> }> {
+): Promise<Entries> {
   const contents: BackedUpLog[] = [];
   const failures: Failure[] = [];
   /** The logs that this run does not find, by id, with their entries in the last run. */
@@ -221,7 +235,8 @@ async function entriesAfter(
     else fail(log, entries.get(log.id), error);
   }
   // A missing log was deleted, unless a second list has its id.
-  const renamed = missing.size === 0 ? [] : (await logsOf(client)).filter(({ id }) => missing.has(id));
+  const second = missing.size === 0 ? [] : await logsOf(client);
+  const renamed = second.filter(({ id }) => missing.has(id));
   for (const log of renamed) {
     const message = 'it was renamed or undeleted during this run: run the command again';
     fail(log, missing.get(log.id), new ApiError('LOG_NOT_FOUND', message));
@@ -229,12 +244,23 @@ async function entriesAfter(
   const listed = [...Array.from(outcomes.values(), ({ log }) => log), ...renamed];
   const known = new Set(listed.map(({ id }) => id));
   const unlisted = before.logs.filter(({ id }) => !known.has(id));
-  for (const denied of await deniedOf(unlisted, listed, (log) => tryToRead(log, client))) {
-    contents.push({ ...denied.earlier, isOutdated: true });
-    failures.push(denied);
-    known.add(denied.earlier.id);
+  const denied = await deniedOf(unlisted, listed, (log) => tryToRead(log, client));
+  for (const each of denied) {
+    contents.push({ ...each.earlier, isOutdated: true });
+    failures.push(each);
+    known.add(each.earlier.id);
   }
-  return { contents, failures, known };
+  const deniedIds = new Set(denied.map(({ earlier }) => earlier.id));
+  // A partitioned log that was deleted during the run leaves as a whole. Otherwise a restore would
+  // prefer the partitions that were copied in time to the last point, which has all of them.
+  const deleted = new Set([...missing.values()].flatMap((old) => old?.partition?.id ?? []));
+  for (const { partition } of [...second, ...denied.map(({ earlier }) => earlier)]) deleted.delete(partition?.id ?? '');
+  return {
+    contents: contents.filter(({ partition }) => !deleted.has(partition?.id ?? '')),
+    failures,
+    known,
+    deniedIds,
+  };
 }
 
 /** The logs of a second list that have kept their names, or whose ids and names are both new. */
@@ -246,28 +272,6 @@ function withoutRenamed(
   const names = new Map(first.map(({ id, name }) => [id, name]));
   const taken = new Set([...first, ...before].flatMap(({ id, name }) => [id, name]));
   return second.filter(({ id, name }) => names.get(id) === name || !(taken.has(id) || taken.has(name)));
-}
-
-/** Adds transforms that began during the run. A restore takes their cursors from their results. */
-function withWriters(known: readonly BackedUpGroup[], writers: readonly BackedUpGroup[]): readonly BackedUpGroup[] {
-  const groups = new Map(known.map((group) => [group.name, group]));
-  for (const { name, createTimeMs, outputs } of writers) {
-    const group: BackedUpGroup = groups.get(name) ?? { name, createTimeMs, cursors: {} };
-    groups.set(name, { ...group, outputs: { ...outputs, ...group.outputs } });
-  }
-  return [...groups.values()];
-}
-
-/** Keeps a restore from moving a cursor past records whose dead letters were not copied. */
-function withoutLostDeadLetters(
-  groups: readonly BackedUpGroup[],
-  outcomes: readonly Outcome[],
-): readonly BackedUpGroup[] {
-  const lost = outcomes.filter(({ error, log }) => error !== undefined && log.deadLettersOf !== undefined);
-  const inputs = new Set(lost.flatMap(({ log }) => [log.deadLettersOf, log.id]));
-  return groups.map(({ resetEpochs = {}, ...group }) => {
-    return { ...group, resetEpochs: Object.fromEntries(Object.entries(resetEpochs).filter(([id]) => !inputs.has(id))) };
-  });
 }
 
 /**
@@ -317,44 +321,6 @@ async function tryToRead({ name, id }: BackedUpLog, client: Commitlog): Promise<
   }
 }
 
-/**
- * A log that was not copied may have results or dead letters of a group. After a restore, the group
- * must process their records again. A transform whose own logs are complete keeps its cursor.
- */
-function withEarlierCursors(
-  groups: readonly BackedUpGroup[],
-  earlier: readonly BackedUpGroup[],
-  complete: readonly BackedUpLog[],
-  partitioned: readonly LogDescription[] = [],
-): BackedUpGroup[] {
-  const cursorsOf = new Map(earlier.map(({ name, cursors }) => [name, cursors]));
-  const ids = new Set(complete.map(({ id }) => id));
-  const names = new Set(complete.map(({ name }) => name));
-  for (const { name, partitions: length = 0 } of partitioned) {
-    if (Array.from({ length }, (_, index) => partitionName(name, index)).every((each) => names.has(each)))
-      names.add(name);
-  }
-  return groups.map((group) => {
-    const before = cursorsOf.get(group.name);
-    const cursors = Object.entries(group.cursors).map(([log, cursor]) => {
-      const isComplete = ids.has(log) && names.has(group.outputs?.[log] ?? '');
-      return [log, isComplete ? cursor : Math.min(cursor, before?.[log] ?? 0)];
-    });
-    const kept = Object.fromEntries(cursors);
-    // Metadata belongs to the offset that it was committed with.
-    const metadata = Object.entries(group.metadata ?? {}).filter(([log]) => kept[log] === group.cursors[log]);
-    return { ...group, cursors: kept, ...(group.metadata && { metadata: Object.fromEntries(metadata) }) };
-  });
-}
-
-/** The logs that a run has copied to their ends, together with their dead letters. */
-function completeLogs(outcomes: readonly Outcome[], contents: readonly BackedUpLog[]): readonly BackedUpLog[] {
-  const copied = new Set(outcomes.filter(({ error }) => error === undefined).map(({ log }) => log.id));
-  const failed = [...outcomes.map(({ log }) => log), ...contents].filter(({ id }) => !copied.has(id));
-  const withoutDeadLetters = new Set(failed.map(({ deadLettersOf }) => deadLettersOf));
-  return contents.filter(({ id }) => copied.has(id) && !withoutDeadLetters.has(id));
-}
-
 /** `default` first. */
 async function logsOf(client: Commitlog): Promise<readonly LogDescription[]> {
   // By id, because a log that is renamed between two pages of the list is on both.
@@ -383,57 +349,5 @@ async function hiddenOf({ logs, groups }: Commitlog): Promise<ClusterUpdate['hid
 async function partitionedLogsOf({ logs }: Commitlog): Promise<readonly LogDescription[]> {
   const found: LogDescription[] = [];
   for await (const log of logs.list({ partitioned: true })) found.push(log);
-  return found;
-}
-
-async function groupsOf({ groups }: Commitlog, only?: ReadonlySet<string>): Promise<readonly BackedUpGroup[]> {
-  const found: BackedUpGroup[] = [];
-  try {
-    for await (const { name, createTimeMs } of groups.list()) {
-      if (only?.has(name) === false) continue;
-      const described = await groups.describe(name, { lag: false }).catch((error: CommitlogError) => {
-        // It was deleted a moment ago.
-        if (error.code === 'GROUP_NOT_FOUND') return { logs: [] };
-        throw error;
-      });
-      const cursors = Object.fromEntries(described.logs.map(({ logId, cursor }) => [logId, cursor]));
-      const epochs = described.logs.flatMap(({ logId, resetEpoch }) =>
-        resetEpoch === undefined ? [] : [[logId, resetEpoch]],
-      );
-      const outputs = described.logs.flatMap(({ logId, outputLog }) =>
-        outputLog === undefined ? [] : [[logId, outputLog]],
-      );
-      const replays = described.logs.flatMap(({ logId, takesReplays }) => (takesReplays ? [[logId, true]] : []));
-      const ends = described.logs.flatMap(({ replayEnds = {} }) => Object.entries(replayEnds));
-      const repeats = described.logs.flatMap(({ logId, isRepeating }) => (isRepeating ? [[logId, true]] : []));
-      const superseded = described.logs.flatMap(({ supersededLetters = {} }) => Object.entries(supersededLetters));
-      const restored = described.logs.flatMap(({ logId, restoredResults, restoredShares }) => {
-        const shares = restoredShares?.map(({ partition, count, nextOffset }) => [
-          count === undefined ? partition : `${partition}/${count}`,
-          nextOffset,
-        ]);
-        return restoredResults === undefined ? [] : [[logId, shares ? Object.fromEntries(shares) : restoredResults]];
-      });
-      const metadata = described.logs.flatMap((log) => (log.metadata === undefined ? [] : [[log.logId, log.metadata]]));
-      found.push({
-        name,
-        createTimeMs,
-        ...('subscriptions' in described && { subscriptions: described.subscriptions }),
-        cursors,
-        resetEpochs: Object.fromEntries(epochs),
-        outputs: Object.fromEntries(outputs),
-        ...(replays.length > 0 && { takesReplays: Object.fromEntries(replays) }),
-        ...(ends.length > 0 && { replayEnds: Object.fromEntries(ends) }),
-        ...(repeats.length > 0 && { repeats: Object.fromEntries(repeats) }),
-        ...(superseded.length > 0 && { supersededLetters: Object.fromEntries(superseded) }),
-        ...(restored.length > 0 && { restoredResults: Object.fromEntries(restored) }),
-        ...(metadata.length > 0 && { metadata: Object.fromEntries(metadata) }),
-        ...('expires' in described && { expires: described.expires }),
-      });
-    }
-  } catch (error) {
-    // A cluster of an earlier release has no groups.
-    if ((error as CommitlogError).code !== 'UNSUPPORTED') throw error;
-  }
   return found;
 }

@@ -1,6 +1,6 @@
 import { isRehearsalId } from '@commitlog/api';
 import type { Commitlog, LogDescription } from '@commitlog/client';
-import type { BackedUpGroup, BackedUpLog, BackupContents } from '../backup-contents.js';
+import type { BackedUpLog, BackupContents } from '../backup-contents.js';
 import { BrokenOff } from './backup-log.js';
 
 /**
@@ -113,22 +113,4 @@ export function withSourceIds(
     ...(fork && { fork: earlierForks.has(log.id) ? { ...fork, source: idOf(fork.source) } : fork }),
     ...(deadLettersOf !== undefined && { deadLettersOf: idOf(deadLettersOf) }),
   }));
-}
-
-/** Makes the cursors of a group refer to the entries of their logs. */
-export function withCursorIds(group: BackedUpGroup, idOf: (id: string) => string): BackedUpGroup {
-  const withIds = <T>(byLog: Readonly<Record<string, T>> = {}): Record<string, T> =>
-    Object.fromEntries(Object.entries(byLog).map(([id, value]) => [idOf(id), value]));
-  return {
-    ...group,
-    cursors: withIds(group.cursors),
-    resetEpochs: withIds(group.resetEpochs),
-    outputs: withIds(group.outputs),
-    ...(group.takesReplays && { takesReplays: withIds(group.takesReplays) }),
-    ...(group.replayEnds && { replayEnds: withIds(group.replayEnds) }),
-    ...(group.repeats && { repeats: withIds(group.repeats) }),
-    ...(group.supersededLetters && { supersededLetters: withIds(group.supersededLetters) }),
-    ...(group.restoredResults && { restoredResults: withIds(group.restoredResults) }),
-    ...(group.metadata && { metadata: withIds(group.metadata) }),
-  };
 }

@@ -1,0 +1,172 @@
+import { partitionName } from '@commitlog/api';
+import type { Commitlog, CommitlogError, LogDescription } from '@commitlog/client';
+import type { BackedUpGroup, BackedUpLog } from '../backup-contents.js';
+import type { Outcome } from './backup-run.js';
+
+/* The consumer groups of a restore point, whose cursors must fit the records that it has. */
+
+/** The fields of a group that have one value for each log, by its id. */
+const perLogFields = [
+  'cursors',
+  'laterCursors',
+  'resetEpochs',
+  'outputs',
+  'takesReplays',
+  'replayEnds',
+  'repeats',
+  'supersededLetters',
+  'restoredResults',
+  'metadata',
+] as const satisfies readonly (keyof BackedUpGroup)[];
+
+/** @param only the names of the wanted groups. Default: all */
+export async function groupsOf({ groups }: Commitlog, only?: ReadonlySet<string>): Promise<readonly BackedUpGroup[]> {
+  const found: BackedUpGroup[] = [];
+  try {
+    for await (const { name, createTimeMs } of groups.list()) {
+      if (only?.has(name) === false) continue;
+      const described = await groups.describe(name, { lag: false }).catch((error: CommitlogError) => {
+        // It was deleted a moment ago.
+        if (error.code === 'GROUP_NOT_FOUND') return { logs: [] };
+        throw error;
+      });
+      const cursors = Object.fromEntries(described.logs.map(({ logId, cursor }) => [logId, cursor]));
+      const epochs = described.logs.flatMap(({ logId, resetEpoch }) =>
+        resetEpoch === undefined ? [] : [[logId, resetEpoch]],
+      );
+      const outputs = described.logs.flatMap(({ logId, outputLog }) =>
+        outputLog === undefined ? [] : [[logId, outputLog]],
+      );
+      const replays = described.logs.flatMap(({ logId, takesReplays }) => (takesReplays ? [[logId, true]] : []));
+      const ends = described.logs.flatMap(({ replayEnds = {} }) => Object.entries(replayEnds));
+      const repeats = described.logs.flatMap(({ logId, isRepeating }) => (isRepeating ? [[logId, true]] : []));
+      const superseded = described.logs.flatMap(({ supersededLetters = {} }) => Object.entries(supersededLetters));
+      const restored = described.logs.flatMap(({ logId, restoredResults, restoredShares }) => {
+        const shares = restoredShares?.map(({ partition, count, nextOffset }) => [
+          count === undefined ? partition : `${partition}/${count}`,
+          nextOffset,
+        ]);
+        return restoredResults === undefined ? [] : [[logId, shares ? Object.fromEntries(shares) : restoredResults]];
+      });
+      const metadata = described.logs.flatMap((log) => (log.metadata === undefined ? [] : [[log.logId, log.metadata]]));
+      found.push({
+        name,
+        createTimeMs,
+        ...('subscriptions' in described && { subscriptions: described.subscriptions }),
+        cursors,
+        resetEpochs: Object.fromEntries(epochs),
+        outputs: Object.fromEntries(outputs),
+        ...(replays.length > 0 && { takesReplays: Object.fromEntries(replays) }),
+        ...(ends.length > 0 && { replayEnds: Object.fromEntries(ends) }),
+        ...(repeats.length > 0 && { repeats: Object.fromEntries(repeats) }),
+        ...(superseded.length > 0 && { supersededLetters: Object.fromEntries(superseded) }),
+        ...(restored.length > 0 && { restoredResults: Object.fromEntries(restored) }),
+        ...(metadata.length > 0 && { metadata: Object.fromEntries(metadata) }),
+        ...('expires' in described && { expires: described.expires }),
+      });
+    }
+  } catch (error) {
+    // A cluster of an earlier release has no groups.
+    if ((error as CommitlogError).code !== 'UNSUPPORTED') throw error;
+  }
+  return found;
+}
+
+/** Adds transforms that began during the run. A restore takes their cursors from their results. */
+export function withWriters(
+  known: readonly BackedUpGroup[],
+  writers: readonly BackedUpGroup[],
+): readonly BackedUpGroup[] {
+  const groups = new Map(known.map((group) => [group.name, group]));
+  for (const { name, createTimeMs, outputs } of writers) {
+    const group: BackedUpGroup = groups.get(name) ?? { name, createTimeMs, cursors: {} };
+    groups.set(name, { ...group, outputs: { ...outputs, ...group.outputs } });
+  }
+  return [...groups.values()];
+}
+
+/** Keeps a restore from moving a cursor past records whose dead letters were not copied. */
+export function withoutLostDeadLetters(
+  groups: readonly BackedUpGroup[],
+  outcomes: readonly Outcome[],
+): readonly BackedUpGroup[] {
+  const lost = outcomes.filter(({ error, log }) => error !== undefined && log.deadLettersOf !== undefined);
+  const inputs = new Set(lost.flatMap(({ log }) => [log.deadLettersOf, log.id]));
+  return groups.map(({ resetEpochs = {}, ...group }) => {
+    return { ...group, resetEpochs: Object.fromEntries(Object.entries(resetEpochs).filter(([id]) => !inputs.has(id))) };
+  });
+}
+
+/**
+ * A log that was not copied may have results or dead letters of a group. After a restore, the group
+ * must process their records again. A transform whose own logs are complete keeps its cursor. For a
+ * restore without the missing log, the true cursors in the complete logs become `laterCursors`.
+ */
+export function withEarlierCursors(
+  groups: readonly BackedUpGroup[],
+  earlier: readonly BackedUpGroup[],
+  complete: readonly BackedUpLog[],
+  partitioned: readonly LogDescription[] = [],
+): BackedUpGroup[] {
+  const cursorsOf = new Map(earlier.map(({ name, cursors }) => [name, cursors]));
+  const ids = new Set(complete.map(({ id }) => id));
+  const names = new Set(complete.map(({ name }) => name));
+  for (const { name, partitions: length = 0 } of partitioned) {
+    if (Array.from({ length }, (_, index) => partitionName(name, index)).every((each) => names.has(each)))
+      names.add(name);
+  }
+  return groups.map((group) => {
+    const before = cursorsOf.get(group.name);
+    const cursors = Object.entries(group.cursors).map(([log, cursor]) => {
+      const isComplete = ids.has(log) && names.has(group.outputs?.[log] ?? '');
+      return [log, isComplete ? cursor : Math.min(cursor, before?.[log] ?? 0)];
+    });
+    const kept = Object.fromEntries(cursors);
+    // Metadata belongs to the offset that it was committed with.
+    const metadata = Object.entries(group.metadata ?? {}).filter(([log]) => kept[log] === group.cursors[log]);
+    const later = Object.entries(group.cursors).filter(([log, cursor]) => ids.has(log) && cursor !== kept[log]);
+    return {
+      ...group,
+      cursors: kept,
+      ...(later.length > 0 && { laterCursors: Object.fromEntries(later) }),
+      ...(group.metadata && { metadata: Object.fromEntries(metadata) }),
+    };
+  });
+}
+
+/** The logs that a run has copied to their ends, together with their dead letters. */
+export function completeLogs(outcomes: readonly Outcome[], contents: readonly BackedUpLog[]): readonly BackedUpLog[] {
+  const copied = new Set(outcomes.filter(({ error }) => error === undefined).map(({ log }) => log.id));
+  const failed = [...outcomes.map(({ log }) => log), ...contents].filter(({ id }) => !copied.has(id));
+  const withoutDeadLetters = new Set(failed.map(({ deadLettersOf }) => deadLettersOf));
+  return contents.filter(({ id }) => copied.has(id) && !withoutDeadLetters.has(id));
+}
+
+/** Makes the cursors of a group refer to the entries of their logs. */
+export function withCursorIds(group: BackedUpGroup, idOf: (id: string) => string): BackedUpGroup {
+  const fields = perLogFields.flatMap((field) => {
+    const values = Object.entries(group[field] ?? {}).map(([id, value]) => [idOf(id), value]);
+    return group[field] === undefined ? [] : [[field, Object.fromEntries(values)]];
+  });
+  return { resetEpochs: {}, outputs: {}, ...group, ...Object.fromEntries(fields) };
+}
+
+/**
+ * Adds what the groups had in the logs that the client may no longer read. The point keeps those
+ * logs, but the cluster no longer lists their cursors.
+ */
+export function withDeniedCursors(
+  groups: readonly BackedUpGroup[],
+  earlier: readonly BackedUpGroup[],
+  deniedIds: ReadonlySet<string>,
+): readonly BackedUpGroup[] {
+  const byName = new Map(earlier.map((group) => [group.name, group]));
+  return groups.map((group) => {
+    const isMissing = (id: string): boolean => deniedIds.has(id) && group.cursors[id] === undefined;
+    const fields = perLogFields.flatMap((field) => {
+      const kept = Object.entries(byName.get(group.name)?.[field] ?? {}).filter(([id]) => isMissing(id));
+      return kept.length === 0 ? [] : [[field, { ...group[field], ...Object.fromEntries(kept) }]];
+    });
+    return { ...group, ...Object.fromEntries(fields) };
+  });
+}

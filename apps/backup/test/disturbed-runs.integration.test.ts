@@ -1,0 +1,94 @@
+import { createTestCluster } from '@commitlog/agent';
+import { CommitlogError, connect } from '@commitlog/client';
+import { nodeClock, nodeFiles } from '@commitlog/runtime/node';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { DirectoryChange } from '../src/directory/directory-change.js';
+import { backUp, DirectoryPlace, restoreLog } from '../src/index.js';
+import { clusterInBackup } from '../src/restore/backup-source.js';
+import { scratch } from './scratch.js';
+
+async function started() {
+  const { dir } = await scratch();
+  const cluster = await createTestCluster({ nodes: 1 });
+  const client = await connect({ servers: cluster.addresses, insecure: true, deadlineMs: 60_000 });
+  onTestFinished(async () => {
+    vi.restoreAllMocks();
+    await client.close();
+    await cluster.stop();
+  });
+  /** Creates a log with one record, which the group has processed. */
+  const processed = async (name: string): Promise<string> => {
+    const { id } = await client.logs.create(name);
+    await client.log(name).append(Buffer.from('job'));
+    await client.groups.reset('workers', { logs: [name], to: { offset: 1 } });
+    return id;
+  };
+  const erase = async (name: string): Promise<void> => {
+    await client.logs.delete(name);
+    await client.logs.purge(name);
+  };
+  const cursorIn = async (name: string) =>
+    (await client.groups.describe('workers'))!.logs.find(({ log }) => log === name)?.cursor;
+  const place = new DirectoryPlace(dir, { files: nodeFiles, clock: nodeClock });
+  return { place, client, processed, erase, cursorIn };
+}
+
+it('restores all partitions of a log that was deleted during a run', async () => {
+  const { place, client, erase } = await started();
+  await client.logs.create('orders', { partitions: 20 });
+  await Promise.all(Array.from({ length: 20 }, (_, at) => client.log(`orders/${at}`).append(Buffer.from('tea'))));
+  const warn = vi.spyOn(process, 'emitWarning');
+  await backUp(place, client);
+  expect(warn).not.toHaveBeenCalled();
+
+  const open = Reflect.get(DirectoryChange.prototype, 'open');
+  const opened = new Set<string>();
+  let erasing: Promise<void> | undefined;
+  vi.spyOn(DirectoryChange.prototype, 'open').mockImplementation(async function (this: DirectoryChange, ...args) {
+    if (opened.add(args[0]).size > 18) erasing ??= erase('orders');
+    await erasing;
+    return await open.apply(this, args);
+  });
+  expect(await backUp(place, client)).toMatchObject({ vanished: ['orders'] });
+  expect((await restoreLog(place, client, { name: 'orders' })).logs).toHaveLength(20);
+});
+
+it('keeps the cursors in a log that the client may no longer read', async () => {
+  const { place, client, processed, erase, cursorIn } = await started();
+  await processed('orders');
+  await backUp(place, client);
+  await erase('orders');
+
+  const log = client.log.bind(client);
+  const denied = { get: () => Promise.reject(new CommitlogError('PERMISSION_DENIED', 'no rule')), close() {} };
+  const spy = vi.spyOn(client, 'log').mockImplementation((name) => (name === 'orders' ? denied : log(name)) as never);
+  for (const _ of [1, 2]) expect(await backUp(place, client)).toMatchObject({ failures: [{ name: 'orders' }] });
+  spy.mockRestore();
+
+  await restoreLog(place, client, { name: 'orders' });
+  expect(await cursorIn('orders')).toBe(1);
+});
+
+it('holds a cursor back only in a restore that includes the log that failed', async () => {
+  const { place, client, processed, erase, cursorIn } = await started();
+  await processed('results');
+  await backUp(place, client);
+  const id = await processed('orders');
+  const log = client.log.bind(client);
+  const failing = {
+    read() {
+      throw new CommitlogError('PERMISSION_DENIED', 'no rule');
+    },
+    close() {},
+  };
+  const spy = vi.spyOn(client, 'log').mockImplementation((name) => (name === 'results' ? failing : log(name)) as never);
+  expect(await backUp(place, client)).toMatchObject({ failures: [{ name: 'results' }] });
+  spy.mockRestore();
+
+  for (const logs of [undefined, ['orders', 'results']]) {
+    expect((await clusterInBackup(place, { logs })).groups[0]!.cursors.get(id)).toBe(0);
+  }
+  await erase('orders');
+  await restoreLog(place, client, { name: 'orders' });
+  expect(await cursorIn('orders')).toBe(1);
+});
