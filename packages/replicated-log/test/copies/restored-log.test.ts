@@ -59,7 +59,8 @@ test('a read right after the start begins at the first offset of a restored log'
 test('a read of an empty small log ends, although the last entry is that of an election', async () => {
   const logs = await new Logs('empty read', { carriesLogs: true }).startAll();
   const group = await logs.leading();
-  await logs.settled(group.member.read());
+  const { member } = group;
+  await logs.until('all entries are applied', () => member.appliedIndex === member.status.lastIndex);
 
   expect(await logs.settled(valuesIn(group.carried('empty')))).toEqual([]);
   await logs.stop();
