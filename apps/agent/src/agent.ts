@@ -223,8 +223,9 @@ export class Agent {
     this.#servers = servers;
     this.#closing.add('the server', () => servers.inside?.stop());
     const { join, bootstrap, 'cluster-name': clusterName } = configuration;
+    const finalizesManually = configuration['upgrade.finalize'] === 'manual';
     await joinIfNew(
-      { nodeId, clusterName, bootstrap, join: join.map(addressText) },
+      { nodeId, clusterName, bootstrap, join: join.map(addressText), finalizesManually },
       {
         ...{ ...this.#with, directory, credentials: peers.ofAnyNode, signal: this.#abort.signal },
         serve: (introduction) => servers.startInside(introduction),

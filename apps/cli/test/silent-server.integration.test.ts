@@ -91,6 +91,7 @@ describe('a signal during a request that the server never answers', () => {
     'cluster remove n2',
     'cluster transfer',
     'cluster target-voters 3',
+    'cluster finalize',
     'cluster record-limit 8MiB',
     'keyring install keyring',
     'keyring use 1',

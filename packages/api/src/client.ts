@@ -1,6 +1,6 @@
 /**
- * What a client needs: channels, the messages of `log.v1`, and errors. Everything here is also in
- * `@commitlog/api`, which has servers, too.
+ * What a client needs: channels, the messages of its services, and errors. Everything here is also
+ * in `@commitlog/api`, which has servers, too.
  *
  * @packageDocumentation
  */
@@ -8,6 +8,7 @@ export { ChannelCredentials, connectivityState, experimental, Metadata } from '@
 export { Bundler } from './bundler.js';
 export type { ApiErrorCode } from './error-table.js';
 export { ApiError } from './errors.js';
+export * as adminV1 from './generated/commitlog/admin/v1/admin.js';
 export * as rpc from './generated/google/rpc/status.js';
 export * as groupsV1 from './generated/log/v1/groups.js';
 export * as logV1 from './generated/log/v1/log.js';

@@ -17,4 +17,11 @@ export type { Frames, FramesInit } from './grpc/frames.js';
 export { type ConnectFramesInit, connectFrames } from './grpc/frames-client.js';
 export type { FramesHandler } from './grpc/frames-server.js';
 export { checkHandshake, type HandshakeSides } from './handshake.js';
-export { type Feature, type Features, featuresOf, peerProtocol, protocolNumbers } from './protocol-numbers.js';
+export {
+  type Feature,
+  type Features,
+  featuresAfter,
+  featuresOf,
+  peerProtocol,
+  protocolNumbers,
+} from './protocol-numbers.js';

@@ -2,9 +2,10 @@
  * Protocol numbers: what nodes may send each other, accept from clients and store.
  *
  * A release that does something which the release before cannot read adds its number here. A
- * cluster commits a number once all of its nodes know it
- * (packages/cluster/src/members/protocol-upgrade.ts). Until then, nodes do nothing that needs it.
- * From then on, nodes that do not know it are refused. Numbers are never reused.
+ * cluster commits a number once all of its nodes know it, or later at an operator's command
+ * (packages/cluster/src/members/protocol-upgrade.ts). Until then, nodes do nothing that needs it,
+ * because all of them may still go back. From then on, nodes that do not know it are refused.
+ * Numbers are never reused.
  */
 export const protocolNumbers = {
   first: 1,
@@ -116,6 +117,12 @@ export const peerProtocol: { readonly min: number; readonly max: number } = {
 
 /** Something that nodes may do only from a certain protocol number on. */
 export type Feature = keyof typeof protocolNumbers;
+
+/** The features that need a higher number than this one, as words such as `log restore`. */
+export function featuresAfter(protocol: number): string[] {
+  const later = Object.entries(protocolNumbers).filter(([, number]) => number > protocol);
+  return later.map(([feature]) => feature.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`));
+}
 
 /** What all nodes of a cluster understand. Ask at each use: an upgrade adds features. */
 export interface Features {

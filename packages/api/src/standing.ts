@@ -89,6 +89,8 @@ export interface StandingInit {
     | undefined;
   /** Whether `logs` is missing or outdated, although the cluster has a catalog. */
   readonly areLogsUnknown?: boolean;
+  /** Whether a higher protocol number waits for an operator. The cluster is healthy meanwhile. */
+  readonly isUpgradePending?: boolean;
 }
 
 export function standingOf(init: StandingInit): Standing {
@@ -161,6 +163,7 @@ export function standingOf(init: StandingInit): Standing {
             ...atRisk,
             ...aboutAlarms(alarms),
             ...aboutUnchecked(init),
+            ...(init.isUpgradePending ? ['The upgrade waits for `commitlog cluster finalize`.'] : []),
           ].join(' '),
   };
 }

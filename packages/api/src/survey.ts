@@ -92,6 +92,7 @@ export async function surveyCluster(
     outOfSync: [...new Set([...(logs?.outOfSync?.nodeIds ?? []), ...cutOff])],
     unconfirmed: logs?.unconfirmed ?? 0,
     unchecked,
+    isUpgradePending: cluster.pendingUpgrade !== undefined,
   });
   return { standing, alarms, answers };
 }

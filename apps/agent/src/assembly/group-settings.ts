@@ -24,6 +24,7 @@ const followerLagBytesMax = 256 * 2 ** 20;
 export function nodeSettings(configuration: Configuration, identity: Identity, dir: string): NodeSettings {
   return {
     identity,
+    finalizesManually: configuration['upgrade.finalize'] === 'manual',
     gossip: configuration,
     host: { tickMs: configuration['raft.heartbeat'] / 2, electionTimeoutMs: configuration['raft.election-timeout'] },
     log: defaultLogSettings(configuration, identity, dir),

@@ -68,6 +68,7 @@ interface Settings {
   readonly 'gossip.profile': Defaulted<'local' | 'lan' | 'wan'>;
   readonly zone: Setting<string>;
   readonly 'target-voters': Defaulted<1 | 3 | 5>;
+  readonly 'upgrade.finalize': Defaulted<'automatic' | 'manual'>;
   readonly 'voter.stable-for': Defaulted<number>;
   readonly 'voter.replace-after': Defaulted<number>;
   readonly 'raft.election-timeout': Defaulted<number>;
@@ -230,6 +231,11 @@ export const settings: Settings = {
     kind: oneOf([1, 3, 5]),
     what: 'number of voting nodes in a new cluster; `commitlog cluster target-voters` changes it later',
     default: '3',
+  },
+  'upgrade.finalize': {
+    kind: choice(['automatic', 'manual']),
+    what: 'automatic: an upgrade is final once all nodes run the new release; manual, on any node: it can be rolled back until `commitlog cluster finalize`',
+    default: 'automatic',
   },
   'voter.stable-for': {
     kind: duration(1, day),

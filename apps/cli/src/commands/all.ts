@@ -7,6 +7,7 @@ import { benchCommands } from './bench.js';
 import { certCommands } from './cert.js';
 import { clusterCommands } from './cluster.js';
 import { clusterClaimArchiveCommand } from './cluster-claim-archive.js';
+import { clusterFinalizeCommand } from './cluster-finalize.js';
 import { clusterVerifyCommand } from './cluster-verify.js';
 import { completionCommands } from './completion.js';
 import { configCommands } from './config.js';
@@ -52,6 +53,7 @@ export function addCommands(program: Command, invocation: Invocation): void {
   const cluster = clusterCommands(program, invocation);
   clusterVerifyCommand(cluster, invocation);
   clusterClaimArchiveCommand(cluster, invocation);
+  clusterFinalizeCommand(cluster, invocation);
   groupCommands(program, invocation);
   contextCommands(program, invocation);
   const log = program

@@ -258,7 +258,7 @@ async function statusOf(admin: Admin) {
   );
   const { clusterId, nodeId, leaderId, leaderAddress, targetVoters, learners, isChanging, version } = cluster;
   const [term, commitIndex] = [Number(cluster.term), Number(cluster.commitIndex)];
-  const { protocol = 1, upgradeHeldBackBy, recordBytesMax = batchBytesMaxDefault, store } = cluster;
+  const { protocol = 1, upgradeHeldBackBy, pendingUpgrade, recordBytesMax = batchBytesMaxDefault, store } = cluster;
   const { sentence, ...figures } = standing;
   const disks = disksOf(answers);
   const told = facts([
@@ -273,6 +273,7 @@ async function statusOf(admin: Admin) {
     ['change', isChanging ? 'of members, in progress' : 'none in progress'],
     ['records', `up to ${count(recordBytesMax)} bytes`],
     ['protocol', `${protocol}${heldBack(upgradeHeldBackBy)}`],
+    ...(pendingUpgrade ? pendingFacts(pendingUpgrade) : []),
     ['seen by', `${nodeId}, version ${version}`],
   ]);
   const paint: Paint = standing.isWell ? 'green' : standing.mayBeLost < 0 ? 'red' : 'yellow';
@@ -291,6 +292,7 @@ async function statusOf(admin: Admin) {
     recordBytesMax,
     protocol,
     upgradeHeldBackBy,
+    pendingUpgrade: pendingUpgrade ?? null,
     store: store ?? null,
     logs: logs ?? null,
     alarms,
@@ -314,6 +316,14 @@ function atRisk({
 
 function heldBack(nodes: readonly string[]): string {
   return nodes.length === 0 ? '' : `; older release or no answer: ${nodes.join(', ')}`;
+}
+
+function pendingFacts({ protocol, manualNodeIds, features }: adminV1.PendingUpgrade): [string, string][] {
+  const others = features.length - namesMax;
+  return [
+    ['upgrade', `to protocol ${protocol}; upgrade.finalize is manual on ${manualNodeIds.join(', ')}`],
+    ['waiting', `${features.slice(0, namesMax).join(', ')}${others > 0 ? ` and ${count(others)} more` : ''}`],
+  ];
 }
 
 function named(nodes: readonly { readonly nodeId: string }[]): string {

@@ -339,6 +339,14 @@ export class LogHandle<T> implements Commitlog<T> {
     return new GroupsClient(this.#scope);
   }
 
+  async finalizeUpgrade(): Promise<{ readonly protocol: number }> {
+    const scope = this.#scope;
+    // Servers take turns, so the call is repeated until it reaches the leader.
+    const options = { feature: 'finalize an upgrade' };
+    const { protocol } = await askAnyServer(scope, (how) => scope.connections.admin.finalizeUpgrade({}, how), options);
+    return { protocol };
+  }
+
   close(): Promise<void> {
     return this.#scope.close();
   }

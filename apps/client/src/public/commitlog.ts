@@ -206,6 +206,16 @@ export interface Commitlog<T = Uint8Array> {
   readonly groups: Groups;
 
   /**
+   * Finishes an upgrade of a cluster with `upgrade.finalize: manual`, as `commitlog cluster
+   * finalize` does. No node can go back to the earlier release afterwards. Needs `admin`, and can
+   * be repeated.
+   *
+   * @returns the protocol number that the cluster uses from now on
+   * @throws CommitlogError `UNSUPPORTED` while a node runs an older release, or does not answer
+   */
+  finalizeUpgrade(): Promise<{ readonly protocol: number }>;
+
+  /**
    * Closes all consumers, waits for open appends, ends reads with `CLOSED`, and disconnects. Takes
    * at most `deadlineMs`, and as long again for consumers, and for deletions in a partitioned log.
    * Never throws. A second call waits for the first.

@@ -136,6 +136,7 @@ export class Gossip {
           ...(externalAddress !== undefined && { [tagNames.external]: externalAddress }),
           ...storageTags(this.#identity),
           [tagNames.protocol]: `${peerProtocol.max}`,
+          ...(this.#with.self.finalizesManually && { [tagNames.manual]: true }),
           // Present from the start, so that a change cannot exceed the size limit of the tags.
           [tagNames.full]: false,
         },

@@ -13,6 +13,8 @@ export interface Newcomer {
   readonly bootstrap: boolean;
   /** Nodes of the cluster, each `host:port`. May include this node. */
   readonly join: readonly string[];
+  /** Whether only an operator may raise the protocol number. Default: false. */
+  readonly finalizesManually?: boolean;
 }
 
 /** The nodes to ask, without this one. */
@@ -37,14 +39,14 @@ export function introduce(
   newcomer: Newcomer,
   { identity }: Pick<DataDirectory, 'identity'>,
 ): membershipV1.IdentifyResponse {
-  const { nodeId, storageId, advertised: address, bootstrap: mayCreateCluster } = newcomer;
+  const { nodeId, storageId, advertised: address, bootstrap: mayCreateCluster, finalizesManually } = newcomer;
   if (identity === undefined && createsAtOnce(newcomer)) {
     throw new ApiError('UNAVAILABLE', `node "${nodeId}" is creating a cluster: try again`);
   }
   const self =
     identity === undefined
       ? handshakeOf({ clusterId: '', nodeId, storageId })
-      : memberHandshake(identity, () => identity.protocol);
+      : memberHandshake({ ...identity, finalizesManually }, () => identity.protocol);
   checkHandshake(theirs, { self, principal, mayBeNew: true });
   return { handshake: self, ...(identity === undefined && { address, mayCreateCluster }) };
 }

@@ -1,12 +1,15 @@
-import { peerProtocol, type peerV1 } from '@commitlog/api/peer';
+import { ApiError, type adminV1 } from '@commitlog/api';
+import { featuresAfter, peerProtocol, type peerV1 } from '@commitlog/api/peer';
 import type { Member as GossipMember } from '@commitlog/membership';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
 import type { Logger, Wakeup } from '@commitlog/runtime';
 import type { DataDirectory } from '../identity/data-directory.js';
 import { type ClusterState, decodeClusterState, encodeClusterState } from './cluster-state.js';
-import { protocolHintOf, type Roster } from './roster.js';
+import { protocolHintOf, type Roster, tagNames } from './roster.js';
 
 export interface ProtocolUpgradeComponents {
+  /** This node's handshake. */
+  readonly self: peerV1.Handshake;
   readonly log: Pick<ReplicatedLog, 'member' | 'metadata' | 'changeMetadata'>;
   readonly directory: Pick<DataDirectory, 'identity' | 'change'>;
   /** The ids of all nodes that are members, or that gossip knows and has not seen leaving. */
@@ -22,12 +25,18 @@ export interface ProtocolUpgradeComponents {
   readonly logger: Logger;
 }
 
+/** The handshake of each node that was not removed; `undefined` if it has not answered. */
+type Proofs = ReadonlyMap<string, peerV1.Handshake | undefined>;
+
 const everyMs = 1000;
 
 /**
  * Moves the cluster to a higher protocol number. The leader commits a number once every node that
  * was not removed has proved in a handshake that it knows it. Every node then notes the number in
  * its data directory.
+ *
+ * If a handshake asks for it, the leader waits for {@link finalize}. That needs no stored state: a
+ * node that is down proves nothing, so it holds the number back as well.
  */
 export class ProtocolUpgrade {
   readonly #with: ProtocolUpgradeComponents;
@@ -59,6 +68,34 @@ export class ProtocolUpgrade {
     });
   }
 
+  /** What waits for {@link finalize}, according to gossip. */
+  get pending(): adminV1.PendingUpgrade | undefined {
+    const state = decodeClusterState(this.#with.log.metadata);
+    if (state === undefined || state.protocol >= peerProtocol.max) return undefined;
+    const manualNodeIds = this.#nodes(state).filter((node) => this.#with.gossipOf(node)?.tags[tagNames.manual]);
+    if (manualNodeIds.length === 0) return undefined;
+    return { protocol: peerProtocol.max, manualNodeIds, features: featuresAfter(state.protocol) };
+  }
+
+  /**
+   * Commits the number of the newest release that a node runs. Only the leader can.
+   *
+   * @throws ApiError `FAILED_PRECONDITION` unless every node proves that number; `ABORTED` if a
+   * node joins meanwhile; ReplicatedLogError as `changeMetadata` does
+   */
+  async finalize(): Promise<adminV1.FinalizeUpgradeResponse> {
+    const state = decodeClusterState(this.#with.log.metadata);
+    if (state === undefined) throw new ApiError('NO_LEADER', 'the cluster is being created: try again');
+    const proofs = await this.#proofsOf(state);
+    const protocol = Math.max(...numbersIn(proofs));
+    if (protocol <= state.protocol) return { protocol: state.protocol, previousProtocol: state.protocol };
+    requireKnown(protocol, proofs);
+    if (!(await this.#commit(protocol, proofs))) {
+      throw new ApiError('ABORTED', 'a node has joined during the call, so the upgrade is not final yet: try again');
+    }
+    return { protocol, previousProtocol: state.protocol };
+  }
+
   async #run(): Promise<void> {
     const { wakeup, logger } = this.#with;
     const { signal } = this.#stopped;
@@ -81,34 +118,60 @@ export class ProtocolUpgrade {
   }
 
   async #raiseNumber(): Promise<void> {
-    const { log, logger } = this.#with;
+    const { log, gossipOf } = this.#with;
     const state = decodeClusterState(log.metadata);
     if (!log.member.isLeader || state === undefined || state.protocol >= peerProtocol.max) return;
-    const nodes = this.#nodes(state);
     // Gossip is only a hint: it avoids handshakes during an upgrade, and never leads to a commit.
-    const isHinted = nodes.every((node) => protocolHintOf(this.#with.gossipOf(node)) > state.protocol);
-    if (!isHinted) return;
-    const protocol = Math.min(...(await Promise.all(nodes.map((node) => this.#provedNumberOf(node)))));
-    if (protocol <= state.protocol || this.#stopped.signal.aborted) return;
-    await log.changeMetadata((current) => {
-      const now = decodeClusterState(current);
-      // A node that has joined since the handshakes has proved nothing.
-      if (now === undefined || this.#nodes(now).some((node) => !nodes.includes(node))) return current;
-      return encodeClusterState({ ...now, protocol: Math.max(now.protocol, protocol) });
-    });
-    logger.info({ protocol }, `every node knows protocol number ${protocol}: the cluster uses it from now on`);
+    const isHinted = this.#nodes(state).every((node) => protocolHintOf(gossipOf(node)) > state.protocol);
+    if (!isHinted || this.pending !== undefined) return;
+    const proofs = await this.#proofsOf(state);
+    const protocol = Math.min(...numbersIn(proofs));
+    const isManual = [...proofs.values()].some((proof) => proof?.finalizesManually);
+    if (protocol > state.protocol && !isManual && !this.#stopped.signal.aborted) await this.#commit(protocol, proofs);
   }
 
-  async #provedNumberOf(node: string): Promise<number> {
-    const { log, roster, prove } = this.#with;
-    if (log.member.self.startsWith(`${node}@`)) return peerProtocol.max;
+  /** @returns false if a node has joined since the handshakes, and so has proved nothing */
+  async #commit(protocol: number, proofs: Proofs): Promise<boolean> {
+    const { log, logger } = this.#with;
+    let isProved = false;
+    await log.changeMetadata((current) => {
+      const now = decodeClusterState(current);
+      isProved = now !== undefined && this.#nodes(now).every((node) => proofs.has(node));
+      return now && isProved ? encodeClusterState({ ...now, protocol: Math.max(now.protocol, protocol) }) : current;
+    });
+    if (!isProved) return false;
+    logger.info({ protocol }, `every node knows protocol number ${protocol}: the cluster uses it from now on`);
+    return true;
+  }
+
+  async #proofsOf(state: ClusterState): Promise<Proofs> {
+    const proofs = this.#nodes(state).map(async (node) => [node, await this.#proofOf(node)] as const);
+    return new Map(await Promise.all(proofs));
+  }
+
+  async #proofOf(node: string): Promise<peerV1.Handshake | undefined> {
+    const { self, roster, prove } = this.#with;
+    if (node === self.nodeId) return self;
     const address = roster.addressOf(node);
-    if (address === undefined) return 0;
-    const handshake = await prove(node, address).catch(() => undefined);
-    return handshake?.protocolMax ?? 0;
+    // The status names a node that does not answer.
+    return address === undefined ? undefined : await prove(node, address).catch(() => undefined);
   }
 
   #nodes({ removed }: ClusterState): readonly string[] {
     return this.#with.nodes().filter((node) => !removed.has(node));
   }
+}
+
+function numbersIn(proofs: Proofs): number[] {
+  return Array.from(proofs.values(), (proof) => proof?.protocolMax ?? 0);
+}
+
+function requireKnown(protocol: number, proofs: Proofs): void {
+  const obstacles = [...proofs].flatMap(([node, proof]) => {
+    if (proof === undefined) return [`${node} does not answer`];
+    return proof.protocolMax < protocol ? [`${node} runs an older release`] : [];
+  });
+  if (obstacles.length === 0) return;
+  const message = `cannot finalize the upgrade, because ${obstacles.join(' and ')}: start each node with the new release, or remove it with \`commitlog cluster remove\``;
+  throw new ApiError('FAILED_PRECONDITION', message);
 }

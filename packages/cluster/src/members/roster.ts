@@ -11,6 +11,7 @@ export const tagNames: {
   readonly external: string;
   readonly storage: string;
   readonly protocol: string;
+  readonly manual: string;
   readonly full: string;
   readonly kafka: string;
 } = {
@@ -18,6 +19,7 @@ export const tagNames: {
   external: 'ext',
   storage: 'disk',
   protocol: 'protocol',
+  manual: 'manual',
   full: 'full',
   kafka: 'kafka',
 };

@@ -77,7 +77,7 @@ type NewMembership = Pick<Identity, 'clusterId' | 'protocol' | 'state'>;
 
 /**
  * A new cluster uses the highest protocol number from the start, so nodes of older releases cannot
- * join it.
+ * join it. That includes one that finalizes upgrades manually: it has no release to go back to.
  */
 function newCluster({ random }: SettleComponents): NewMembership {
   return { clusterId: newId(random), protocol: peerProtocol.max, state: 'founding' };

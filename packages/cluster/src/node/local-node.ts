@@ -117,7 +117,7 @@ export class LocalNode<Logs extends NamedLogs> {
     });
     this.#connections = new PeerConnections({ log, transport, wakeup });
     this.upgrade = new ProtocolUpgrade({
-      ...{ log, directory, roster, wakeup, logger },
+      ...{ self, log, directory, roster, wakeup, logger },
       nodes: () => view.nodes(),
       gossipOf: (node) => gossip.member(node),
       prove: parts.prove,

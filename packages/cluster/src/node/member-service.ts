@@ -31,7 +31,7 @@ export interface MemberServiceComponents {
   readonly removals: Pick<Removals, 'removed' | 'add' | 'remove'>;
   readonly wakeup: Wakeup;
   readonly gossipKeys: GossipKeys;
-  readonly upgrade: Pick<ProtocolUpgrade, 'heldBackBy'>;
+  readonly upgrade: Pick<ProtocolUpgrade, 'heldBackBy' | 'pending' | 'finalize'>;
   readonly catchUp: { readonly isDone: boolean };
   readonly alarms: Pick<Alarms, 'current'>;
 }
@@ -76,6 +76,7 @@ export abstract class MemberService {
       version,
       protocol: state?.protocol,
       upgradeHeldBackBy: [...upgrade.heldBackBy],
+      pendingUpgrade: upgrade.pending,
       recordBytesMax: state?.recordBytesMax,
       isDiskFull: isStorageRefusing,
       isRefusingAppends: isRefusingData,
@@ -114,6 +115,10 @@ export abstract class MemberService {
   async setRecordLimit({ recordBytesMax }: adminV1.SetRecordLimitRequest): Promise<adminV1.SetRecordLimitResponse> {
     await this.asLeader(() => setRecordLimit(this.#with.log, recordBytesMax));
     return {};
+  }
+
+  finalizeUpgrade(): Promise<adminV1.FinalizeUpgradeResponse> {
+    return this.asLeader(() => this.#with.upgrade.finalize());
   }
 
   async setTargetVoters({ targetVoters }: adminV1.SetTargetVotersRequest): Promise<adminV1.SetTargetVotersResponse> {

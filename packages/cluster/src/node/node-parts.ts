@@ -33,6 +33,8 @@ import { claimSender } from './space-claims.js';
 
 export interface NodeSettings {
   readonly identity: Identity;
+  /** Whether only an operator may raise the protocol number. */
+  readonly finalizesManually: boolean;
   readonly gossip: GossipSettings;
   readonly host: ConstructorParameters<typeof RaftHost>[0];
   /** Of the log `default`. */
@@ -100,7 +102,7 @@ export async function openParts(
   settings: NodeSettings,
   components: NodeComponents & Pick<ReconcilerComponents, 'zones'>,
 ): Promise<NodeParts> {
-  const { identity } = settings;
+  const { identity, finalizesManually } = settings;
   const { clock, logger, peers, metrics, directory, quarantine, network = grpcNetwork } = components;
   const dialer = { credentials: peers.ofAnyNode, newChannel: network.newChannel };
   let opened: ReplicatedLog | undefined;
@@ -108,7 +110,7 @@ export async function openParts(
   // The log of a new member is empty at first: then its data directory knows the number.
   const protocol = (): number => Math.max(agreedProtocol(), directory.identity?.protocol ?? 1);
   const features = featuresOf(protocol);
-  const self = memberHandshake(identity, protocol);
+  const self = memberHandshake({ ...identity, finalizesManually }, protocol);
   const member = memberId(identity.nodeId, storageIdIn('default', identity));
   const wakeup = new Wakeup({ clock });
   const onNews = (): void => wakeup.ring();

@@ -6,6 +6,8 @@ export interface PeerIdentity extends StorageIds {
   /** Empty until the node belongs to a cluster. */
   readonly clusterId: string;
   readonly nodeId: string;
+  /** Whether only an operator may raise the protocol number. Default: false. */
+  readonly finalizesManually?: boolean | undefined;
 }
 
 /**
@@ -24,7 +26,7 @@ export function handshakeOf({ clusterId, nodeId, storageId }: PeerIdentity): pee
  * @param protocol returns the number that the cluster uses
  */
 export function memberHandshake(identity: PeerIdentity, protocol: () => number): peerV1.Handshake {
-  const { defaultStorageId, systemStorageId } = identity;
-  const handshake = { ...handshakeOf(identity), defaultStorageId, systemStorageId };
+  const { defaultStorageId, systemStorageId, finalizesManually } = identity;
+  const handshake = { ...handshakeOf(identity), defaultStorageId, systemStorageId, finalizesManually };
   return Object.defineProperty(handshake, 'protocolMin', { get: protocol, enumerable: true });
 }

@@ -15,6 +15,10 @@ interface FakeNode {
   hint?: number;
   /** The protocol number in the node's handshake. */
   proves?: number;
+  /** Whether the node's handshake asks for a manual upgrade. */
+  isManual?: boolean;
+  /** Whether gossip says so. Default: `isManual`. */
+  seemsManual?: boolean;
 }
 
 const newest = peerProtocol.max;
@@ -44,14 +48,15 @@ function leaderOf(peers: Record<string, FakeNode>, removed: string[] = []) {
   const prove = vi.fn<(node: string) => Promise<peerV1.Handshake>>(async (node) => {
     const { status = 'alive', proves = nodes[node]!.hint ?? 1 } = nodes[node]!;
     if (status === 'failed') throw new Error('no answer');
-    return { ...handshakeOf(node), protocolMax: proves };
+    return { ...handshakeOf(node), protocolMax: proves, finalizesManually: nodes[node]!.isManual };
   });
   const upgrade = new ProtocolUpgrade({
     ...{ log, directory, wakeup, prove },
+    self: { ...handshakeOf('n1'), protocolMax: newest, finalizesManually: nodes.n1!.isManual },
     nodes: () => Object.keys(nodes),
     gossipOf: (name: string) => {
-      const { status = 'alive', hint } = nodes[name]!;
-      return { name, status, tags: hint === undefined ? {} : { [tagNames.protocol]: `${hint}` } };
+      const { status = 'alive', hint, isManual, seemsManual = isManual } = nodes[name]!;
+      return { name, status, tags: { [tagNames.protocol]: hint, [tagNames.manual]: seemsManual } };
     },
     roster: { addressOf: () => '127.0.0.1:1' },
     logger: { debug() {}, info() {}, warn() {}, error() {} },
@@ -97,6 +102,71 @@ it('waits for a node that is down, but not for a removed one', async () => {
   const removed = leaderOf({ n2: {} }, ['n2']);
   await vi.waitFor(() => expect(removed.protocol()).toBe(newest), patience);
   removed.upgrade.stop();
+});
+
+it.each(['n1', 'n2'])('keeps the number until it is finalized, if %s is manual', async (node) => {
+  const { upgrade, prove, protocol, look } = leaderOf({
+    n2: { hint: newest },
+    [node]: { hint: newest, isManual: true },
+  });
+  await look();
+  expect(protocol()).toBe(1);
+  expect(prove).not.toHaveBeenCalled();
+  expect(upgrade.pending).toEqual({
+    protocol: newest,
+    manualNodeIds: [node],
+    features: expect.arrayContaining(['large batches', 'log restore']),
+  });
+  expect(await upgrade.finalize()).toEqual({ protocol: newest, previousProtocol: 1 });
+  expect([protocol(), upgrade.pending]).toEqual([newest, undefined]);
+  upgrade.stop();
+});
+
+it.each(['n1', 'n2'])('keeps the number if gossip has not yet heard that %s is manual', async (node) => {
+  const manual = { hint: newest, isManual: true, seemsManual: false };
+  const { upgrade, prove, protocol, look } = leaderOf({ n2: { hint: newest }, [node]: manual });
+  await look();
+  expect(prove).toHaveBeenCalled();
+  expect(protocol()).toBe(1);
+  upgrade.stop();
+});
+
+it('does not wait for an operator because of a removed node', async () => {
+  const { upgrade, protocol, look } = leaderOf({ n2: { hint: newest, isManual: true } }, ['n2']);
+  await look();
+  expect(protocol()).toBe(newest);
+  upgrade.stop();
+});
+
+it.each<[string, Record<string, FakeNode>]>([
+  ['n2 does not answer', { n2: { hint: newest, status: 'failed' } }],
+  ['n2 runs an older release', { n2: { hint: newest, proves: newest - 1 } }],
+  ['n1 runs an older release', { n2: { hint: newest + 1 } }],
+])('refuses to finalize while %s', async (reason, peers) => {
+  const { upgrade, protocol } = leaderOf({ n1: { hint: newest, isManual: true }, ...peers });
+  await expect(upgrade.finalize()).rejects.toMatchObject({
+    code: 'FAILED_PRECONDITION',
+    message: expect.stringContaining(`because ${reason}:`),
+  });
+  expect(protocol()).toBe(1);
+  upgrade.stop();
+});
+
+it('does not finalize if a node joins during the handshakes', async () => {
+  const { nodes, upgrade, protocol } = leaderOf({ n2: { hint: newest, isManual: true } });
+  const finalized = upgrade.finalize();
+  nodes.n3 = {};
+  await expect(finalized).rejects.toMatchObject({ code: 'ABORTED' });
+  expect(protocol()).toBe(1);
+  upgrade.stop();
+});
+
+it('repeats a finalization without an error, even if a node is down', async () => {
+  const { nodes, upgrade } = leaderOf({ n2: { hint: newest, isManual: true } });
+  await upgrade.finalize();
+  nodes.n2!.status = 'failed';
+  expect(await upgrade.finalize()).toEqual({ protocol: newest, previousProtocol: newest });
+  upgrade.stop();
 });
 
 it('refuses larger records until every node can store them', async () => {

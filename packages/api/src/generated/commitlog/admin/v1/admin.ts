@@ -60,7 +60,7 @@ export interface GetClusterStatusResponse {
   version: string;
   /**
    * Protocol number that the cluster uses. It rises once every node runs a release that knows the
-   * next one. Absent: 1.
+   * next one, unless it waits for FinalizeUpgrade. Absent: 1.
    */
   protocol?:
     | number
@@ -120,7 +120,11 @@ export interface GetClusterStatusResponse {
     | number
     | undefined;
   /** Whether this node has the alarms `no-link` and `out-of-sync`. Earlier releases do not. */
-  checksReplication?: boolean | undefined;
+  checksReplication?:
+    | boolean
+    | undefined;
+  /** Present while this node knows a higher protocol number, which waits for FinalizeUpgrade. */
+  pendingUpgrade?: PendingUpgrade | undefined;
 }
 
 /** {@link GetClusterStatusResponse} as it is received: with the fields that a sender may leave out. */
@@ -134,6 +138,15 @@ export interface DecodedGetClusterStatusResponse extends GetClusterStatusRespons
   isCatchingUp: boolean;
   unavailableReplicas: number;
   alarms: Alarm[];
+}
+
+export interface PendingUpgrade {
+  /** The highest protocol number that this node knows. */
+  protocol: number;
+  /** The nodes with `upgrade.finalize: manual`. */
+  manualNodeIds: string[];
+  /** What needs a higher number than the cluster uses, such as `log restore`. Only for display. */
+  features: string[];
 }
 
 export interface Alarm {
@@ -349,6 +362,16 @@ export interface SetTargetVotersRequest {
 export interface SetTargetVotersResponse {
 }
 
+export interface FinalizeUpgradeRequest {
+}
+
+export interface FinalizeUpgradeResponse {
+  /** Protocol number that the cluster uses from now on. */
+  protocol: number;
+  /** The number before the call. The same if there was nothing to finalize. */
+  previousProtocol: number;
+}
+
 export interface GetLogInfoRequest {
   /** Empty for `default`. */
   log: string;
@@ -555,6 +578,7 @@ function createBaseGetClusterStatusResponse(): DecodedGetClusterStatusResponse {
     diskFreeBytes: undefined,
     ledLogs: undefined,
     checksReplication: undefined,
+    pendingUpgrade: undefined,
   };
 }
 
@@ -643,6 +667,9 @@ export const GetClusterStatusResponse: MessageFns<GetClusterStatusResponse, Deco
     }
     if (message.checksReplication !== undefined) {
       writer.uint32(192).bool(message.checksReplication);
+    }
+    if (message.pendingUpgrade !== undefined) {
+      PendingUpgrade.encode(message.pendingUpgrade, writer.uint32(202).fork()).join();
     }
     return writer;
   },
@@ -852,6 +879,14 @@ export const GetClusterStatusResponse: MessageFns<GetClusterStatusResponse, Deco
             message.checksReplication = reader.bool();
             continue;
           }
+          case 25: {
+            if (tag !== 202) {
+              break;
+            }
+
+            message.pendingUpgrade = PendingUpgrade.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -901,6 +936,88 @@ export const GetClusterStatusResponse: MessageFns<GetClusterStatusResponse, Deco
       : undefined;
     message.ledLogs = object.ledLogs ?? undefined;
     message.checksReplication = object.checksReplication ?? undefined;
+    message.pendingUpgrade = (object.pendingUpgrade !== undefined && object.pendingUpgrade !== null)
+      ? PendingUpgrade.fromPartial(object.pendingUpgrade)
+      : undefined;
+    return message;
+  },
+};
+
+function createBasePendingUpgrade(): PendingUpgrade {
+  return { protocol: 0, manualNodeIds: [], features: [] };
+}
+
+export const PendingUpgrade: MessageFns<PendingUpgrade> = {
+  encode(message: PendingUpgrade, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.protocol !== 0) {
+      writer.uint32(8).uint32(message.protocol);
+    }
+    for (const v of message.manualNodeIds) {
+      writer.uint32(18).string(v!);
+    }
+    for (const v of message.features) {
+      writer.uint32(26).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PendingUpgrade {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePendingUpgrade();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.protocol = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.manualNodeIds.push(reader.string());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.features.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<PendingUpgrade>, I>>(base?: I): PendingUpgrade {
+    return PendingUpgrade.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<PendingUpgrade>, I>>(object: I): PendingUpgrade {
+    const message = createBasePendingUpgrade();
+    message.protocol = object.protocol ?? 0;
+    message.manualNodeIds = object.manualNodeIds?.map((e) => e) || [];
+    message.features = object.features?.map((e) => e) || [];
     return message;
   },
 };
@@ -2386,6 +2503,116 @@ export const SetTargetVotersResponse: MessageFns<SetTargetVotersResponse> = {
   },
 };
 
+function createBaseFinalizeUpgradeRequest(): FinalizeUpgradeRequest {
+  return {};
+}
+
+export const FinalizeUpgradeRequest: MessageFns<FinalizeUpgradeRequest> = {
+  encode(_: FinalizeUpgradeRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): FinalizeUpgradeRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFinalizeUpgradeRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<FinalizeUpgradeRequest>, I>>(base?: I): FinalizeUpgradeRequest {
+    return FinalizeUpgradeRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<FinalizeUpgradeRequest>, I>>(_: I): FinalizeUpgradeRequest {
+    const message = createBaseFinalizeUpgradeRequest();
+    return message;
+  },
+};
+
+function createBaseFinalizeUpgradeResponse(): FinalizeUpgradeResponse {
+  return { protocol: 0, previousProtocol: 0 };
+}
+
+export const FinalizeUpgradeResponse: MessageFns<FinalizeUpgradeResponse> = {
+  encode(message: FinalizeUpgradeResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.protocol !== 0) {
+      writer.uint32(8).uint32(message.protocol);
+    }
+    if (message.previousProtocol !== 0) {
+      writer.uint32(16).uint32(message.previousProtocol);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): FinalizeUpgradeResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFinalizeUpgradeResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.protocol = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.previousProtocol = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<FinalizeUpgradeResponse>, I>>(base?: I): FinalizeUpgradeResponse {
+    return FinalizeUpgradeResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<FinalizeUpgradeResponse>, I>>(object: I): FinalizeUpgradeResponse {
+    const message = createBaseFinalizeUpgradeResponse();
+    message.protocol = object.protocol ?? 0;
+    message.previousProtocol = object.previousProtocol ?? 0;
+    return message;
+  },
+};
+
 function createBaseGetLogInfoRequest(): GetLogInfoRequest {
   return { log: "" };
 }
@@ -3594,6 +3821,20 @@ export const AdminServiceDefinition = {
       requestType: SetTargetVotersRequest as typeof SetTargetVotersRequest,
       requestStream: false,
       responseType: SetTargetVotersResponse as typeof SetTargetVotersResponse,
+      responseStream: false,
+      options: { _unknownFields: { 407290: [new Uint8Array([5, 97, 100, 109, 105, 110]) as Uint8Array] } },
+    },
+    /**
+     * Raises the protocol number to that of the nodes' release, after which no node can go back to an
+     * earlier one. Needed with `upgrade.finalize: manual`, and can be repeated. Refused with
+     * FAILED_PRECONDITION while a node runs an older release than another, or does not answer.
+     */
+    finalizeUpgrade: {
+      isAddedLater: true,
+      name: "FinalizeUpgrade",
+      requestType: FinalizeUpgradeRequest as typeof FinalizeUpgradeRequest,
+      requestStream: false,
+      responseType: FinalizeUpgradeResponse as typeof FinalizeUpgradeResponse,
       responseStream: false,
       options: { _unknownFields: { 407290: [new Uint8Array([5, 97, 100, 109, 105, 110]) as Uint8Array] } },
     },

@@ -39,7 +39,11 @@ export interface Handshake {
     | SeenGenerations
     | undefined;
   /** The sender stops, and waits for an operator. Only in `Identify`. */
-  isQuarantined?: boolean | undefined;
+  isQuarantined?:
+    | boolean
+    | undefined;
+  /** The sender has `upgrade.finalize: manual`, so only an operator may raise the protocol number. */
+  finalizesManually?: boolean | undefined;
 }
 
 /**
@@ -81,6 +85,7 @@ function createBaseHandshake(): Handshake {
     systemStorageId: undefined,
     seen: undefined,
     isQuarantined: undefined,
+    finalizesManually: undefined,
   };
 }
 
@@ -118,6 +123,9 @@ export const Handshake: MessageFns<Handshake> = {
     }
     if (message.isQuarantined !== undefined) {
       writer.uint32(88).bool(message.isQuarantined);
+    }
+    if (message.finalizesManually !== undefined) {
+      writer.uint32(96).bool(message.finalizesManually);
     }
     return writer;
   },
@@ -223,6 +231,14 @@ export const Handshake: MessageFns<Handshake> = {
             message.isQuarantined = reader.bool();
             continue;
           }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.finalizesManually = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -253,6 +269,7 @@ export const Handshake: MessageFns<Handshake> = {
       ? SeenGenerations.fromPartial(object.seen)
       : undefined;
     message.isQuarantined = object.isQuarantined ?? undefined;
+    message.finalizesManually = object.finalizesManually ?? undefined;
     return message;
   },
 };
