@@ -72,4 +72,6 @@ export {
   partitionOf,
   partitionsMax,
 } from './partitioning.js';
+/** @internal */
+export { upgradeAdvice } from './protocol-numbers.js';
 export { fromStatus, toStatus } from './status.js';

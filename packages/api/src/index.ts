@@ -122,6 +122,8 @@ export {
   /** @deprecated Import it from `@commitlog/api/peer`. */
   raftV1,
 } from './peer.js';
+/** @internal */
+export { upgradeAdvice } from './protocol-numbers.js';
 export { isRehearsalId, rehearsalId } from './rehearsal.js';
 export {
   type Codec,

@@ -24,4 +24,5 @@ export {
   featuresOf,
   peerProtocol,
   protocolNumbers,
+  upgradeAdvice,
 } from './protocol-numbers.js';

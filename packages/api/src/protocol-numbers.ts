@@ -118,6 +118,10 @@ export const peerProtocol: { readonly min: number; readonly max: number } = {
 /** Something that nodes may do only from a certain protocol number on. */
 export type Feature = keyof typeof protocolNumbers;
 
+/** Ends the message of every error about a feature whose number the cluster does not use yet. */
+export const upgradeAdvice =
+  'upgrade the nodes that `commitlog cluster status` names, and run `commitlog cluster finalize` if the status asks for it';
+
 /** The features that need a higher number than this one, as words such as `log restore`. */
 export function featuresAfter(protocol: number): string[] {
   const later = Object.entries(protocolNumbers).filter(([, number]) => number > protocol);

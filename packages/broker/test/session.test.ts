@@ -14,12 +14,7 @@ const leading = { member: { isLeader: true }, proposeAppends() {} };
 
 it.each([
   ['a client without the permission `join`', 4, 'PERMISSION_DENIED', '"ann" may not join the consumer group "billing"'],
-  [
-    'while a node runs an older release',
-    3,
-    'FAILED_PRECONDITION',
-    'consumer groups need all nodes to run this release',
-  ],
+  ['while a node runs an older release', 3, 'FAILED_PRECONDITION', 'consumer groups need a finished upgrade'],
 ])('refuses to open a producer of a consumer group for %s', async (_whom, protocol, code, message) => {
   const mayUse = (name: string) => name !== 'billing';
   const session = brokerWith({ features: featuresOf(() => protocol) }).session({ ...caller, mayUse });
@@ -34,7 +29,7 @@ it('refuses compressed batches until all nodes know them', async () => {
     brokerWith({ features: featuresOf(() => protocol), main })
       .session(caller)
       .append({ log }, batch);
-  for (const log of ['', 'orders.dead']) await expect(appendUnder(7, log)).rejects.toThrow('need all nodes');
+  for (const log of ['', 'orders.dead']) await expect(appendUnder(7, log)).rejects.toThrow('need a finished upgrade');
   expect(await appendUnder(8, '')).toEqual({ baseOffset: 3 });
 });
 
@@ -44,7 +39,7 @@ it("refuses Kafka's producers until all nodes know them", async () => {
     brokerWith({ features: featuresOf(() => protocol), main })
       .session(caller)
       .append({ log: '' }, encodeBatch([{ value: Buffer.from('tea') }]), { registersProducer: true });
-  await expect(appendUnder(12)).rejects.toThrow('need all nodes');
+  await expect(appendUnder(12)).rejects.toThrow('need a finished upgrade');
   expect(await appendUnder(13)).toMatchObject({ registersProducer: true });
 });
 

@@ -8,7 +8,7 @@ import {
   type ServiceClient,
 } from '@commitlog/api';
 import { withAddress } from '@commitlog/broker';
-import { toStoreError } from '@commitlog/broker/internal';
+import { needsUpgrade, toStoreError } from '@commitlog/broker/internal';
 import type { Forwarding } from '@commitlog/cluster';
 import type { Group } from '@commitlog/cluster/internal';
 import type { DeadLetters, GroupCoordinator } from '@commitlog/groups';
@@ -43,12 +43,7 @@ export function groupsService(components: GroupsServiceComponents): CompleteHand
 
   /** The node that leads the system group, if known. @throws ApiError `FAILED_PRECONDITION` */
   function leadingNode(): string | undefined {
-    if (logs() === undefined) {
-      throw new ApiError(
-        'FAILED_PRECONDITION',
-        'this cluster has no consumer groups until all nodes run a release that knows them: `commitlog cluster status` names the older ones',
-      );
-    }
+    if (logs() === undefined) throw needsUpgrade('consumer groups');
     // A new node opens the group a moment after it begins to serve. Until then, others answer.
     const leader = system()?.member.leader ?? null;
     return leader === null ? undefined : nodeOf(leader);

@@ -1,4 +1,5 @@
 import { defaultLog } from '@commitlog/api';
+import { upgradeAdvice } from '@commitlog/api/peer';
 import { assignors, isClassic, memberEpochs, type Roster, withoutRevoked } from '@commitlog/groups/internal';
 import { type Handlers, KafkaError, type RequestOf, type ResponseOf } from '@commitlog/kafka';
 import type { Random } from '@commitlog/runtime';
@@ -122,7 +123,6 @@ function assignorOf({ serverAssignor }: RequestOf<'ConsumerGroupHeartbeat'>): (t
 
 /** Java and librdkafka stop after this code, and franz-go turns to the classic protocol. */
 function notUpgraded(): KafkaError {
-  const message =
-    'group.protocol=consumer needs all nodes to run this release: upgrade those that `commitlog cluster status` names, or use group.protocol=classic';
+  const message = `group.protocol=consumer needs a finished upgrade: use group.protocol=classic, or ${upgradeAdvice}`;
   return new KafkaError('UNSUPPORTED_VERSION', message);
 }

@@ -1,5 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { ApiError } from '@commitlog/api';
+import { upgradeAdvice } from '@commitlog/api/peer';
 import type { ServerTls } from '@commitlog/auth/server';
 import { AgentError } from '@commitlog/cluster';
 import { addressText } from '@commitlog/cluster/internal';
@@ -168,9 +169,7 @@ export class KafkaListener {
   /** Why this node should not tell clients about the cluster. */
   get #problem(): string | undefined {
     const { features, log, system } = this.#with.node;
-    if (!features.has('kafka')) {
-      return "Kafka's clients need all nodes to run this release: `commitlog cluster status` names the older ones";
-    }
+    if (!features.has('kafka')) return `Kafka's clients need a finished upgrade: ${upgradeAdvice}`;
     // A node that is cut off would name itself as the only broker, and keep its clients.
     const hasLeader = log.member.leader !== null || (system.opened?.member.leader ?? null) !== null;
     return this.#hasId && hasLeader ? undefined : 'this node does not reach a quorum of the cluster';

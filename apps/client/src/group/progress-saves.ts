@@ -1,14 +1,15 @@
 import { Buffer } from 'node:buffer';
-import type { groupsV1 } from '@commitlog/api/client';
 import {
   decodeProgress,
   encodeProgress,
   finishedIn,
+  type groupsV1,
   type LaneKind,
   laneHashOf,
   laneKindOf,
   type Progress,
   progressFormatOf,
+  upgradeAdvice,
 } from '@commitlog/api/client';
 import type { RecordView } from '@commitlog/record';
 import { CommitlogError } from '../errors.js';
@@ -230,7 +231,7 @@ export function mostCrowdedFirst<T>(items: Iterable<T>, of: (item: T) => { reado
 export function unsavedWarning(log: string, reason: UnsavedReason): CommitlogError {
   const effect = `only the cursor of ${log} is saved, so a handover repeats records, and the log waits ${unsavedMax} records after an unfinished one`;
   if (reason === 'earlier release') {
-    return new CommitlogError('UNSUPPORTED', `${effect}: upgrade all servers`, { retryable: true });
+    return new CommitlogError('UNSUPPORTED', `${effect}: ${upgradeAdvice}`, { retryable: true });
   }
   const advice = 'there is no room for its progress. Delete unused groups, or lower concurrency.unfinished';
   return new CommitlogError('OVERLOADED', `${effect}: ${advice}`, { retryable: true });

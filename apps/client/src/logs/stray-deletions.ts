@@ -1,4 +1,5 @@
 import { Buffer } from 'node:buffer';
+import { upgradeAdvice } from '@commitlog/api/client';
 import { hasErrorCode, TaskLimit, untilAborted } from '@commitlog/runtime';
 import { askAnyServer } from '../connection/any-server.js';
 import type { LogScope } from '../connection/log-scope.js';
@@ -150,7 +151,7 @@ export class StrayDeletions {
       if (!hasErrorCode(error, 'UNSUPPORTED', 'PERMISSION_DENIED')) throw error;
       const remedy =
         error.code === 'UNSUPPORTED'
-          ? 'upgrade all nodes'
+          ? upgradeAdvice
           : 'give this client the permissions produce and consume for all partitions';
       this.#warn(deletions, error.code, `${remedy}, and delete the key again`);
       return [];

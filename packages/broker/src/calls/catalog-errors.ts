@@ -1,4 +1,5 @@
 import { ApiError, type ApiErrorCode, defaultLog } from '@commitlog/api';
+import { upgradeAdvice } from '@commitlog/api/peer';
 import type { Catalog } from '@commitlog/catalog';
 import { CatalogError, type CatalogErrorCode } from '@commitlog/catalog';
 import { KvError, type KvErrorCode } from '@commitlog/kv';
@@ -61,6 +62,6 @@ export function toStoreError(error: unknown, what: string): unknown {
 /** @param logs `undefined` until every node knows more than one log */
 export function requireCatalog(logs: { readonly catalog: Catalog } | undefined): Catalog {
   if (logs !== undefined) return logs.catalog;
-  const message = `this cluster has only the log "${defaultLog}" until all nodes run a release that knows others: \`commitlog cluster status\` names the older ones`;
+  const message = `this cluster has only the log "${defaultLog}" until its upgrade is finished: ${upgradeAdvice}`;
   throw new ApiError('FAILED_PRECONDITION', message);
 }

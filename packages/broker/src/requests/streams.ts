@@ -10,6 +10,7 @@ import { traitsOf } from '../calls/log-traits.js';
 import type { Permissions } from '../calls/permissions.js';
 import type { LogBounds } from '../calls/read-types.js';
 import type { LogReader, LogReaderComponents } from '../reads/log-reader.js';
+import { needsUpgrade } from '../routing/errors.js';
 import type { LogRouter } from '../routing/log-router.js';
 import { isPartitioned, NameResolver } from '../routing/name-resolver.js';
 import type { Logs } from '../routing/routes.js';
@@ -213,8 +214,7 @@ export class Streams {
   get #logs(): Logs {
     const { logs, features } = this.#with;
     if (features.has('requests')) return logs()!;
-    const message = 'this cluster has no streams until all nodes run a release that knows them';
-    throw new ApiError('FAILED_PRECONDITION', message);
+    throw needsUpgrade('streams');
   }
 
   /** A fork shows the records of its source to everyone who may read the fork. */

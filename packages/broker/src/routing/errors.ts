@@ -1,4 +1,5 @@
 import { ApiError, notLeader, offsetOutOfRange } from '@commitlog/api';
+import { upgradeAdvice } from '@commitlog/api/peer';
 import { nodeOf } from '@commitlog/raft';
 import { BatchError } from '@commitlog/record';
 import { ReplicatedLogError } from '@commitlog/replicated-log';
@@ -103,7 +104,7 @@ export function withAddress<E>(error: E, addressOf: (node: string) => string | u
 
 /** The error for a feature that some node may not know yet. */
 export function needsUpgrade(feature: string): ApiError {
-  const message = `${feature} need all nodes to run this release: \`commitlog cluster status\` names the nodes that must be updated first`;
+  const message = `${feature} need a finished upgrade: ${upgradeAdvice}`;
   return new ApiError('FAILED_PRECONDITION', message);
 }
 

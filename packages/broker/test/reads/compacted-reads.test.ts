@@ -48,5 +48,5 @@ it('gives gaps to a reader of the stored records, but not by the earlier name of
 });
 
 it('refuses to compact until all nodes know compaction', async () => {
-  await expect(sessionUnder(before).logs.compact({ log: 'state' })).rejects.toThrow('need all nodes');
+  await expect(sessionUnder(before).logs.compact({ log: 'state' })).rejects.toThrow('need a finished upgrade');
 });

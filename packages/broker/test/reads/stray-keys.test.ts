@@ -54,5 +54,5 @@ it('needs produce, consume if there are stray keys, and all nodes to know the ca
   for (const only of ['produce', 'consume']) {
     await expect(leaderOf([stray!]).find(0, [only])).rejects.toMatchObject({ code: 'PERMISSION_DENIED' });
   }
-  await expect(leaderOf([], protocolNumbers.strayKeys - 1).find()).rejects.toThrow('need all nodes');
+  await expect(leaderOf([], protocolNumbers.strayKeys - 1).find()).rejects.toThrow('need a finished upgrade');
 });

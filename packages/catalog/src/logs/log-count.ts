@@ -1,3 +1,4 @@
+import { upgradeAdvice } from '@commitlog/api/peer';
 import type { SystemStore } from '@commitlog/cluster';
 import { budgets, pagesOf } from '@commitlog/cluster/internal';
 import type { KeyValue } from '@commitlog/kv';
@@ -100,7 +101,8 @@ export class LogCount {
       bytes > this.#limits.deletedBytesMax
         ? `${problem}, counting those of the ${logs} deleted logs that exceed their budget: erase some with \`commitlog log purge\`, or wait until their 24 hours have passed`
         : `${problem}: delete logs that are no longer used`;
-    return new CatalogError('too-many-logs', message);
+    const higher = this.#with.hasMoreLogs?.() === false ? `. For a higher limit, ${upgradeAdvice}` : '';
+    return new CatalogError('too-many-logs', message + higher);
   }
 
   #load(): Promise<void> {

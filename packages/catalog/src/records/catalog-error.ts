@@ -1,3 +1,4 @@
+import { upgradeAdvice } from '@commitlog/api/peer';
 import type { CatalogLog, ChangeOptions } from './catalog-types.js';
 
 /** Error codes of the catalog, for programs. The message explains the problem and the remedy. */
@@ -36,12 +37,9 @@ export class CatalogError extends Error {
   }
 }
 
-/** @param what continues the sentence after "a newer release" */
+/** @param what continues the sentence after "must be finished" */
 export function needsUpgrade(what: string): CatalogError {
-  return new CatalogError(
-    'needs-upgrade',
-    `all nodes must run a newer release ${what}: \`commitlog cluster status\` names the older ones`,
-  );
+  return new CatalogError('needs-upgrade', `the cluster's upgrade must be finished ${what}: ${upgradeAdvice}`);
 }
 
 export function notFound(which: string): CatalogError {

@@ -223,7 +223,10 @@ test('limits the number of logs, and allows more once all nodes are upgraded', a
     const logs = Array.from({ length: 1000 }, (_, at) => ({ kind: 'put', key: `logs/${first + at}`, value }) as const);
     await system.result(store.transact({ do: logs }));
   }
-  await expect(system.result(system.catalog.create('one-more', {}))).rejects.toMatchObject({ code: 'too-many-logs' });
+  await expect(system.result(system.catalog.create('one-more', {}))).rejects.toMatchObject({
+    code: 'too-many-logs',
+    message: expect.stringContaining('cluster finalize'),
+  });
   system.allowsMoreLogs = true;
   await system.result(system.catalog.create('one-more', {}));
 });

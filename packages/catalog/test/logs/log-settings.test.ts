@@ -114,7 +114,7 @@ it('turns on compaction for all partitions, unless it would harm other users of 
     await catalog.partitioned.change(partitioned!.id, ...change);
     const changed = (await catalog.partitioned.resolve('orders'))!.logs;
     expect(changed.filter((log) => log?.settings.compaction)).toHaveLength(20);
-    expect(() => changedSettings(plain, ...change, { hasLaterCompaction: () => false })).toThrow('newer release');
+    expect(() => changedSettings(plain, ...change, { hasLaterCompaction: () => false })).toThrow('cluster finalize');
   }));
 
 it('refuses a time to live and a fork for a compacted log', () =>

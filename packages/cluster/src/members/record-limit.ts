@@ -1,5 +1,5 @@
 import { ApiError } from '@commitlog/api';
-import { protocolNumbers } from '@commitlog/api/peer';
+import { protocolNumbers, upgradeAdvice } from '@commitlog/api/peer';
 import { batchBytesMaxDefault, recordBytesMaxLargest } from '@commitlog/record';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
 import { decodeClusterState, encodeClusterState } from './cluster-state.js';
@@ -25,8 +25,7 @@ export async function setRecordLimit(
     if (state === undefined) throw new ApiError('NO_LEADER', 'the cluster is being founded: try again');
     if (state.protocol < protocolNumbers.largeBatches) {
       const message = `the cluster uses protocol number ${state.protocol}, and records over 1 MiB need ${protocolNumbers.largeBatches}`;
-      const advice = '`commitlog cluster status` names the nodes that must be updated first';
-      throw new ApiError('FAILED_PRECONDITION', `${message}: ${advice}`);
+      throw new ApiError('FAILED_PRECONDITION', `${message}: ${upgradeAdvice}`);
     }
     return encodeClusterState({ ...state, recordBytesMax });
   });

@@ -1,4 +1,5 @@
 import { ApiError, cutErrorText, type groupsV1, keptJobsMax, requireOffset } from '@commitlog/api';
+import { upgradeAdvice } from '@commitlog/api/peer';
 import type { Caller } from '@commitlog/broker';
 import { groupActions } from '@commitlog/broker/internal';
 import { replayGroupOf } from '@commitlog/record';
@@ -82,7 +83,7 @@ export class JobAdministration {
     const offset = requireOffset(request.offset);
     access.requireOnGroup(principal, ['admin'], name);
     if (!hasShares()) {
-      throw unsupported('some nodes run an earlier release: upgrade those that `commitlog cluster status` names');
+      throw unsupported(`the cluster's upgrade is not finished: ${upgradeAdvice}`);
     }
     await index.loaded();
     return await rounds.run({

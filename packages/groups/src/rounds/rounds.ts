@@ -1,4 +1,5 @@
 import { ApiError, isNativeGroupName } from '@commitlog/api';
+import { upgradeAdvice } from '@commitlog/api/peer';
 import type { SystemStore } from '@commitlog/cluster';
 import { pagesOf } from '@commitlog/cluster/internal';
 import type { Operation } from '@commitlog/kv';
@@ -366,7 +367,7 @@ export class Rounds {
 }
 
 function notUpgraded(name: string): ApiError {
-  const message = `a group cannot have the name ${JSON.stringify(name)} until all nodes are upgraded: use only letters, digits, "-", "_" and "."`;
+  const message = `a group cannot have the name ${JSON.stringify(name)} until the cluster's upgrade is finished: use only letters, digits, "-", "_" and ".", or ${upgradeAdvice}`;
   return new ApiError('FAILED_PRECONDITION', message);
 }
 

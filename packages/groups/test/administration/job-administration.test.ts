@@ -91,7 +91,7 @@ test('refuses a job that does not wait', async () => {
 
 test.each([
   [{ takesNotes: false }, 'upgrade its SDK'],
-  [{ hasShares: false }, 'some nodes run an earlier release'],
+  [{ hasShares: false }, '`commitlog cluster finalize`'],
 ])('lists jobs, but refuses decisions with %o', async (release, message) => {
   const { list, decide } = await waiting(release);
   expect((await list()).jobs).toHaveLength(4);
