@@ -148,7 +148,8 @@ export class AgedCarrier implements BackedUpData {
   /** Each loses another number of records, so that some start within the copies and some after. */
   async #trimTenants(): Promise<void> {
     for (const [count, log] of tenants.entries()) {
-      const kept = this.#logs.get(log)!.slice(count);
+      const before = this.#logs.get(log)!;
+      const kept = before.slice(Math.min(count, before.length - 1));
       await this.#old.logs.trim(log, { before: kept[0]!.offset });
       this.#logs.set(log, kept);
     }

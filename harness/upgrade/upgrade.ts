@@ -16,10 +16,12 @@ import { MixedGroup } from './mixed-group.js';
 import { NamedLogs } from './named-logs.js';
 import { type BackedUpData, backUp, requireRestored } from './old-backup.js';
 import { PartitionedLog } from './partitioned-log.js';
-import { currentRelease, programOf, protocolOf, runnableRelease } from './release.js';
+import { currentRelease, programOf, protocolOf, runnableRelease, runRelease } from './release.js';
+import { replace, statusOf } from './replacement.js';
+import { upgradeAndRollBack } from './rollback.js';
 import { SdkClient } from './sdk-client.js';
 import { WorkerProgress } from './worker-progress.js';
-import { requireProducersKnown, requireSound, requireWhole, type WrittenData, writeData } from './written-data.js';
+import { requireProducersKnown, type WrittenData, writeData } from './written-data.js';
 
 export interface UpgradeResult extends Judgement {
   /** The released commit that the cluster was upgraded from. */
@@ -30,28 +32,42 @@ export interface UpgradeResult extends Judgement {
   readonly wayBack: { readonly duringUpgrade: string; readonly afterUpgrade: string };
 }
 
-/** What an upgrade starts from. */
-interface Origin {
+export interface UpgradeSettings {
+  /** The released commit that creates the cluster. */
   readonly commit: string;
+  /** An empty directory. */
+  readonly dir: string;
+  /** Leaves out the changes to each kind of data just before and after a complete rollback. */
+  readonly isShort: boolean;
+}
+
+/** What an upgrade starts from. */
+interface Origin extends UpgradeSettings {
   /** The directory of the runnable release. */
   readonly release: string;
   /** Stores the release's archive and backup. */
   readonly server: S3Server | undefined;
+  /** Whether the nodes have `upgrade.finalize: manual`, and are all rolled back once. */
+  readonly isManual: boolean;
 }
+
+/** The protocol number of release 0.3.0. Upgrades from earlier ones test the automatic way. */
+const manualFrom = 16;
 
 /**
  * Has a released commit found a cluster and write data, and upgrades that cluster one node at a
  * time, under load.
  *
- * @param dir an empty directory
  * @throws Error when something is not as it should be, apart from what the judgement tells
  */
-export async function upgradeFrom(commit: string, dir: string, say: (step: string) => void): Promise<UpgradeResult> {
+export async function upgradeFrom(settings: UpgradeSettings, say: (step: string) => void): Promise<UpgradeResult> {
+  const { commit } = settings;
   say(`making ${commit} runnable`);
   const release = await runnableRelease(commit);
+  const isManual = (await protocolOf(release)) >= manualFrom;
   const server = await s3ServerFor(release);
   try {
-    return await upgradeCluster({ commit, release, server }, dir, say);
+    return await upgradeCluster({ ...settings, release, server, isManual }, say);
   } finally {
     await server?.close();
   }
@@ -65,8 +81,8 @@ async function s3ServerFor(release: string): Promise<S3Server | undefined> {
   return undefined;
 }
 
-async function upgradeCluster(origin: Origin, dir: string, say: (step: string) => void): Promise<UpgradeResult> {
-  const { commit, release, server } = origin;
+async function upgradeCluster(origin: Origin, say: (step: string) => void): Promise<UpgradeResult> {
+  const { commit, dir, release, server, isManual } = origin;
   const protocol = await protocolOf(release);
   const hasKafka = protocol >= protocolNumbers.compaction;
   // Only the aged carrier needs HTTP.
@@ -79,7 +95,11 @@ async function upgradeCluster(origin: Origin, dir: string, say: (step: string) =
     hasKafka,
     hasHttp,
     hasTokens: hasHttp,
-    environment: server && { ...server.environment, COMMITLOG_ARCHIVE_URL: server.newUrl() },
+    environment: {
+      ...(server && { ...server.environment, COMMITLOG_ARCHIVE_URL: server.newUrl() }),
+      // A release without this setting ignores the variable, but would refuse the flag.
+      ...(isManual && { COMMITLOG_UPGRADE_FINALIZE: 'manual' }),
+    },
   });
   try {
     await cluster.start(...cluster.nodes);
@@ -97,13 +117,18 @@ async function underLoad(
   written: WrittenData,
   say: (step: string) => void,
 ): Promise<Omit<UpgradeResult, 'from'>> {
-  const { release } = origin;
+  const { release, isManual, isShort } = origin;
   const named = (await statusOf(cluster)).store && new NamedLogs(cluster, release);
   await named?.write();
   const leader = await cluster.leader(3);
   // The leader last: until then, an old leader serves new followers.
   const [first, ...others] = [...cluster.nodes.filter((node) => node !== leader), leader];
   const { backedUp, carrier, bucket } = await writeAndBackUp(cluster, origin, first!, say);
+  if (isManual) {
+    const data = isShort ? [] : [...backedUp, ...(bucket ? [bucket] : [])];
+    await upgradeAndRollBack(cluster, { release, written, data }, say);
+    await runRelease(cluster, release, `cluster transfer ${leader.name}`);
+  }
   const group = named && (await MixedGroup.start(cluster, release));
   const partitioned = named && (await PartitionedLog.start(cluster, release));
   const load = await Load.start(cluster, { writers: 4, recordsPerBatch: 10 });
@@ -114,15 +139,19 @@ async function underLoad(
   // Otherwise the old release reads everything that this one stores.
   const isNumberRaised = ((await statusOf(cluster)).protocol ?? 0) < peerProtocol.max;
   const beganMs = performance.now();
-  say(`${first!.name} runs this release, and goes back`);
+  say(`${first!.name} runs this release`);
   await replace(cluster, first!, currentRelease, written);
   await named?.useMixed();
   await group?.work();
   await partitioned?.work();
   for (const data of backedUp) await data.work();
   await bucket?.work();
-  await replace(cluster, first!, release, written);
-  for (const node of [first!, ...others]) {
+  if (!isManual) {
+    say(`${first!.name} goes back, and is upgraded again`);
+    await replace(cluster, first!, release, written);
+    await replace(cluster, first!, currentRelease, written);
+  }
+  for (const node of others) {
     if (node === leader) await carrier?.copy();
     say(`${node.name} runs this release`);
     await replace(cluster, node, currentRelease, written);
@@ -131,6 +160,7 @@ async function underLoad(
   const longestPauseMs = Math.round(load.longestPauseMs(beganMs));
   say('the cluster uses the new protocol number');
   await requireProducersKnown(cluster, written);
+  if (isManual && isNumberRaised) await runRelease(cluster, currentRelease, 'cluster finalize');
   await until(
     'the highest protocol number is in use',
     async () => (await statusOf(cluster)).protocol === peerProtocol.max,
@@ -199,7 +229,7 @@ async function writeAndBackUp(
   let bucket: BucketData | undefined;
   if (protocol >= protocolNumbers.groupProgress) {
     say('workers of the old release save their progress');
-    backedUp.push(await WorkerProgress.write(cluster, release));
+    backedUp.push(await WorkerProgress.write(cluster, { name: 'jobs', from: release, to: currentRelease }));
   }
   if (server !== undefined) {
     say('the old release archives a log, and backs up to the bucket');
@@ -208,24 +238,6 @@ async function writeAndBackUp(
   say('the old release backs up to a directory');
   await backUp(cluster, release);
   return { backedUp, carrier, bucket };
-}
-
-/** Stops a node, and starts it again with another release. */
-async function replace(
-  cluster: ProcessCluster,
-  node: NodeProcess,
-  release: string,
-  written: WrittenData,
-): Promise<void> {
-  await cluster.signal(node, 'SIGTERM');
-  await requireSound(cluster, node);
-  node.program = programOf(release);
-  await cluster.start(node);
-  // The connection from before the restart waits a moment before it tries again.
-  const client = cluster.client(node, logV1.LogDefinition);
-  await until(`${node.name} answers`, () => client.getServers({}).then(() => true));
-  await until(`${node.name} has the log`, () => isCaughtUp(cluster, node.name));
-  await requireWhole(cluster, node, written);
 }
 
 /** Larger records are refused before the limit is raised, and taken after it. */
@@ -273,8 +285,4 @@ async function refusalOf(cluster: ProcessCluster, node: NodeProcess, release: st
   await cluster.start(node);
   await until(`${node.name} is back`, () => isCaughtUp(cluster, node.name));
   return refusal;
-}
-
-async function statusOf(cluster: ProcessCluster): Promise<adminV1.DecodedGetClusterStatusResponse> {
-  return await cluster.client(await cluster.leader(), adminV1.AdminServiceDefinition).getClusterStatus({});
 }

@@ -5,50 +5,58 @@ import { eventually } from '../cluster/waiting.js';
 import type { BackedUpData } from './old-backup.js';
 import { connectRelease, currentRelease, sdkOf } from './release.js';
 
-const name = 'jobs';
-const group = 'workers';
 /** No delay of this length ends during the test. */
 const hourMs = 3_600_000;
 
 /** What a worker does with a job, which is named `<key>/<number>`. It fails by throwing. */
 type Handler = (job: string, attempt: number) => void;
 
+export interface Handover {
+  /** Of the log and of the group. */
+  readonly name: string;
+  /** The directory of the release that saves the progress. All nodes run it. */
+  readonly from: string;
+  /** The directory of the release that continues. */
+  readonly to: string;
+}
+
 /**
  * A consumer group whose saved progress has finished jobs after its cursor, a job with failed
- * attempts, and one that waits for a retry. No worker runs during the upgrade, so the new one gets
- * the progress exactly as the old release has stored it.
+ * attempts, and one that waits for a retry. No worker runs while the nodes are replaced, so the
+ * next one gets the progress exactly as the other release has stored it.
  */
 export class WorkerProgress implements BackedUpData {
-  readonly #old: Commitlog;
-  readonly #new: Commitlog;
+  readonly #name: string;
+  readonly #writer: Commitlog;
+  readonly #successor: Commitlog;
   /** Number of jobs in the log. */
   #count = 0;
   /** When the next attempt of `delayed/1` is due, in ms since 1970. */
   #retryAtMs = 0;
 
-  private constructor(old: Commitlog, current: Commitlog) {
-    this.#old = old;
-    this.#new = current;
+  private constructor(name: string, writer: Commitlog, successor: Commitlog) {
+    this.#name = name;
+    this.#writer = writer;
+    this.#successor = successor;
   }
 
-  /** @param release the directory of a release that saves progress, and that all nodes run */
-  static async write(cluster: ProcessCluster, release: string): Promise<WorkerProgress> {
-    const old = await connectRelease(release, cluster);
-    const progress = new WorkerProgress(old, await connectRelease(currentRelease, cluster));
-    const { retryLater } = await sdkOf(release);
+  static async write(cluster: ProcessCluster, { name, from, to }: Handover): Promise<WorkerProgress> {
+    const writer = await connectRelease(from, cluster);
+    const progress = new WorkerProgress(name, writer, await connectRelease(to, cluster));
+    const { retryLater } = await sdkOf(from);
     const calls = new Set<string>();
     const handler: Handler = (job, attempt) => {
       calls.add(`${job} attempt ${attempt}`);
-      // This uses no attempt, so the job stays at its third one until the upgrade.
+      // This uses no attempt, so the job stays at its third one until the handover.
       if (job === 'flaky/1' && attempt === 3) throw retryLater({ afterMs: 500 });
       if (!job.startsWith('done/')) throw new Error(`${job} fails`);
     };
-    await old.logs.create(name, {});
+    await writer.logs.create(name, {});
     await progress.#add(['done/1', 'flaky/1', 'done/2', 'flaky/2']);
-    await runWorker(old, 10, handler, () => deepStrictEqual(calls.has('flaky/1 attempt 3'), true));
+    await runWorker(writer, name, 10, handler, () => deepStrictEqual(calls.has('flaky/1 attempt 3'), true));
     await progress.#add(['delayed/1', 'delayed/2', 'done/3']);
-    await runWorker(old, hourMs, handler, async () => {
-      const { lastFailure } = await statusOf(old);
+    await runWorker(writer, name, hourMs, handler, async () => {
+      const { lastFailure } = await statusOf(writer, name);
       deepStrictEqual([lastFailure?.offset, calls.has('done/3 attempt 1')], [4, true]);
       progress.#retryAtMs = lastFailure!.retryAtMs!;
     });
@@ -57,8 +65,8 @@ export class WorkerProgress implements BackedUpData {
   }
 
   async work(): Promise<void> {
-    for (const client of [this.#old, this.#new]) {
-      const { cursor, front, waitingLanes } = await statusOf(client);
+    for (const client of [this.#writer, this.#successor]) {
+      const { cursor, front, waitingLanes } = await statusOf(client, this.#name);
       deepStrictEqual({ cursor, front, waitingLanes }, { cursor: 1, front: this.#count, waitingLanes: 2 });
     }
   }
@@ -68,36 +76,44 @@ export class WorkerProgress implements BackedUpData {
     await this.#add(['done/4']);
     const calls: string[] = [];
     const handler: Handler = (job, attempt) => void calls.push(`${job} attempt ${attempt}`);
-    await runWorker(this.#new, hourMs, handler, async () => {
-      const { cursor, front, wait } = await statusOf(this.#new);
+    await runWorker(this.#successor, this.#name, hourMs, handler, async () => {
+      const { cursor, front, wait } = await statusOf(this.#successor, this.#name);
       deepStrictEqual(
         { cursor, front, reason: wait?.reason, untilMs: wait?.untilMs },
         { cursor: 4, front: this.#count, reason: 'retry', untilMs: this.#retryAtMs },
       );
     });
     deepStrictEqual(calls.toSorted(), ['done/4 attempt 1', 'flaky/1 attempt 3', 'flaky/2 attempt 1']);
-    await this.#new.groups.delete(group);
-    await this.#new.logs.delete(name);
-    for (const client of [this.#old, this.#new]) await client.close();
+    await this.#successor.groups.delete(this.#name);
+    await this.#successor.logs.delete(this.#name);
+    for (const client of [this.#writer, this.#successor]) await client.close();
   }
 
   /** A restore keeps the cursor, and discards the progress. */
   async requireRestored(restored: ProcessCluster): Promise<void> {
     await using client = await connectRelease(currentRelease, restored);
-    const { cursor, front } = await statusOf(client);
+    const { cursor, front } = await statusOf(client, this.#name);
     deepStrictEqual({ cursor, front }, { cursor: 1, front: undefined });
   }
 
   async #add(jobs: readonly string[]): Promise<void> {
-    await this.#old.log(name).appendBatch(jobs.map((job) => ({ key: job.split('/')[0]!, value: Buffer.from(job) })));
+    await this.#writer
+      .log(this.#name)
+      .appendBatch(jobs.map((job) => ({ key: job.split('/')[0]!, value: Buffer.from(job) })));
     this.#count += jobs.length;
   }
 }
 
 /** Runs a worker until `check` throws no error, and closes it, which saves its progress. */
-async function runWorker(client: Commitlog, retryMs: number, handler: Handler, check: () => unknown): Promise<void> {
+async function runWorker(
+  client: Commitlog,
+  name: string,
+  retryMs: number,
+  handler: Handler,
+  check: () => unknown,
+): Promise<void> {
   await using worker = client.consumer({
-    group,
+    group: name,
     logs: name,
     concurrency: 'key',
     retryMs: { first: retryMs, max: retryMs },
@@ -110,6 +126,6 @@ async function runWorker(client: Commitlog, retryMs: number, handler: Handler, c
   await running;
 }
 
-async function statusOf(client: Commitlog): Promise<GroupLogDescription> {
+async function statusOf(client: Commitlog, group: string): Promise<GroupLogDescription> {
   return (await client.groups.describe(group))!.logs[0]!;
 }

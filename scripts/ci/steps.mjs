@@ -248,8 +248,8 @@ const afterBuild = [
   },
   {
     name: 'upgrade',
-    what: 'a cluster of the newest release is upgraded to this source tree, under load',
-    command: `node --conditions=@commitlog/source --import tsx harness/upgrade/main.ts ${newestRelease} --json`,
+    what: 'a cluster of the newest release is upgraded, rolled back and upgraded again, under load',
+    command: `node --conditions=@commitlog/source --import tsx harness/upgrade/main.ts ${newestRelease} --short --json`,
     judged: upgradePassed,
     needsBuild: true,
   },
