@@ -10,7 +10,8 @@ image:
   pullSecrets: []
 
 # Further settings of the agent, by their names in docs/reference/settings.md, such as
-# `retention.max-age: 30 d`.
+# `retention.max-age: 30 d`. We recommend `upgrade.finalize: manual`, with which `helm rollback` can
+# undo an upgrade until you run `commitlog cluster finalize` (docs/upgrade.md).
 settings: {}
 
 # Access control policy. Nodes apply changes within two minutes, without a restart. Rules name a
