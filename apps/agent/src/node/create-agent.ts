@@ -48,7 +48,7 @@ export function createAgent(settings: AgentSettings, options: CreateAgentOptions
 
 /** Creates an agent with a complete configuration. */
 export function agentOf(configuration: Configuration, options: CreateAgentOptions = {}): Agent {
-  const { logger = openLogOutput({ level: configuration['log-level'] }).logger, onFailed, onStopped } = options;
+  const { logger = openLogOutput({ level: configuration['log-level'] }), onFailed, onStopped } = options;
   useFastCrc32(logger);
   return new Agent(configuration, {
     files: patientFiles(nodeFiles, nodeClock),

@@ -1,4 +1,3 @@
-import { once } from 'node:events';
 import type { Logger } from '@commitlog/runtime';
 import { destination, type Level, pino, stdSerializers } from 'pino';
 
@@ -7,25 +6,28 @@ import { destination, type Level, pino, stdSerializers } from 'pino';
  * the node (etcd 22214).
  */
 const waitingBytesMax = 1024 * 1024;
+/** How long a process that exits waits for the reader to take the last lines. */
+const exitMsMax = 2000;
 
-/** Writes lines of JSON to a file descriptor in a thread. */
-export interface LogOutput {
-  readonly logger: Logger;
-  /** Waits until everything is written, or the reader has gone. */
-  flush(timeoutMs: number): Promise<void>;
-}
-
-export function openLogOutput({ level, fd = 2 }: { readonly level: Level; readonly fd?: number }): LogOutput {
-  const stream = destination({ dest: fd, sync: false, maxLength: waitingBytesMax });
+/** Writes lines of JSON to standard error in a thread. */
+export function openLogOutput({ level }: { readonly level: Level }): Logger {
+  let endMs = Number.POSITIVE_INFINITY;
+  const stream = destination({
+    ...{ dest: 2, sync: false, maxLength: waitingBytesMax },
+    retryEAGAIN: () => performance.now() < endMs,
+  });
   stream.on('error', () => {
     // The log cannot report its own failure.
   });
-  return {
-    logger: pino({ level, base: null, serializers: { error: stdSerializers.errWithCause } }, stream),
-    flush: async (timeoutMs) => {
-      const timer = new Promise<void>((resolve) => setTimeout(resolve, timeoutMs).unref());
-      const flushed = new Promise<void>((resolve) => stream.flush(() => resolve()));
-      await Promise.race([flushed, once(stream, 'error').then(() => {}), timer]);
-    },
+  // Pino calls this when the process exits, and would retry a full pipe without end.
+  const flushSync = stream.flushSync.bind(stream);
+  stream.flushSync = () => {
+    endMs = performance.now() + exitMsMax;
+    try {
+      flushSync();
+    } catch {
+      // The remaining lines are dropped, and the exit status stays.
+    }
   };
+  return pino({ level, base: null, serializers: { error: stdSerializers.errWithCause } }, stream);
 }

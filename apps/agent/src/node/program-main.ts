@@ -8,8 +8,6 @@ import { agentOf, version } from './create-agent.js';
 import { endProcess, endProcessNow } from './end-process.js';
 import { openLogOutput } from './log-output.js';
 
-/** How long to wait for the last lines of the log to be written. */
-const flushMs = 500;
 /** Longer than any stop of a node whose disk works. Process managers usually wait for 60 s. */
 const stopMsMax = 30_000;
 const configurationBytesMax = 1024 * 1024;
@@ -60,8 +58,7 @@ function refuseForgottenData({ 'data-dir': path }: Configuration): void {
  */
 async function serve(configuration: Configuration, warnings: readonly string[]): Promise<never> {
   refuseForgottenData(configuration);
-  const output = openLogOutput({ level: configuration['log-level'] });
-  const { logger } = output;
+  const logger = openLogOutput({ level: configuration['log-level'] });
   for (const warning of warnings) logger.warn({}, `configuration: ${warning}`);
   let ended: (status: number) => void;
   const end = new Promise<number>((resolve) => {
@@ -92,6 +89,5 @@ async function serve(configuration: Configuration, warnings: readonly string[]):
   }
   const hasStopped = await Promise.race([agent.stop().then(() => true), sleep(stopMsMax, false)]);
   if (!hasStopped) logger.error({}, `could not stop within ${stopMsMax / 1000} s: does the disk hang?`);
-  await output.flush(flushMs);
   return await endProcess(status);
 }
