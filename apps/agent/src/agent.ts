@@ -6,10 +6,12 @@ import { cursorsIn } from '@commitlog/groups/internal';
 import {
   type Address,
   type Clock,
+  type ConnectionLimit,
   collectInTurns,
   type Datagrams,
   type Files,
   type Logger,
+  type OnConnectionLimit,
   type Random,
 } from '@commitlog/runtime';
 import { ClusterNode } from './assembly/cluster-node.js';
@@ -17,7 +19,7 @@ import { GrpcServers } from './assembly/grpc-servers.js';
 import { Closing } from './closing.js';
 import { kafkaSides } from './configuration/kafka-sides.js';
 import type { Configuration } from './configuration/settings.js';
-import { connectionLimitWarning, type DescriptorShares, descriptorSharesOf } from './connection-limits.js';
+import { adminConnectionsMax, type DescriptorShares, descriptorSharesOf, ListenerLimits } from './connection-limits.js';
 import { consoleRoutes } from './console/routes.js';
 import { clusterRecords } from './http/cluster-records.js';
 import { HttpGateway } from './http/http-gateway.js';
@@ -52,7 +54,8 @@ export interface AgentComponents {
   readonly serveHttp: (
     at: Address,
     answer: (request: EndpointRequest) => Promise<EndpointAnswer>,
-    onConnectionLimit?: (limit: number) => void,
+    onConnectionLimit?: OnConnectionLimit,
+    connections?: ConnectionLimit,
   ) => Promise<HttpListener>;
   /** Loads the sockets for Kafka's clients. Needed only with the setting `kafka.listen`. */
   readonly loadKafkaSockets?: () => Promise<KafkaSockets>;
@@ -83,6 +86,7 @@ export class Agent {
   readonly #closing: Closing;
   readonly #trace: TraceStreams;
   readonly #shares: DescriptorShares;
+  readonly #listeners: ListenerLimits;
   readonly #abort = new AbortController();
   #phase: Phase = 'starting';
   #security: NodeSecurity | undefined;
@@ -103,6 +107,7 @@ export class Agent {
     this.#trace = new TraceStreams(components);
     const listeners = { hasHttp: configuration['http.addr'] !== undefined, kafkaListeners: this.#kafkaListeners };
     this.#shares = descriptorSharesOf(components.descriptorsMax ?? Number.POSITIVE_INFINITY, listeners);
+    this.#listeners = new ListenerLimits({ perAddressMax: configuration['connections.per-address'] }, components);
   }
 
   /**
@@ -204,7 +209,7 @@ export class Agent {
   }
 
   async #start(): Promise<void> {
-    const { files, clock, logger, version } = this.#with;
+    const { files, logger, version } = this.#with;
     const configuration = this.#configuration;
     this.#security = await openSecurity(configuration, this.#with);
     const { nodeId, peers, tokens, security } = this.#security;
@@ -218,7 +223,7 @@ export class Agent {
     const descriptorsMax = this.#shares.grpcDescriptorsMax;
     const servers = new GrpcServers(
       { ...configuration, descriptorsMax },
-      { ...this.#security, metrics, clock, logger, node: () => this.#node },
+      { ...this.#security, metrics, logger, listeners: this.#listeners, node: () => this.#node },
     );
     this.#servers = servers;
     this.#closing.add('the server', () => servers.inside?.stop());
@@ -364,7 +369,8 @@ export class Agent {
       gatewayUrl: () => this.httpUrl,
     });
     const answer = endpoints.answer.bind(endpoints);
-    this.#admin = await serveHttp(at, answer, connectionLimitWarning('admin-addr', this.#with));
+    const { connections, onConnectionLimit } = this.#listeners.open('admin-addr', adminConnectionsMax);
+    this.#admin = await serveHttp(at, answer, onConnectionLimit, connections);
     this.#closing.add('the admin address', () => this.#admin!.close());
   }
 
@@ -377,11 +383,10 @@ export class Agent {
     this.#http = await HttpGateway.start(configuration, {
       ...{ ...this.#with, store: node.streams, tls: this.#security!.tls },
       records: clusterRecords(node.broker, this.#with.clock),
-      connectionsMax: this.#shares.httpConnectionsMax,
+      ...this.#listeners.open('http.addr', this.#shares.httpConnectionsMax),
       authorize: (visit) => access.authorize(visit),
       isPublic: (log) => access.isPublic(log),
       isTrustedOrigin: (origin) => access.isTrustedOrigin(origin),
-      onConnectionLimit: connectionLimitWarning('http.addr', this.#with),
       onEnded: metrics.observeHttp,
       onFailure: (error) => {
         metrics.problem('defect');
@@ -413,7 +418,17 @@ export class Agent {
     const { tokens, tls } = this.#security!;
     const security = kafkaSecurity(this.#configuration, this.#security!.security);
     const connectionsMax = this.#shares.kafkaConnectionsMax;
-    const components = { sockets, security, tokens, tls, clock, random, logger, connectionsMax };
+    const components = {
+      sockets,
+      security,
+      tokens,
+      tls,
+      clock,
+      random,
+      logger,
+      connectionsMax,
+      listeners: this.#listeners,
+    };
     return (node, metrics) => new KafkaListener(this.#configuration, { ...components, node, metrics });
   }
 

@@ -1,5 +1,5 @@
 import { type Limits, limitsDefault } from '@commitlog/api';
-import type { Clock, Logger } from '@commitlog/runtime';
+import { type Clock, ConnectionLimit, type Logger, type OnConnectionLimit } from '@commitlog/runtime';
 import type { SettingPath } from './configuration/settings.js';
 
 /**
@@ -10,14 +10,16 @@ const reserved = 192;
 const clientsMax = 4096;
 const nodesMax = 1024;
 const httpClientsMax = 10_000;
+export const adminConnectionsMax = 64;
 const warnEveryMs = 60_000;
+/** Number of addresses that a warning names. */
+const holdersMax = 3;
 
 export type ConnectionLimits = Pick<Limits, 'connectionsMax' | 'nodeConnectionsMax'>;
 
 /**
  * Divides the process's file descriptors between connections, after the reserve for the log.
- * Without a free descriptor the log could not begin its next segment. Further connections are
- * closed at once.
+ * Without a free descriptor the log could not begin its next segment.
  *
  * @param descriptorsMax `ulimit -n`
  * @param servers number of gRPC servers. The limit for clients applies to each
@@ -53,11 +55,11 @@ export function descriptorSharesOf(
 
 /**
  * Divides what clients may use between a server for the cluster's network, and one for clients
- * outside. Nodes do not use the second one.
+ * outside. Nodes do not use the second one, but operators get in on their limit.
  */
 export function sharedLimitsOf(descriptorsMax: number): {
-  readonly inside: Partial<Limits>;
-  readonly outside: Partial<Limits>;
+  readonly inside: Partial<Limits> & ConnectionLimits;
+  readonly outside: Partial<Limits> & ConnectionLimits;
 } {
   const { connectionsMax, nodeConnectionsMax } = connectionLimitsOf(descriptorsMax, 2);
   const each = {
@@ -65,28 +67,61 @@ export function sharedLimitsOf(descriptorsMax: number): {
     callsMax: limitsDefault.callsMax / 2,
     largeMessagesBytesMax: limitsDefault.largeMessagesBytesMax / 2,
   };
-  return { inside: { ...each, nodeConnectionsMax }, outside: { ...each, nodeConnectionsMax: 1 } };
+  const outside = Math.min(32, Math.floor(nodeConnectionsMax / 4));
+  return {
+    inside: { ...each, nodeConnectionsMax: nodeConnectionsMax - outside },
+    outside: { ...each, nodeConnectionsMax: outside },
+  };
 }
 
-/**
- * Returns the function that a listener calls when it refuses a connection at its limit. The client
- * may see only a closed socket, so the log must name the cause. It does so once a minute at most.
- *
- * @param listener the setting with the listener's address
- */
-export function connectionLimitWarning(
-  listener: SettingPath,
-  { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
-): (limit: number) => void {
-  let warnedMs = Number.NEGATIVE_INFINITY;
-  let refusedTotal = 0;
-  return (limit) => {
-    refusedTotal += 1;
-    if (clock.monotonicMs() - warnedMs < warnEveryMs) return;
-    warnedMs = clock.monotonicMs();
-    logger.warn(
-      { listener, limit, refusedTotal },
-      `refused a connection to the address in ${listener}, which has reached its limit of ${limit} connections: close unused clients, or see "Connections" in docs/limits.md`,
-    );
-  };
+export interface ListenerLimitsComponents {
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** Limits the client connections of each listener of a node, and reports their holders. */
+export class ListenerLimits {
+  readonly #perAddressMax: number | undefined;
+  readonly #with: ListenerLimitsComponents;
+
+  constructor({ perAddressMax }: { readonly perAddressMax: number | undefined }, components: ListenerLimitsComponents) {
+    this.#perAddressMax = perAddressMax;
+    this.#with = components;
+  }
+
+  /**
+   * Returns the components for a listener's server. A refused client may see only a closed socket,
+   * so the log must name the cause. It does so once a minute at most.
+   *
+   * @param listener the setting with the listener's address
+   */
+  open(
+    listener: SettingPath,
+    connectionsMax: number,
+  ): { readonly connections: ConnectionLimit; readonly onConnectionLimit: OnConnectionLimit } {
+    const { clock, logger } = this.#with;
+    const connections = new ConnectionLimit({ connectionsMax, perAddressMax: this.#perAddressMax });
+    let warnedMs = Number.NEGATIVE_INFINITY;
+    let refusedTotal = 0;
+    const onConnectionLimit: OnConnectionLimit = (limit, reached = connections) => {
+      refusedTotal += 1;
+      if (clock.monotonicMs() - warnedMs < warnEveryMs) return;
+      warnedMs = clock.monotonicMs();
+      const cause =
+        limit === reached.perAddressMax
+          ? `from an address that has reached connections.per-address, ${limit}`
+          : `which has reached its limit of ${limit} connections`;
+      logger.warn(
+        { listener, limit, refusedTotal, holders: reached.largestHolders(holdersMax) },
+        `refused a connection to the address in ${listener}, ${cause}. ${adviceOn(reached)}`,
+      );
+    };
+    return { connections, onConnectionLimit };
+  }
+}
+
+function adviceOn(connections: ConnectionLimit): string {
+  const holders = connections.largestHolders(holdersMax).map((each) => `${each.address} (${each.connections})`);
+  const most = holders.length === 0 ? '' : `The most come from ${holders.join(', ')}. `;
+  return `${most}Close unused clients, or see "Connections" in docs/limits.md.`;
 }

@@ -3,12 +3,12 @@ import fs from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { get } from 'node:http';
 import { syncBuiltinESMExports } from 'node:module';
-import { connect } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { descriptorSharesOf, sharedLimitsOf } from '../src/connection-limits.js';
-import { createAgent } from '../src/index.js';
+import { type Agent, type AgentSettings, createAgent } from '../src/index.js';
 
 /** Test files share their modules, so this replaces the file with the limits instead. */
 function limitDescriptors(count: number): void {
@@ -27,7 +27,7 @@ function limitDescriptors(count: number): void {
 
 const listeners = ['admin-addr', 'external.listen', 'http.addr', 'kafka.listen', 'listen'];
 
-async function startAgent() {
+async function startAgent(settings: AgentSettings = {}) {
   const dir = await mkdtemp(join(tmpdir(), 'commitlog-limits-'));
   onTestFinished(() => rm(dir, { recursive: true }));
   const addresses = Object.fromEntries(listeners.map((listener) => [listener, '127.0.0.1:0']));
@@ -35,7 +35,15 @@ async function startAgent() {
   const warn = (_: object, message: string): void => void warnings.push(message);
   limitDescriptors(256);
   const agent = createAgent(
-    { 'node-id': 'n1', 'data-dir': dir, insecure: true, bootstrap: true, 'target-voters': 1, ...addresses },
+    {
+      'node-id': 'n1',
+      'data-dir': dir,
+      insecure: true,
+      bootstrap: true,
+      'target-voters': 1,
+      ...addresses,
+      ...settings,
+    },
     { logger: { debug() {}, info() {}, warn, error() {} } },
   );
   onTestFinished(() => agent.stop());
@@ -50,15 +58,42 @@ it('gives each of two listeners the whole limit, if the file descriptors suffice
   expect(descriptorSharesOf(1024, two)).toMatchObject({ kafkaConnectionsMax: 208, grpcDescriptorsMax: 608 });
 });
 
-it('logs one warning for each listener that refuses connections', async () => {
-  const { agent, warnings } = await startAgent();
+/** Opens connections from an address to each listener, until one is closed. */
+async function flood(
+  agent: Agent,
+  count: number,
+  then: (port: number, held: Socket[]) => Promise<void> = async () => {},
+) {
   for (const address of [agent.adminAddress, agent.externalAddress, agent.httpUrl, agent.kafkaAddress, agent.address]) {
     const port = Number(address!.split(':').at(-1));
-    const sockets = Array.from({ length: 70 }, () => connect(port, '127.0.0.1').resume());
+    const sockets = Array.from({ length: count }, () =>
+      connect({ port, host: '127.0.0.1', localAddress: '127.0.0.2' }).resume(),
+    );
     await once(sockets.at(-1)!, 'close');
+    await then(port, sockets);
     for (const socket of sockets) socket.destroy();
   }
-  expect(warnings.flatMap((message) => /address in (\S+),/.exec(message)?.[1] ?? [])).toEqual(listeners);
+}
+
+it('logs one warning for each full listener, and lets another address in', async () => {
+  const { agent, warnings } = await startAgent();
+  await flood(agent, 70, async (port, sockets) => {
+    const countOpen = (): number => sockets.filter(({ readable }) => readable).length;
+    const before = countOpen();
+    const other = connect(port, '127.0.0.1').resume();
+    await expect.poll(countOpen).toBe(before - 1);
+    expect(other.readable).toBe(true);
+    other.destroy();
+  });
+  const pattern = /address in (\S+), which .* The most come from 127\.0\.0\.2 \(\d+\)/;
+  expect(warnings.flatMap((message) => pattern.exec(message)?.[1] ?? [])).toEqual(listeners);
+});
+
+it('applies connections.per-address to each listener', async () => {
+  const { agent, warnings } = await startAgent({ 'connections.per-address': 2 });
+  await flood(agent, 7);
+  const pattern = /address in (\S+), .*connections\.per-address, 2\. The most come from 127\.0\.0\.2 \(2\)/;
+  expect(warnings.flatMap((message) => pattern.exec(message)?.[1] ?? [])).toEqual(listeners);
 });
 
 it('warns when live reads take all six connections of one browser', async () => {

@@ -1,5 +1,6 @@
 import type { Http2SecureServer, ServerHttp2Session, ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo, Socket } from 'node:net';
+import { ConnectionLimit } from '@commitlog/runtime';
 import cors from '@fastify/cors';
 import { errorCodes, type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from 'fastify';
 import { bodyMsMax } from './body.js';
@@ -38,7 +39,10 @@ export function createFastifyGateway(settings: GatewaySettings, components: Gate
     onEnded,
     onConnectionLimit,
   } = components;
-  const { connectionsMax = 10_000 } = settings;
+  const admitted = components.connections ?? new ConnectionLimit({ connectionsMax: settings.connectionsMax ?? 10_000 });
+  const refused = new ConnectionLimit({
+    connectionsMax: Math.min(Math.ceil(admitted.connectionsMax * refusedShare), 100),
+  });
   const server = createServer(settings);
   const connections = new Set<Socket>();
   const sessions = new Set<ServerHttp2Session>();
@@ -46,11 +50,9 @@ export function createFastifyGateway(settings: GatewaySettings, components: Gate
   const recordRoutes = records && new RecordRoutes(settings, { ...components, records });
   const requestMsMax = Math.min(transferMsMax + routes.liveMsMax, delayMsMax);
 
-  server.server.maxConnections = connectionsMax + Math.min(Math.ceil(connectionsMax * refusedShare), 100);
-  server.server.on('drop', () => onConnectionLimit?.(connectionsMax));
   server.server.on('connection', (socket: Socket) => {
     connections.add(socket);
-    if (connections.size > connectionsMax) onConnectionLimit?.(connectionsMax);
+    if (!admitted.admit(socket, onConnectionLimit) && !refused.admit(socket)) socket.destroy();
     socket.once('close', () => connections.delete(socket));
   });
   server.server.on('session', (session: ServerHttp2Session) => {
@@ -70,8 +72,10 @@ export function createFastifyGateway(settings: GatewaySettings, components: Gate
     const beganMs = clock.monotonicMs();
     if (onEnded !== undefined) onRequestEnd(reply, () => onEnded(endedRequest(reply, clock.monotonicMs() - beganMs)));
     reply.headers(commonHeaders);
-    if (connections.size <= connectionsMax) return done();
-    reply.header('connection', 'close');
+    if (refused.size === 0 || !refused.has(request.socket)) return done();
+    const { stream } = request.raw as { readonly stream?: ServerHttp2Stream };
+    if (stream === undefined) reply.header('connection', 'close');
+    else stream.session?.close();
     // The hook for CORS does not run now. Without its header, an `EventSource` would give up.
     const { origin } = request.headers;
     if (origin !== undefined && isTrustedOrigin(origin)) reply.header('access-control-allow-origin', origin);

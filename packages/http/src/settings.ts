@@ -1,5 +1,5 @@
 import type { Buffer } from 'node:buffer';
-import type { Clock } from '@commitlog/runtime';
+import type { Clock, ConnectionLimit, OnConnectionLimit } from '@commitlog/runtime';
 import type { FastifyInstance } from 'fastify';
 import type { Authorize } from './access.js';
 import type { RecordStore } from './record-store.js';
@@ -40,7 +40,10 @@ export interface GatewaySettings {
   readonly largeBodiesBytesMax?: number;
   /** Size of a response, unless a single record is larger. Default: 1 MiB. */
   readonly readBytesMax?: number;
-  /** Requests of further connections are refused with 503. Default: 10,000. */
+  /**
+   * A further connection replaces one of the address that has the most, or its requests are refused
+   * with 503. Default: 10,000.
+   */
   readonly connectionsMax?: number;
   /** How long a long poll waits for new records. Default: 20 seconds. */
   readonly longPollMs?: number;
@@ -64,7 +67,9 @@ export interface GatewayComponents {
    */
   readonly routes?: (server: FastifyInstance) => void;
   /** Called for each connection beyond `connectionsMax`. Must not throw. */
-  readonly onConnectionLimit?: (limit: number) => void;
+  readonly onConnectionLimit?: OnConnectionLimit;
+  /** Limits the connections, in place of `connectionsMax`. */
+  readonly connections?: ConnectionLimit;
   /** Called when live reads take all six HTTP/1.1 connections of a browser. Must not throw. */
   readonly onBrowserLimit?: (() => void) | undefined;
   /** Called for each request that fails for an unexpected reason. */

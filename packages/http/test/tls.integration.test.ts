@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { connect, type IncomingHttpHeaders } from 'node:http2';
+import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from 'node:http2';
 import { Agent, request } from 'node:https';
 import { text } from 'node:stream/consumers';
 import type { Clock } from '@commitlog/runtime';
@@ -28,6 +28,22 @@ it('speaks HTTP/2 and HTTP/1.1 over TLS, and changes its certificate while it ru
   await gateway.stop();
   await ended;
   session.close();
+});
+
+it('refuses a further HTTP/2 connection with 503, closes it, and serves the earlier one', async () => {
+  const tls = await selfSigned();
+  const { url, gateway } = await openGateway({ tls, connectionsMax: 1 });
+  const statusOn = async (session: ClientHttp2Session) =>
+    (await once(session.request({ ':path': '/streams/a' }).resume(), 'response'))[0][':status'];
+  const first = connect(url, { ca: tls.certificate });
+  await statusOn(first);
+  const second = connect(url, { ca: tls.certificate });
+  const closed = once(second, 'close');
+  await once(second, 'connect');
+  expect([await statusOn(first), await statusOn(second)]).toEqual([404, 503]);
+  await closed;
+  first.close();
+  await gateway.stop();
 });
 
 it('refuses a body over HTTP/2 that never ends, and ends the request', async () => {

@@ -305,6 +305,22 @@ describe('limits', () => {
     expect(budget.usedBytes).toBeGreaterThan(140_000);
   });
 
+  it('closes a connection that was idle for too many intervals', async () => {
+    const [idle, waiting, active] = [1, 2, 3].map(() => new Peer({ idleIntervalsMax: 2 })) as [Peer, Peer, Peer];
+    const check = () =>
+      [idle, waiting, active].flatMap(({ connection, closes }) => {
+        connection.closeIfStalled();
+        return [closes.join()];
+      });
+    await waiting.send(request('Fetch', 4));
+    check();
+    expect(check()).toEqual(['', '', '']);
+    await active.send(request('ApiVersions', 0));
+    expect(check()).toEqual(['ended', '', '']);
+    check();
+    expect(check()).toEqual(['ended', '', 'ended']);
+  });
+
   it('closes stalled connections, and keeps idle, waiting and busy ones', async () => {
     const [start, rest] = [produce(0).subarray(0, 9), produce(0).subarray(9)];
     const busy = await new Peer().send(start);

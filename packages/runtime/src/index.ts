@@ -11,6 +11,12 @@ export { bufferOf } from './buffer-of.js';
 export { BufferPool } from './buffer-pool.js';
 export { childController } from './child-controller.js';
 export { type Clock, sleep, type Timer } from './clock.js';
+export {
+  ConnectionLimit,
+  type ConnectionLimitSettings,
+  type LimitedSocket,
+  type OnConnectionLimit,
+} from './connection-limit.js';
 export { fileProblemOf, isFileError } from './file-problem.js';
 export { createFile, type FileReplacement, replaceFile, type StagedFile, stageFile } from './file-replacement.js';
 export {

@@ -13,9 +13,14 @@ import {
 } from '@commitlog/api';
 import { coordinatorV1, inspectionV1, membershipV1, raftV1, requestsV1, systemV1 } from '@commitlog/api/peer';
 import { addressText } from '@commitlog/cluster/internal';
-import type { Clock, Logger } from '@commitlog/runtime';
+import type { Logger } from '@commitlog/runtime';
 import type { Configuration } from '../configuration/settings.js';
-import { connectionLimitsOf, connectionLimitWarning, sharedLimitsOf } from '../connection-limits.js';
+import {
+  type ConnectionLimits,
+  connectionLimitsOf,
+  type ListenerLimits,
+  sharedLimitsOf,
+} from '../connection-limits.js';
 import { notOpen, openedLater } from '../grpc/opened-later.js';
 import type { Metrics } from '../observability/metrics.js';
 import type { NodeSecurity } from '../security/node-security.js';
@@ -28,7 +33,7 @@ export interface GrpcServersComponents extends Pick<NodeSecurity, 'serverCredent
   /** `undefined` until the node is open. */
   readonly node: () => ClusterNode | undefined;
   readonly metrics: Pick<Metrics, 'observer' | 'problem'>;
-  readonly clock: Clock;
+  readonly listeners: Pick<ListenerLimits, 'open'>;
   readonly logger: Logger;
 }
 
@@ -99,8 +104,11 @@ export class GrpcServers {
     this.outside?.setServing(isServing);
   }
 
-  #newServer(listener: 'listen' | 'external.listen', init: ServerInit): ApiServer {
-    const { serverCredentials: credentials, security, metrics, logger } = this.#with;
+  #newServer(
+    listener: 'listen' | 'external.listen',
+    init: ServerInit & { readonly limits: ConnectionLimits },
+  ): ApiServer {
+    const { serverCredentials: credentials, security, metrics, listeners, logger } = this.#with;
     const isRemoteAllowed = this.#settings['insecure-remote'];
     // A blocked member of a consumer group answers no ping, and must keep its connection.
     const pingTimeoutMs = Math.max(10_000, this.#settings['group-member-timeout']);
@@ -110,7 +118,7 @@ export class GrpcServers {
         credentials,
         security,
         observers: [metrics.observer, tracing()],
-        onConnectionLimit: connectionLimitWarning(listener, this.#with),
+        ...listeners.open(listener, init.limits.connectionsMax),
         onDefect: ({ id, method, error }) => {
           metrics.problem('defect');
           logger.error({ id, method, error }, 'internal error: clients receive its id');

@@ -54,6 +54,7 @@ interface Settings {
   readonly 'kafka.partitions': Defaulted<number>;
   readonly 'kafka.allow-missing-eku': Defaulted<boolean>;
   readonly 'kafka.allow-tls12': Defaulted<boolean>;
+  readonly 'connections.per-address': Setting<number>;
   readonly bootstrap: Defaulted<boolean>;
   readonly join: Defaulted<readonly Address[]>;
   readonly insecure: Defaulted<boolean>;
@@ -190,6 +191,10 @@ export const settings: Settings = {
     kind: boolean,
     what: 'accept TLS 1.2 besides 1.3, from Kafka clients; the same on all nodes',
     default: 'false',
+  },
+  'connections.per-address': {
+    kind: wholeNumber(1, 1_000_000),
+    what: 'client connections from one IP address to each listener; if not set, an address may use all that others do not need',
   },
   bootstrap: {
     kind: boolean,

@@ -5,8 +5,6 @@ import type { Configuration } from '../configuration/settings.js';
 import { HttpCertificate, type HttpCertificateComponents } from './http-certificate.js';
 
 export interface HttpGatewayComponents extends HttpCertificateComponents, GatewayComponents {
-  /** Maximum number of HTTP connections. */
-  readonly connectionsMax: number;
   /** Provides the certificate unless `http.tls-cert` is set. `undefined` for a node without TLS. */
   readonly tls: ServerTls | undefined;
 }
@@ -32,13 +30,13 @@ export class HttpGateway {
   /** @throws AuthError if the certificate cannot be used; errors of listening */
   static async start(
     configuration: Configuration,
-    { connectionsMax, tls, ...components }: HttpGatewayComponents,
+    { tls, ...components }: HttpGatewayComponents,
   ): Promise<HttpGateway> {
     const certificate = (await HttpCertificate.open(configuration, components)) ?? (tls && certificateOfNode(tls));
     const { host, port } = configuration['http.addr']!;
     const longPollMs = configuration['http.long-poll-timeout'];
     const gateway = createGateway(
-      { host, port, connectionsMax, longPollMs, ...(certificate && { tls: identityOf(certificate.current) }) },
+      { host, port, longPollMs, ...(certificate && { tls: identityOf(certificate.current) }) },
       // With TLS, browsers use HTTP/2.
       certificate ? components : { ...components, onBrowserLimit: browserLimitWarning(components.logger) },
     );

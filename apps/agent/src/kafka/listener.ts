@@ -11,7 +11,7 @@ import { brokerIdOf } from '../assembly/kafka-id.js';
 import { kafkaAddressOf, kafkaSides, type Side } from '../configuration/kafka-sides.js';
 import { retentionIn } from '../configuration/retention.js';
 import type { Configuration } from '../configuration/settings.js';
-import { connectionLimitWarning } from '../connection-limits.js';
+import type { ListenerLimits } from '../connection-limits.js';
 import type { Metrics } from '../observability/metrics.js';
 import { connectedCaller, type Identity } from '../security/grants.js';
 import { type AuthenticationComponents, auditedMethod, authenticationOf } from './authentication.js';
@@ -32,6 +32,7 @@ export interface KafkaListenerComponents extends AuthenticationComponents {
   readonly tls: ServerTls | undefined;
   /** Maximum number of connections on each side. */
   readonly connectionsMax: number;
+  readonly listeners: Pick<ListenerLimits, 'open'>;
   readonly metrics: Pick<Metrics, 'registry' | 'problem'>;
   readonly random: Random;
   readonly logger: Logger;
@@ -41,10 +42,15 @@ export interface KafkaListenerComponents extends AuthenticationComponents {
 const requestMemoryBytes = 64 * 2 ** 20;
 /** For reads and their records. It is separate, so that consumers never delay producers. */
 const readMemoryBytes = 128 * 2 ** 20;
-/** Enough for 20,000 topics with a partition each. Decoding more would take too long for Raft. */
-const limits = { elementsMax: 40_000 };
 /** A client that takes this long to authenticate, send a request or read an answer is closed. */
 const stallMs = 15_000;
+/** An idle connection is closed after this time, as with Kafka's `connections.max.idle.ms`. */
+const idleMsMax = 600_000;
+const limits = {
+  // Enough for 20,000 topics with a partition each. Decoding more would take too long for Raft.
+  elementsMax: 40_000,
+  idleIntervalsMax: idleMsMax / stallMs,
+};
 /** How long a client waits for a node that knows too little about the cluster. */
 const informedMsMax = 3000;
 /** How long the running requests may take when the node stops. */
@@ -93,7 +99,7 @@ export class KafkaListener {
 
   /** Call this after gossip has started. @throws errors of listening; AgentError `settings` */
   async start(): Promise<void> {
-    const { node, sockets, tls, security, connectionsMax } = this.#with;
+    const { node, sockets, tls, security, connectionsMax, listeners } = this.#with;
     const sides = (['inside', 'outside'] as const).filter((side) => this.#configuration[kafkaSides[side].listen]);
     for (const side of sides) {
       const brokers = new Brokers(side, node);
@@ -101,7 +107,7 @@ export class KafkaListener {
         ...{ tls, at: this.#configuration[kafkaSides[side].listen]! },
         allowsTls12: this.#configuration['kafka.allow-tls12'],
         connectionsMax,
-        onConnectionLimit: connectionLimitWarning(kafkaSides[side].listen, this.#with),
+        ...listeners.open(kafkaSides[side].listen, connectionsMax),
         onSocket: (socket) => this.#serve(socket, brokers),
         onRefused: (from, why) => {
           if (security !== 'insecure') security.onRefused?.({ method: auditedMethod, peer: addressText(from), why });

@@ -1,7 +1,7 @@
 import type { Authenticator } from '@commitlog/api';
 import type { ServerTls } from '@commitlog/auth/server';
 import type { DuplexStream } from '@commitlog/kafka';
-import type { Address } from '@commitlog/runtime';
+import type { Address, ConnectionLimit, OnConnectionLimit } from '@commitlog/runtime';
 
 /** A connection of a client, after the handshake of TLS if there is one. */
 export interface KafkaSocket {
@@ -19,7 +19,9 @@ export interface KafkaServerInit {
   /** Further connections are closed at once. */
   readonly connectionsMax: number;
   /** Called for each of those. */
-  readonly onConnectionLimit?: (limit: number) => void;
+  readonly onConnectionLimit?: OnConnectionLimit;
+  /** Limits the connections, in place of `connectionsMax`. */
+  readonly connections?: ConnectionLimit;
   /** Absent for a node without TLS. */
   readonly tls: ServerTls | undefined;
   /** Whether clients may use TLS 1.2 besides 1.3. Default: false. */

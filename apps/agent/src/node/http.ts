@@ -1,7 +1,9 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { ConnectionLimit } from '@commitlog/runtime';
 import type { AgentComponents } from '../agent.js';
+import { adminConnectionsMax } from '../connection-limits.js';
 import type { EndpointAnswer, EndpointRequest } from '../observability/endpoints.js';
 
 /** Timeout for sending a request. A scrape takes milliseconds. */
@@ -19,7 +21,12 @@ const limits = { requestTimeout: requestMsMax, headersTimeout: requestMsMax, con
  * A plain HTTP/1.1 server. It reads no request bodies. Only readers of a stream can keep a
  * connection for long.
  */
-export const serveHttp: AgentComponents['serveHttp'] = async ({ host, port }, answer, onConnectionLimit) => {
+export const serveHttp: AgentComponents['serveHttp'] = async (
+  { host, port },
+  answer,
+  onConnectionLimit,
+  connections = new ConnectionLimit({ connectionsMax: adminConnectionsMax }),
+) => {
   const server = createServer(limits, (request, response) => {
     answer(requestOf(request)).then(
       (answered) => respond(response, answered, request.method === 'HEAD'),
@@ -29,8 +36,9 @@ export const serveHttp: AgentComponents['serveHttp'] = async ({ host, port }, an
       },
     );
   });
-  server.maxConnections = 64;
-  server.on('drop', () => onConnectionLimit?.(server.maxConnections));
+  server.on('connection', (socket) => {
+    if (!connections.admit(socket, onConnectionLimit)) socket.destroy();
+  });
   server.setTimeout(2 * requestMsMax);
   server.listen(port, host);
   await once(server, 'listening');

@@ -4,7 +4,7 @@ import { type AddressInfo, createServer, type Server, type Socket } from 'node:n
 import { createServer as createTlsServer, type SecureContextOptions } from 'node:tls';
 import type { ServerTls } from '@commitlog/auth/server';
 import { useCrc32c } from '@commitlog/kafka';
-import type { Address } from '@commitlog/runtime';
+import { type Address, ConnectionLimit } from '@commitlog/runtime';
 import type { KafkaServerInit, KafkaSockets } from '../kafka/sockets.js';
 import { fastChecksums } from './fast-crc.js';
 
@@ -26,13 +26,13 @@ export function kafkaSockets(): KafkaSockets {
   return {
     async listen(init) {
       const { at, tls, onSocket, connectionsMax, onConnectionLimit } = init;
+      const { connections = new ConnectionLimit({ connectionsMax }) } = init;
       const handshakes = new Map<string, Socket>();
-      const server =
-        tls === undefined
-          ? createServer(options, (stream) => onSocket({ stream, from: addressOf(stream), certificate: undefined }))
-          : secureServer(tls, init, handshakes);
-      server.maxConnections = connectionsMax;
-      server.on('drop', () => onConnectionLimit?.(connectionsMax));
+      const server = tls === undefined ? createServer(options) : secureServer(tls, init, handshakes);
+      server.on('connection', (stream: Socket) => {
+        if (!connections.admit(stream, onConnectionLimit)) stream.destroy();
+        else if (tls === undefined) onSocket({ stream, from: addressOf(stream), certificate: undefined });
+      });
       await once(server.listen(at.port, at.host), 'listening');
       // A connection that cannot be accepted, for lack of file descriptors, must not end the node.
       server.on('error', () => {});

@@ -234,7 +234,7 @@ describe.each([
     const own = name === 'web' && { 'http.tls-cert': paths.certificate, 'http.tls-key': paths.key };
     n1 = await secure('n1');
     gateway = await HttpGateway.start(configurationOf('n1', { 'http.addr': '127.0.0.1:0', ...own }), {
-      ...{ ...world, logger, tls: n1.tls, connectionsMax: 10, store: {} as StreamStore },
+      ...{ ...world, logger, tls: n1.tls, store: {} as StreamStore },
       authorize: () => ({ status: 401, headers: {}, reason: 'handshakes only' }),
     });
     closing.push(() => gateway.stop());

@@ -1,10 +1,27 @@
 import type { Http2Server, ServerHttp2Session } from 'node:http2';
 import type { Socket } from 'node:net';
 import type { PeerCertificate, TLSSocket } from 'node:tls';
+import { ConnectionLimit, type OnConnectionLimit } from '@commitlog/runtime';
 import type { Limits } from './limits.js';
 
 /** Time for a connection to close by itself after its peer has sent GOAWAY, in milliseconds. */
 const goodbyeMs = 1000;
+/** Reserve for operators when the clients' limit is reached. At most half of the nodes' limit. */
+const operatorsMax = 16;
+
+export interface ConnectionsComponents {
+  /** Without it, all connections count as clients'. */
+  readonly callers?: Callers | undefined;
+  /** Default: a limit of `connectionsMax`. */
+  readonly clients?: ConnectionLimit | undefined;
+  readonly onLimit?: OnConnectionLimit | undefined;
+}
+
+/** Recognizes the certificates of callers that clients must not lock out. */
+export interface Callers {
+  isNode(certificate: PeerCertificate): boolean;
+  isOperator(certificate: PeerCertificate): boolean;
+}
 
 /**
  * The open connections of a server, including those whose TLS handshake is not complete. grpc-js
@@ -13,90 +30,97 @@ const goodbyeMs = 1000;
 export class Connections {
   readonly #sockets = new Set<Socket>();
   readonly #sessions = new Set<ServerHttp2Session>();
-  readonly #limits: Pick<Limits, 'connectionsMax' | 'nodeConnectionsMax'>;
-  readonly #isNode: ((certificate: PeerCertificate) => boolean) | undefined;
-  readonly #onLimit: (limit: number) => void;
-  /** Connections of nodes whose TLS handshake is complete. */
-  readonly #ofNodes = new Set<Socket>();
-  readonly #ofClients = new Set<Socket>();
+  readonly #with: ConnectionsComponents;
+  /** A connection counts here until its certificate is known, and then as one of the next three. */
+  readonly #handshakes: ConnectionLimit;
+  readonly #clients: ConnectionLimit;
+  readonly #nodes: ConnectionLimit;
+  readonly #operators: ConnectionLimit;
   readonly #spare = new Set<Socket>();
   #isDraining = false;
 
-  /**
-   * @param isNode whether a certificate is that of a node; without it, all connections count as
-   * clients'
-   * @param onLimit called for each connection that exceeds a limit
-   */
   constructor(
-    limits: Pick<Limits, 'connectionsMax' | 'nodeConnectionsMax'>,
-    isNode?: (certificate: PeerCertificate) => boolean,
-    onLimit: (limit: number) => void = () => {},
+    { connectionsMax, nodeConnectionsMax }: Pick<Limits, 'connectionsMax' | 'nodeConnectionsMax'>,
+    components: ConnectionsComponents = {},
   ) {
-    this.#limits = limits;
-    this.#isNode = isNode;
-    this.#onLimit = onLimit;
+    this.#with = components;
+    this.#clients = components.clients ?? new ConnectionLimit({ connectionsMax });
+    this.#nodes = new ConnectionLimit({ connectionsMax: nodeConnectionsMax });
+    this.#operators = new ConnectionLimit({
+      connectionsMax: Math.min(operatorsMax, Math.floor(nodeConnectionsMax / 2)),
+    });
+    this.#handshakes = new ConnectionLimit({ connectionsMax: this.#clients.connectionsMax + nodeConnectionsMax });
   }
 
   /** Tracks the connections that the server accepts. */
   watch(server: Http2Server): void {
-    const { connectionsMax, nodeConnectionsMax } = this.#limits;
-    server.maxConnections = this.#isNode === undefined ? connectionsMax : connectionsMax + nodeConnectionsMax;
-    server.on('drop', () => this.#onLimit(server.maxConnections));
     // Node's own listener for secure connections runs first and creates the session.
     let made: ServerHttp2Session | undefined;
     server.on('connection', (socket: Socket) => {
-      if (this.#isDraining) socket.destroy();
+      if (this.#isDraining || !this.#admit(socket)) socket.destroy();
       else keepWhileOpen(this.#sockets, socket);
     });
     server.on('session', (session: ServerHttp2Session) => {
       if (this.#isDraining) session.close();
       else keepWhileOpen(this.#sessions, session);
       made = session;
-      if (this.#isCrowded) this.#closeSpare();
+      this.#closeSpare(session.socket);
     });
     server.on('secureConnection', (socket: TLSSocket) => {
       if (made !== undefined) cutAfterGoodbye(made, socket);
       made = undefined;
-      this.#takeRoom(socket);
+      if (!socket.destroyed && !this.#admitCaller(socket)) socket.destroy();
     });
   }
 
   /**
    * Accepts a second connection of a client, which can also do without it. Such connections use
-   * only the first half of the limit, and give way, so that they never lock out another client.
+   * only the first half of each limit, and give way, so that they never lock out another client.
    *
    * @returns false if the caller must close it
    */
   takeSpare(socket: Socket): boolean {
-    if (this.#isCrowded || this.#isDraining) return false;
+    if (this.#isCrowded || this.#isCrowdedAt(socket) || this.#isDraining) return false;
     keepWhileOpen(this.#spare, socket);
     return true;
   }
 
   get #isCrowded(): boolean {
-    return this.#sockets.size > this.#limits.connectionsMax / 2;
+    return this.#sockets.size > this.#clients.connectionsMax / 2;
   }
 
-  #closeSpare(): void {
+  #isCrowdedAt(socket: Socket): boolean {
+    return this.#clients.countAt(socket) > this.#clients.perAddressMax / 2;
+  }
+
+  #closeSpare(newcomer: Socket): void {
+    const isRival = ({ remoteAddress }: Socket): boolean => remoteAddress === newcomer.remoteAddress;
+    const ofAddress = this.#isCrowdedAt(newcomer) ? [...this.#spare].find(isRival) : undefined;
     const [oldest] = this.#spare;
-    if (oldest === undefined) return;
-    this.#spare.delete(oldest);
-    oldest.destroy();
+    const spare = ofAddress ?? (this.#isCrowded ? oldest : undefined);
+    if (spare === undefined) return;
+    this.#spare.delete(spare);
+    this.#clients.release(spare);
+    spare.destroy();
   }
 
-  /**
-   * Clients and nodes have separate limits, so that clients cannot lock out the cluster's own
-   * nodes. During the TLS handshake a connection counts towards the sum of both.
-   */
-  #takeRoom(socket: TLSSocket): void {
-    if (this.#isNode === undefined || socket.destroyed) return;
-    const { connectionsMax, nodeConnectionsMax } = this.#limits;
-    const isNode = this.#isNode(socket.getPeerCertificate());
-    const [room, max] = isNode ? [this.#ofNodes, nodeConnectionsMax] : [this.#ofClients, connectionsMax];
-    if (room.size >= max) {
-      socket.destroy();
-      this.#onLimit(max);
-    } else keepWhileOpen(room, socket);
+  /** TLS handshakes may use the part of both limits that established connections leave. */
+  #admit(socket: Socket): boolean {
+    const { callers, onLimit } = this.#with;
+    if (callers === undefined) return this.#clients.admit(socket, onLimit);
+    const established = this.#clients.size + this.#nodes.size + this.#operators.size;
+    return this.#handshakes.admit(socket, onLimit, this.#handshakes.connectionsMax - established);
+  }
+
+  /** Nodes and operators have their own limits, so that clients cannot lock them out. */
+  #admitCaller(socket: TLSSocket): boolean {
+    const { callers, onLimit } = this.#with;
+    if (callers === undefined) return true;
+    this.#handshakes.release(socket);
+    const certificate = socket.getPeerCertificate();
+    if (callers.isNode(certificate)) return this.#nodes.admit(socket, onLimit);
+    const mayUseReserve = !this.#clients.hasRoomFor(socket) && callers.isOperator(certificate);
+    return (mayUseReserve && this.#operators.admit(socket)) || this.#clients.admit(socket, onLimit);
   }
 
   /** Refuses new connections, and closes each open one when its calls have ended. */

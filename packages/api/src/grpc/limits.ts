@@ -33,7 +33,10 @@ export interface Limits {
    * with `OVERLOADED`.
    */
   readonly callsMax: number;
-  /** Maximum number of client connections. Further ones are closed at once. */
+  /**
+   * Maximum number of client connections. A further one is closed at once, or replaces one of the
+   * address that has the most.
+   */
   readonly connectionsMax: number;
   /**
    * Maximum number of connections from nodes. During TLS handshakes, the sum of both limits

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
+import { ConnectionLimit } from '@commitlog/runtime';
 import { describe, expect, it, vi } from 'vitest';
 import { CallFrames, callsPreface, frameKinds } from '../../src/grpc/framed-calls/call-frames.js';
 import {
@@ -326,6 +327,16 @@ describe('a call uses gRPC instead', () => {
     expect(await exchange(append(), 'tea')).toEqual(['tea']);
     expect([calls[0]!.isFramed, calls.at(-1)!.isFramed]).toEqual([true, false]);
     for (const value of ['third', 'fourth']) await logClient(target).produce(produceRequest(value));
+  });
+
+  it('if other clients at its address need the room', async () => {
+    const connections = new ConnectionLimit({ connectionsMax: 100, perAddressMax: 4 });
+    const { target } = await serve(echo, {}, { connections });
+    const channel = openChannel(target);
+    await channel.connect(120_000);
+    expect(await channel.connectFrames(target)).toBe(true);
+    for (const value of ['second', 'third', 'fourth']) await logClient(target).produce(produceRequest(value));
+    expect(await channel.connectFrames(target)).toBe(false);
   });
 
   it('if it has a time limit', async () => {

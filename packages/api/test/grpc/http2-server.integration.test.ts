@@ -8,6 +8,7 @@ import {
   type Settings,
 } from 'node:http2';
 import { type AddressInfo, connect, type Socket } from 'node:net';
+import { ConnectionLimit } from '@commitlog/runtime';
 import { status as grpc } from '@grpc/grpc-js';
 import { describe, expect, it, vi } from 'vitest';
 import { Connections } from '../../src/grpc/connections.js';
@@ -212,18 +213,50 @@ describe('limits of a connection', () => {
     expect(sockets.filter((socket) => socket.destroyed)).toHaveLength(1);
   });
 
+  /** Connects, and resolves when the server has answered or closed the connection. */
+  const openSecured = (target: string, ca: string, identity: Identity): Promise<ClientHttp2Session | undefined> =>
+    new Promise((resolve) => {
+      const session = connectHttp2(`https://${target}`, { ca, ...identity });
+      closeAfterTest(() => session.destroy());
+      session.on('error', () => {}).on('close', () => resolve(undefined));
+      session.on('connect', () => session.ping((error) => resolve(error ? undefined : session)));
+    });
+
+  it('admits nodes and operators from an address that has reached its limit', async () => {
+    const connections = new ConnectionLimit({ connectionsMax: 10, perAddressMax: 1 });
+    const authorizer = new TestAuthorizer(['root admin *']);
+    const { ca, target } = await serveSecured(authorizer, {}, { connections }, { limits: { nodeConnectionsMax: 2 } });
+    const [alice, root, n2] = [
+      await ca.issue('alice'),
+      await ca.issue('root'),
+      await ca.issue('n2', 'spiffe://c/node/n2'),
+    ];
+    const admitted: boolean[] = [];
+    for (const identity of [alice, alice, root, root, n2, n2]) {
+      admitted.push((await openSecured(target, ca.pem, identity)) !== undefined);
+    }
+    expect(admitted).toEqual([true, false, true, false, true, true]);
+  });
+
+  it('admits a node while another address has begun all handshakes', async () => {
+    const onConnectionLimit = vi.fn<() => void>();
+    const limits = { connectionsMax: 2, nodeConnectionsMax: 1 };
+    const { ca, target } = await serveSecured(new TestAuthorizer([]), {}, { onConnectionLimit }, { limits });
+    const n2 = await ca.issue('n2', 'spiffe://c/node/n2');
+    for (let count = 0; count < 4; count += 1) {
+      const socket = connect({ host: '127.0.0.1', port: Number(target.split(':').at(-1)), localAddress: '127.0.0.2' });
+      socket.on('error', () => {});
+      closeAfterTest(() => void socket.destroy());
+    }
+    await eventually(() => onConnectionLimit.mock.calls.length > 0, 'the limit is reached');
+    expect(await openSecured(target, ca.pem, n2)).toBeDefined();
+  });
+
   it('clients and nodes have separate limits, and closed connections count no longer', async () => {
     const limits = { connectionsMax: 2, nodeConnectionsMax: 1 };
     const { ca, target } = await serveSecured(new TestAuthorizer([]), {}, {}, { limits });
     const [alice, n2] = [await ca.issue('alice'), await ca.issue('n2', 'spiffe://c/node/n2')];
-    /** Connects, and resolves when the server has answered or closed the connection. */
-    const open = (identity: Identity): Promise<ClientHttp2Session | undefined> =>
-      new Promise((resolve) => {
-        const session = connectHttp2(`https://${target}`, { ca: ca.pem, ...identity });
-        closeAfterTest(() => session.destroy());
-        session.on('error', () => {}).on('close', () => resolve(undefined));
-        session.on('connect', () => session.ping((error) => resolve(error ? undefined : session)));
-      });
+    const open = (identity: Identity) => openSecured(target, ca.pem, identity);
     const clients = [await open(alice), await open(alice)];
     expect(clients).not.toContain(undefined);
     expect(await open(alice)).toBeUndefined();

@@ -30,6 +30,8 @@ export interface ConnectionSettings extends Partial<Limits> {
    * in order, and must keep that order. Other requests run alone. Default: Produce.
    */
   readonly pipelined?: readonly HandlerName[];
+  /** An idle connection is closed after this many intervals of `closeIfStalled`. Default: never. */
+  readonly idleIntervalsMax?: number;
 }
 
 export interface ConnectionParts {
@@ -70,6 +72,7 @@ const longPolls: readonly (ApiName | undefined)[] = ['Fetch', 'JoinGroup', 'Sync
 export class KafkaConnection {
   readonly #limits: Limits;
   readonly #pipelined: readonly (ApiName | undefined)[];
+  readonly #idleIntervalsMax: number;
   readonly #handlers: Handlers;
   readonly #transport: Transport;
   readonly #budget: MemoryBudget;
@@ -97,12 +100,18 @@ export class KafkaConnection {
   #isAdvancing = false;
   /** What the client had left unfinished at the last `closeIfStalled`. */
   #awaited: 'authenticate' | 'disconnect' | Call | number | undefined;
+  /** Calls of `closeIfStalled` that have found no request since the client last sent something. */
+  #idleChecks = 0;
 
   /** @throws RangeError for a limit that is not a positive integer */
-  constructor({ pipelined = ['Produce'], ...limits }: ConnectionSettings, parts: ConnectionParts) {
-    for (const [name, value] of Object.entries(limits)) requireLimit(name, value);
+  constructor(
+    { pipelined = ['Produce'], idleIntervalsMax = Number.MAX_SAFE_INTEGER, ...limits }: ConnectionSettings,
+    parts: ConnectionParts,
+  ) {
+    for (const [name, value] of Object.entries({ ...limits, idleIntervalsMax })) requireLimit(name, value);
     this.#limits = { ...defaultLimits, ...limits };
     this.#pipelined = pipelined;
+    this.#idleIntervalsMax = idleIntervalsMax;
     this.#handlers = parts.handlers;
     this.#transport = parts.transport;
     this.#budget = parts.budget ?? new MemoryBudget(Number.MAX_SAFE_INTEGER);
@@ -119,6 +128,7 @@ export class KafkaConnection {
   /** Takes bytes from the client. They must not change afterwards. */
   receive(bytes: Uint8Array): void {
     if (this.signal.aborted || this.#isDraining || this.#hasInputEnded) return;
+    this.#idleChecks = 0;
     this.#input.push(bytes);
     this.#budget.add(bytes.length);
     this.#advance();
@@ -154,9 +164,11 @@ export class KafkaConnection {
   /**
    * Call this at an interval, such as 30 s. Closes the connection if the client has spent a whole
    * interval on authenticating, sending one request, reading one answer, or disconnecting after the
-   * last answer. Idle connections stay.
+   * last answer. An idle connection stays for `idleIntervalsMax`.
    */
   closeIfStalled(): void {
+    if (!this.#hasCalls && this.#input.byteLength === 0) this.#idleChecks += 1;
+    if (this.#idleChecks > this.#idleIntervalsMax) this.close();
     const before = this.#awaited;
     const [unsent] = this.#unsent;
     const isReceiving = this.#input.byteLength > 0 && !this.#input.hasFrame && !this.#isPaused;
@@ -166,6 +178,10 @@ export class KafkaConnection {
     if (before === undefined || before !== this.#awaited) return;
     if (typeof before === 'number') this.drain(stalled('complete a request'));
     else this.close(stalled(typeof before === 'string' ? before : 'read an answer'));
+  }
+
+  get #hasCalls(): boolean {
+    return this.#running.length + this.#unsent.size + this.#working.size > 0;
   }
 
   /** Takes all steps that are possible now. Every event ends here. */
@@ -223,7 +239,7 @@ export class KafkaConnection {
     if (this.#reservation?.isGranted) return true;
     if (!this.#input.hasFrame && this.#input.byteLength < readAheadBytes) return false;
     const [name, bytes] = [this.#nextName(), this.#input.frameBytes!];
-    const isIdle = this.#running.length + this.#unsent.size + this.#working.size === 0;
+    const isIdle = !this.#hasCalls;
     const needsMemory = isIdle ? bytes > readAheadBytes : this.#mayOverlap(name);
     if (!needsMemory) {
       // A request that waits for its own connection must not keep others waiting.
