@@ -28,6 +28,7 @@ import type { KafkaSockets } from './kafka/sockets.js';
 import { DiskSpaceWatch } from './observability/disk-space.js';
 import { DiskSpeedWatch } from './observability/disk-speed.js';
 import { type EndpointAnswer, type EndpointRequest, Endpoints } from './observability/endpoints.js';
+import { LimitWatch } from './observability/limit-watch.js';
 import { LogActivity } from './observability/log-activity.js';
 import { Metrics } from './observability/metrics.js';
 import { TraceStreams } from './observability/trace-streams.js';
@@ -266,6 +267,7 @@ export class Agent {
     this.#watchExpiry(this.#node);
     this.#watchSyncs(this.#node, metrics);
     this.#watchSpace(this.#node);
+    this.#watchLimits(this.#node);
     this.#kafka = newKafkaListener?.(this.#node, metrics);
     this.#closing.add("the listener for Kafka's clients", () => this.#kafka?.stop());
     await this.#kafka?.start();
@@ -315,6 +317,14 @@ export class Agent {
       space.observe(outlook).catch((error: unknown) => logger.error({ error }, 'cannot find the largest logs'));
     });
     this.#closing.add('the watch of disk space', unwatch);
+  }
+
+  #watchLimits(node: ClusterNode): void {
+    const { clock, logger } = this.#with;
+    const limits = new LimitWatch({ uses: () => [...node.limitUses(), ...this.#listeners.limitUses()], clock, logger });
+    node.watchAlarms(() => limits.alarms());
+    limits.start();
+    this.#closing.add('the watch of limits', () => limits.stop());
   }
 
   #newMetrics({ nodeId, tls, audit }: NodeSecurity): Metrics {

@@ -1,4 +1,5 @@
 import { type Limits, limitsDefault } from '@commitlog/api';
+import type { LimitUse } from '@commitlog/cluster/internal';
 import { type Clock, ConnectionLimit, type Logger, type OnConnectionLimit } from '@commitlog/runtime';
 import type { SettingPath } from './configuration/settings.js';
 
@@ -83,6 +84,7 @@ export interface ListenerLimitsComponents {
 export class ListenerLimits {
   readonly #perAddressMax: number | undefined;
   readonly #with: ListenerLimitsComponents;
+  readonly #opened = new Map<SettingPath, ConnectionLimit>();
 
   constructor({ perAddressMax }: { readonly perAddressMax: number | undefined }, components: ListenerLimitsComponents) {
     this.#perAddressMax = perAddressMax;
@@ -101,6 +103,7 @@ export class ListenerLimits {
   ): { readonly connections: ConnectionLimit; readonly onConnectionLimit: OnConnectionLimit } {
     const { clock, logger } = this.#with;
     const connections = new ConnectionLimit({ connectionsMax, perAddressMax: this.#perAddressMax });
+    this.#opened.set(listener, connections);
     let warnedMs = Number.NEGATIVE_INFINITY;
     let refusedTotal = 0;
     const onConnectionLimit: OnConnectionLimit = (limit, reached = connections) => {
@@ -117,6 +120,18 @@ export class ListenerLimits {
       );
     };
     return { connections, onConnectionLimit };
+  }
+
+  limitUses(): LimitUse[] {
+    return [...this.#opened].flatMap(([listener, connections]) => {
+      const { size, connectionsMax, perAddressMax } = connections;
+      const what = `connections to the address in ${listener}`;
+      const advice = (): string => adviceOn(connections);
+      const all = { what, used: size, max: connectionsMax, advice };
+      if (perAddressMax >= connectionsMax) return [all];
+      const used = connections.largestHolders(1)[0]?.connections ?? 0;
+      return [all, { what: `${what} from one IP address`, used, max: perAddressMax, advice }];
+    });
   }
 }
 

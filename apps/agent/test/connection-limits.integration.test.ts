@@ -96,6 +96,25 @@ it('applies connections.per-address to each listener', async () => {
   expect(warnings.flatMap((message) => pattern.exec(message)?.[1] ?? [])).toEqual(listeners);
 });
 
+it('warns in the status before a limit is reached', async () => {
+  const { agent } = await startAgent({ 'connections.per-address': 5 });
+  const near = () => agent.node.alarms.filter(({ kind }) => kind === 'near-limit').map(({ message }) => message);
+  await expect
+    .poll(() => agent.node.limitUses().map(({ what }) => what))
+    .toEqual(['logs', 'bytes in the catalog of logs', 'consumer groups and cursors', 'removed nodes']);
+  expect(near()).toEqual([]);
+  for (let count = 0; count < 4; count += 1) {
+    const socket = connect(Number(agent.kafkaAddress!.split(':').at(-1)), '127.0.0.1');
+    onTestFinished(() => void socket.destroy());
+  }
+  await expect
+    .poll(near)
+    .toEqual([expect.stringMatching(/^There are 4 of at most 5 .*kafka\.listen.*127\.0\.0\.1 \(4\)/)]);
+  const use = { what: 'logs', used: 9, max: 10, advice: () => '' };
+  vi.spyOn(agent.node, 'limitUses').mockReturnValue([use]);
+  expect(near()).toHaveLength(2);
+});
+
 it('warns when live reads take all six connections of one browser', async () => {
   const { agent, warnings } = await startAgent();
   const follow = async (userAgent: string, count: number): Promise<number> => {

@@ -1,5 +1,6 @@
 import { defaultLog } from '@commitlog/api';
 import type { SystemStore } from '@commitlog/cluster';
+import type { LimitUse } from '@commitlog/cluster/internal';
 import { pagesOf, revisionOf } from '@commitlog/cluster/internal';
 import { type Change, KvError } from '@commitlog/kv';
 import { defaultContentType, sleep } from '@commitlog/runtime';
@@ -122,6 +123,11 @@ export class SystemCatalog implements Catalog {
     this.#deadLetterLogs = new DeadLetterLogs({ ...shared, creation });
     this.partitioned = new PartitionedLogs({ ...shared, creation, deadLetterLogs: this.#deadLetterLogs });
     this.restores = new Restores({ ...shared, catalog: this });
+  }
+
+  /** @internal */
+  limitUses(): LimitUse[] {
+    return this.#count.limitUses();
   }
 
   find(name: string, options?: FindOptions): Promise<CatalogEntry | undefined> {

@@ -21,3 +21,13 @@ export class Alarms {
     return this.#sources.flatMap((source) => [...source()]);
   }
 }
+
+/** How much of a limit is in use. The node warns before it is reached. */
+export interface LimitUse {
+  /** What is counted, in the plural, such as `logs`. Unique on a node. */
+  readonly what: string;
+  readonly used: number;
+  readonly max: number;
+  /** Returns whole sentences: what happens at the limit, and what to do. */
+  readonly advice: () => string;
+}

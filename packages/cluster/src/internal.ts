@@ -5,7 +5,7 @@
  */
 
 export { addressText, isIp, parseAddress } from './address.js';
-export type { Alarm } from './alarms.js';
+export type { Alarm, LimitUse } from './alarms.js';
 export type { Followers } from './health/followers.js';
 export type { InSyncReplicas } from './health/in-sync-replicas.js';
 export { CompleteMark } from './identity/complete-mark.js';

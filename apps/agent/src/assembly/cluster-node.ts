@@ -31,6 +31,7 @@ import {
   type ClusterView,
   type Followers,
   type InSyncReplicas,
+  type LimitUse,
   LocalNode,
   type NodeParts,
 } from '@commitlog/cluster/internal';
@@ -210,6 +211,12 @@ export class ClusterNode implements ClientServices {
   /** @internal */
   get alarms(): readonly Alarm[] {
     return this.#local.alarms.current;
+  }
+
+  /** The limits of the whole cluster. Only the leader of the catalog reports them. @internal */
+  limitUses(): LimitUse[] {
+    if (!this.system.isLeader) return [];
+    return [...this.logs.limitUses(), this.groups.parts.rounds.limitUse, this.#local.removals.limitUse];
   }
 
   /** @internal */

@@ -1,6 +1,6 @@
 import { upgradeAdvice } from '@commitlog/api/peer';
 import type { SystemStore } from '@commitlog/cluster';
-import { budgets, pagesOf } from '@commitlog/cluster/internal';
+import { budgets, type LimitUse, pagesOf } from '@commitlog/cluster/internal';
 import type { KeyValue } from '@commitlog/kv';
 import type { Clock } from '@commitlog/runtime';
 import { CatalogError } from '../records/catalog-error.js';
@@ -66,17 +66,38 @@ export class LogCount {
    */
   async requireRoom(...names: readonly string[]): Promise<void> {
     await this.#load();
-    const { liveBytesMax, deletedBytesMax } = this.#limits;
-    const { logs, bytes } = this.#deleted;
-    const excessBytes = Math.max(0, bytes - deletedBytesMax);
-    if (this.#live.bytes + excessBytes >= liveBytesMax) throw this.#refusal('the catalog of logs is full');
-    this.#admit(names, excessBytes === 0 ? 0 : Math.ceil((logs * excessBytes) / bytes));
+    const { logs, bytes } = this.#excess;
+    if (this.#live.bytes + bytes >= this.#limits.liveBytesMax) throw this.#refusal('the catalog of logs is full');
+    this.#admit(names, logs);
   }
 
   /** The same for logs that are undeleted. They have their space in the catalog already. */
   async requireRoomAgain(...names: readonly string[]): Promise<void> {
     await this.#load();
     this.#admit(names, 0);
+  }
+
+  /** The first call begins the count, and so reports too little. */
+  limitUses(): LimitUse[] {
+    // The next call counts again after a failure.
+    this.#load().catch(() => {});
+    const { logs, bytes } = this.#excess;
+    const advice = (): string => `At the limit, no log can be created${this.#remedy}.`;
+    return [
+      { what: 'logs', used: this.#live.logs + logs, max: this.#logsMax, advice },
+      { what: 'bytes in the catalog of logs', used: this.#live.bytes + bytes, max: this.#limits.liveBytesMax, advice },
+    ];
+  }
+
+  /** The deleted logs beyond their budget, which count as live ones. */
+  get #excess(): Total {
+    const { logs, bytes } = this.#deleted;
+    const excessBytes = Math.max(0, bytes - this.#limits.deletedBytesMax);
+    return { logs: excessBytes === 0 ? 0 : Math.ceil((logs * excessBytes) / bytes), bytes: excessBytes };
+  }
+
+  get #logsMax(): number {
+    return Math.min(this.#limits.logsMax, this.#with.hasMoreLogs?.() === false ? earlierLogsMax : logsMax);
   }
 
   /** @param excess the number of deleted logs that count as live ones */
@@ -87,7 +108,7 @@ export class LogCount {
       this.#pending.delete(other);
     }
     for (const name of names) this.#pending.delete(name);
-    const max = Math.min(this.#limits.logsMax, this.#with.hasMoreLogs?.() === false ? earlierLogsMax : logsMax);
+    const max = this.#logsMax;
     const room = max - this.#live.logs - excess - this.#pending.size;
     if (room <= 0) throw this.#refusal(`the cluster has ${max} logs`);
     if (room < names.length)
@@ -96,13 +117,15 @@ export class LogCount {
   }
 
   #refusal(problem: string): CatalogError {
-    const { logs, bytes } = this.#deleted;
-    const message =
-      bytes > this.#limits.deletedBytesMax
-        ? `${problem}, counting those of the ${logs} deleted logs that exceed their budget: erase some with \`commitlog log purge\`, or wait until their 24 hours have passed`
-        : `${problem}: delete logs that are no longer used`;
     const higher = this.#with.hasMoreLogs?.() === false ? `. For a higher limit, ${upgradeAdvice}` : '';
-    return new CatalogError('too-many-logs', message + higher);
+    return new CatalogError('too-many-logs', `${problem}${this.#remedy}${higher}`);
+  }
+
+  /** Continues a sentence about a limit. */
+  get #remedy(): string {
+    return this.#excess.bytes > 0
+      ? `, counting those of the ${this.#deleted.logs} deleted logs that exceed their budget: erase some with \`commitlog log purge\`, or wait until their 24 hours have passed`
+      : ': delete logs that are no longer used';
   }
 
   #load(): Promise<void> {

@@ -1,5 +1,6 @@
 import type { Features } from '@commitlog/api/peer';
 import type { SyncReport, SystemGroup, SystemStore } from '@commitlog/cluster';
+import type { LimitUse } from '@commitlog/cluster/internal';
 import { type Alarm, abortedAfter, CompleteMark, decodeClusterState, type Group } from '@commitlog/cluster/internal';
 import { type MemberId, membersOf, nodeOf, storageOf } from '@commitlog/raft';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
@@ -84,6 +85,8 @@ export class NodeLogs {
   /** @deprecated Use `catalog`. */
   readonly streams: StreamCatalog;
   readonly replicas: Replicas;
+  /** @internal */
+  readonly limitUses: () => LimitUse[];
   readonly changes: LogChanges;
   /** Takes the seals that other nodes send. */
   readonly seals: SealDelivery;
@@ -191,6 +194,7 @@ export class NodeLogs {
       },
     });
     this.catalog = catalog;
+    this.limitUses = () => catalog.limitUses();
     // oxlint-disable-next-line typescript/no-deprecated -- released programs read it
     this.streams = streamCatalogOf(init.node, catalog);
     this.#sweeper = new TaskSweeper({

@@ -45,6 +45,20 @@ test('counts deleted logs only beyond their budget, until they are purged', asyn
   await system.result(catalog.create(name, {}));
 });
 
+test('reports the use of its limits, also for logs that other nodes have created', async () => {
+  const system = await TestSystem.open('uses');
+  await system.result(Promise.all(['a', 'b'].map((name) => system.catalog.create(name, {}))));
+  const catalog = limited(system, { logsMax: 3 });
+  catalog.limitUses();
+  await system.pass(1000);
+  const [logs, bytes] = catalog.limitUses();
+  expect([logs, bytes]).toMatchObject([{ used: 2, max: 3 }, { max: budgets.logs }]);
+  expect(bytes!.used).toBeGreaterThan(800);
+  await system.result(system.catalog.delete('a'));
+  await system.pass(1000);
+  expect(catalog.limitUses()[0]!.used).toBe(1);
+});
+
 test('does not exceed the limit by undeleting', async () => {
   const system = await TestSystem.open('undelete');
   const catalog = limited(system, { logsMax: 1 });

@@ -2,6 +2,7 @@ import { ApiError } from '@commitlog/api';
 import { isJoint, type MemberId, type MemberSync, membersOf, nodeOf } from '@commitlog/raft';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
 import type { Wakeup } from '@commitlog/runtime';
+import type { LimitUse } from '../alarms.js';
 import { type ClusterState, decodeClusterState, encodeClusterState, removedMax } from './cluster-state.js';
 import { isRunning } from './reconcile.js';
 import type { Roster } from './roster.js';
@@ -37,6 +38,12 @@ export class Removals {
   /** As far as this node knows. */
   get removed(): ReadonlySet<string> {
     return decodeClusterState(this.#with.log.metadata)?.removed ?? new Set();
+  }
+
+  get limitUse(): LimitUse {
+    const advice = (): string =>
+      'At the limit, no node can be removed. Revoke the certificates of some, and forget them with `commitlog cluster add`.';
+    return { what: 'removed nodes', used: this.removed.size, max: removedMax, advice };
   }
 
   /**

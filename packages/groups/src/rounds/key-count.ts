@@ -24,6 +24,8 @@ export class KeyCount {
   #count: Promise<number> = Promise.resolve(0);
   /** Number of keys that were created since the last count. */
   #created = 0;
+  /** The result of the last count that has ended, and the keys that were created since. */
+  #known = 0;
 
   constructor(init: KeyCountInit, { store, clock }: { readonly store: SystemStore; readonly clock: Clock }) {
     this.#init = init;
@@ -38,22 +40,34 @@ export class KeyCount {
    * @returns whether there are at most `max` keys with them. Otherwise they are not counted
    */
   async hasRoom(sizes: readonly number[], max: number): Promise<boolean> {
-    const nowMs = this.#clock.monotonicMs();
-    if (nowMs - this.#countedAtMs >= this.#init.everyMs) {
-      this.#countedAtMs = nowMs;
-      this.#created = 0;
-      this.#count = this.#counted();
-    }
-    const counted = await this.#count;
+    const counted = await this.#countWithin(this.#init.everyMs);
     const created = this.#created + this.#weightOf(sizes);
     if (counted + created > max) return false;
     this.#created = created;
+    this.#known = counted + created;
     return true;
   }
 
   /** Takes back keys that {@link hasRoom} has counted, and that were not created. */
   release(sizes: readonly number[]): void {
     this.#created = Math.max(this.#created - this.#weightOf(sizes), 0);
+  }
+
+  /** The last known number of keys. Counts again in the background if it is older than `ageMs`. */
+  estimate(ageMs: number): number {
+    // After a failure, the estimate stays until the next count.
+    this.#countWithin(ageMs).catch(() => {});
+    return this.#known;
+  }
+
+  #countWithin(ageMs: number): Promise<number> {
+    const nowMs = this.#clock.monotonicMs();
+    if (nowMs - this.#countedAtMs >= ageMs) {
+      this.#countedAtMs = nowMs;
+      this.#created = 0;
+      this.#count = this.#counted();
+    }
+    return this.#count;
   }
 
   #weightOf(sizes: readonly number[]): number {
@@ -66,6 +80,7 @@ export class KeyCount {
     for await (const { entries } of pagesOf(range, { store: this.#store, clock: this.#clock })) {
       count += this.#weightOf(entries.map(({ value }) => value.length));
     }
+    this.#known = count;
     return count;
   }
 }

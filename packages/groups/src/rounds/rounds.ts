@@ -1,6 +1,7 @@
 import { ApiError, isNativeGroupName } from '@commitlog/api';
 import { upgradeAdvice } from '@commitlog/api/peer';
 import type { SystemStore } from '@commitlog/cluster';
+import type { LimitUse } from '@commitlog/cluster/internal';
 import { pagesOf } from '@commitlog/cluster/internal';
 import type { Operation } from '@commitlog/kv';
 import type { Clock, Logger } from '@commitlog/runtime';
@@ -40,6 +41,8 @@ import { SequentialCallers } from './sequential-callers.js';
 /** A larger value counts as several groups or cursors. */
 const valueBytes = 448;
 const recountMs = 10_000;
+/** Interval between two counts that only the warning needs. Each reads all groups and cursors. */
+const idleRecountMs = 60_000;
 /**
  * A round begins this long after its first request, in ms, unless a sequential caller waits for it.
  * It costs a transaction, however many requests share it.
@@ -157,6 +160,18 @@ export class Rounds {
   async requireRoom(group?: Group): Promise<void> {
     const growth = group === undefined ? plainGrowth('', [1]) : cursorGrowth(group, [1]);
     if (!(await this.#hasRoom(growth))) throw noRoom(growth);
+  }
+
+  /** @internal */
+  get limitUse(): LimitUse {
+    const advice = (): string =>
+      'At the limit, no group can be created: find unused groups with `commitlog group list`, and delete them with `commitlog group delete`.';
+    return {
+      what: 'consumer groups and cursors',
+      used: this.#count.estimate(idleRecountMs),
+      max: keysMax.newGroup,
+      advice,
+    };
   }
 
   /** @internal Counts further bytes of progress, if they fit. */

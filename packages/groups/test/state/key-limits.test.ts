@@ -45,6 +45,19 @@ it('allows no more cursors than fit the budget of groups', () => {
   expect(highest * 640).toBeLessThan(budgets.groups);
 });
 
+it('reports the use of the limit at once, and within a minute after deletions', async () => {
+  const { groups, system, abandon } = await opened();
+  const { rounds } = groups.coordinator.parts;
+  const names = await abandon();
+  expect(rounds.limitUse).toMatchObject({ used: 40, max: 40 });
+  for (const group of names)
+    await groups.result((administration, principal) => administration.delete({ group }, principal));
+  await system.pass(60_000);
+  void rounds.limitUse;
+  await system.pass(1000);
+  expect(rounds.limitUse.used).toBeLessThan(5);
+});
+
 it('refuses a new group of either kind, and says what to do', async () => {
   const { groups, system, join, abandon } = await opened();
   const [first] = await abandon();
