@@ -6,6 +6,12 @@ import type { Kubernetes, Resource } from './kubernetes.js';
 const variants = [
   { values: 'default', release: 'r'.repeat(30), texts: [] },
   { values: 'default', release: 'log.v2', texts: [] },
+  // Without a quorum, only the names of the pods lead to the nodes.
+  {
+    values: 'default',
+    release: 'log',
+    texts: ['svc:7654,log-commitlog-0.log-commitlog-nodes.default.svc:7654,', 'publishNotReadyAddresses: true'],
+  },
   {
     values: 'node-port',
     // The longest name that Helm allows.

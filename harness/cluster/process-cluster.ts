@@ -256,7 +256,7 @@ export class ProcessCluster {
     const deadline = performance.now() + timeoutMs;
     for (;;) {
       const ready = await this.#ask(node, '/readyz');
-      if (ready?.ok || (await ready?.text())?.startsWith('catching up')) return;
+      if (ready?.ok || /^(catching up|cut off)/.test((await ready?.text()) ?? '')) return;
       if (node.process === undefined || performance.now() > deadline) {
         throw new Error(`${node.name} does not serve: ${this.#lastWords(node)}`);
       }

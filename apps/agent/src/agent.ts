@@ -197,7 +197,8 @@ export class Agent {
     if (this.#quarantine?.obstacle !== undefined) return 'in quarantine';
     if (this.#phase !== 'serving') return this.#phase;
     if (this.#node?.isRemoved) return 'removed from the cluster';
-    return this.#node?.hasCaughtUp ? undefined : 'catching up';
+    if (!this.#node?.hasCaughtUp) return 'catching up';
+    return this.#node.isCutOff ? 'cut off from a majority of the voters' : undefined;
   }
 
   get #kafkaListeners(): number {

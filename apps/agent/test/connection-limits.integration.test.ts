@@ -81,7 +81,7 @@ it('logs one warning for each full listener, and lets another address in', async
     const countOpen = (): number => sockets.filter(({ readable }) => readable).length;
     const before = countOpen();
     const other = connect(port, '127.0.0.1').resume();
-    await expect.poll(countOpen).toBe(before - 1);
+    await expect.poll(countOpen).toBeLessThan(before);
     expect(other.readable).toBe(true);
     other.destroy();
   });

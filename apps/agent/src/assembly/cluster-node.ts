@@ -335,6 +335,11 @@ export class ClusterNode implements ClientServices {
     return this.logs.catchUp.isDone;
   }
 
+  /** Whether this node reaches no quorum, so that appends through it wait. @internal */
+  get isCutOff(): boolean {
+    return this.#local.isCutOff;
+  }
+
   /** The nodes that were removed from the cluster, as far as this one knows. */
   get removed(): ReadonlySet<string> {
     return this.#local.removals.removed;

@@ -6,8 +6,8 @@ import { createTestCluster } from '../../src/index.js';
 
 const patience = { timeout: 120_000, interval: 50 };
 
-it('/readyz is 503 until a restarted node has caught up, and 200 from then on', async () => {
-  await using cluster = await createTestCluster({ nodes: 3 });
+it('/readyz is 503 until a restarted node has caught up, and while it has no quorum', async () => {
+  await using cluster = await createTestCluster({ nodes: 3, settings: { 'raft.election-timeout': '400 ms' } });
   const readiness = async (): Promise<string> => {
     const answer = await fetch(`http://${cluster.agents.get('n3')!.adminAddress}/readyz`);
     return `${answer.status} ${(await answer.text()).trim()}`;
@@ -21,10 +21,13 @@ it('/readyz is 503 until a restarted node has caught up, and 200 from then on', 
   await cluster.startNode('n1');
   await isReady();
 
-  // Without a quorum, it can no longer know whether it is behind.
+  // An election is no reason to leave the load balancer.
   await cluster.stopNode('n1');
   await vi.waitFor(() => expect(cluster.agents.get('n3')!.node.log.member.leader).toBeNull(), patience);
   expect(await readiness()).toBe('200 ok');
+  await expect.poll(readiness).toBe('503 cut off from a majority of the voters');
+  await cluster.startNode('n2');
+  await isReady();
 });
 
 it('/readyz is 503 on a node that was removed, until it is added again', async () => {

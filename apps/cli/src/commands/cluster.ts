@@ -330,7 +330,7 @@ function named(nodes: readonly { readonly nodeId: string }[]): string {
   return nodes.map(({ nodeId }) => nodeId).join(', ') || 'none';
 }
 
-async function members(admin: Admin, { print }: Invocation): Promise<void> {
+async function members(admin: Admin, { print, world }: Invocation): Promise<void> {
   // The leader knows the progress of each node. Without a leader, any server can list the nodes.
   const list = (client: AdminClient, timeoutMs: number) =>
     Promise.all([
@@ -339,19 +339,29 @@ async function members(admin: Admin, { print }: Invocation): Promise<void> {
     ]);
   const { leaderId } = await admin.informed((client, timeoutMs) => client.getClusterStatus({}, { timeoutMs }));
   const [answer, logs] = leaderId === '' ? await admin.anyone(list) : await admin.leader(list);
+  const hasLeader = leaderId !== '';
   const nodes = answer.members.map((member) => ({
     ...shownMember(member),
-    isOutOfSync: logs?.outOfSync?.nodeIds.includes(member.nodeId) ?? null,
+    isOutOfSync: hasLeader ? (logs?.outOfSync?.nodeIds.includes(member.nodeId) ?? null) : null,
   }));
   const hasZones = nodes.some(({ zone }) => zone !== null);
-  const rows = nodes.map(({ nodeId, address, role, health, isLeader, isDataLost, isOutOfSync, matchIndex, zone }) => [
-    nodeId,
-    address || '-',
-    isLeader ? 'leader' : role,
-    isDataLost ? 'data lost' : isOutOfSync ? 'not in sync' : health,
-    matchIndex === null ? '-' : count(matchIndex),
-    ...(hasZones ? [zone ?? '-'] : []),
+  const healthOf = ({ health, isDataLost, isOutOfSync }: (typeof nodes)[number]): string => {
+    if (isDataLost) return 'data lost';
+    if (isOutOfSync) return 'not in sync';
+    return health === 'alive' && !hasLeader ? 'alive, sync unknown' : health;
+  };
+  const rows = nodes.map((node) => [
+    node.nodeId,
+    node.address || '-',
+    node.isLeader ? 'leader' : node.role,
+    healthOf(node),
+    node.matchIndex === null ? '-' : count(node.matchIndex),
+    ...(hasZones ? [node.zone ?? '-'] : []),
   ]);
   const columns = ['node', 'address', 'role', 'health', numeric('last index'), ...(hasZones ? ['zone'] : [])];
   print({ json: { members: nodes }, lines: nodes, text: table(columns, rows) });
+  if (hasLeader) return;
+  world.err.write(
+    'commitlog: warning: the server knows no leader, so this list may be outdated, and "alive" means only that gossip reaches a node. If the server is cut off, ask another one with --servers\n',
+  );
 }

@@ -113,8 +113,16 @@ it('passes over a server that was removed and still runs', async () => {
     status: 1,
     out: expect.stringMatching(/^n1 was removed from the cluster/),
   });
+  expect(await typed(['cluster', 'members', '--insecure', '--servers', cluster.addresses[0]!])).toMatchObject({
+    status: 0,
+    out: expect.stringMatching(/^ +n2 .* alive, sync unknown/m),
+    err: expect.stringMatching(/knows\sno\sleader/),
+  });
   expect(await status(cluster, '--wait', '2min')).toMatchObject({ status: 0 });
-  expect((await run('members')).out).toMatch(/^ +n\d +\S+ +leader/m);
+  expect(await run('members')).toMatchObject({
+    out: expect.stringMatching(/^ +n\d +\S+ +leader +alive +\d/m),
+    err: '',
+  });
   expect(await run('drain', 'n2', '--cancel')).toMatchObject({ status: 0 });
 });
 

@@ -93,6 +93,18 @@ tolerations: {{ toJson . }}
 {{ index . 1 }}.{{ include "commitlog.name" $root }}-nodes.{{ $root.Release.Namespace }}.svc
 {{- end }}
 
+{{/*
+The servers for a job. Without a quorum no pod is ready and the service leads nowhere, so the names
+of the pods follow it.
+*/}}
+{{- define "commitlog.servers" -}}
+{{- $name := include "commitlog.name" . -}}
+{{ $name }}.{{ .Release.Namespace }}.svc:7654
+{{- range until (int .Values.replicas) -}}
+,{{ include "commitlog.host" (list $ (printf "%s-%d" $name .)) }}:7654
+{{- end }}
+{{- end }}
+
 {{/* A volume of cert-manager's CSI driver. The argument is a dictionary with root and attributes. */}}
 {{- define "commitlog.csi" -}}
 csi:

@@ -74,7 +74,7 @@ spec:
                 - secretRef: { name: {{ . | quote }} }
               {{- end }}
               env:
-                - { name: COMMITLOG_SERVERS, value: "{{ $name }}.{{ .Release.Namespace }}.svc:7654" }
+                - { name: COMMITLOG_SERVERS, value: {{ include "commitlog.servers" . | quote }} }
                 # Nodes may be restarting.
                 - { name: COMMITLOG_DEADLINE, value: 2min }
                 {{- include "commitlog.clientVariables" . | nindent 16 }}

@@ -1,6 +1,7 @@
 {{- $name := include "commitlog.name" . }}
 {{- $kafka := include "commitlog.kafka" . | fromJson }}
-# Gives each pod a name. Nodes need the names before they are ready.
+# Gives each pod a name. Nodes need the names before they are ready, and operators need them while
+# the cluster has no quorum.
 apiVersion: v1
 kind: Service
 metadata:

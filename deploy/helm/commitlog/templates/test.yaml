@@ -18,7 +18,7 @@ spec:
     - name: status
       {{- include "commitlog.jobContainer" . | nindent 6 }}
       env:
-        - { name: COMMITLOG_SERVERS, value: "{{ $name }}.{{ .Release.Namespace }}.svc:7654" }
+        - { name: COMMITLOG_SERVERS, value: {{ include "commitlog.servers" . | quote }} }
         # Nodes may be restarting.
         - { name: COMMITLOG_DEADLINE, value: 2min }
         {{- include "commitlog.clientVariables" . | nindent 8 }}

@@ -2,6 +2,7 @@ import { ApiError, defaultLog, type Handlers } from '@commitlog/api';
 import { inspectionV1, type membershipV1, protocolNumbers } from '@commitlog/api/peer';
 import { nodeOf, type RaftGroup } from '@commitlog/raft';
 import { Alarms } from '../alarms.js';
+import { isCutOff } from '../health/cut-off.js';
 import { Followers } from '../health/followers.js';
 import { InSyncReplicas } from '../health/in-sync-replicas.js';
 import type { SyncReport } from '../health/sync-survey.js';
@@ -155,6 +156,15 @@ export class LocalNode<Logs extends NamedLogs> {
   /** Whether a node is down or cut off, and not merely slow. */
   isMissing(node: string): boolean {
     return isMissing(this.parts.gossip.member(node), this.parts.host.isHeard(node));
+  }
+
+  get isCutOff(): boolean {
+    const { host, log, system } = this.parts;
+    return isCutOff({
+      voters: log.member.status.configuration.configuration.voters.map(nodeOf),
+      leaders: [log.member.leader, system.opened?.member.leader].flatMap((leader) => (leader ? [nodeOf(leader)] : [])),
+      unreachable: host.unreachable,
+    });
   }
 
   async start(addresses: NodeAddresses): Promise<void> {
