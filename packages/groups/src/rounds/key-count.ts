@@ -26,6 +26,8 @@ export class KeyCount {
   #created = 0;
   /** The result of the last count that has ended, and the keys that were created since. */
   #known = 0;
+  /** The last complete count, and the revision of the store at which it began. */
+  #last: { readonly revision: number; readonly count: number } | undefined;
 
   constructor(init: KeyCountInit, { store, clock }: { readonly store: SystemStore; readonly clock: Clock }) {
     this.#init = init;
@@ -76,10 +78,18 @@ export class KeyCount {
 
   async #counted(): Promise<number> {
     let count = 0;
+    let revision: number | undefined;
     const range = { prefix: this.#init.prefix, ...ownCopy };
-    for await (const { entries } of pagesOf(range, { store: this.#store, clock: this.#clock })) {
-      count += this.#weightOf(entries.map(({ value }) => value.length));
+    for await (const page of pagesOf(range, { store: this.#store, clock: this.#clock })) {
+      revision ??= page.revision;
+      // An idle cluster reads only the first page.
+      if (revision === this.#last?.revision) {
+        count = this.#last.count;
+        break;
+      }
+      count += this.#weightOf(page.entries.map(({ value }) => value.length));
     }
+    this.#last = { revision: revision!, count };
     this.#known = count;
     return count;
   }
