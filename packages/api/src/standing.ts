@@ -113,6 +113,7 @@ export function standingOf(init: StandingInit): Standing {
   const quorum = Math.floor(all / 2) + 1;
   const impaired = aboutReplication(init);
   const isImpaired = impaired.length > 0 || alarms.some(isAboutReplication);
+  const hasBrokenLinks = alarms.some(({ kind }) => kind === replicationAlarms.noLink);
   const mayBeLost = isImpaired ? Math.min(up - quorum, 0) : up - quorum;
   const votersMissing = Math.max(votersWanted - all, 0);
   const hasLeader = leaderId !== '';
@@ -127,7 +128,7 @@ export function standingOf(init: StandingInit): Standing {
       ? 'This node has not joined the cluster yet: another node may know more.'
       : isFull
         ? `${runningOf(voters, down)}. ${aboutSpace(fullDisks, isRefusingAppends)}`
-        : `${runningOf(voters, down)}: ${outlook({ hasLeader, all, up, quorum, lost, changing, isImpaired })}.`;
+        : `${runningOf(voters, down)}: ${outlook({ hasLeader, all, up, quorum, lost, changing, isImpaired, hasBrokenLinks })}.`;
   // The sentence about the nodes says enough while one of them is missing or down.
   const catalog = votersMissing > 0 || down.length > 0 ? [] : aboutCatalog(init);
   const missing = all === 0 ? [] : aboutMissing(votersMissing, votersWanted, learners);
@@ -283,15 +284,19 @@ interface Outlook {
   readonly lost: number;
   readonly changing: readonly VoterStanding[];
   readonly isImpaired: boolean;
+  readonly hasBrokenLinks: boolean;
 }
 
-function outlook({ hasLeader, all, up, quorum, lost, changing, isImpaired }: Outlook): string {
+function outlook({ hasLeader, all, up, quorum, lost, changing, isImpaired, hasBrokenLinks }: Outlook): string {
   const mayBeLost = up - quorum;
   if (all - lost < quorum) {
     return 'the data of a majority is lost, so acknowledged records may be missing, and the cluster cannot continue. Create a new one with `commitlog restore`';
   }
   if (mayBeLost < 0) {
     return `${-mayBeLost} more must come back before appends go on (${quorum} of ${all} must run); what is committed can be read`;
+  }
+  if (!hasLeader && hasBrokenLinks) {
+    return 'this node knows no leader, so appends through it wait. It may be cut off from one: ask another node';
   }
   if (!hasLeader) return aboutElection(changing.filter(({ health }) => health !== 'alive'));
   if (all === 1) return 'appends stop if it fails';

@@ -113,6 +113,13 @@ describe('the summary of the state of a cluster', () => {
     });
   });
 
+  it('announces no election on a node that may be cut off', () => {
+    const alarms = [{ nodeId: 'n3', kind: 'no-link', message: 'It has no working connection.', isWarning: false }];
+    expect(standing('uuu', { leaderId: '', alarms }).sentence).toMatch(
+      /^All 3 voters are up: this node knows no leader, so appends through it wait\. .*ask another node\. Alarm of n3/,
+    );
+  });
+
   it('announces no election on a node that was removed', () => {
     expect(standing('uuu', { leaderId: '', removedId: 'n4' })).toMatchObject({
       isWell: false,
