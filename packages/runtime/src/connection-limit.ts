@@ -12,6 +12,11 @@ export interface ConnectionLimitSettings {
   readonly connectionsMax: number;
   /** Maximum number of connections from one IP address. Default: no limit. */
   readonly perAddressMax?: number | undefined;
+  /**
+   * For connections that count only for a moment, such as TLS handshakes: an old one has stalled,
+   * so it gives way to any new one, even to one from its own address. Default: false.
+   */
+  readonly isOldestStale?: boolean;
 }
 
 /**
@@ -36,9 +41,15 @@ export class ConnectionLimit {
   readonly perAddressMax: number;
   /** The connections of each address, the oldest first. */
   readonly #addresses = new Map<string, Map<string, LimitedSocket>>();
+  readonly #isOldestStale: boolean;
   #size = 0;
 
-  constructor({ connectionsMax, perAddressMax = Number.POSITIVE_INFINITY }: ConnectionLimitSettings) {
+  constructor({
+    connectionsMax,
+    perAddressMax = Number.POSITIVE_INFINITY,
+    isOldestStale = false,
+  }: ConnectionLimitSettings) {
+    this.#isOldestStale = isOldestStale;
     this.connectionsMax = connectionsMax;
     this.perAddressMax = perAddressMax;
   }
@@ -78,7 +89,7 @@ export class ConnectionLimit {
     if (this.#size >= max) {
       onLimit?.(this.connectionsMax, this);
       // With a difference of one, two addresses would close each other's connections in turn.
-      if (!this.#closeOneOfLargest(count + 2)) return false;
+      if (!this.#closeOneOfLargest(this.#isOldestStale ? 1 : count + 2)) return false;
     }
     const key = keyOf(socket);
     // A client can reuse its port before this process has seen the former connection close.
@@ -105,7 +116,7 @@ export class ConnectionLimit {
     return holders.sort((a, b) => b.connections - a.connections).slice(0, count);
   }
 
-  /** Closes the newest connection, which has the same effect as if that one had been refused. */
+  /** Closing the newest connection has the same effect as if that one had been refused. */
   #closeOneOfLargest(countMin: number): boolean {
     let largest: string | undefined;
     let most = countMin - 1;
@@ -115,9 +126,9 @@ export class ConnectionLimit {
       most = size;
     }
     if (largest === undefined) return false;
-    const [key, newest] = [...this.#addresses.get(largest)!].at(-1)!;
+    const [key, socket] = [...this.#addresses.get(largest)!].at(this.#isOldestStale ? 0 : -1)!;
     this.#remove(largest, key);
-    newest.destroy();
+    socket.destroy();
     return true;
   }
 

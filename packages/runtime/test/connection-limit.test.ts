@@ -36,6 +36,13 @@ it('closes no connection of an address that has its fair share', () => {
   expect(open('d')).toBeUndefined();
 });
 
+it('closes the oldest connection for any new one, if old ones are stale', () => {
+  const { open } = limited({ connectionsMax: 3, isOldestStale: true });
+  const held = [open('b')!, open('a')!, open('a')!];
+  expect(open('a')).toBeDefined();
+  expect(held.map(({ destroy }) => destroy.mock.calls.length)).toEqual([0, 1, 0]);
+});
+
 it('refuses an address at its own limit, until one of its connections closes', () => {
   const { limit, onLimit, open } = limited({ connectionsMax: 10, perAddressMax: 1 });
   const first = open('a')!;

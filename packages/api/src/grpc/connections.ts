@@ -49,7 +49,10 @@ export class Connections {
     this.#operators = new ConnectionLimit({
       connectionsMax: Math.min(operatorsMax, Math.floor(nodeConnectionsMax / 2)),
     });
-    this.#handshakes = new ConnectionLimit({ connectionsMax: this.#clients.connectionsMax + nodeConnectionsMax });
+    this.#handshakes = new ConnectionLimit({
+      connectionsMax: this.#clients.connectionsMax + nodeConnectionsMax,
+      isOldestStale: true,
+    });
   }
 
   /** Tracks the connections that the server accepts. */

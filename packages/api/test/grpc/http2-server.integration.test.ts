@@ -238,13 +238,13 @@ describe('limits of a connection', () => {
     expect(admitted).toEqual([true, false, true, false, true, true]);
   });
 
-  it('admits a node while another address has begun all handshakes', async () => {
+  it.each(['127.0.0.2', '127.0.0.1'])('admits a node while %s has begun all handshakes', async (localAddress) => {
     const onConnectionLimit = vi.fn<() => void>();
     const limits = { connectionsMax: 2, nodeConnectionsMax: 1 };
     const { ca, target } = await serveSecured(new TestAuthorizer([]), {}, { onConnectionLimit }, { limits });
     const n2 = await ca.issue('n2', 'spiffe://c/node/n2');
     for (let count = 0; count < 4; count += 1) {
-      const socket = connect({ host: '127.0.0.1', port: Number(target.split(':').at(-1)), localAddress: '127.0.0.2' });
+      const socket = connect({ host: '127.0.0.1', port: Number(target.split(':').at(-1)), localAddress });
       socket.on('error', () => {});
       closeAfterTest(() => void socket.destroy());
     }
