@@ -61,8 +61,13 @@ const limitMax = 4096;
 const bytesMax = 32 * 1024 * 1024;
 /** Starved servers get `size` more requests each, once their mean in flight is under `below`. */
 const refill = { size: 10, below: 7 };
-/** The fastest answer is forgotten at this rate, in ms per ms: the way may have become longer. */
+/** The fastest answer is forgotten at this rate, in ms per ms, also while answers vary. */
 const forgetting = 0.0005;
+/**
+ * Slow answers show that the round trip has grown if they are steady at the lowest limit: over
+ * this many rounds, their mean is within this factor of the fastest. Those of a busy server vary.
+ */
+const steady = { rounds: 8, factor: 1.25 };
 /** Time without an answer after which a server that is usually quick may have stopped. */
 const stallMs = 1000;
 /** Number of checks in that time. A blocked process uses up only one. */
@@ -93,6 +98,8 @@ export class Sink {
   #bytes = 0;
   #pulling: SinkSource | undefined;
   #fastest = { ms: Number.POSITIVE_INFINITY, atMs: 0 };
+  /** The times of the last answers, while all were slow in spite of the lowest limit. */
+  readonly #slowMs: number[] = [];
   /**
    * Served requests minus blocked ones, since the last check that found progress. A few healthy
    * logs among many blocked ones must not prevent a stall: the others would wait for seconds.
@@ -179,6 +186,17 @@ export class Sink {
     else if (tookMs > 2 * fastestMs + slowMs) this.#limit -= 0.5;
     else if (this.#waiting.size > 0) this.#limit = Math.min(limitMax, this.#limit + 0.5);
     this.#limit = Math.max(limitMin, this.#limit);
+    if (tookMs > 2 * fastestMs + slowMs && (this.#limit === limitMin || this.isStarved)) this.#noteSlow(tookMs, nowMs);
+    else this.#slowMs.length = 0;
+  }
+
+  /** Measures the round trip while this client causes the least load, as BBR's ProbeRTT does. */
+  #noteSlow(tookMs: number, nowMs: number): void {
+    if (this.#slowMs.push(tookMs) < steady.rounds * this.#settings.limitMin) return;
+    const times = this.#slowMs.splice(0);
+    const ms = Math.min(...times);
+    const meanMs = times.reduce((sum, each) => sum + each) / times.length;
+    if (meanMs <= steady.factor * ms) this.#fastest = { ms, atMs: nowMs };
   }
 
   #forgetBlocked(): void {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { ClientSinks, type Sink, type SinkRequest } from '../../src/append/sink.js';
-import { VirtualClock } from './network.js';
+import { SeededRandom, VirtualClock } from './network.js';
 
 /** Logs that always have another request. */
 function load(logs: number, answerMsOf: (log: number, running: number) => number) {
@@ -37,6 +37,39 @@ test('a server that is far away but not busy gets the requests of all logs', asy
   const state = load(200, () => 100);
   await state.clock.pass(1500);
   expect(state.running).toBe(200);
+});
+
+test.each([150, 400])('all logs send again within seconds after the round trip has grown to %i ms', async (farMs) => {
+  let wayMs = 2;
+  const state = load(100, (log) => wayMs + (log % 3));
+  await state.clock.pass(100);
+  wayMs = farMs;
+  await state.clock.pass(30 * farMs);
+  expect(state.running).toBe(100);
+});
+
+test('a server that is near again is not taken for far when it becomes busy', async () => {
+  let answerMsOf = (_running: number) => 2;
+  const state = load(100, (_, running) => answerMsOf(running));
+  await state.clock.pass(20);
+  answerMsOf = () => 150;
+  await state.clock.pass(4500);
+  expect(state.running).toBe(100);
+  answerMsOf = () => 2;
+  await state.clock.pass(200);
+  answerMsOf = (running) => 2 * running;
+  await state.clock.pass(3000);
+  expect(state.running).toBeLessThan(25);
+});
+
+test.each([40, 400])('answers that vary around %i ms do not raise the limit', async (meanMs) => {
+  const random = new SeededRandom(1);
+  let answerMsOf = () => 2;
+  const state = load(100, () => answerMsOf());
+  await state.clock.pass(20);
+  answerMsOf = () => meanMs * 0.7 + random.below(meanMs * 0.8);
+  await state.clock.pass(Math.min(60 * meanMs, 12_000));
+  expect(state.running).toBeLessThan(20);
 });
 
 test('logs without an answer do not use up the limit', async () => {
