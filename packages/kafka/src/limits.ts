@@ -12,6 +12,8 @@ export interface Limits {
   readonly pendingRequestsMax: number;
   /** No request starts while those requests and their answers have this size. Default 8 MiB. */
   readonly pendingBytesMax: number;
+  /** An answer may fill those bytes up to this size. Default: `pendingBytesMax`. */
+  readonly answerBytesMax?: number;
 }
 
 export const defaultLimits: Limits = {

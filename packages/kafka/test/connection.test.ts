@@ -284,6 +284,15 @@ describe('limits', () => {
     expect(slow.calls).toHaveLength(2);
   });
 
+  it('lets an answer exceed the pending bytes, up to a quarter of the budget', async () => {
+    const roomWith = async (budget: MemoryBudget) => {
+      const peer = new Peer({ pendingBytesMax: 1000, answerBytesMax: 1e6 }, { budget });
+      return (await peer.send(request('Fetch', 4))).calls[0]!.context.answerBytesMax();
+    };
+    expect(await roomWith(new MemoryBudget(1e8))).toBeCloseTo(1e6, -4);
+    expect(await roomWith(new MemoryBudget(1e6))).toBeCloseTo(250_000, -4);
+  });
+
   it('receives large requests in turns while the budget is used up', async () => {
     const budget = new MemoryBudget(1000);
     const frame = produce(0, 2e5);

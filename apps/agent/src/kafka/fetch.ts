@@ -52,7 +52,6 @@ interface Known {
   lastFirst: number;
 }
 
-const partitionBytesMax = 2 ** 20;
 /** An answer may have this size even when the memory for answers is used up. */
 const answerBytesMin = 64 * 2 ** 10;
 /** The memory of a reader without a read or records. */
@@ -116,6 +115,8 @@ class Fetcher {
     for (const { source } of all) if (!(source instanceof KafkaError)) readers.push(source.reader);
     const remote = this.#trims.checkLocal(readers);
     if (remote.length > 0) await this.#trims.checkRemote(remote);
+    const partitionBytes = all.reduce((most, { partitionMaxBytes }) => Math.max(most, partitionMaxBytes), 0);
+    this.#readAhead.askedBytes = Math.min(partitionBytes, request.maxBytes);
     this.#readAhead.isAwaited = true;
     await this.#untilReady(readers, readers.length < all.length, request);
     // A log may have been trimmed during the wait.
@@ -148,7 +149,7 @@ class Fetcher {
         const { broker, watches, memory } = this.#with;
         if (known === undefined) memory.addFixed(readerBytes);
         known?.reader.close();
-        const heldBytesMax = Math.min(Math.max(partitionMaxBytes, 1), partitionBytesMax);
+        const heldBytesMax = Math.max(partitionMaxBytes, 1);
         const components = { broker, watches, caller: this.#client.caller, owner: this.#readAhead };
         const reader = new PartitionReader({ log, offset, heldBytesMax, usesLogAppendTime }, components);
         known = { reader, topicId: topic.id, usesLogAppendTime, lastRequest: 0, lastFirst: known?.lastFirst ?? 0 };

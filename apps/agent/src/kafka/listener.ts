@@ -20,6 +20,7 @@ import { EndWatches } from './end-watches.js';
 import { FirstUse, type TopicCreation } from './first-use.js';
 import { type HandlersComponents, handlersOf } from './handlers.js';
 import { registerKafkaMetrics } from './metrics.js';
+import { answerBytesMax } from './read-ahead.js';
 import { ReadMemory } from './read-memory.js';
 import { ReplicaIds } from './replica-ids.js';
 import type { KafkaServer, KafkaSocket, KafkaSockets } from './sockets.js';
@@ -49,6 +50,7 @@ const idleMsMax = 600_000;
 const limits = {
   // Enough for 20,000 topics with a partition each. Decoding more would take too long for Raft.
   elementsMax: 40_000,
+  answerBytesMax,
   idleIntervalsMax: idleMsMax / stallMs,
 };
 /** How long a client waits for a node that knows too little about the cluster. */

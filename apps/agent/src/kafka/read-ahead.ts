@@ -10,11 +10,14 @@ export interface ReadAheadComponents {
   readonly onDefect: (error: unknown) => void;
 }
 
+/** The size of the largest answer to a Fetch, apart from its first batch. */
+export const answerBytesMax: number = 16 * 2 ** 20;
 /** The records that a connection reads ahead. Those at the ends of logs may add as much again. */
-const heldBytesMax = 4 * 2 ** 20;
-/** These records, and the open reads. */
-const usedBytesMax = 32 * 2 ** 20;
-const sliceBytesMin = 16 * 2 ** 10;
+const aheadBytes = { usual: 4 * 2 ** 20, max: answerBytesMax };
+/** These records and the open reads together may use this many times as much. */
+const usedFactor = 8;
+/** The conversion of a slice must not hold up the event loop. */
+const sliceBytes = { min: 16 * 2 ** 10, max: 2 ** 20 };
 /** Number of partitions that load at the same time. */
 const loadingMax = 32;
 /** After this time, others no longer wait for a load. The node that it asks may hang. */
@@ -29,6 +32,8 @@ export class ReadAhead implements ReaderOwner, MemoryHolder {
   usedBytes = 0;
   /** Whether a Fetch is about to take the records, so that they must not be dropped. */
   isAwaited = false;
+  /** The most that the last Fetch has asked of one partition. */
+  askedBytes = 0;
   readonly #with: ReadAheadComponents;
   #heldBytes = 0;
   /** The readers of the last Fetch. */
@@ -120,20 +125,26 @@ export class ReadAhead implements ReaderOwner, MemoryHolder {
     this.#isSuspended = true;
   }
 
+  /** A distant client gets one answer for each round trip, so it asks for large ones. */
+  get #wantedBytes(): number {
+    return Math.min(Math.max(this.askedBytes, aheadBytes.usual), aheadBytes.max);
+  }
+
   get #usedBytesMax(): number {
-    return Math.min(this.#with.memory.limitOf(this), usedBytesMax);
+    return Math.min(this.#with.memory.limitOf(this), usedFactor * this.#wantedBytes);
   }
 
   /** Open reads need the rest. */
   get #heldBytesMax(): number {
-    return Math.min(this.#usedBytesMax / 4, heldBytesMax);
+    return Math.min(this.#usedBytesMax / 4, this.#wantedBytes);
   }
 
   #loadNext(): void {
     for (const reader of this.#queue) {
       if (reader.needsLoad && !this.#makeRoom()) break;
       this.#queue.delete(reader);
-      if (reader.needsLoad) reader.load(Math.max(Math.floor(this.#heldBytesMax / this.#wanted.size), sliceBytesMin));
+      const shareBytes = Math.floor(this.#heldBytesMax / this.#wanted.size);
+      if (reader.needsLoad) reader.load(Math.min(Math.max(shareBytes, sliceBytes.min), sliceBytes.max));
     }
     this.#closeReads(this.#usedBytesMax);
     if (this.#queue.size > 0) this.#loadAfterTurn();

@@ -120,7 +120,7 @@ function nodeWith(partitions: number, memoryBytes = 2 ** 27) {
     } = {}) {
       const asked = order.map((partition) => ({ partition, fetchOffset: offsets[partition], partitionMaxBytes }));
       const request = { sessionId: 0, minBytes, maxWaitMs: 500, maxBytes, topics: [{ topic: 't', partitions: asked }] };
-      const context = { version: 12, signal, answerBytesMax: () => 2 ** 23 };
+      const context = { version: 12, signal, answerBytesMax: () => 2 ** 24 };
       const { responses } = await Fetch!(request as unknown as RequestOf<'Fetch'>, context as RequestContext);
       const answers = responses![0]!.partitions!;
       for (const { partitionIndex: at, records } of answers) {
@@ -153,6 +153,26 @@ describe('a backlog', () => {
       expect(Math.min(...offsets)).toBeGreaterThanOrEqual(30);
     }
   });
+
+  it.each([
+    { askedMiB: 1, memoryMiB: 128, answerMiB: 1 },
+    { askedMiB: 16, memoryMiB: 128, answerMiB: 16 },
+    { askedMiB: 2000, memoryMiB: 128, answerMiB: 16 },
+    { askedMiB: 16, memoryMiB: 23, answerMiB: 6 },
+  ])(
+    'gives $answerMiB MiB for $askedMiB, with $memoryMiB MiB of memory',
+    async ({ askedMiB, memoryMiB, answerMiB }) => {
+      const { logs, memory, consumer } = nodeWith(1, memoryMiB * 2 ** 20);
+      logs[0]!.append(160, 2 ** 17 - 200);
+      const { offsets, fetch } = consumer();
+      const limits = { partitionMaxBytes: askedMiB * 2 ** 20 };
+      await fetch(limits);
+      const before = offsets[0]!;
+      expect(memory.usedBytes).toBeLessThan((answerMiB + 4) * 2 ** 20);
+      await fetch(limits);
+      expect((offsets[0]! - before) / 8).toBe(answerMiB);
+    },
+  );
 
   it('advances while the client has paused the partitions that were read ahead', async () => {
     const { logs, consumer } = nodeWith(4, 2 ** 18);

@@ -335,7 +335,8 @@ export class KafkaConnection {
       // The handler reports the errors of its work.
       work.then(end, end);
     };
-    return { version, clientId, signal: this.signal, quota, answerBytesMax: () => this.#freeBytes(), countUntil };
+    const answerBytesMax = (): number => this.#freeBytes(this.#limits.answerBytesMax);
+    return { version, clientId, signal: this.signal, quota, answerBytesMax, countUntil };
   }
 
   #grow(call: Call, bytes: number): void {
@@ -367,8 +368,8 @@ export class KafkaConnection {
     this.#budget.add(bytes);
   }
 
-  #freeBytes(): number {
-    const ownBytes = this.#limits.pendingBytesMax - this.#pendingBytes;
+  #freeBytes(bytesMax = this.#limits.pendingBytesMax): number {
+    const ownBytes = bytesMax - this.#pendingBytes;
     return Math.max(0, Math.min(ownBytes, this.#budget.roomBeyond(this.#pendingBytes)));
   }
 

@@ -31,7 +31,7 @@ export class MemoryBudget {
 
   /** For connections: how much more one of them may use. A slow one leaves most to the others. */
   roomBeyond(pendingBytes: number): number {
-    return Math.floor(Math.max(0, this.freeBytes / 8, this.#bytesMax / 256 - pendingBytes));
+    return Math.floor(Math.max(0, this.freeBytes / 4, this.#bytesMax / 256 - pendingBytes));
   }
 
   /** Counts bytes as used. A negative number frees them. */
