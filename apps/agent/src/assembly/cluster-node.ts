@@ -229,6 +229,11 @@ export class ClusterNode implements ClientServices {
     return this.#local.inSync;
   }
 
+  /** The zones of the nodes that have one. @internal */
+  get zones(): ReadonlyMap<string, string> {
+    return this.logs.nodeRecords.zones;
+  }
+
   get log(): ReplicatedLog {
     return this.#parts.log;
   }

@@ -14,6 +14,7 @@ import { readErrorOf } from './errors.js';
 import { PartitionReader } from './partition-reader.js';
 import { ReadAhead } from './read-ahead.js';
 import type { ReadMemory } from './read-memory.js';
+import type { ReadReplicas } from './read-replicas.js';
 import { recordRulesOf } from './topic-settings.js';
 import { logOf, type Topic } from './topics.js';
 import { TrimCheck } from './trim-check.js';
@@ -24,6 +25,7 @@ export interface FetchComponents {
   /** All connections share these two. */
   readonly memory: ReadMemory;
   readonly watches: EndWatches;
+  readonly replicas: Pick<ReadReplicas, 'forWanted' | 'forFailed'>;
   /** Ends the connection. */
   readonly onDefect: (error: unknown) => void;
   /** @throws KafkaError if a partition has another leader epoch than the client has sent */
@@ -39,6 +41,8 @@ interface Wanted extends Pick<PartitionRequest, 'partition' | 'partitionMaxBytes
   readonly log: string;
   source: Known | KafkaError;
   records?: Buffer[];
+  /** The broker that the client should ask instead. */
+  preferredReadReplica?: number | undefined;
 }
 
 interface Known {
@@ -111,8 +115,8 @@ class Fetcher {
       partitions.map((each) => this.#wanted(found.get(names[at]!)!, each)),
     );
     const all = byTopic.length === 1 ? byTopic[0]! : byTopic.flat();
-    const readers: PartitionReader[] = [];
-    for (const { source } of all) if (!(source instanceof KafkaError)) readers.push(source.reader);
+    if (request.rackId) await this.#redirect(all.filter(isReadable), request.rackId, 'forWanted');
+    const readers = all.filter(isReadable).map(({ source }) => source.reader);
     const remote = this.#trims.checkLocal(readers);
     if (remote.length > 0) await this.#trims.checkRemote(remote);
     const partitionBytes = all.reduce((most, { partitionMaxBytes }) => Math.max(most, partitionMaxBytes), 0);
@@ -124,6 +128,7 @@ class Fetcher {
     this.#fill(all, Math.min(request.maxBytes, Math.max(context.answerBytesMax(), answerBytesMin)));
     this.#readAhead.isAwaited = false;
     this.#readAhead.refill();
+    if (request.rackId) await this.#redirect(all.filter(hasFailedHere), request.rackId, 'forFailed');
     const responses = request.topics.map(({ topic, topicId }, at) => ({
       ...{ topic, topicId },
       partitions: byTopic[at]!.map(answerOf),
@@ -159,6 +164,15 @@ class Fetcher {
       return { partition, partitionMaxBytes, log, source: known };
     } catch (error) {
       return { partition, partitionMaxBytes, log: '', source: readErrorOf(error) };
+    }
+  }
+
+  async #redirect(wanted: readonly Wanted[], zone: string, why: keyof FetchComponents['replicas']): Promise<void> {
+    const logs = wanted.map(({ log }) => log);
+    const redirects = await this.#with.replicas[why](logs, zone);
+    for (const each of wanted) {
+      each.preferredReadReplica = redirects.get(each.log);
+      if (redirects.has(each.log)) this.#readers.get(each.log)?.reader.close();
     }
   }
 
@@ -245,7 +259,17 @@ class Fetcher {
   }
 }
 
-function answerOf({ partition: partitionIndex, source, records = [] }: Wanted): PartitionAnswer {
+function isReadable(wanted: Wanted): wanted is Wanted & { readonly source: Known } {
+  return !(wanted.source instanceof KafkaError) && wanted.preferredReadReplica === undefined;
+}
+
+/** Whether another node may be able to read the partition. */
+function hasFailedHere({ log, source }: Wanted): boolean {
+  return log !== '' && source instanceof KafkaError && source.code === 'NOT_LEADER_OR_FOLLOWER';
+}
+
+function answerOf({ partition: partitionIndex, source, records = [], preferredReadReplica }: Wanted): PartitionAnswer {
+  if (preferredReadReplica !== undefined) return { partitionIndex, preferredReadReplica, records };
   if (source instanceof KafkaError) return { partitionIndex, errorCode: errorCodes[source.code], records };
   const { startOffset: logStartOffset, endOffset } = source.reader;
   // There are no open transactions. With another last stable offset, `read_committed` would wait.

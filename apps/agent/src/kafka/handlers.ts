@@ -14,6 +14,7 @@ import type { MatchedTopicsComponents } from './matched-topics.js';
 import { type MetadataComponents, metadataHandlers } from './metadata.js';
 import { type MonitoringComponents, monitoringHandlers } from './monitoring.js';
 import { type ProduceComponents, produceHandlers } from './produce.js';
+import { ReadReplicas } from './read-replicas.js';
 import { topicAdministrationHandlers } from './topic-administration.js';
 import { topicConfigsHandlers } from './topic-configs.js';
 
@@ -22,7 +23,7 @@ export interface HandlersComponents
     MatchedTopicsComponents,
     MonitoringComponents,
     ProduceComponents,
-    FetchComponents {
+    Omit<FetchComponents, 'replicas'> {
   readonly node: ClusterNode;
   readonly logger: Logger;
   readonly creation: TopicCreation;
@@ -30,11 +31,12 @@ export interface HandlersComponents
 
 /** The handlers of all requests, for one client. */
 export function handlersOf(client: KafkaClient, components: HandlersComponents): Handlers {
+  const forFetch = { ...components, replicas: new ReadReplicas(client, components) };
   return {
     ...metadataHandlers(client, components),
     ...monitoringHandlers(client, components),
     ...produceHandlers(client, components),
-    ...epochHandlers(client, components, (requireEpoch) => fetchHandlers(client, { ...components, requireEpoch })),
+    ...epochHandlers(client, components, (requireEpoch) => fetchHandlers(client, { ...forFetch, requireEpoch })),
     ...listOffsetsHandlers(client, components),
     ...groupMemberHandlers(client, components),
     ...consumerGroupHandlers(client, components),

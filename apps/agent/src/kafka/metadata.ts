@@ -17,7 +17,10 @@ export interface MetadataComponents {
   readonly self: string;
   readonly clusterId: string;
   readonly clock: Clock;
-  readonly node: Pick<ClusterNode, 'isMissing' | 'features' | 'system' | 'view' | 'removed' | 'followers' | 'inSync'>;
+  readonly node: Pick<
+    ClusterNode,
+    'isMissing' | 'features' | 'system' | 'view' | 'removed' | 'followers' | 'inSync' | 'zones'
+  >;
   readonly replicaIds: ReplicaIds;
   readonly firstUse: FirstUse;
   /** Waits briefly. @throws KafkaError if this node should not tell clients about the cluster */
@@ -36,7 +39,7 @@ const brokerEndpoints = 1;
 
 /** Tells clients the brokers, the topics and their leaders. */
 export function metadataHandlers(client: KafkaClient, components: MetadataComponents): Handlers {
-  const { self, clusterId, clock, firstUse, untilInformed } = components;
+  const { self, clusterId, clock, node, firstUse, untilInformed } = components;
   const { caller, session, topics } = client;
   const pace = new Pace({ clock, signal: caller.signal });
 
@@ -89,7 +92,7 @@ export function metadataHandlers(client: KafkaClient, components: MetadataCompon
     return {
       clusterId,
       controllerId: brokers.get(self)?.nodeId,
-      brokers: [...brokers.values()],
+      brokers: Array.from(brokers, ([name, broker]) => ({ ...broker, rack: node.zones.get(name) })),
       clusterAuthorizedOperations,
     };
   };
@@ -115,15 +118,15 @@ export function metadataHandlers(client: KafkaClient, components: MetadataCompon
       const cluster = describeCluster(includeClusterAuthorizedOperations);
       return {
         ...cluster,
-        brokers: cluster.brokers.map(({ nodeId, host, port }) => ({ brokerId: nodeId, host, port })),
+        brokers: cluster.brokers.map(({ nodeId, ...broker }) => ({ brokerId: nodeId, ...broker })),
       };
     },
   };
 }
 
-async function knownReplicas(
-  { brokers }: KafkaClient,
-  { node, replicaIds }: MetadataComponents,
+export async function knownReplicas(
+  { brokers }: Pick<KafkaClient, 'brokers'>,
+  { node, replicaIds }: Pick<MetadataComponents, 'node' | 'replicaIds'>,
 ): Promise<KnownReplicas> {
   const { removed } = node;
   const nodes = node.view.nodes();

@@ -35,13 +35,10 @@ interface Partition extends Partial<LogLocation> {
  */
 export function partitionOf(partitionIndex: number, partition: Partition, known: KnownNodes): PartitionAnswer {
   const { leader = '', nodes = [], term, group, factor } = partition;
-  const { brokers, idOf, isMissing, unreachable, inSyncOf } = known;
-  // Kafka cannot say "unknown", and an empty list would raise alarms with every new topic.
-  const reported = group === undefined ? undefined : inSyncOf(group);
-  const isInSync = (node: string): boolean =>
-    !isMissing(node) && (reported?.includes(node) ?? !unreachable.includes(node));
+  const { brokers, idOf, isMissing } = known;
+  const inSync = (some: readonly string[]): string[] => inSyncAmong(some, group, known);
   const listening = nodes.filter((node) => brokers.has(node));
-  const others = [listening.filter(isInSync), listening].find(({ length }) => length > 0) ?? [...brokers.keys()];
+  const others = [inSync(listening), listening].find(({ length }) => length > 0) ?? [...brokers.keys()];
   // In term 0 the leader is a guess, which may name a node that is cut off.
   const isShown = term === 0 ? others.includes(leader) : brokers.has(leader);
   const shownLeader = isShown ? leader : (others[partitionIndex % others.length] ?? '');
@@ -49,7 +46,7 @@ export function partitionOf(partitionIndex: number, partition: Partition, known:
   const idsOf = (some: readonly string[]): number[] => some.flatMap((node) => idOf(node) || []);
   const replicas = {
     replicaNodes: idsOf(stored),
-    isrNodes: idsOf(stored.filter(isInSync)),
+    isrNodes: idsOf(inSync(stored)),
     offlineReplicas: idsOf(stored.filter(isMissing)),
   };
   const leaderId = brokers.get(shownLeader)?.nodeId;
@@ -57,6 +54,14 @@ export function partitionOf(partitionIndex: number, partition: Partition, known:
     return { partitionIndex, leaderId: -1, errorCode: errorCodes.LEADER_NOT_AVAILABLE, ...replicas };
   }
   return { partitionIndex, leaderId, ...replicas };
+}
+
+/** Those of a partition's nodes that Kafka's clients are told are in sync. */
+export function inSyncAmong(nodes: readonly string[], group: string | undefined, known: KnownNodes): string[] {
+  const { isMissing, unreachable, inSyncOf } = known;
+  // Kafka cannot say "unknown", and an empty list would raise alarms with every new topic.
+  const reported = group === undefined ? undefined : inSyncOf(group);
+  return nodes.filter((node) => !isMissing(node) && (reported?.includes(node) ?? !unreachable.includes(node)));
 }
 
 /** As many nodes as the partition will get, because tools count them to learn the factor. */

@@ -108,7 +108,8 @@ function nodeWith(partitions: number, memoryBytes = 2 ** 27) {
     const topics = { findEach: async () => new Map([['t', topic]]) };
     const caller = { ...anyCaller, signal };
     const client = { caller, session: brokerWith({ security }).session(caller), topics };
-    const components = { broker, clock, memory, watches, onDefect: (error: unknown) => defects.push(error) };
+    const replicas = {} as never;
+    const components = { broker, clock, memory, watches, replicas, onDefect: (error: unknown) => defects.push(error) };
     const { Fetch } = fetchHandlers(client as unknown as KafkaClient, components);
     const offsets = logs.map(() => 0);
     /** Checks that no record is skipped or repeated. @returns the error code of each partition */

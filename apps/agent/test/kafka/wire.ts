@@ -46,7 +46,7 @@ export async function wireTo(address: string, options: ConnectionOptions = {}) {
     async fetch(
       topic: string,
       offsets: number[],
-      { waitMs = 30_000, minBytes = 1, maxBytes = 2 ** 26, epoch = -1 as number | number[] } = {},
+      { waitMs = 30_000, minBytes = 1, maxBytes = 2 ** 26, epoch = -1 as number | number[], rack = '' } = {},
     ) {
       const partitions = offsets.map((offset, partition) => ({
         ...{
@@ -59,13 +59,16 @@ export async function wireTo(address: string, options: ConnectionOptions = {}) {
       }));
       const topics = [{ topicId: topic, partitions }];
       const { responses } = await answer(
-        fetchV12.api.async(connection, waitMs, minBytes, maxBytes, 1, 0, -1, topics, [], ''),
+        fetchV12.api.async(connection, waitMs, minBytes, maxBytes, 1, 0, -1, topics, [], rack),
       );
-      return responses[0]!.partitions.map(({ errorCode, highWatermark, lastStableOffset, records }) => ({
-        ...{ errorCode, end: Number(highWatermark), stable: Number(lastStableOffset) },
-        values: (records ?? []).flatMap((batch) => batch.records.map(({ value }) => `${value}`)),
-        ...(epoch !== -1 && { epochs: (records ?? []).map(({ partitionLeaderEpoch }) => partitionLeaderEpoch) }),
-      }));
+      return responses[0]!.partitions.map(
+        ({ errorCode, highWatermark, lastStableOffset, records, preferredReadReplica }) => ({
+          ...{ errorCode, end: Number(highWatermark), stable: Number(lastStableOffset) },
+          values: (records ?? []).flatMap((batch) => batch.records.map(({ value }) => `${value}`)),
+          ...(preferredReadReplica !== -1 && { preferredReadReplica }),
+          ...(epoch !== -1 && { epochs: (records ?? []).map(({ partitionLeaderEpoch }) => partitionLeaderEpoch) }),
+        }),
+      );
     },
     async offsetAt(name: string, time: number) {
       const partitions = [{ partitionIndex: 0, currentLeaderEpoch: -1, timestamp: BigInt(time) }];
