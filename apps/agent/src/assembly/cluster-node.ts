@@ -131,6 +131,11 @@ export class ClusterNode implements ClientServices {
       batchBytesMax: this.batchBytesMax,
       observeAppend: components.metrics.observeAppend,
       followers: local.followers,
+      zoneOf: (node: string) => this.zones.get(node),
+      syncOfNodes: async () => {
+        const { outOfSync } = await local.inSync.recent();
+        return (node: string) => !this.isMissing(node) && !outOfSync.includes(node);
+      },
       sizes,
       beginEpoch: (ends: Parameters<typeof beginEpoch>[0]) =>
         beginEpoch(ends, { store: system.store, clock }, { isOnce: true }),

@@ -28,6 +28,8 @@ export interface ClientServicesComponents
   readonly broker: Broker;
   readonly gossip: Pick<Gossip, 'members'>;
   readonly followers: Pick<Followers, 'report'>;
+  /** Finds out which nodes are up, and have no replica that is behind. */
+  readonly syncOfNodes: () => Promise<(node: string) => boolean>;
   readonly tokens: Pick<Tokens, 'create'>;
   readonly sizes: Pick<LogSizes, 'of'>;
   readonly observeAppend: AppendObserver;
@@ -46,8 +48,12 @@ export function clientServices(addressOf: AddressOf, components: ClientServicesC
     logService: new LogHandlers({
       ...listener,
       sessionOf: (context) => broker.session(context),
-      serversOf: async (context, log, termMin) =>
-        serversOf(await broker.session(context).leaderOf(log, termMin), listener),
+      serversOf: async (context, log, termMin, withSync) => {
+        const location = await broker.session(context).leaderOf(log, termMin);
+        // A node that is cut off would call only itself in sync.
+        const isInSync = withSync && location.leader !== undefined ? await components.syncOfNodes() : undefined;
+        return serversOf(location, listener, isInSync);
+      },
     }),
     manyLogsService: new ManyLogsService(listener),
     logsService: logsService(listener),

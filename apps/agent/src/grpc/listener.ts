@@ -14,6 +14,7 @@ export type AddressOf = (node: string) => string | undefined;
 /** What one listener tells its clients about the cluster. */
 export interface Listener {
   readonly addressOf: AddressOf;
+  readonly zoneOf: (node: string) => string | undefined;
   readonly clusterId: string;
   readonly features: Features;
   /** The largest batch that the cluster accepts, in bytes. */
@@ -24,14 +25,20 @@ export function callOf(log: string, logId?: string): Call {
   return { log, logId, elsewhere: traitsOf(log).isRoutedByClients ? 'redirect' : 'forward' };
 }
 
-/** The nodes that clients can connect to: those whose address is known. */
+/**
+ * The nodes that clients can connect to: those whose address is known.
+ *
+ * @param isInSync only for a client that has asked for it
+ */
 export function serversOf(
   { nodes, leader, term }: LogLocation,
-  { addressOf, clusterId, features, batchBytesMax }: Listener,
+  { addressOf, zoneOf, clusterId, features, batchBytesMax }: Listener,
+  isInSync?: (node: string) => boolean,
 ): logV1.GetServersResponse & { readonly batchBytesMax: number } {
   const servers = nodes.flatMap((id) => {
     const rpcAddr = addressOf(id);
-    return rpcAddr === undefined ? [] : [{ id, rpcAddr, isLeader: id === leader }];
+    if (rpcAddr === undefined) return [];
+    return [{ id, rpcAddr, isLeader: id === leader, zone: zoneOf(id), isInSync: isInSync?.(id) }];
   });
   return {
     servers,

@@ -29,7 +29,12 @@ import { answerProduceStream } from './produce-stream.js';
 export interface LogHandlersComponents extends Pick<Listener, 'addressOf' | 'features'> {
   readonly sessionOf: (context: CallContext) => RecordSession;
   /** The servers of a log or of the cluster, after waiting for a leader of `termMin` or later. */
-  readonly serversOf: (context: CallContext, log?: string, termMin?: number) => Promise<logV1.GetServersResponse>;
+  readonly serversOf: (
+    context: CallContext,
+    log?: string,
+    termMin?: number,
+    withSync?: boolean,
+  ) => Promise<logV1.GetServersResponse>;
   readonly observeAppend: AppendObserver;
   /** Whether `Consume` and `ConsumeStream` answer as the older commit log service did. */
   readonly legacyClients: boolean;
@@ -131,11 +136,11 @@ export class LogHandlers implements Handlers<typeof logV1.LogDefinition> {
   }
 
   async getServers(
-    { log, minLeaderTerm }: logV1.GetServersRequest,
+    { log, minLeaderTerm, withSync }: logV1.GetServersRequest,
     context: CallContext,
   ): Promise<logV1.GetServersResponse> {
     const termMin = minLeaderTerm === undefined ? undefined : requireInteger('min_leader_term', minLeaderTerm, 0);
-    return await this.#with.serversOf(context, log, termMin);
+    return await this.#with.serversOf(context, log, termMin, withSync);
   }
 
   async append(

@@ -76,7 +76,7 @@ class Front {
     const services = clientServices(addressOf, {
       ...{ broker, features, clock, clusterId: 'test', legacyClients: false, gossip: { members: () => [] } },
       ...{ followers: { report: () => [] }, tokens: {} as never, groups: {} as never, admin: { log } as never },
-      sizes: {} as never,
+      ...{ sizes: {} as never, syncOfNodes: {} as never, zoneOf: () => undefined },
       beginEpoch: async () => {},
       observeAppend: () => () => {},
       batchBytesMax: () => 1_048_576,

@@ -66,7 +66,14 @@ export interface GetServersRequest {
    * Answer only when there is a leader of this term or a later one, but after a second at the
    * latest. So a client learns of the next leader at once. Servers of earlier releases ignore this.
    */
-  minLeaderTerm?: bigint | undefined;
+  minLeaderTerm?:
+    | bigint
+    | undefined;
+  /**
+   * Asks for `Server.is_in_sync`, which may delay the answer by 300 ms. Servers of earlier releases
+   * ignore this.
+   */
+  withSync?: boolean | undefined;
 }
 
 export interface GetServersResponse {
@@ -95,6 +102,15 @@ export interface Server {
   rpcAddr: string;
   /** True for at most one server. During an election it is false for all. */
   isLeader: boolean;
+  /** The node's setting `zone`. Absent if it has none, and from servers of earlier releases. */
+  zone?:
+    | string
+    | undefined;
+  /**
+   * Whether the node is up, and no leader has reported in the last seconds that one of its replicas
+   * is behind. Only with `with_sync`, and absent while the answering server knows no leader.
+   */
+  isInSync?: boolean | undefined;
 }
 
 export interface AppendRequest {
@@ -744,7 +760,7 @@ export const ConsumeResponse: MessageFns<ConsumeResponse> = {
 };
 
 function createBaseGetServersRequest(): GetServersRequest {
-  return { log: undefined, minLeaderTerm: undefined };
+  return { log: undefined, minLeaderTerm: undefined, withSync: undefined };
 }
 
 export const GetServersRequest: MessageFns<GetServersRequest> = {
@@ -757,6 +773,9 @@ export const GetServersRequest: MessageFns<GetServersRequest> = {
         throw new globalThis.Error("value provided for field message.minLeaderTerm of type uint64 too large");
       }
       writer.uint32(88).uint64(message.minLeaderTerm);
+    }
+    if (message.withSync !== undefined) {
+      writer.uint32(96).bool(message.withSync);
     }
     return writer;
   },
@@ -790,6 +809,14 @@ export const GetServersRequest: MessageFns<GetServersRequest> = {
             message.minLeaderTerm = reader.uint64() as bigint;
             continue;
           }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.withSync = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -811,6 +838,7 @@ export const GetServersRequest: MessageFns<GetServersRequest> = {
     message.minLeaderTerm = (object.minLeaderTerm !== undefined && object.minLeaderTerm !== null)
       ? BigInt(object.minLeaderTerm)
       : undefined;
+    message.withSync = object.withSync ?? undefined;
     return message;
   },
 };
@@ -922,7 +950,7 @@ export const GetServersResponse: MessageFns<GetServersResponse> = {
 };
 
 function createBaseServer(): Server {
-  return { id: "", rpcAddr: "", isLeader: false };
+  return { id: "", rpcAddr: "", isLeader: false, zone: undefined, isInSync: undefined };
 }
 
 export const Server: MessageFns<Server> = {
@@ -935,6 +963,12 @@ export const Server: MessageFns<Server> = {
     }
     if (message.isLeader !== false) {
       writer.uint32(24).bool(message.isLeader);
+    }
+    if (message.zone !== undefined) {
+      writer.uint32(82).string(message.zone);
+    }
+    if (message.isInSync !== undefined) {
+      writer.uint32(88).bool(message.isInSync);
     }
     return writer;
   },
@@ -976,6 +1010,22 @@ export const Server: MessageFns<Server> = {
             message.isLeader = reader.bool();
             continue;
           }
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.zone = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.isInSync = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -996,6 +1046,8 @@ export const Server: MessageFns<Server> = {
     message.id = object.id ?? "";
     message.rpcAddr = object.rpcAddr ?? "";
     message.isLeader = object.isLeader ?? false;
+    message.zone = object.zone ?? undefined;
+    message.isInSync = object.isInSync ?? undefined;
     return message;
   },
 };
