@@ -38,8 +38,6 @@ export interface LogScopeComponents extends ConnectionsComponents {
   readonly consumerObserver?: (group: string) => ConsumerObserver;
   readonly readObserver?: ReadObserver;
   readonly unknownOptions?: OptionWarnings;
-  /** Reports a problem that fails no call. A repeated message is ignored. */
-  readonly warn?: (problem: CommitlogError) => void;
   /** As `warn`, but ignores no message. For records that may be lost. */
   readonly warnAlways?: (problem: CommitlogError) => void;
   /** Called when the servers or the leader of the client's first log have changed. */
@@ -307,7 +305,8 @@ export class LogScope {
     const { clock, random, readObserver: observer } = this.components;
     const isConnected = (): boolean => connections.cluster.connected.size > 0;
     const prefersLeader = (address: string): boolean => connections.prefersLeader(address);
-    return { client: calls, directory, isConnected, prefersLeader, clock, random, ...(observer && { observer }) };
+    const { zone } = connections;
+    return { client: calls, directory, isConnected, prefersLeader, zone, clock, random, ...(observer && { observer }) };
   }
 
   get isClosed(): boolean {

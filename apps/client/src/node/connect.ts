@@ -1,4 +1,5 @@
 import { hostname } from 'node:os';
+import { inspect } from 'node:util';
 import {
   ChannelCredentials,
   ClientTls,
@@ -47,7 +48,7 @@ export async function connect<T = Uint8Array>(settings: ConnectSettings<T>): Pro
   requireConnectSettings(settings);
   unknownOptions.check('connect', settings);
   const { log = 'default', pendingBytesMax = 16 * mebibyte, lazy = false } = settings;
-  const { compression = 'none', traceHeaders = false } = settings;
+  const { compression = 'none', traceHeaders = false, zone } = settings;
   const servers = serversOf(settings.servers);
   if (typeof log !== 'string') throw invalid(`log: expected a name as text, got ${String(log)}`);
   if (!isLogName(log)) throw invalid(`log: ${logNameProblem(log)}`);
@@ -59,6 +60,8 @@ export async function connect<T = Uint8Array>(settings: ConnectSettings<T>): Pro
   }
   if (typeof traceHeaders !== 'boolean')
     throw invalid(`traceHeaders: expected true or false, got a value of the type ${typeof traceHeaders}`);
+  if (zone !== undefined && !(typeof zone === 'string' && /^[A-Za-z0-9._-]{1,64}$/.test(zone)))
+    throw invalid(`zone: expected 1 to 64 letters, digits, ".", "_" or "-", got ${inspect(zone)}`);
   // Without a codec, `T` is bytes.
   const codec = settings.codec ?? (bytes() as unknown as Codec<T>);
   requireCodec(codec, 'encode', 'decode');
@@ -71,6 +74,7 @@ export async function connect<T = Uint8Array>(settings: ConnectSettings<T>): Pro
       isPatient: deadlineMs === undefined,
       pendingBytesMax,
       compression,
+      zone,
     },
     {
       credentials,

@@ -46,6 +46,11 @@ export interface ConnectSettings<T = Uint8Array> {
    */
   readonly traceHeaders?: boolean;
   /**
+   * The zone that this client runs in, as in the nodes' setting `zone`. Reads, consumers and tables
+   * use a replica in this zone while its node is in sync, and another one otherwise. Default: none.
+   */
+  readonly zone?: string | undefined;
+  /**
    * Converts values to bytes and back. {@link Commitlog.withCodec} selects another one. Default:
    * values are bytes.
    */

@@ -71,6 +71,7 @@ const known: { readonly [Call in keyof OptionsOf]: Record<keyof NonNullable<Opti
     pendingBytesMax: true,
     compression: true,
     traceHeaders: true,
+    zone: true,
     codec: true,
   },
   append: { key: true, headers: true, producerTimeMs: true, expectedOffset: true, signal: true },

@@ -9,14 +9,16 @@ import {
   nextOffsetOf,
   termOf,
 } from '@commitlog/record';
-import { Backoff, bufferOf, type Clock, type Random, sleep } from '@commitlog/runtime';
+import { Backoff, bufferOf, type Clock, type Random, sleep, untilAborted } from '@commitlog/runtime';
 import type { Directory } from '../cluster/directory.js';
+import type { ZoneServers } from '../cluster/zone-servers.js';
 import { CommitlogError } from '../errors.js';
 import { archiveProblemOf, isPassing, toCommitlogError } from '../failures.js';
 import type { ReadFrom } from '../public/reading.js';
 import type { BatchPlace } from '../public/record.js';
 import type { LogCalls } from '../shared/shared-calls.js';
 import { LeaderPreference, type LeaderPreferenceComponents } from './leader-preference.js';
+import { ZonePreference } from './zone-preference.js';
 
 export interface BatchStreamInit {
   /** The log's name. */
@@ -45,6 +47,8 @@ export interface ReadComponents extends LeaderPreferenceComponents {
   readonly directory: Directory;
   /** Whether there is a connection to any server of the cluster. */
   readonly isConnected: () => boolean;
+  /** Only for a client with a zone. */
+  readonly zone?: Pick<ZoneServers, 'bestOf' | 'watch' | 'untilInformed'> | undefined;
   readonly clock: Clock;
   readonly random: Random;
   readonly observer?: ReadObserver;
@@ -80,6 +84,9 @@ const stableMs = 1000;
  */
 const stallMs = { first: 2000, max: 16_000 };
 
+/** Ends an attempt whose read continues on a better server. */
+const moving = new ApiError('CANCELLED', 'the read moves to another server');
+
 /**
  * The batches of one read. Opens a new stream where the previous one broke. For a response without
  * records, it returns a batch without bytes at the read's position, which may be after a gap.
@@ -105,6 +112,7 @@ export class BatchStream {
   readonly #with: ReadComponents;
   readonly #backoff: Backoff;
   readonly #preference: LeaderPreference | undefined;
+  readonly #inZone: ZonePreference | undefined;
   /** The server to which the next attempt moves the read. */
   #movingTo: string | undefined;
   /** Time of the first attempt since the last response. */
@@ -128,8 +136,12 @@ export class BatchStream {
     this.#left = init.limit;
     this.#backoff = new Backoff(components.random);
     const { from, follow, isLinearizable, confirmsEnd } = init;
+    const { zone, directory, clock } = components;
+    this.#inZone = zone && new ZonePreference({ zone, directory, clock });
+    const prefersLeader = (leader: string): boolean =>
+      components.prefersLeader(leader) && (this.#inZone?.best.includes(leader) ?? true);
     // Each new stream of a linearizable read needs a quorum.
-    this.#preference = follow && !isLinearizable ? new LeaderPreference(components) : undefined;
+    this.#preference = follow && !isLinearizable ? new LeaderPreference({ directory, prefersLeader }) : undefined;
     if (typeof from === 'object' && 'offset' in from) [this.nextOffset, this.lineage] = [from.offset, from.lineage];
     // A start relative to the end needs the confirmed end.
     const isFromEnd = from === 'end' || (typeof from === 'object' && 'last' in from);
@@ -139,18 +151,25 @@ export class BatchStream {
   /** @throws CommitlogError when no server can continue the read */
   async *[Symbol.asyncIterator](): AsyncGenerator<StoredBatch, void, undefined> {
     const { signal, limit, follow, confirmsEnd } = this.#init;
+    const { zone } = this.#with;
     if (limit === 0) return;
+    // An abort ends the loop below.
+    if (zone !== undefined) await untilAborted(zone.untilInformed(), signal).catch(() => {});
     this.#silentSinceMs = this.#with.clock.monotonicMs();
     for (let isFirst = true; !signal.aborted; isFirst = false) {
       const attempt = new AbortController();
       const abort = (): void => attempt.abort();
       signal.addEventListener('abort', abort, { once: true });
       let timer = this.#with.clock.after(this.#patienceMs(), abort);
-      let failure: ApiError;
+      const unwatch = zone?.watch(() => {
+        if (this.#inZone?.mustMove) attempt.abort(moving);
+      });
+      let failure: ApiError | undefined;
       const beganMs = this.#with.clock.monotonicMs();
       try {
         const request = this.#request(isFirst);
-        const responses = this.#with.client.read(request, { signal: attempt.signal, server: this.#target() });
+        const how = { signal: attempt.signal, server: this.#target(), choice: this.#inZone };
+        const responses = this.#with.client.read(request, how);
         this.#movingTo = undefined;
         for await (const response of responses) {
           timer.cancel();
@@ -176,10 +195,13 @@ export class BatchStream {
         }
         failure = new ApiError('UNAVAILABLE', 'the server ended the stream');
       } catch (error) {
+        if (attempt.signal.reason === moving && error instanceof ApiError) continue;
         failure = attempt.signal.aborted && !signal.aborted ? unanswered() : failureOf(error);
       } finally {
         timer.cancel();
         signal.removeEventListener('abort', abort);
+        unwatch?.();
+        this.#inZone?.onEnded({ hasFailed: failure !== undefined });
       }
       // Keep increasing the delay while streams break right after they open.
       if (this.#with.clock.monotonicMs() - beganMs > stableMs) this.#backoff.reset();
