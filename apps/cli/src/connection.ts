@@ -15,6 +15,8 @@ export interface Connection {
   readonly deadlineMs: number;
   /** The user has set no deadline, so appends wait as long as earlier ones succeed. */
   readonly isPatient?: true;
+  /** Reads prefer the replicas in this zone. */
+  readonly zone?: string;
 }
 
 export interface ConnectionOptions {
@@ -25,6 +27,8 @@ export interface ConnectionOptions {
   readonly tlsKey?: string;
   readonly insecure?: boolean;
   readonly deadline?: number;
+  /** Only commands that read records have this flag. */
+  readonly zone?: string;
 }
 
 const serversDefault = '127.0.0.1:7654';
@@ -67,12 +71,13 @@ export function connectionOf(options: ConnectionOptions, { world, pathOf, contex
       throw new CommandError('usage', `COMMITLOG_${name} is "${written(name)}". ${error.message}`);
     }
   };
-  const { servers, deadline } = options;
+  const { servers, deadline, zone } = options;
   const tls = tlsOf(options, written);
   return {
     servers: servers ?? parsed('SERVERS', addresses, serversDefault),
     deadlineMs: deadline ?? parsed('DEADLINE', duration, deadlineDefault),
     ...(deadline === undefined && written('DEADLINE') === undefined && { isPatient: true }),
+    ...(zone !== undefined && { zone }),
     ...(tls && { tls: { ca: pathOf(tls.ca), cert: pathOf(tls.cert), key: pathOf(tls.key) } }),
   };
 }

@@ -105,7 +105,7 @@ export function withClient(
  * @throws CommandError `interrupted` if a signal ended the operation; CommitlogError
  */
 export async function withConnect(
-  { servers, tls, deadlineMs, isPatient }: Connection,
+  { servers, tls, deadlineMs, isPatient, zone }: Connection,
   { world }: Invocation,
   run: (connect: Connect, signal: AbortSignal) => Promise<void>,
 ): Promise<void> {
@@ -116,7 +116,13 @@ export async function withConnect(
   const connect: Connect = async (settings) => {
     // The SDK's default is the same time.
     const deadline = isPatient ? {} : { deadlineMs };
-    const connecting = sdk.connect({ servers, ...deadline, ...settings, ...(tls ? { tls } : { insecure: true }) });
+    const connecting = sdk.connect({
+      servers,
+      zone,
+      ...deadline,
+      ...settings,
+      ...(tls ? { tls } : { insecure: true }),
+    });
     const client = await unlessAborted(connecting, signal);
     if (client === undefined) {
       // A connection attempt cannot be cancelled.

@@ -122,6 +122,7 @@ function withReading(command: Command, format: ReadingOptions['format']): Comman
     .option('-f, --follow', 'wait for new records, until Ctrl-C')
     .option('--limit <number>', 'maximum number of records to print', integer())
     .option('--linearizable', 'include every record acknowledged before this command; needs a leader to start')
+    .option('--zone <name>', 'read from a replica in this zone while it is in sync', nonEmpty)
     .addOption(
       new Option(
         '--format <format>',

@@ -154,6 +154,10 @@ describe('where to begin and end', () => {
     expect((await consumed('1h', '--linearizable')).endsWith('early\n')).toBe(true);
   });
 
+  it.each(['consume', 'tail', 'consume --group zoned'])('%s passes --zone to the SDK', async (command) => {
+    expect((await run([...command.split(' '), '--zone', 'a b'])).err).toContain('zone: expected 1 to 64 letters');
+  });
+
   it('--json prints one object', async () => {
     const from = await produced(['a\nb\n']);
     expect(lastLine(await consumed(from, '--json'))).toMatchObject({
