@@ -103,6 +103,8 @@ export const protocolNumbers = {
   archive: 16,
   /** The file `JOURNAL`, without which the logs of a node may lack their last batches. */
   journal: 17,
+  /** Limits on the rates of subjects, and on the number of logs for a pattern of names. */
+  quotas: 17,
   /** Cursors with the shares of several owners, kept jobs, and notes on jobs. */
   groupShares: 17,
   /** Logs that are filled from a backup while the cluster runs. */

@@ -6,6 +6,7 @@
 export { SystemCatalog } from './catalog.js';
 export type { Nodes } from './placement/placement.js';
 export { Placer } from './placer.js';
+export type { Quota, RateKind } from './quotas/quota-rules.js';
 export { CatalogError, type CatalogErrorCode } from './records/catalog-error.js';
 export type {
   Catalog,

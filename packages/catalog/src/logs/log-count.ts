@@ -3,6 +3,7 @@ import type { SystemStore } from '@commitlog/cluster';
 import { budgets, type LimitUse, pagesOf } from '@commitlog/cluster/internal';
 import type { KeyValue } from '@commitlog/kv';
 import type { Clock } from '@commitlog/runtime';
+import { claimKey, type LogQuotas } from '../quotas/log-quotas.js';
 import { CatalogError } from '../records/catalog-error.js';
 import { ownCopy, prefixes, textOf } from '../records/catalog-records.js';
 import type { CatalogLog } from '../records/catalog-types.js';
@@ -24,11 +25,20 @@ export interface LogCountComponents {
   readonly clock: Clock;
   /** Whether all nodes can keep more logs than earlier releases. Default: true. */
   readonly hasMoreLogs?: () => boolean;
+  /** Default: no quotas. */
+  readonly quotas?: LogQuotas;
 }
 
 interface Total {
   logs: number;
   bytes: number;
+}
+
+interface Counted {
+  readonly total: Total;
+  readonly bytes: number;
+  /** Absent if the log counts towards no quota. */
+  readonly name: string | undefined;
 }
 
 const defaultLimits: LogLimits = { logsMax, liveBytesMax: budgets.logs, deletedBytesMax: budgets.deletedLogs };
@@ -38,16 +48,19 @@ const keysBytes = 400;
 const replicaBytes = 400;
 /** A log that is not in the catalog after this time was probably not created. */
 const pendingMs = 10_000;
+/** Begins the keys of the logs, and that of the claims on quotas. */
+const watched = 'logs';
 
 /**
  * Limits the number of logs, and their size in the catalog. It reads this node's copy once, and
  * then follows its changes. The limits are approximate, because other nodes create logs too.
+ * It also tells the quotas of each change.
  */
 export class LogCount {
   readonly #limits: LogLimits;
   readonly #with: LogCountComponents;
   /** What each key of a log has added, and to which total. */
-  readonly #counted: Map<string, { readonly total: Total; readonly bytes: number }> = new Map();
+  readonly #counted: Map<string, Counted> = new Map();
   readonly #live: Total = { logs: 0, bytes: 0 };
   readonly #deleted: Total = { logs: 0, bytes: 0 };
   /** The names that this node is about to write, each with its time, the oldest first. */
@@ -64,23 +77,40 @@ export class LogCount {
    *
    * @throws CatalogError `too-many-logs`; errors of the store
    */
-  async requireRoom(...names: readonly string[]): Promise<void> {
-    await this.#load();
+  async requireRoom(
+    names: readonly string[],
+    { isDryRun = false }: { readonly isDryRun?: boolean | undefined } = {},
+  ): Promise<void> {
+    await this.load();
+    await this.#with.quotas?.claim(names, { isDryRun });
     const { logs, bytes } = this.#excess;
     if (this.#live.bytes + bytes >= this.#limits.liveBytesMax) throw this.#refusal('the catalog of logs is full');
     this.#admit(names, logs);
   }
 
   /** The same for logs that are undeleted. They have their space in the catalog already. */
-  async requireRoomAgain(...names: readonly string[]): Promise<void> {
-    await this.#load();
+  async requireRoomAgain(names: readonly string[]): Promise<void> {
+    await this.load();
+    await this.#with.quotas?.claim(names);
     this.#admit(names, 0);
+  }
+
+  /** Counts the logs, unless it follows them already. @throws errors of the store */
+  load(): Promise<void> {
+    this.#loaded ??= new Promise((resolve, reject) => {
+      void this.#follow(resolve)
+        .catch(reject)
+        .finally(() => {
+          this.#loaded = undefined;
+        });
+    });
+    return this.#loaded;
   }
 
   /** The first call begins the count, and so reports too little. */
   limitUses(): LimitUse[] {
     // The next call counts again after a failure.
-    this.#load().catch(() => {});
+    this.load().catch(() => {});
     const { logs, bytes } = this.#excess;
     const advice = (): string => `At the limit, no log can be created${this.#remedy}.`;
     return [
@@ -128,17 +158,6 @@ export class LogCount {
       : ': delete logs that are no longer used';
   }
 
-  #load(): Promise<void> {
-    this.#loaded ??= new Promise((resolve, reject) => {
-      void this.#follow(resolve)
-        .catch(reject)
-        .finally(() => {
-          this.#loaded = undefined;
-        });
-    });
-    return this.#loaded;
-  }
-
   /** Ends when the store is closed, or the watch falls behind. The next call then counts again. */
   async #follow(onLoaded: () => void): Promise<void> {
     const prefix = prefixes.logs;
@@ -149,8 +168,10 @@ export class LogCount {
       for (const entry of entries) this.#add(entry);
     }
     onLoaded();
-    for await (const { events } of this.#with.store.watch({ prefix, from: from! })) {
+    for await (const { events } of this.#with.store.watch({ prefix: watched, from: from! })) {
       for (const { key, current } of events) {
+        if (key === claimKey && current !== undefined) this.#with.quotas?.noteClaim(current.value);
+        if (!key.startsWith(prefix)) continue;
         this.#subtract(key);
         if (current !== undefined) this.#add(current);
       }
@@ -159,13 +180,16 @@ export class LogCount {
 
   #add({ key, value }: KeyValue): void {
     // Checking the record would take most of the time.
-    const { name = '', state, founders, settings }: Partial<CatalogLog> = JSON.parse(textOf(value));
+    const { name = '', state, founders, settings, isCarrier, restore }: Partial<CatalogLog> = JSON.parse(textOf(value));
     const replicas = founders === undefined ? 0 : (settings?.replicas ?? 0);
     const bytes = keysBytes + name.length + value.length + replicas * replicaBytes;
     const total = state === 'deleted' || state === 'purged' ? this.#deleted : this.#live;
     total.logs += 1;
     total.bytes += bytes;
-    this.#counted.set(key, { total, bytes });
+    // A log that is being restored looks like a deleted one.
+    const hasQuota = !isCarrier && (total === this.#live || (state === 'deleted' && restore !== undefined));
+    this.#counted.set(key, { total, bytes, name: hasQuota ? name : undefined });
+    if (hasQuota) this.#with.quotas?.noteLog(name, 1);
     if (total === this.#live) this.#pending.delete(name);
   }
 
@@ -175,5 +199,6 @@ export class LogCount {
     counted.total.logs -= 1;
     counted.total.bytes -= counted.bytes;
     this.#counted.delete(key);
+    if (counted.name !== undefined) this.#with.quotas?.noteLog(counted.name, -1);
   }
 }

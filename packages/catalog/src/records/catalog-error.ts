@@ -15,7 +15,7 @@ export type CatalogErrorCode =
   | 'invalid'
   /** `default` cannot be changed or deleted. */
   | 'default-log'
-  /** There are too many logs, deleted ones included. */
+  /** There are too many logs, deleted ones included, or a quota allows no more. */
   | 'too-many-logs'
   /** Some nodes run a release that does not know what the call would store. */
   | 'needs-upgrade'

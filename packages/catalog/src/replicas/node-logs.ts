@@ -7,6 +7,7 @@ import type { ReplicatedLog } from '@commitlog/replicated-log';
 import type { Clock, Logger, Timer } from '@commitlog/runtime';
 import type { ClusterArchive } from '../archive/cluster-archive.js';
 import { SystemCatalog } from '../catalog.js';
+import { LogCount } from '../logs/log-count.js';
 import { TaskSweeper } from '../partitioned/task-sweeper.js';
 import { checkedHealthOf } from '../placement/checked-health.js';
 import { type DrainProgress, drainProgress } from '../placement/drain-progress.js';
@@ -24,6 +25,8 @@ import { NodeRecords } from '../placement/node-records.js';
 import { NodeStates } from '../placement/node-states.js';
 import type { Nodes } from '../placement/placement.js';
 import { Placer } from '../placer.js';
+import { LogQuotas } from '../quotas/log-quotas.js';
+import { QuotaRules } from '../quotas/quota-rules.js';
 import { keys } from '../records/catalog-records.js';
 import type { Catalog, CatalogEntry, LogSettings } from '../records/catalog-types.js';
 import { JoinedStore } from '../records/joined-store.js';
@@ -93,11 +96,15 @@ export class NodeLogs {
   readonly sealer: Sealer;
   /** What the catalog knows about the nodes. */
   readonly nodeRecords: NodeRecords;
+  /** @internal */
+  readonly quotas: QuotaRules;
   /** Whether this node has caught up in all groups, including `default` and `system`. */
   readonly catchUp: CatchUp;
   /** @internal */
   readonly archive: ClusterArchive | undefined;
   readonly #nodes: () => Nodes;
+  readonly #count: LogCount;
+  readonly #logQuotas: LogQuotas;
   readonly #placer: Placer;
   readonly #sweeper: TaskSweeper;
   readonly #loads: LogLoads;
@@ -170,7 +177,12 @@ export class NodeLogs {
       isLeader: () => system.isLeader,
     });
     const completeSeal = (seal: PendingSeal) => this.sealer.complete(seal);
+    this.quotas = new QuotaRules({ store, hasQuotas: () => features.has('quotas') });
+    this.#logQuotas = new LogQuotas({ store, rules: this.quotas, clock, random });
+    const hasMoreLogs = (): boolean => features.has('moreLogs');
+    this.#count = new LogCount({}, { store, clock: catalogClock, quotas: this.#logQuotas, hasMoreLogs });
     const catalog = new SystemCatalog({
+      count: this.#count,
       ...{ store, random, nodes, zones, defaultEntry, isSharing, isSealing, completeSeal },
       ...{ clock: catalogClock, latestMs, isClockTrusted },
       newLogRetention,
@@ -184,7 +196,6 @@ export class NodeLogs {
         if (!member?.leader) return false;
         return member.status.isStorageRefusing || isFull(nodeOf(member.leader));
       },
-      hasMoreLogs: () => features.has('moreLogs'),
       hasTopics: () => features.has('kafka'),
       hasLaterCompaction: () => features.has('laterCompaction'),
       hasArchives: () => features.has('archive'),
@@ -316,6 +327,12 @@ export class NodeLogs {
     return this.#placer.restoreAlarms;
   }
 
+  /** The number of logs that count towards the quota for a pattern. @internal */
+  async logsMatching(pattern: string): Promise<number> {
+    await this.#count.load();
+    return this.#logQuotas.usedBy(pattern);
+  }
+
   /** Whether a node was removed from the cluster. @internal */
   isRemoved(node: string): boolean {
     return this.#nodes().get(node) === 'removed';
@@ -401,12 +418,15 @@ export class NodeLogs {
     await this.#store.get(keys.log(defaultId), { signal });
   }
 
-  /** Catches up once, learns what the catalog knows about the nodes, and adds this one's zone. */
+  /** Catches up once, learns the quotas and the records of the nodes, and adds this one's zone. */
   #refresh(): void {
     if (this.#isRefreshing) return;
     this.#isRefreshing = true;
     const refresh = async (): Promise<void> => {
       await this.nodeRecords.refresh();
+      await this.quotas.refresh();
+      // A node must see the claims of the others before it makes its first one.
+      if (this.quotas.ofLogs.length > 0) await this.#count.load();
       if (this.#isCatchingUp) await this.#confirmCatalog(this.#closed.signal);
       this.#isCatchingUp = false;
       if (this.nodeRecords.zones.get(this.#node) === this.#zone) return;
