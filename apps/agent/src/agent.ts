@@ -33,7 +33,7 @@ import { LogActivity } from './observability/log-activity.js';
 import { Metrics } from './observability/metrics.js';
 import { TraceStreams } from './observability/trace-streams.js';
 import { ExpiryWatch } from './security/expiry-watch.js';
-import { HttpAccess } from './security/http-access.js';
+import { HttpAccess, httpCaller } from './security/http-access.js';
 import { kafkaSecurity } from './security/kafka-security.js';
 import { type NodeSecurity, openSecurity } from './security/node-security.js';
 
@@ -394,6 +394,11 @@ export class Agent {
     this.#http = await HttpGateway.start(configuration, {
       ...{ ...this.#with, store: node.streams, tls: this.#security!.tls },
       records: clusterRecords(node.broker, this.#with.clock),
+      throttle: (action, caller) =>
+        node.broker.throttle(
+          action === 'produce' ? 'httpAppend' : 'httpRead',
+          httpCaller(caller, Number.POSITIVE_INFINITY),
+        ),
       ...this.#listeners.open('http.addr', this.#shares.httpConnectionsMax),
       authorize: (visit) => access.authorize(visit),
       isPublic: (log) => access.isPublic(log),
@@ -451,6 +456,7 @@ export class Agent {
     await this.#starting?.catch(() => {});
     logger.info({}, 'stopping');
     this.#servers?.setServing(false);
+    this.#node?.broker.rates.stop();
     if (wasServing && this.#configuration['leave-on-stop']) {
       await this.#node!.leave().catch((error: unknown) => {
         logger.error(

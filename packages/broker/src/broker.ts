@@ -4,6 +4,8 @@ import { AppendScheduler } from './append/scheduler.js';
 import type { WaitObserver } from './calls/append-types.js';
 import type { Caller } from './calls/call.js';
 import type { SessionOptions } from './calls/permissions.js';
+import { Rates, type RatesComponents } from './quotas/rates.js';
+import { Throttle, type Traffic } from './quotas/throttle.js';
 import { KeyLookups } from './reads/key-lookups.js';
 import { LogReader, type LogReaderComponents } from './reads/log-reader.js';
 import { StrayKeys } from './reads/stray-keys.js';
@@ -19,6 +21,7 @@ import { Session, type SessionComponents } from './session.js';
 
 export interface BrokerComponents
   extends LogRouterComponents,
+    RatesComponents,
     Pick<LogReaderComponents, 'catalogReplica' | 'security'> {
   /** What all nodes of the cluster can do. */
   readonly features: Features;
@@ -35,10 +38,13 @@ export interface BrokerComponents
 
 /** The way to the logs of the cluster. A node has one, which all its listeners share. */
 export class Broker {
+  /** What each subject has used of its quotas. @internal */
+  readonly rates: Rates;
   readonly #parts: SessionComponents;
   readonly #uses: StreamUses;
 
   constructor(components: BrokerComponents) {
+    this.rates = new Rates(components);
     const routed = { ...components, router: new LogRouter(components) };
     this.#uses = new StreamUses({ clock: components.clock, report: components.reportUse });
     const admission = new Admission({ ...routed, uses: this.#uses });
@@ -65,8 +71,14 @@ export class Broker {
     return new Session(caller, options, this.#parts);
   }
 
+  /** Opens a throttle, through which a front end passes the records of a client. @internal */
+  throttle(traffic: Traffic, caller: Caller): Throttle {
+    return new Throttle(traffic, caller, { rates: this.rates, clock: this.#parts.clock });
+  }
+
   /** Stops the work in the background. Calls end with the signals of their callers. */
   stop(): void {
     this.#uses.stop();
+    this.rates.stop();
   }
 }

@@ -195,6 +195,14 @@ export interface NodesAnswer {
   readonly nodes: readonly ShownNode[];
   /** Names of some logs that lack nodes, and the number of all of them. Absent if it is unknown. */
   readonly atRisk?: { readonly logs: readonly string[]; readonly count: number };
+  /** The subjects that quotas have slowed down in the last 10 s. Absent if there are none. */
+  readonly throttled?: readonly {
+    readonly subject: string;
+    /** `append` or `read`. */
+    readonly kind: string;
+    readonly nodeId: string;
+    readonly pauseMs: number;
+  }[];
   /** URL of the timeline of the node that answers. Absent if the visitor cannot open it. */
   readonly timeline?: string;
 }

@@ -11,6 +11,7 @@ import {
   reconnectMs,
 } from './event-stream.js';
 import type { LiveRead, LiveReads } from './live-reads.js';
+import type { Throttle } from './settings.js';
 import type { Caller, Page, StreamStore } from './stream-store.js';
 import type { TailPage, TailReader, Tails } from './tails.js';
 
@@ -26,6 +27,7 @@ export interface EventReaderComponents {
   readonly liveReads: LiveReads;
   readonly clock: Clock;
   readonly nextCursor: (sent: number | undefined) => number;
+  readonly throttle?: Throttle | undefined;
 }
 
 export interface EventRequest {
@@ -40,8 +42,9 @@ export interface EventRequest {
 }
 
 /**
- * Sends a stream as server-sent events. A reader that takes its data slowly leaves the tail, and
- * reads from the store once it has taken everything. So it keeps at most one page in memory.
+ * Sends a stream as server-sent events. A reader that takes its data slowly, or is over its quota,
+ * leaves the tail, and reads from the store once it may go on. So it keeps at most one page in
+ * memory, and delays no other reader.
  */
 export class EventReader implements TailReader, LiveRead {
   readonly #settings: EventReaderSettings;
@@ -58,6 +61,8 @@ export class EventReader implements TailReader, LiveRead {
   /** Whether the text that was sent ends with a carriage return. */
   #isAfterReturn = false;
   #isFull = false;
+  /** Set while the reader is over its quota. */
+  #pause: Promise<void> | undefined;
   #isReading = false;
   #isOver = false;
   /** Set while the reader waits at the end of the stream. */
@@ -96,7 +101,7 @@ export class EventReader implements TailReader, LiveRead {
     const events = isNext ? tailPage.events(this.#cursor(), this.#isAfterReturn) : undefined;
     if (events !== undefined) this.#send(events, page);
     // After a page that ends within a character, the next one does not begin at the position.
-    if (this.#isFull || !isNext) void this.#read();
+    if (this.#mustWait || !isNext) void this.#read();
   }
 
   onEnd(): void {
@@ -124,6 +129,10 @@ export class EventReader implements TailReader, LiveRead {
     this.#response.end();
   }
 
+  get #mustWait(): boolean {
+    return this.#isFull || this.#pause !== undefined;
+  }
+
   /** Reads from the store up to the end of the stream, and waits there. */
   async #read(first?: Page): Promise<void> {
     if (this.#isReading) return;
@@ -138,6 +147,8 @@ export class EventReader implements TailReader, LiveRead {
       let bytesMax = readBytesMax;
       while (!this.#isOver && this.#leaveTail === undefined) {
         if (this.#isFull) await this.#drained();
+        if (this.#pause !== undefined) await this.#pause;
+        this.#pause = undefined;
         const after = { id, lineage: this.#lineage };
         page ??= await store.read(name, { from: this.#position, bytesMax, after }, caller);
         if (page.next === this.#position) this.#lineage = page.lineage;
@@ -145,7 +156,7 @@ export class EventReader implements TailReader, LiveRead {
         if (page.id !== id || page.next - page.values.length !== this.#position) return this.end();
         const events = pageEvents(page, this.#cursor(), this.#isAfterReturn);
         if (events !== undefined) this.#send(events, page);
-        if (page.isAtEnd && !this.#isFull) this.#wait(page);
+        if (page.isAtEnd && !this.#mustWait) this.#wait(page);
         bytesMax = events === undefined ? bytesMax * 2 : readBytesMax;
         page = undefined;
       }
@@ -169,6 +180,8 @@ export class EventReader implements TailReader, LiveRead {
     // The client knows already.
     if (values.length === 0 && this.#isUpToDate && !isClosed) return;
     this.#write(bytes);
+    this.#with.throttle?.charge(bytes.length);
+    this.#pause = this.#with.throttle?.pass(0);
     this.#position = next;
     this.#lineage = lineage;
     this.#isAfterReturn = isAfterReturn;

@@ -11,7 +11,7 @@ import { decodeKey, lastEventIdOf, requireNotLoadedAsCode } from './requests.js'
 import { contentHeaders } from './responses.js';
 import type { GatewayComponents, GatewaySettings } from './settings.js';
 
-type RecordRoutesComponents = Pick<GatewayComponents, 'authorize' | 'clock' | 'onFailure'> & {
+type RecordRoutesComponents = Pick<GatewayComponents, 'authorize' | 'clock' | 'onFailure' | 'throttle'> & {
   readonly records: RecordStore;
 };
 
@@ -48,6 +48,7 @@ export class RecordRoutes {
     });
     if (found === undefined)
       throw new HttpError(404, `"${name}" has no value for this key`, { 'record-missing': 'true' });
+    await this.#with.throttle?.('consume', caller).pass(found.value.length);
     if (found.mayBeOutdated) reply.header('record-may-be-outdated', 'true');
     const place = { 'record-partition': found.log, 'record-offset': String(found.offset) };
     return reply.headers({ ...contentHeaders(found), ...place, 'cache-control': 'no-store' }).send(found.value);
@@ -59,9 +60,12 @@ export class RecordRoutes {
     const { caller, visitor } = await admit(reply, withToken(request), ended, this.#with);
     const settings = { eventsMs: this.#eventsMs, expiresAtMs: visitor.expiresAtMs ?? Number.POSITIVE_INFINITY };
     const name = nameOf(request, ['offset', 'access_token']);
+    const throttle = this.#with.throttle?.('consume', caller);
     let events: RecordEvents | undefined;
     try {
       for await (const page of records.follow(name, startOf(request), caller)) {
+        const bytes = page.records.reduce((sum, { key, value }) => sum + (key?.length ?? 0) + (value?.length ?? 0), 0);
+        if (bytes > 0) await throttle?.pass(bytes);
         ended.signal.throwIfAborted();
         events ??= new RecordEvents(settings, { response: beginEvents(reply, () => this.#isStopped), ended, clock });
         const sent = events.send(page);

@@ -4,7 +4,7 @@ import type { FastifyInstance } from 'fastify';
 import type { Authorize } from './access.js';
 import type { RecordStore } from './record-store.js';
 import type { EndedRequest } from './request-end.js';
-import type { StreamStore } from './stream-store.js';
+import type { Caller, StreamStore } from './stream-store.js';
 
 /** A certificate chain and its key, PEM. */
 export interface TlsIdentity {
@@ -51,11 +51,21 @@ export interface GatewaySettings {
   readonly eventsMs?: number;
 }
 
+/** Slows a request down to the rate that its client may use. */
+export interface Throttle {
+  /** Counts bytes before their transfer. @returns resolves when it may begin; `undefined` if now */
+  pass(bytes: number): Promise<void> | undefined;
+  /** Counts bytes after their transfer. */
+  charge(bytes: number): void;
+}
+
 export interface GatewayComponents {
   readonly store: StreamStore;
   /** With it, the gateway also serves `/events/<name>` and `/values/<name>`. */
   readonly records?: RecordStore;
   readonly authorize: Authorize;
+  /** Opens a throttle for the bodies that a request sends or gets. Default: no limits. */
+  readonly throttle?: (action: 'produce' | 'consume', caller: Caller) => Throttle;
   readonly clock: Clock;
   /** Whether everyone may read a stream, so that shared caches may keep it. Default: no. */
   readonly isPublic?: (stream: string) => boolean;

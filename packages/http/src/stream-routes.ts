@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import { type Clock, isError } from '@commitlog/runtime';
+import { type Clock, isError, untilAborted } from '@commitlog/runtime';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { StreamAction, Visitor } from './access.js';
 import { type Admitted, admit, clientGone } from './admission.js';
@@ -24,7 +24,7 @@ import {
   streamPaths,
 } from './requests.js';
 import { appendResponse, pageResponse, type Response, stateHeaders } from './responses.js';
-import type { GatewayComponents, GatewaySettings } from './settings.js';
+import type { GatewayComponents, GatewaySettings, Throttle } from './settings.js';
 import type { Append, AppendResult, Page, Partitions, StreamStore } from './stream-store.js';
 import { Tails } from './tails.js';
 
@@ -233,9 +233,15 @@ export class StreamRoutes {
     // Fastify expects no body without a type and a length, but HTTP/2 needs neither.
     if (body === undefined && raw.httpVersionMajor === 1) return emptyBody;
     const limits = { bytesMax: this.#settings.bodyBytesMax, memory: this.#bodyMemory, clock: this.#clock };
+    // Before the body takes memory that other clients need. Its length is not always known.
+    const throttle = this.#with.throttle?.('produce', caller);
+    const announcedBytes = Math.min(Number(headers['content-length']) || 0, limits.bytesMax);
+    const paused = throttle?.pass(announcedBytes);
+    if (paused !== undefined) await untilAborted(paused, caller.signal);
     try {
       const { bytes, release } = await readBody(raw, limits);
       atEnd(release);
+      if (bytes.length > announcedBytes) throttle?.charge(bytes.length - announcedBytes);
       // Check after reading, because a client that is still sending does not read the response.
       if (bytes.length > 0) requireUnencoded(headers);
       return bytes;
@@ -260,7 +266,12 @@ export class StreamRoutes {
       // This status stops an `EventSource`, which reconnects after each 200.
       return { status: 204, headers: pageResponse(page, 'end', false).headers };
     }
-    if (wanted.live === 'sse') return this.#sendEvents(call, wanted, page);
+    const throttle = this.#with.throttle?.('consume', caller);
+    if (wanted.live === 'sse') {
+      // Otherwise a client that keeps reconnecting would never wait.
+      await throttle?.pass(0);
+      return this.#sendEvents(call, wanted, page, throttle);
+    }
     if (wanted.live === 'long-poll' && isEmptyEnd(page)) {
       const from = page.next;
       page = await this.#poll(call, page);
@@ -275,7 +286,9 @@ export class StreamRoutes {
     }
     const { etag } = response.headers;
     const isKnown = etag !== undefined && request.headers['if-none-match']?.includes(etag) === true;
-    return isKnown ? { status: 304, headers: response.headers } : response;
+    if (isKnown) return { status: 304, headers: response.headers };
+    if (page.values.length > 0) await throttle?.pass(page.values.reduce((sum, { length }) => sum + length, 0));
+    return response;
   }
 
   /**
@@ -298,7 +311,12 @@ export class StreamRoutes {
     throw createdAgain(name);
   }
 
-  #sendEvents({ name, reply, visitor, caller }: Call, { cursor }: ReadRequest, page: Page): undefined {
+  #sendEvents(
+    { name, reply, visitor, caller }: Call,
+    { cursor }: ReadRequest,
+    page: Page,
+    throttle?: Throttle,
+  ): undefined {
     caller.signal.throwIfAborted();
     if (!isText(page.contentType)) reply.header('stream-sse-data-encoding', 'base64');
     beginEvents(reply, () => this.#isStopped);
@@ -309,6 +327,7 @@ export class StreamRoutes {
       liveReads: this.#liveReads,
       clock: this.#clock,
       nextCursor: this.#nextCursor,
+      throttle,
     };
     new EventReader(this.#settings, components, { name, id: page.id, from, cursor, visitor, caller }, reply.raw).start(
       page,

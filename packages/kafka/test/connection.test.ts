@@ -293,6 +293,22 @@ describe('limits', () => {
     expect(await roomWith(new MemoryBudget(1e6))).toBeCloseTo(250_000, -4);
   });
 
+  it('answers while it is muted, but neither starts a request nor reserves memory', async () => {
+    const budget = new MemoryBudget(1000);
+    const frame = produce(1, 2e5);
+    const muted = await new Peer({}, { budget }).send(produce(0));
+    let unmute = (): void => {};
+    muted.calls[0]!.context.muteUntil!(new Promise<void>((resolve) => (unmute = resolve)));
+    await muted.answer(0);
+    await muted.send(frame);
+    const other = await new Peer({}, { budget }).send(frame);
+    expect([muted.frames.length, muted.calls.length, muted.isPaused, other.calls.length]).toEqual([1, 1, true, 1]);
+    await other.answer(0);
+    unmute();
+    await settle();
+    expect(muted.calls).toHaveLength(2);
+  });
+
   it('receives large requests in turns while the budget is used up', async () => {
     const budget = new MemoryBudget(1000);
     const frame = produce(0, 2e5);

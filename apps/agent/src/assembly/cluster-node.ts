@@ -42,6 +42,7 @@ import type { Configuration } from '../configuration/settings.js';
 import { type ClientServices, clientServices } from '../grpc/client-services.js';
 import type { LogHandlers } from '../grpc/log-service.js';
 import { LogSizes } from '../grpc/log-sizes.js';
+import { pausesOf, quotaHandlers } from '../grpc/quota-handlers.js';
 import { requestService } from '../grpc/request-service.js';
 import { ClusterStreams } from '../http/cluster-streams.js';
 import { archiveAlarms } from '../observability/archives.js';
@@ -112,6 +113,8 @@ export class ClusterNode implements ClientServices {
       isStopping: () => this.#local.departure.hasBegun,
       reportUse: (ids) => system.reportUse(ids),
       observeWait: components.metrics.observeWait,
+      rateOf: (kind, subject) => logs.quotas.rateOf(kind, subject),
+      observeThrottle: components.metrics.observeThrottle,
       createsLogs: configuration['auto-create'],
       logger,
     });
@@ -137,6 +140,7 @@ export class ClusterNode implements ClientServices {
         return (node: string) => !this.isMissing(node) && !outOfSync.includes(node);
       },
       sizes,
+      quotas: quotaHandlers({ self: nodeId, logs: namedLogs, rates: broker.rates, peers, forwarding }),
       beginEpoch: (ends: Parameters<typeof beginEpoch>[0]) =>
         beginEpoch(ends, { store: system.store, clock }, { isOnce: true }),
       legacyClients: configuration['legacy-clients'],
@@ -189,6 +193,7 @@ export class ClusterNode implements ClientServices {
       checkBucket: async ({ probe }) => ({ problem: await logs.archive!.access.answer(probe) }),
       listLedGroups: () => ({ groups: local.followers.report() }),
       getLogSizes: ({ logIds }) => ({ sizes: sizes.own(logIds) }),
+      listThrottled: () => ({ pauses: pausesOf(broker.rates) }),
       // The field is a double, which may be NaN.
       claimSpace: async ({ node, bytes, leftOutOf }) => ({
         disk: await parts.diskBudget.answer(node, Math.max(bytes || 0, 0), leftOutOf),

@@ -18,7 +18,7 @@ import { batchBytesMaxUnder, defaultRetention, foundingState, sharedLogSettings 
 
 export interface NamedLogsComponents extends NodeComponents {
   readonly metrics: Pick<Metrics, 'problem' | 'observeAppend' | 'observeCompaction'> &
-    Partial<Pick<Metrics, 'observeWait'>>;
+    Partial<Pick<Metrics, 'observeWait' | 'observeThrottle'>>;
   /** How often named logs apply their retention. Default: every 30 s. */
   readonly retention?: { readonly checkMs: number };
   /** Replaces that of named logs, so that a simulation reaches it. */

@@ -23,13 +23,15 @@ const roles: Partial<Record<adminV1.Role, ShownNode['role']>> = {
 export async function nodesOf(request: ConsoleRequest): Promise<NodesAnswer> {
   const { session, context, host, services, askStatus, timeline, clock } = request;
   session.permissions.requireClusterAdmin();
-  const { adminService } = services;
+  const { adminService, logsService } = services;
   const healthOfLogs = async () => await adminService.getLogsHealth({}, context);
-  const [status, { members }, logs] = await Promise.all([
+  const listQuotas = async () => await logsService.listQuotas({}, context);
+  const [status, { members }, logs, quotas] = await Promise.all([
     adminService.getClusterStatus({}, context),
     adminService.listMembers({}, context),
     // This node may have no copy of the catalog yet.
     healthOfLogs().catch(() => undefined),
+    listQuotas().catch(() => undefined),
   ]);
   const limited = { ...context, deadlineMs: clock.wallMs() + askMs };
   const relay = (node: string): Promise<Status | undefined> => askStatus(node, limited).catch(() => undefined);
@@ -59,7 +61,11 @@ export async function nodesOf(request: ConsoleRequest): Promise<NodesAnswer> {
   const atRisk = logs === undefined ? {} : { atRisk: { logs: logs.examples, count: logs.atRisk ?? 0 } };
   const needsRenewal = alarms.some(({ kind }) => kind.endsWith('-expiry'));
   const needsSpace = alarms.some(({ kind }) => kind === 'low-disk-space');
-  return { sentence, isWell, needsRenewal, needsSpace, nodes, ...atRisk, ...(url !== undefined && { timeline: url }) };
+  return {
+    ...{ sentence, isWell, needsRenewal, needsSpace, nodes, ...atRisk },
+    ...(url !== undefined && { timeline: url }),
+    ...(quotas?.throttled.length && { throttled: quotas.throttled }),
+  };
 }
 
 /** The URL at which a visitor can open the timeline; `undefined` if only this machine can. */

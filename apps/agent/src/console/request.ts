@@ -13,7 +13,7 @@ export interface ConsoleRequest {
   readonly context: CallContext;
   /** The name and port that the visitor has requested. */
   readonly host: string;
-  readonly services: Pick<ClientServices, 'adminService' | 'groupsService'>;
+  readonly services: Pick<ClientServices, 'adminService' | 'groupsService' | 'logsService'>;
   /** Whether a log lacks nodes; `undefined` if it can bear a failure. */
   readonly riskOf: (log: CatalogEntry) => Promise<ShownLog['risk']>;
   /** Finds logs by a part of their names, in this node's copy of the catalog. */

@@ -24,7 +24,7 @@ export interface ClientServices {
 
 export interface ClientServicesComponents
   extends Omit<Listener, 'addressOf'>,
-    Pick<LogsServiceComponents, 'beginEpoch'> {
+    Pick<LogsServiceComponents, 'beginEpoch' | 'quotas'> {
   readonly broker: Broker;
   readonly gossip: Pick<Gossip, 'members'>;
   readonly followers: Pick<Followers, 'report'>;
@@ -48,6 +48,7 @@ export function clientServices(addressOf: AddressOf, components: ClientServicesC
     logService: new LogHandlers({
       ...listener,
       sessionOf: (context) => broker.session(context),
+      throttleOf: (traffic, context) => broker.throttle(traffic, context),
       serversOf: async (context, log, termMin, withSync) => {
         const location = await broker.session(context).leaderOf(log, termMin);
         // A node that is cut off would call only itself in sync.
@@ -57,7 +58,7 @@ export function clientServices(addressOf: AddressOf, components: ClientServicesC
     }),
     manyLogsService: new ManyLogsService(listener),
     logsService: logsService(listener),
-    groupsService: groupsService({ ...groups, addressOf }),
+    groupsService: groupsService({ ...groups, broker, addressOf }),
     adminService: new AdminService({ ...admin, broker, view }),
   };
 }

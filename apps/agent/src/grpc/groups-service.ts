@@ -7,7 +7,7 @@ import {
   notLeader,
   type ServiceClient,
 } from '@commitlog/api';
-import { withAddress } from '@commitlog/broker';
+import { type Broker, withAddress } from '@commitlog/broker';
 import { needsUpgrade, toStoreError } from '@commitlog/broker/internal';
 import type { Forwarding } from '@commitlog/cluster';
 import type { Group } from '@commitlog/cluster/internal';
@@ -25,6 +25,7 @@ export interface GroupsServiceComponents {
   readonly system: () => Group | undefined;
   /** `undefined` until every node knows consumer groups. */
   readonly logs: () => object | undefined;
+  readonly broker: Pick<Broker, 'throttle'>;
   readonly coordinator: GroupCoordinator;
   readonly deadLetters: DeadLetters;
   readonly jobs: JobAdministration;
@@ -39,7 +40,7 @@ const retryAfterMs = 100;
  * store is there. The other nodes pass calls on to it. It also checks the permissions.
  */
 export function groupsService(components: GroupsServiceComponents): CompleteHandlers<Definition> {
-  const { self, system, logs, coordinator, deadLetters, jobs, forwarding, addressOf } = components;
+  const { self, system, logs, broker, coordinator, deadLetters, jobs, forwarding, addressOf } = components;
 
   /** The node that leads the system group, if known. @throws ApiError `FAILED_PRECONDITION` */
   function leadingNode(): string | undefined {
@@ -92,11 +93,14 @@ export function groupsService(components: GroupsServiceComponents): CompleteHand
       }
     },
 
-    appendDeadLetters: (request, context) =>
-      atLeader(context, {
+    async appendDeadLetters(request, context) {
+      const response = await atLeader(context, {
         here: () => deadLetters.append(request, context),
         there: (client, settings) => client.appendDeadLetters(request, settings),
-      }),
+      });
+      await broker.throttle('grpcAppend', context).pass(request.batch.length);
+      return response;
+    },
 
     findDeadLetters: (request, context) =>
       atLeader(context, {
@@ -104,11 +108,14 @@ export function groupsService(components: GroupsServiceComponents): CompleteHand
         there: (client, settings) => client.findDeadLetters(request, settings),
       }),
 
-    readDeadLetters: (request, context) =>
-      atLeader(context, {
+    async readDeadLetters(request, context) {
+      const response = await atLeader(context, {
         here: () => deadLetters.read(request, context),
         there: (client, settings) => client.readDeadLetters(request, settings),
-      }),
+      });
+      if (response.batches.length > 0) await broker.throttle('grpcRead', context).pass(response.batches.length);
+      return response;
+    },
 
     replayDeadLetters: (request, context) =>
       atLeader(context, {

@@ -1,7 +1,7 @@
 import { ApiError, type CallContext, logV1, requireInteger, requireOffset, toStatus } from '@commitlog/api';
 import type { Features } from '@commitlog/api/peer';
 import { type Appended, type AppendOptions, type ReadOptions, type Slice, withAddress } from '@commitlog/broker';
-import type { RecordSession } from '@commitlog/broker/internal';
+import type { RecordSession, Throttle } from '@commitlog/broker/internal';
 import { batchBytesMaxDefault } from '@commitlog/record';
 import { producerBatchesMax } from '@commitlog/replicated-log';
 import { bufferOf } from '@commitlog/runtime';
@@ -9,6 +9,9 @@ import { viewOf } from './compaction-messages.js';
 import { type AddressOf, callOf } from './listener.js';
 
 /* The messages that the services `Log` and `ManyLogs` share. */
+
+/** Under a quota, a response has this much of the rate, so that many reads get their turns. */
+const responseMs = 25;
 
 /** Returns the error of a refused batch as its response, so that the stream continues. */
 export async function answerAppend(
@@ -26,6 +29,22 @@ export async function answerAppend(
     if (!(error instanceof ApiError) || signal.aborted) throw error;
     return { result: { $case: 'error', value: toStatus(withAddress(error, addressOf)) } };
   }
+}
+
+/**
+ * Returns a function that holds back the result of an append while its client is over its quota.
+ * The batch is already stored, so the wait takes none of the memory for appends.
+ */
+export function paced(throttle: Throttle | undefined, bytes: number): <T>(result: T) => T | Promise<T> {
+  return (result) => throttle?.pass(bytes)?.then(() => result) ?? result;
+}
+
+/** As {@link paced}. A refused batch does not count, because the client sends it again. */
+export function pacedAnswer(
+  throttle: Throttle | undefined,
+  bytes: number,
+): (response: logV1.AppendResponse) => logV1.AppendResponse | Promise<logV1.AppendResponse> {
+  return (response) => (response.result?.$case === 'appended' ? paced(throttle, bytes)(response) : response);
 }
 
 export function appendOptionsOf({
@@ -76,14 +95,16 @@ export function readOptionsOf(
   request: logV1.ReadRequest,
   { timesForwarded }: CallContext,
   features: Features,
+  throttle?: Throttle,
 ): ReadOptions {
   const { follow, consistency, responseBytesMax, acceptsLz4, forkSource = false, stallTimeoutMs } = request;
+  const portionBytes = throttle?.portionOf(responseMs) ?? batchBytesMaxDefault;
   return {
     from: fromOf(request),
     follow,
     stallTimeoutMs,
     linearizable: consistency === logV1.Consistency.LINEARIZABLE,
-    maxBytes: Math.min(responseBytesMax || batchBytesMaxDefault, batchBytesMaxDefault),
+    maxBytes: Math.min(responseBytesMax || batchBytesMaxDefault, batchBytesMaxDefault, portionBytes),
     decompresses: !acceptsLz4,
     hasForksOnly: forkSource,
     acceptsGaps: request.acceptsGaps ?? false,
@@ -92,6 +113,11 @@ export function readOptionsOf(
     // must answer alike.
     scope: !forkSource && timesForwarded === 0 && features.has('forkReads') ? 'whole' : 'stored',
   };
+}
+
+/** Tells a client that a quota holds its records back. */
+export function pauseResponseOf(pauseMs: number): logV1.ReadResponse {
+  return { batches: new Uint8Array(0), nextOffset: 0n, endOffset: 0n, pauseMs };
 }
 
 export function readResponseOf(slice: Slice): logV1.ReadResponse {

@@ -9,7 +9,7 @@ import {
   requireOffset,
 } from '@commitlog/api';
 import { type Slice, withAddress } from '@commitlog/broker';
-import { batchOf, type RecordSession } from '@commitlog/broker/internal';
+import { batchOf, type RecordSession, type Throttle, type Traffic } from '@commitlog/broker/internal';
 import { type RecordView, recordsFrom } from '@commitlog/record';
 import { bufferOf, type Clock } from '@commitlog/runtime';
 import type { AppendObserver } from '../observability/request-metrics.js';
@@ -20,6 +20,9 @@ import {
   answerOpenProducer,
   appendedOf,
   appendOptionsOf,
+  paced,
+  pacedAnswer,
+  pauseResponseOf,
   readOptionsOf,
   readResponseOf,
 } from './log-messages.js';
@@ -28,6 +31,8 @@ import { answerProduceStream } from './produce-stream.js';
 
 export interface LogHandlersComponents extends Pick<Listener, 'addressOf' | 'features'> {
   readonly sessionOf: (context: CallContext) => RecordSession;
+  /** Default: no quotas. @internal */
+  readonly throttleOf?: (traffic: Traffic, context: CallContext) => Throttle;
   /** The servers of a log or of the cluster, after waiting for a leader of `termMin` or later. */
   readonly serversOf: (
     context: CallContext,
@@ -60,9 +65,12 @@ export class LogHandlers implements Handlers<typeof logV1.LogDefinition> {
   }
 
   async produce(request: logV1.ProduceRequest, context: CallContext): Promise<logV1.ProduceResponse> {
-    const { sessionOf, addressOf } = this.#with;
+    const { sessionOf, throttleOf, addressOf } = this.#with;
     try {
-      return { offset: BigInt(await sessionOf(context).appendValue({ log: request.log }, requireValue(request))) };
+      const value = requireValue(request);
+      const offset = await sessionOf(context).appendValue({ log: request.log }, value);
+      await throttleOf?.('grpcAppend', context).pass(value.length);
+      return { offset: BigInt(offset) };
     } catch (error) {
       throw withAddress(error, addressOf);
     }
@@ -73,8 +81,9 @@ export class LogHandlers implements Handlers<typeof logV1.LogDefinition> {
     context: CallContext,
     responses: Outgoing<logV1.ProduceResponse>,
   ): Promise<void> {
-    const { sessionOf, addressOf, clock } = this.#with;
+    const { sessionOf, throttleOf, addressOf, clock } = this.#with;
     const session = sessionOf(context);
+    const throttle = throttleOf?.('grpcAppend', context);
     /** The error of a record that has not reached the session, which cannot know of it. */
     let invalid: { readonly error: unknown } | undefined;
     const produce = async (request: logV1.ProduceRequest): Promise<number> => {
@@ -86,10 +95,12 @@ export class LogHandlers implements Handlers<typeof logV1.LogDefinition> {
         invalid = { error };
         throw error;
       }
-      return (await session.append({ log: request.log }, batch, { needsPrevious: true })).baseOffset;
+      const appended = session.append({ log: request.log }, batch, { needsPrevious: true });
+      return (await appended.then(paced(throttle, batch.length))).baseOffset;
     };
+    const ready = (): Promise<void> | undefined => throttle?.ready() ?? session.readyForAppends();
     try {
-      await answerProduceStream(requests, produce, responses, inFlightMax, clock, () => session.readyForAppends());
+      await answerProduceStream(requests, produce, responses, inFlightMax, clock, ready);
     } catch (error) {
       throw withAddress(error, addressOf);
     } finally {
@@ -103,7 +114,10 @@ export class LogHandlers implements Handlers<typeof logV1.LogDefinition> {
     try {
       let last: Slice | undefined;
       for await (last of session.read(call, { from: { offset }, maxBytes: 1, ...byOffset })) {
-        for (const record of recordsFrom(last.bytes, offset)) return this.#responseOf(record);
+        for (const record of recordsFrom(last.bytes, offset)) {
+          await this.#with.throttleOf?.('grpcRead', context).pass(record.value.length);
+          return this.#responseOf(record);
+        }
       }
       const start = last?.startOffset ?? (await session.bounds(call)).startOffset;
       throw offsetOutOfRange(offset, { start: Math.min(start, offset), end: offset });
@@ -120,6 +134,7 @@ export class LogHandlers implements Handlers<typeof logV1.LogDefinition> {
     const session = this.#with.sessionOf(context);
     const [call, offset] = [callOf(request.log), requireOffset(request.offset)];
     const from = { offset };
+    const throttle = this.#with.throttleOf?.('grpcRead', context);
     try {
       // The older service lets a stream that starts beyond the end wait for its offset.
       if (this.#with.legacyClients) {
@@ -128,6 +143,7 @@ export class LogHandlers implements Handlers<typeof logV1.LogDefinition> {
         }
       }
       for await (const { bytes } of session.read(call, { from, follow: true, ...byOffset })) {
+        if (bytes.length > 0) await throttle?.pass(bytes.length);
         for (const record of recordsFrom(bytes, offset)) await responses.write(this.#responseOf(record));
       }
     } catch (error) {
@@ -148,18 +164,20 @@ export class LogHandlers implements Handlers<typeof logV1.LogDefinition> {
     context: CallContext,
     responses: Outgoing<logV1.AppendResponse>,
   ): Promise<void> {
-    const { sessionOf, addressOf } = this.#with;
+    const { sessionOf, throttleOf, addressOf } = this.#with;
     const session = sessionOf(context);
-    const append = async (request: logV1.AppendRequest): Promise<logV1.AppendResponse> => {
+    const throttle = throttleOf?.('grpcAppend', context);
+    const appendNow = async (request: logV1.AppendRequest): Promise<logV1.AppendResponse> => {
       const ended = this.#with.observeAppend(context);
       const response = await answerAppend(session, request, context, addressOf);
       ended(response.result);
       return response;
     };
+    const append = (request: logV1.AppendRequest): Promise<logV1.AppendResponse> =>
+      appendNow(request).then(pacedAnswer(throttle, request.batch.length));
+    const ready = (): Promise<void> | undefined => throttle?.ready() ?? session.readyForAppends();
     const answer = (response: logV1.AppendResponse): Promise<void> => responses.write(response);
-    await pipeline(requests, append, answer, inFlightMax, () => session.readyForAppends()).finally(() =>
-      session.close(),
-    );
+    await pipeline(requests, append, answer, inFlightMax, ready).finally(() => session.close());
   }
 
   /**
@@ -172,9 +190,15 @@ export class LogHandlers implements Handlers<typeof logV1.LogDefinition> {
     responses: Pick<Outgoing<logV1.ReadResponse>, 'write'>,
     { isRepeated = false }: { readonly isRepeated?: boolean } = {},
   ): Promise<void> {
-    const { sessionOf, features } = this.#with;
-    const options = { ...readOptionsOf(request, context, features), failover: isRepeated ? 'client' : 'none' } as const;
+    const { sessionOf, throttleOf, features } = this.#with;
+    const throttle = throttleOf?.(request.acceptsPauses ? 'announcedRead' : 'grpcRead', context);
+    const announce = async (pauseMs: number): Promise<void> => {
+      if (request.acceptsPauses) await responses.write(pauseResponseOf(pauseMs));
+    };
+    const failover = isRepeated ? 'client' : 'none';
+    const options = { ...readOptionsOf(request, context, features, throttle), failover } as const;
     for await (const slice of sessionOf(context).read(callOf(request.log, request.logId), options)) {
+      if (slice.bytes.length > 0) await throttle?.passRead(slice.bytes.length, context.signal, announce);
       await responses.write(readResponseOf(slice));
     }
   }

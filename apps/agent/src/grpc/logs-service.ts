@@ -1,5 +1,5 @@
 import { ApiError, type CallContext, type CompleteHandlers, logsV1, requireInteger } from '@commitlog/api';
-import type { CatalogLog, LogPurpose, LogSettings, PartitionedLog } from '@commitlog/broker';
+import type { Broker, CatalogLog, LogPurpose, LogSettings, PartitionedLog } from '@commitlog/broker';
 import { type LogAdministration, withAddress } from '@commitlog/broker';
 import { contentTypeOf, isForksOnly, partitionedNameOf } from '@commitlog/broker/internal';
 import { bufferOf, defaultContentType } from '@commitlog/runtime';
@@ -8,9 +8,12 @@ import { type CreateTokenComponents, createToken } from './create-token.js';
 import type { AddressOf } from './listener.js';
 import { growthOf } from './log-messages.js';
 import type { LogSizes } from './log-sizes.js';
+import type { QuotaHandlers } from './quota-handlers.js';
 import { settingsOf, wantedRestoreOf } from './settings-messages.js';
 
 export interface LogsServiceComponents extends CreateTokenComponents {
+  readonly broker: Pick<Broker, 'session' | 'throttle'>;
+  readonly quotas: QuotaHandlers;
   readonly addressOf: AddressOf;
   readonly sizes: Pick<LogSizes, 'of'>;
   /** Tells Kafka's consumers where these logs end, by their ids. Each log counts only once. */
@@ -109,6 +112,7 @@ export function logsService(components: LogsServiceComponents): CompleteHandlers
     async findKey({ name, key, maxBytes, allPartitions }, context) {
       const bytesMax = maxBytes === undefined ? undefined : Number(maxBytes);
       const found = await broker.session(context).findKey(name, key, { bytesMax, allPartitions }).catch(withLeader);
+      if (found !== undefined) await broker.throttle('grpcRead', context).pass(found.batch.length);
       return { found, allPartitions };
     },
 
@@ -185,6 +189,7 @@ export function logsService(components: LogsServiceComponents): CompleteHandlers
     async restoreRecords({ log, logId, fromOffset, batches }, context) {
       const records = { log, logId, fromOffset: requireInteger('from_offset', fromOffset), batches: bufferOf(batches) };
       const nextOffset = await broker.session(context).restores.add(records).catch(withLeader);
+      await broker.throttle('grpcAppend', context).pass(batches.length);
       return { nextOffset: BigInt(nextOffset ?? 0), isComplete: nextOffset === undefined };
     },
 
@@ -198,6 +203,8 @@ export function logsService(components: LogsServiceComponents): CompleteHandlers
         .catch(withLeader);
       return {};
     },
+
+    ...components.quotas,
 
     createToken(request, context) {
       return createToken(request, context, components);

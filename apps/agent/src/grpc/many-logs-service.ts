@@ -16,10 +16,17 @@ import type { AppendObserver } from '../observability/request-metrics.js';
 import { Answers, handleBundle } from './bundles.js';
 import { concurrently } from './concurrently.js';
 import { callOf, type Listener, serversOf } from './listener.js';
-import { answerAppend, answerOpenProducer, readOptionsOf, readResponseOf } from './log-messages.js';
+import {
+  answerAppend,
+  answerOpenProducer,
+  pacedAnswer,
+  pauseResponseOf,
+  readOptionsOf,
+  readResponseOf,
+} from './log-messages.js';
 
 export interface ManyLogsServiceComponents extends Listener {
-  readonly broker: Pick<Broker, 'session'>;
+  readonly broker: Pick<Broker, 'session' | 'throttle'>;
   readonly followers: Pick<Followers, 'report'>;
   readonly observeAppend: AppendObserver;
   readonly clock: Clock;
@@ -89,6 +96,7 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
     // Requests that wait listen for the end of the call, and there may be thousands.
     setMaxListeners(0, context.signal);
     const session = broker.session(context);
+    const throttle = broker.throttle('grpcAppend', context);
     const answers = new Answers<manyLogsV1.AppendManyResponse>(responses);
     /** The last response for each log that has unanswered batches. */
     const last = new Map<string, Promise<unknown>>();
@@ -96,7 +104,11 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
     const append = (number: bigint, request: logV1.AppendRequest): Promise<void> =>
       // The session refuses what exceeds its memory. Reading no further requests instead would let
       // one log hold up the others.
-      answerInOrder(number, request.log, answerAppend(session, request, context, addressOf));
+      answerInOrder(
+        number,
+        request.log,
+        answerAppend(session, request, context, addressOf).then(pacedAnswer(throttle, request.batch.length)),
+      );
     const answerInOrder = (number: bigint, log: string, appended: Promise<logV1.AppendResponse>): Promise<void> => {
       const before = last.get(log);
       const ended = observeAppend(context);
@@ -126,7 +138,7 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
           throw missing('action');
       }
     };
-    await concurrently(requests, handle, () => answers.written).finally(() => session.close());
+    await concurrently(requests, handle, () => throttle.ready() ?? answers.written).finally(() => session.close());
   }
 
   async readMany(
@@ -138,6 +150,8 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
     const answers = new Answers<manyLogsV1.ReadManyResponse>(responses);
     const { broker, features } = this.#with;
     const { signal } = context;
+    // Its reads wait in one queue, so that many of them cannot exceed the quota.
+    const announced = broker.throttle('announcedRead', context);
     // Not `AbortSignal.any` for each read: Node.js 20 would remember all reads until the call ends.
     signal.addEventListener('abort', () => {
       for (const read of reads.values()) read.end(signal.reason);
@@ -147,7 +161,14 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
       if (reads.has(number)) throw new ApiError('INVALID_REQUEST', `expected a new number, got ${number} again`);
       const read = new OpenRead();
       reads.set(number, read);
-      const session = broker.session({ ...context, signal: read.signal });
+      const caller = { ...context, signal: read.signal };
+      const session = broker.session(caller);
+      const throttle = request.acceptsPauses ? announced : broker.throttle('grpcRead', caller);
+      const respond = (value: logV1.ReadResponse): Promise<void> =>
+        answers.write({ number, result: { $case: 'response', value } }, value.batches.length);
+      const announce = async (pauseMs: number): Promise<void> => {
+        if (request.acceptsPauses) await respond(pauseResponseOf(pauseMs));
+      };
       let end = success;
       let revoked: rpc.Status | undefined;
       const removeCheck = context.onPolicyChange?.(() => {
@@ -163,14 +184,13 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
         const { responseBytesMax } = request;
         const shareBytes = Math.floor(preparedBytesMax / reads.size);
         const shared = { ...request, responseBytesMax: Math.min(responseBytesMax || shareBytes, shareBytes) };
-        const options = { ...readOptionsOf(shared, context, features), failover: 'client' } as const;
+        const options = { ...readOptionsOf(shared, context, features, throttle), failover: 'client' } as const;
         for await (const slice of session.read(callOf(request.log, request.logId), options)) {
           await read.accepted();
+          const paused = slice.bytes.length > 0 && throttle.passRead(slice.bytes.length, read.signal, announce);
+          if (paused) await paused;
           session.require('consume', request.log);
-          await answers.write(
-            { number, result: { $case: 'response', value: readResponseOf(slice) } },
-            slice.bytes.length,
-          );
+          await respond(readResponseOf(slice));
         }
       } catch (error) {
         if (!read.signal.aborted) end = statusOf(error);

@@ -15,6 +15,7 @@ import { type MetadataComponents, metadataHandlers } from './metadata.js';
 import { type MonitoringComponents, monitoringHandlers } from './monitoring.js';
 import { type ProduceComponents, produceHandlers } from './produce.js';
 import { ReadReplicas } from './read-replicas.js';
+import { throttledHandlers } from './throttling.js';
 import { topicAdministrationHandlers } from './topic-administration.js';
 import { topicConfigsHandlers } from './topic-configs.js';
 
@@ -32,7 +33,7 @@ export interface HandlersComponents
 /** The handlers of all requests, for one client. */
 export function handlersOf(client: KafkaClient, components: HandlersComponents): Handlers {
   const forFetch = { ...components, replicas: new ReadReplicas(client, components) };
-  return {
+  const handlers = {
     ...metadataHandlers(client, components),
     ...monitoringHandlers(client, components),
     ...produceHandlers(client, components),
@@ -45,4 +46,5 @@ export function handlersOf(client: KafkaClient, components: HandlersComponents):
     ...topicAdministrationHandlers(client, components),
     ...topicConfigsHandlers(client, components),
   };
+  return { ...handlers, ...throttledHandlers(handlers, client.caller, components.node.broker) };
 }

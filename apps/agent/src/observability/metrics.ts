@@ -2,6 +2,7 @@ import type { CallObserver } from '@commitlog/api';
 import { replicationAlarms } from '@commitlog/api';
 import type { AuditTrail, ServerTls } from '@commitlog/auth/server';
 import type { WaitObserver } from '@commitlog/broker';
+import type { ThrottleObserver } from '@commitlog/broker/internal';
 import type { Alarm } from '@commitlog/cluster/internal';
 import type { GroupLag, PendingLetters } from '@commitlog/groups/internal';
 import type { EndedRequest } from '@commitlog/http';
@@ -23,6 +24,7 @@ import {
   registerAppendMetrics,
   registerCallMetrics,
   registerHttpMetrics,
+  registerThrottleMetrics,
   registerWaitMetrics,
 } from './request-metrics.js';
 import { type Samples, ScrapedMetrics } from './scraped-metrics.js';
@@ -83,6 +85,8 @@ export class Metrics {
   readonly observer: CallObserver;
   readonly observeAppend: AppendObserver;
   readonly observeWait: WaitObserver;
+  /** @internal */
+  readonly observeThrottle: ThrottleObserver;
   readonly observeCompaction: CompactionObserver;
   readonly observeHttp: (request: EndedRequest) => void;
   readonly observeSync: (timing: SyncTiming) => void;
@@ -103,6 +107,7 @@ export class Metrics {
     build.set({ version, node }, 1);
     this.observer = registerCallMetrics(this.registry);
     this.observeWait = registerWaitMetrics(this.registry);
+    this.observeThrottle = registerThrottleMetrics(this.registry);
     this.observeAppend = registerAppendMetrics(this.registry, components.clock);
     this.observeCompaction = registerCompactionMetrics(this.registry, components.lastRuns);
     registerBackgroundMetrics(this.registry, () => components.background?.());

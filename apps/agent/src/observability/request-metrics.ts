@@ -1,5 +1,6 @@
 import { type CallContext, type CallObserver, fromStatus, type manyLogsV1 } from '@commitlog/api';
 import type { WaitObserver, WaitReason } from '@commitlog/broker';
+import type { ThrottleObserver } from '@commitlog/broker/internal';
 import type { EndedRequest } from '@commitlog/http';
 import type { Clock } from '@commitlog/runtime';
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
@@ -84,6 +85,24 @@ export function registerWaitMetrics(registry: Registry): WaitObserver {
     },
   });
   return (reason, waitedMs) => void newMs.set(reason, (newMs.get(reason) ?? 0) + waitedMs);
+}
+
+/** Number of subjects with their own label. Later ones share `*`, which no quota can name. */
+const throttledSubjectsMax = 100;
+
+/** Adds the pauses that quotas cause. */
+export function registerThrottleMetrics(registry: Registry): ThrottleObserver {
+  const subjects = new Set<string>();
+  const seconds = new Counter({
+    name: 'commitlog_throttled_seconds_total',
+    help: 'Pauses of clients that were over their quota, by subject and kind: append or read.',
+    labelNames: ['subject', 'kind'],
+    registers: [registry],
+  });
+  return (kind, subject, pauseMs) => {
+    if (subjects.size < throttledSubjectsMax) subjects.add(subject);
+    seconds.inc({ subject: subjects.has(subject) ? subject : '*', kind }, pauseMs / 1000);
+  };
 }
 
 /** Adds the metrics of the HTTP gateway. */

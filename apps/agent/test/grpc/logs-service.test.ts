@@ -28,7 +28,8 @@ function serviceWith(
     logs: () => catalog && { catalog },
     features,
   });
-  return logsService({ broker, features, tokens, addressOf, sizes, clock, beginEpoch: async () => {} });
+  const quotas = {} as never;
+  return logsService({ broker, features, tokens, addressOf, sizes, quotas, clock, beginEpoch: async () => {} });
 }
 
 const listed = { prefix: '', after: '', limit: 0, deleted: false };
@@ -135,6 +136,7 @@ describe('the service that manages logs', () => {
     const service = logsService({
       beginEpoch: async () => {},
       sizes,
+      quotas: {} as never,
       broker: brokerWith({ features: featuresOf(() => 1) }),
       features: featuresOf(() => 1),
       tokens,

@@ -2,6 +2,7 @@ import { ApiError, anonymous, type CallContext, fromStatus, manyLogsV1 } from '@
 import type { AppendOptions, Call, Caller, ReadOptions } from '@commitlog/broker';
 import { brokerWith } from '@commitlog/broker/test/test-broker.js';
 import { nodeClock } from '@commitlog/runtime/node';
+import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
 import { ManyLogsService } from '../../src/grpc/many-logs-service.js';
 
@@ -46,7 +47,10 @@ const { AppendManyRequest, ReadManyRequest } = manyLogsV1;
 type Fake = (call: Call, ...rest: never[]) => unknown;
 
 /** A service whose sessions check permissions, and then call these. The caller is passed last. */
-function serviceWith(fakes: Partial<Record<'append' | 'openProducer' | 'read', Fake>>): ManyLogsService {
+function serviceWith(
+  fakes: Partial<Record<'append' | 'openProducer' | 'read', Fake>>,
+  quotas = brokerWith({}),
+): ManyLogsService {
   const session = (caller: Caller) => {
     const real = brokerWith({}).session(caller);
     const checked = Object.entries(fakes).map(([name, fake]) => [
@@ -58,7 +62,8 @@ function serviceWith(fakes: Partial<Record<'append' | 'openProducer' | 'read', F
     ]);
     return Object.assign(real, Object.fromEntries(checked));
   };
-  const components = { broker: { session }, features: { has: () => true }, observeAppend: () => () => {} };
+  const broker = { session, throttle: quotas.throttle.bind(quotas) };
+  const components = { broker, features: { has: () => true }, observeAppend: () => () => {} };
   return new ManyLogsService({ ...components, clock: nodeClock } as unknown as Components);
 }
 
@@ -240,6 +245,32 @@ it('makes the responses smaller while there are many reads', async () => {
     ReadManyRequest.fromPartial({ number: BigInt(number), action: { $case: 'read', value } });
   for (let number = 1; number <= 1024; number += 1) await client.send(begin(number));
   expect([sizes[0], sizes[1023]]).toEqual([256 * 1024, 64 * 1024]);
+  call.abort();
+  client.end();
+  await done;
+});
+
+it('holds many reads to one quota, and keeps telling those that wait', async () => {
+  const clock = new SimulatedClock();
+  const slice = { bytes: Buffer.alloc(1_000_000), nextOffset: 1, endOffset: 1 };
+  const service = serviceWith({ read: () => [slice] }, brokerWith({ clock, rateOf: () => 1_000_000 }));
+  const client = stream<manyLogsV1.ReadManyRequest, manyLogsV1.ReadManyResponse>();
+  const call = new AbortController();
+  const context = { ...contextOf(call.signal), deadlineMs: Number.POSITIVE_INFINITY };
+  const done = service.readMany(client.requests, context, client.responses);
+  const value = { log: 'a', acceptsPauses: true };
+  for (let number = 1n; number <= 40n; number += 1n) {
+    await client.send(ReadManyRequest.fromPartial({ number, action: { $case: 'read', value } }));
+  }
+  for (let seconds = 0; seconds < 24; seconds += 0.5) {
+    clock.advance(500);
+    await client.send();
+  }
+  const responses = client.received.flatMap(({ number, result }) =>
+    result?.$case === 'response' ? [{ number, ...result.value }] : [],
+  );
+  expect(responses.filter(({ batches }) => batches.length > 0)).toHaveLength(25);
+  expect(responses.filter(({ number }) => number === 40n)).toMatchObject(Array(5).fill({ pauseMs: 5000 }));
   call.abort();
   client.end();
   await done;

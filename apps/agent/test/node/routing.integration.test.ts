@@ -77,6 +77,7 @@ class Front {
       ...{ broker, features, clock, clusterId: 'test', legacyClients: false, gossip: { members: () => [] } },
       ...{ followers: { report: () => [] }, tokens: {} as never, groups: {} as never, admin: { log } as never },
       ...{ sizes: {} as never, syncOfNodes: {} as never, zoneOf: () => undefined },
+      quotas: {} as never,
       beginEpoch: async () => {},
       observeAppend: () => () => {},
       batchBytesMax: () => 1_048_576,

@@ -19,6 +19,7 @@ import {
   listGroupsV4,
   offsetCommitV8,
   offsetFetchV8,
+  produceV9,
 } from '@platformatic/kafka';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Agent } from '../../src/index.js';
@@ -562,5 +563,66 @@ describe.each([0, 1, 2, 3])('node %i', (at) => {
         .openProducer({ log: 'small', name: `till-${at}`, attempt: { clientId: 7n, number } });
     await open(address, 2n);
     await expect(open(externalAddress!, 1n)).rejects.toMatchObject({ code: 'PRODUCER_FENCED' });
+  });
+});
+
+describe('under a quota', () => {
+  const quotas = ['append', 'read'].map((kind) => ({ kind, name: '*', limit: 10n ** 9n }));
+  const uncounted: Way[] = ['console', 'console form'];
+  let far: Agent;
+
+  beforeAll(async () => {
+    for (const quota of quotas) await asRoot().setQuota(quota);
+    await until(() => cluster.agents.every(({ node }) => node.broker.rates.limitOf('read', 'app') !== undefined));
+    for (const agent of cluster.agents) if ((await roleOf(agent, 'small')) === 'no replica') far = agent;
+    return () => Promise.all(quotas.map((quota) => asRoot().deleteQuota(quota)));
+  });
+
+  /** Makes each transfer wait. @returns the nodes that count bytes, and the kinds of the pauses */
+  function overRate(pauseMs = 20) {
+    const seen = { counting: new Set<Agent>(), pauses: new Set<string>() };
+    for (const agent of cluster.agents) {
+      const { rates } = agent.node.broker;
+      const [charge, pauseFor] = [rates.charge.bind(rates), rates.pause.bind(rates)];
+      vi.spyOn(rates, 'charge').mockImplementation((kind, subject, bytes) => {
+        if (bytes > 0) seen.counting.add(agent);
+        return charge(kind, subject, bytes) + pauseMs;
+      });
+      vi.spyOn(rates, 'pause').mockImplementation((paused, signal) => {
+        seen.pauses.add(paused.kind);
+        return pauseFor(paused, signal);
+      });
+    }
+    onTestFinished(() => void vi.restoreAllMocks());
+    return () => ({ nodes: [...seen.counting].map(({ address }) => address), pauses: [...seen.pauses] });
+  }
+
+  it.each(keysOf(appends).filter((way) => !uncounted.includes(way)))('only the first node slows %s', async (way) => {
+    const seen = overRate();
+    await resultOf(() => appends[way](targetOf('small', far), '30000').then(() => {}));
+    expect(seen()).toEqual({ nodes: [far.address], pauses: ['append'] });
+  });
+
+  it.each(keysOf(reads).filter((way) => !uncounted.includes(way)))('only the first node slows %s', async (way) => {
+    const seen = overRate();
+    expect(await resultOf(() => reads[way](targetOf('small', far), 2))).toEqual(expect.arrayContaining(two));
+    expect(seen()).toEqual({ nodes: [far.address], pauses: ['read'] });
+  });
+
+  it('tells a Kafka client of its pause, and shows it on other nodes', async () => {
+    overRate(5000);
+    const { connection } = await cluster.kafka(far);
+    const messages = [{ topic: 'small', partition: 0, value: Buffer.from('30000') }];
+    expect((await produceV9.api.async(connection, -1, 60_000, messages)) as object).toMatchObject({
+      throttleTimeMs: expect.toSatisfy((ms: number) => ms > 0 && ms <= 5000),
+    });
+    const other = cluster.agents.find((agent) => agent !== far)!;
+    const { throttled } = JSON.parse(await text(await cluster.http(other, 'GET', '/console/nodes')));
+    expect(throttled).toContainEqual({
+      subject: 'app',
+      kind: 'append',
+      nodeId: far.node.identity.nodeId,
+      pauseMs: 5000,
+    });
   });
 });

@@ -29,6 +29,13 @@ export class NodesView implements View {
     'There are no nodes.',
   );
   readonly #atRisk = element('p');
+  readonly #pauses = new Table(['Subject', 'Quota', 'Node', { number: 'Last pause' }], '');
+  readonly #throttled = element(
+    'section',
+    { hidden: true },
+    element('h2', {}, 'Throttled subjects'),
+    this.#pauses.root,
+  );
   readonly #timeline = element('a', { target: '_blank', rel: 'noreferrer' }, 'Timeline of this node');
 
   constructor(server: Server) {
@@ -46,6 +53,7 @@ export class NodesView implements View {
         'Replicas and leaders count the logs and partitions that a node stores and leads. Role is its Raft role in the log "default".',
       ),
       this.#atRisk,
+      this.#throttled,
       element('p', {}, this.#timeline),
     );
   }
@@ -54,11 +62,18 @@ export class NodesView implements View {
     return this.#polling.run(signal, async (current) => this.#show(await this.#server.get('nodes', {}, current)));
   }
 
-  #show({ sentence, isWell, nodes, atRisk, timeline }: NodesAnswer): void {
+  #show({ sentence, isWell, nodes, atRisk, throttled = [], timeline }: NodesAnswer): void {
     fill(this.#sentence, sentence);
     this.#sentence.classList.toggle('problem', !isWell);
     this.#table.show(nodes.map(rowOf));
     fill(this.#atRisk, ...riskOf(atRisk));
+    this.#throttled.hidden = throttled.length === 0;
+    this.#pauses.show(
+      throttled.map(({ subject, kind, nodeId, pauseMs }) => ({
+        key: `${kind} ${nodeId} ${subject}`,
+        cells: [subject, kind, nodeId, `${countText(pauseMs)} ms`],
+      })),
+    );
     this.#timeline.hidden = timeline === undefined;
     if (timeline !== undefined) this.#timeline.href = timeline;
   }

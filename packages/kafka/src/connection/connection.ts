@@ -89,6 +89,8 @@ export class KafkaConnection {
   #reservation: Reservation | undefined;
   #pendingBytes = 0;
   #startedCount = 0;
+  /** The number of open calls of `muteUntil`. */
+  #mutes = 0;
   #hasProduced = false;
   /** No more requests start. */
   #isDraining = false;
@@ -235,7 +237,7 @@ export class KafkaConnection {
     // The limit for the next frame depends on the result of a running authentication.
     if (!this.#sasl.allowsRequests && this.#running.length > 0) return false;
     this.#checkFrameLength();
-    if (this.#isDraining) return false;
+    if (this.#isDraining || this.#mutes > 0) return false;
     if (this.#reservation?.isGranted) return true;
     if (!this.#input.hasFrame && this.#input.byteLength < readAheadBytes) return false;
     const [name, bytes] = [this.#nextName(), this.#input.frameBytes!];
@@ -336,8 +338,18 @@ export class KafkaConnection {
       work.then(end, end);
     };
     const answerBytesMax = (): number => this.#freeBytes(this.#limits.answerBytesMax);
-    return { version, clientId, signal: this.signal, quota, answerBytesMax, countUntil };
+    return { version, clientId, signal: this.signal, quota, answerBytesMax, countUntil, muteUntil: this.#muteUntil };
   }
+
+  readonly #muteUntil = (end: Promise<unknown>): void => {
+    const unmute = (): void => {
+      this.#mutes -= 1;
+      this.#advance();
+    };
+    this.#mutes += 1;
+    this.#releaseReservation();
+    end.then(unmute, unmute);
+  };
 
   #grow(call: Call, bytes: number): void {
     // Bytes that a finished call adds would never be freed.

@@ -41,6 +41,11 @@ export interface RequestContext {
    * before the handler returns, if work goes on after a timeout. Every connection provides it.
    */
   readonly countUntil?: (work: Promise<unknown>) => void;
+  /**
+   * Starts no further request until `end` settles, as Kafka does for a client over its quota.
+   * Meanwhile the next request reserves no memory. Every connection provides it.
+   */
+  readonly muteUntil?: (end: Promise<unknown>) => void;
 }
 
 /** Reports errors by codes in its response. If it throws, the connection closes. */

@@ -261,7 +261,14 @@ export interface ReadRequest {
    * `problem: went-back` in its metadata, if a recovery or a restore has removed records before the
    * offset. Absent: no check.
    */
-  lineage?: string | undefined;
+  lineage?:
+    | string
+    | undefined;
+  /**
+   * The client understands `ReadResponse.pause_ms`. Absent: a quota delays a response without
+   * notice, for at most 3 seconds.
+   */
+  acceptsPauses?: boolean | undefined;
 }
 
 export interface ReadResponse {
@@ -298,7 +305,14 @@ export interface ReadResponse {
     | string
     | undefined;
   /** Trims or retention have removed the records before this offset. Absent if there were none. */
-  trimmedOffset?: bigint | undefined;
+  trimmedOffset?:
+    | bigint
+    | undefined;
+  /**
+   * A quota holds the records back, and the next response comes within this number of milliseconds.
+   * Such a notice has no other field, and needs no `more` in ReadMany. Only with `accepts_pauses`.
+   */
+  pauseMs?: number | undefined;
 }
 
 /** What compaction had done to a log when a response was read from it. */
@@ -1404,6 +1418,7 @@ function createBaseReadRequest(): ReadRequest {
     acceptsGaps: undefined,
     withStubs: undefined,
     lineage: undefined,
+    acceptsPauses: undefined,
   };
 }
 
@@ -1467,6 +1482,9 @@ export const ReadRequest: MessageFns<ReadRequest> = {
     }
     if (message.lineage !== undefined) {
       writer.uint32(202).string(message.lineage);
+    }
+    if (message.acceptsPauses !== undefined) {
+      writer.uint32(208).bool(message.acceptsPauses);
     }
     return writer;
   },
@@ -1612,6 +1630,14 @@ export const ReadRequest: MessageFns<ReadRequest> = {
             message.lineage = reader.string();
             continue;
           }
+          case 26: {
+            if (tag !== 208) {
+              break;
+            }
+
+            message.acceptsPauses = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1672,6 +1698,7 @@ export const ReadRequest: MessageFns<ReadRequest> = {
     message.acceptsGaps = object.acceptsGaps ?? undefined;
     message.withStubs = object.withStubs ?? undefined;
     message.lineage = object.lineage ?? undefined;
+    message.acceptsPauses = object.acceptsPauses ?? undefined;
     return message;
   },
 };
@@ -1686,6 +1713,7 @@ function createBaseReadResponse(): ReadResponse {
     compaction: undefined,
     lineage: undefined,
     trimmedOffset: undefined,
+    pauseMs: undefined,
   };
 }
 
@@ -1723,6 +1751,9 @@ export const ReadResponse: MessageFns<ReadResponse> = {
         throw new globalThis.Error("value provided for field message.trimmedOffset of type uint64 too large");
       }
       writer.uint32(136).uint64(message.trimmedOffset);
+    }
+    if (message.pauseMs !== undefined) {
+      writer.uint32(144).uint32(message.pauseMs);
     }
     return writer;
   },
@@ -1804,6 +1835,14 @@ export const ReadResponse: MessageFns<ReadResponse> = {
             message.trimmedOffset = reader.uint64() as bigint;
             continue;
           }
+          case 18: {
+            if (tag !== 144) {
+              break;
+            }
+
+            message.pauseMs = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1835,6 +1874,7 @@ export const ReadResponse: MessageFns<ReadResponse> = {
     message.trimmedOffset = (object.trimmedOffset !== undefined && object.trimmedOffset !== null)
       ? BigInt(object.trimmedOffset)
       : undefined;
+    message.pauseMs = object.pauseMs ?? undefined;
     return message;
   },
 };

@@ -820,6 +820,61 @@ export interface FinishRestoreRequest {
 export interface FinishRestoreResponse {
 }
 
+export interface SetQuotaRequest {
+  /** `append` or `read` for a rate, or `logs` for a number of logs. */
+  kind: string;
+  /**
+   * For a rate: a subject, or `*` for each subject without a quota of this kind. For `logs`: the
+   * beginning of names, followed by `*`.
+   */
+  name: string;
+  /** Bytes per second on each node, at least 1,000; or the number of logs and partitions. */
+  limit: bigint;
+}
+
+export interface SetQuotaResponse {
+}
+
+export interface ListQuotasRequest {
+}
+
+export interface ListQuotasResponse {
+  /** Ordered by kind and name. */
+  quotas: Quota[];
+  /** The subjects that were slowed down in the last 10 seconds: up to 100 of each node. */
+  throttled: ThrottledSubject[];
+  /** The nodes that were asked for their throttled subjects, and did not answer. */
+  silentNodeIds: string[];
+}
+
+/** The first three fields are those of SetQuotaRequest. */
+export interface Quota {
+  kind: string;
+  name: string;
+  limit: bigint;
+  /** Only for `logs`: how many there are. */
+  used?: number | undefined;
+}
+
+export interface ThrottledSubject {
+  /** `append` or `read`. */
+  kind: string;
+  subject: string;
+  nodeId: string;
+  /** The length of its last pause. */
+  pauseMs: number;
+}
+
+export interface DeleteQuotaRequest {
+  kind: string;
+  name: string;
+}
+
+export interface DeleteQuotaResponse {
+  /** Whether there was such a quota. */
+  existed: boolean;
+}
+
 function createBaseRetention(): Retention {
   return { maxAgeMs: undefined, maxBytes: undefined };
 }
@@ -7053,6 +7108,560 @@ export const FinishRestoreResponse: MessageFns<FinishRestoreResponse> = {
   },
 };
 
+function createBaseSetQuotaRequest(): SetQuotaRequest {
+  return { kind: "", name: "", limit: 0n };
+}
+
+export const SetQuotaRequest: MessageFns<SetQuotaRequest> = {
+  encode(message: SetQuotaRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.kind !== "") {
+      writer.uint32(10).string(message.kind);
+    }
+    if (message.name !== "") {
+      writer.uint32(18).string(message.name);
+    }
+    if (message.limit !== 0n) {
+      if (BigInt.asUintN(64, message.limit) !== message.limit) {
+        throw new globalThis.Error("value provided for field message.limit of type uint64 too large");
+      }
+      writer.uint32(24).uint64(message.limit);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SetQuotaRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSetQuotaRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.kind = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.limit = reader.uint64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<SetQuotaRequest>, I>>(base?: I): SetQuotaRequest {
+    return SetQuotaRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<SetQuotaRequest>, I>>(object: I): SetQuotaRequest {
+    const message = createBaseSetQuotaRequest();
+    message.kind = object.kind ?? "";
+    message.name = object.name ?? "";
+    message.limit = (object.limit !== undefined && object.limit !== null) ? BigInt(object.limit) : 0n;
+    return message;
+  },
+};
+
+function createBaseSetQuotaResponse(): SetQuotaResponse {
+  return {};
+}
+
+export const SetQuotaResponse: MessageFns<SetQuotaResponse> = {
+  encode(_: SetQuotaResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SetQuotaResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSetQuotaResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<SetQuotaResponse>, I>>(base?: I): SetQuotaResponse {
+    return SetQuotaResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<SetQuotaResponse>, I>>(_: I): SetQuotaResponse {
+    const message = createBaseSetQuotaResponse();
+    return message;
+  },
+};
+
+function createBaseListQuotasRequest(): ListQuotasRequest {
+  return {};
+}
+
+export const ListQuotasRequest: MessageFns<ListQuotasRequest> = {
+  encode(_: ListQuotasRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListQuotasRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListQuotasRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<ListQuotasRequest>, I>>(base?: I): ListQuotasRequest {
+    return ListQuotasRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<ListQuotasRequest>, I>>(_: I): ListQuotasRequest {
+    const message = createBaseListQuotasRequest();
+    return message;
+  },
+};
+
+function createBaseListQuotasResponse(): ListQuotasResponse {
+  return { quotas: [], throttled: [], silentNodeIds: [] };
+}
+
+export const ListQuotasResponse: MessageFns<ListQuotasResponse> = {
+  encode(message: ListQuotasResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.quotas) {
+      Quota.encode(v!, writer.uint32(10).fork()).join();
+    }
+    for (const v of message.throttled) {
+      ThrottledSubject.encode(v!, writer.uint32(18).fork()).join();
+    }
+    for (const v of message.silentNodeIds) {
+      writer.uint32(26).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListQuotasResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListQuotasResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.quotas.push(Quota.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.throttled.push(ThrottledSubject.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.silentNodeIds.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<ListQuotasResponse>, I>>(base?: I): ListQuotasResponse {
+    return ListQuotasResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<ListQuotasResponse>, I>>(object: I): ListQuotasResponse {
+    const message = createBaseListQuotasResponse();
+    message.quotas = object.quotas?.map((e) => Quota.fromPartial(e)) || [];
+    message.throttled = object.throttled?.map((e) => ThrottledSubject.fromPartial(e)) || [];
+    message.silentNodeIds = object.silentNodeIds?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseQuota(): Quota {
+  return { kind: "", name: "", limit: 0n, used: undefined };
+}
+
+export const Quota: MessageFns<Quota> = {
+  encode(message: Quota, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.kind !== "") {
+      writer.uint32(10).string(message.kind);
+    }
+    if (message.name !== "") {
+      writer.uint32(18).string(message.name);
+    }
+    if (message.limit !== 0n) {
+      if (BigInt.asUintN(64, message.limit) !== message.limit) {
+        throw new globalThis.Error("value provided for field message.limit of type uint64 too large");
+      }
+      writer.uint32(24).uint64(message.limit);
+    }
+    if (message.used !== undefined) {
+      writer.uint32(32).uint32(message.used);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Quota {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseQuota();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.kind = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.limit = reader.uint64() as bigint;
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.used = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<Quota>, I>>(base?: I): Quota {
+    return Quota.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<Quota>, I>>(object: I): Quota {
+    const message = createBaseQuota();
+    message.kind = object.kind ?? "";
+    message.name = object.name ?? "";
+    message.limit = (object.limit !== undefined && object.limit !== null) ? BigInt(object.limit) : 0n;
+    message.used = object.used ?? undefined;
+    return message;
+  },
+};
+
+function createBaseThrottledSubject(): ThrottledSubject {
+  return { kind: "", subject: "", nodeId: "", pauseMs: 0 };
+}
+
+export const ThrottledSubject: MessageFns<ThrottledSubject> = {
+  encode(message: ThrottledSubject, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.kind !== "") {
+      writer.uint32(10).string(message.kind);
+    }
+    if (message.subject !== "") {
+      writer.uint32(18).string(message.subject);
+    }
+    if (message.nodeId !== "") {
+      writer.uint32(26).string(message.nodeId);
+    }
+    if (message.pauseMs !== 0) {
+      writer.uint32(32).uint32(message.pauseMs);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ThrottledSubject {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseThrottledSubject();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.kind = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.subject = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.nodeId = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.pauseMs = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<ThrottledSubject>, I>>(base?: I): ThrottledSubject {
+    return ThrottledSubject.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<ThrottledSubject>, I>>(object: I): ThrottledSubject {
+    const message = createBaseThrottledSubject();
+    message.kind = object.kind ?? "";
+    message.subject = object.subject ?? "";
+    message.nodeId = object.nodeId ?? "";
+    message.pauseMs = object.pauseMs ?? 0;
+    return message;
+  },
+};
+
+function createBaseDeleteQuotaRequest(): DeleteQuotaRequest {
+  return { kind: "", name: "" };
+}
+
+export const DeleteQuotaRequest: MessageFns<DeleteQuotaRequest> = {
+  encode(message: DeleteQuotaRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.kind !== "") {
+      writer.uint32(10).string(message.kind);
+    }
+    if (message.name !== "") {
+      writer.uint32(18).string(message.name);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DeleteQuotaRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDeleteQuotaRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.kind = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<DeleteQuotaRequest>, I>>(base?: I): DeleteQuotaRequest {
+    return DeleteQuotaRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<DeleteQuotaRequest>, I>>(object: I): DeleteQuotaRequest {
+    const message = createBaseDeleteQuotaRequest();
+    message.kind = object.kind ?? "";
+    message.name = object.name ?? "";
+    return message;
+  },
+};
+
+function createBaseDeleteQuotaResponse(): DeleteQuotaResponse {
+  return { existed: false };
+}
+
+export const DeleteQuotaResponse: MessageFns<DeleteQuotaResponse> = {
+  encode(message: DeleteQuotaResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.existed !== false) {
+      writer.uint32(8).bool(message.existed);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DeleteQuotaResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDeleteQuotaResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.existed = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<DeleteQuotaResponse>, I>>(base?: I): DeleteQuotaResponse {
+    return DeleteQuotaResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<DeleteQuotaResponse>, I>>(object: I): DeleteQuotaResponse {
+    const message = createBaseDeleteQuotaResponse();
+    message.existed = object.existed ?? false;
+    return message;
+  },
+};
+
 /**
  * Every server answers. All methods can be repeated, except that a second DeleteLog returns
  * LOG_NOT_FOUND.
@@ -7432,6 +8041,39 @@ export const LogsDefinition = {
           407290: [new Uint8Array([13, 97, 117, 116, 104, 101, 110, 116, 105, 99, 97, 116, 101, 100]) as Uint8Array],
         },
       },
+    },
+    /**
+     * Adds a quota, or changes its limit. All nodes apply it within about a second. Needs `admin` for
+     * the cluster, as do the next two methods.
+     */
+    setQuota: {
+      isAddedLater: true,
+      name: "SetQuota",
+      requestType: SetQuotaRequest as typeof SetQuotaRequest,
+      requestStream: false,
+      responseType: SetQuotaResponse as typeof SetQuotaResponse,
+      responseStream: false,
+      options: { _unknownFields: { 407290: [new Uint8Array([5, 97, 100, 109, 105, 110]) as Uint8Array] } },
+    },
+    /** Lists the quotas, and the subjects that they slow down. */
+    listQuotas: {
+      isAddedLater: true,
+      name: "ListQuotas",
+      requestType: ListQuotasRequest as typeof ListQuotasRequest,
+      requestStream: false,
+      responseType: ListQuotasResponse as typeof ListQuotasResponse,
+      responseStream: false,
+      options: { _unknownFields: { 407290: [new Uint8Array([5, 97, 100, 109, 105, 110]) as Uint8Array] } },
+    },
+    /** Removes a quota. Succeeds if there is none. */
+    deleteQuota: {
+      isAddedLater: true,
+      name: "DeleteQuota",
+      requestType: DeleteQuotaRequest as typeof DeleteQuotaRequest,
+      requestStream: false,
+      responseType: DeleteQuotaResponse as typeof DeleteQuotaResponse,
+      responseStream: false,
+      options: { _unknownFields: { 407290: [new Uint8Array([5, 97, 100, 109, 105, 110]) as Uint8Array] } },
     },
   },
 } as const;

@@ -178,6 +178,22 @@ export interface LogSize {
   bytes: number;
 }
 
+export interface ListThrottledRequest {
+}
+
+export interface ListThrottledResponse {
+  /** Up to 100, those with the longest pauses. */
+  pauses: SubjectPause[];
+}
+
+export interface SubjectPause {
+  /** `append` or `read`. */
+  kind: string;
+  subject: string;
+  /** The length of its last pause. */
+  pauseMs: number;
+}
+
 function createBaseGetChecksumsRequest(): GetChecksumsRequest {
   return { logId: "", startOffset: 0, endOffset: 0, bytesMax: 0 };
 }
@@ -1814,6 +1830,183 @@ export const LogSize: MessageFns<LogSize> = {
   },
 };
 
+function createBaseListThrottledRequest(): ListThrottledRequest {
+  return {};
+}
+
+export const ListThrottledRequest: MessageFns<ListThrottledRequest> = {
+  encode(_: ListThrottledRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListThrottledRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListThrottledRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<ListThrottledRequest>, I>>(base?: I): ListThrottledRequest {
+    return ListThrottledRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<ListThrottledRequest>, I>>(_: I): ListThrottledRequest {
+    const message = createBaseListThrottledRequest();
+    return message;
+  },
+};
+
+function createBaseListThrottledResponse(): ListThrottledResponse {
+  return { pauses: [] };
+}
+
+export const ListThrottledResponse: MessageFns<ListThrottledResponse> = {
+  encode(message: ListThrottledResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.pauses) {
+      SubjectPause.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListThrottledResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListThrottledResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.pauses.push(SubjectPause.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<ListThrottledResponse>, I>>(base?: I): ListThrottledResponse {
+    return ListThrottledResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<ListThrottledResponse>, I>>(object: I): ListThrottledResponse {
+    const message = createBaseListThrottledResponse();
+    message.pauses = object.pauses?.map((e) => SubjectPause.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseSubjectPause(): SubjectPause {
+  return { kind: "", subject: "", pauseMs: 0 };
+}
+
+export const SubjectPause: MessageFns<SubjectPause> = {
+  encode(message: SubjectPause, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.kind !== "") {
+      writer.uint32(10).string(message.kind);
+    }
+    if (message.subject !== "") {
+      writer.uint32(18).string(message.subject);
+    }
+    if (message.pauseMs !== 0) {
+      writer.uint32(24).uint32(message.pauseMs);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SubjectPause {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSubjectPause();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.kind = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.subject = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.pauseMs = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<SubjectPause>, I>>(base?: I): SubjectPause {
+    return SubjectPause.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<SubjectPause>, I>>(object: I): SubjectPause {
+    const message = createBaseSubjectPause();
+    message.kind = object.kind ?? "";
+    message.subject = object.subject ?? "";
+    message.pauseMs = object.pauseMs ?? 0;
+    return message;
+  },
+};
+
 export type InspectionServiceDefinition = typeof InspectionServiceDefinition;
 export const InspectionServiceDefinition = {
   name: "InspectionService",
@@ -1867,6 +2060,16 @@ export const InspectionServiceDefinition = {
       requestType: GetLogSizesRequest as typeof GetLogSizesRequest,
       requestStream: false,
       responseType: GetLogSizesResponse as typeof GetLogSizesResponse,
+      responseStream: false,
+      options: { _unknownFields: { 407290: [new Uint8Array([4, 110, 111, 100, 101]) as Uint8Array] } },
+    },
+    /** Lists the subjects that this node has slowed down in the last 10 seconds. */
+    listThrottled: {
+      isAddedLater: true,
+      name: "ListThrottled",
+      requestType: ListThrottledRequest as typeof ListThrottledRequest,
+      requestStream: false,
+      responseType: ListThrottledResponse as typeof ListThrottledResponse,
       responseStream: false,
       options: { _unknownFields: { 407290: [new Uint8Array([4, 110, 111, 100, 101]) as Uint8Array] } },
     },

@@ -1,0 +1,95 @@
+import { ApiError, type CallContext, type CompleteHandlers, type logsV1, requireInteger } from '@commitlog/api';
+import { inspectionV1 } from '@commitlog/api/peer';
+import type { Broker, NodeLogs } from '@commitlog/broker';
+import { needsUpgrade, withCatalog } from '@commitlog/broker/internal';
+import type { Forwarding } from '@commitlog/cluster';
+import { ofThisNode } from '@commitlog/cluster/internal';
+
+export type QuotaHandlers = Pick<
+  CompleteHandlers<typeof logsV1.LogsDefinition>,
+  'setQuota' | 'listQuotas' | 'deleteQuota'
+>;
+
+export interface QuotaHandlersComponents {
+  /** The id of this node. */
+  readonly self: string;
+  /** `undefined` until the cluster has a catalog. */
+  readonly logs: () => Pick<NodeLogs, 'quotas' | 'logsMatching'> | undefined;
+  readonly rates: Pick<Broker['rates'], 'throttled'>;
+  /** The other nodes that are up. */
+  readonly peers: () => readonly string[];
+  readonly forwarding: Pick<Forwarding, 'open'>;
+}
+
+/** Number of throttled subjects that a node names. */
+const throttledMax = 100;
+/** How long a list waits for a node that does not answer. */
+const timeoutMs = 1000;
+
+/** The methods of `log.v1.Logs` for quotas. The server has checked the permission. */
+export function quotaHandlers(components: QuotaHandlersComponents): QuotaHandlers {
+  const requireLogs = (): NonNullable<ReturnType<QuotaHandlersComponents['logs']>> => {
+    const logs = components.logs();
+    if (logs === undefined) throw needsUpgrade('quotas');
+    return logs;
+  };
+  const quotasOf = async ({ signal }: CallContext): Promise<logsV1.Quota[]> => {
+    const logs = requireLogs();
+    const quotas: logsV1.Quota[] = [];
+    for (const { kind, name, limit } of await logs.quotas.list({ signal })) {
+      quotas.push({
+        kind,
+        name,
+        limit: BigInt(limit),
+        used: kind === 'logs' ? await logs.logsMatching(name) : undefined,
+      });
+    }
+    return quotas;
+  };
+  return {
+    async setQuota({ kind, name, limit }, { signal }) {
+      const quota = { kind, name, limit: requireInteger('limit', limit) };
+      await withCatalog(() => requireLogs().quotas.set(quota, { signal }));
+      return {};
+    },
+
+    async listQuotas(_, context) {
+      const { self, rates, peers, forwarding } = components;
+      const quotas = await withCatalog(() => quotasOf(context));
+      const nodes = quotas.some(({ kind }) => kind !== 'logs') ? [self, ...peers()] : [];
+      const ask = async (node: string) => (node === self ? pausesOf(rates) : await pausesOn(node, forwarding));
+      const answers = await Promise.all(nodes.map(ask));
+      const throttled = nodes.flatMap((nodeId, at) => answers[at]?.map((pause) => ({ ...pause, nodeId })) ?? []);
+      const orderOf = ({ subject, kind, nodeId }: logsV1.ThrottledSubject): string => `${subject} ${kind} ${nodeId}`;
+      throttled.sort((one, other) => (orderOf(one) < orderOf(other) ? -1 : 1));
+      return { quotas, throttled, silentNodeIds: nodes.filter((_node, at) => answers[at] === undefined) };
+    },
+
+    async deleteQuota({ kind, name }, { signal }) {
+      return { existed: await withCatalog(() => requireLogs().quotas.delete({ kind, name }, { signal })) };
+    },
+  };
+}
+
+/** The subjects that this node has slowed down recently, those with the longest pauses. */
+export function pausesOf(rates: QuotaHandlersComponents['rates']): inspectionV1.SubjectPause[] {
+  return [...rates.throttled()]
+    .sort((one, other) => other.pauseMs - one.pauseMs)
+    .slice(0, throttledMax)
+    .map((pause) => ({ ...pause, pauseMs: Math.ceil(pause.pauseMs) }));
+}
+
+/** @returns `undefined` if the node does not answer */
+async function pausesOn(
+  node: string,
+  forwarding: QuotaHandlersComponents['forwarding'],
+): Promise<readonly inspectionV1.SubjectPause[] | undefined> {
+  try {
+    const { channel, release } = forwarding.open(node, ofThisNode);
+    const client = channel.client(inspectionV1.InspectionServiceDefinition);
+    return (await client.listThrottled({}, { timeoutMs }).finally(release)).pauses;
+  } catch (error) {
+    if (error instanceof ApiError) return undefined;
+    throw error;
+  }
+}
