@@ -173,6 +173,12 @@ export class BatchStream {
         this.#movingTo = undefined;
         for await (const response of responses) {
           timer.cancel();
+          if (response.pauseMs !== undefined) {
+            // A quota holds the records back. That time does not count towards the deadline.
+            this.#silentSinceMs = this.#with.clock.monotonicMs() + response.pauseMs;
+            timer = this.#with.clock.after(response.pauseMs + this.#patienceMs(), abort);
+            continue;
+          }
           let term: number | undefined;
           for (const batch of this.#batchesOf(response)) {
             if (batch.bytes.length > 0) term = batch.term;
@@ -225,6 +231,7 @@ export class BatchStream {
       ...(follow && { stallTimeoutMs: this.#stallTimeoutMs }),
       acceptsLz4: true,
       acceptsGaps: true,
+      acceptsPauses: true,
       ...(withStubs && { withStubs }),
       responseBytesMax: limit === 1 ? 1 : responseBytes,
     };

@@ -61,7 +61,8 @@ export class ReadCall {
         if (signal.aborted) break;
         if (response === undefined) return;
         isBehind = response.nextOffset < response.endOffset;
-        this.#accept(number, 1);
+        // The server sends the notice of a pause in addition to the accepted responses.
+        if (response.pauseMs === undefined) this.#accept(number, 1);
         yield response;
       }
       throw new ApiError('CANCELLED', 'the read was cancelled');

@@ -1,4 +1,5 @@
 import { ApiError } from '@commitlog/api/client';
+import { sleep } from '@commitlog/runtime';
 import { expect, test } from 'vitest';
 import type { Directory } from '../../src/cluster/directory.js';
 import { BatchStream } from '../../src/read/stream.js';
@@ -39,4 +40,34 @@ test.each([
     for await (const _ of stream);
   };
   await expect(readAll()).rejects.toThrow(message);
+});
+
+test('waits beyond its deadline while the server announces pauses, and not after them', async () => {
+  const clock = new VirtualClock();
+  const [signal, attempts] = [new AbortController().signal, [] as AbortSignal[]];
+  const stream = new BatchStream(
+    {
+      ...{ log: 'orders', from: 'start', follow: true, limit: 1 },
+      ...{ deadlineMs: 900, isLinearizable: false, confirmsEnd: false, signal },
+    },
+    {
+      client: {
+        async *read({ acceptsPauses }, how) {
+          const isFirst = attempts.push(how.signal) === 1;
+          for (let count = 0; acceptsPauses && isFirst && count < 3; count += 1) {
+            yield { batches: Buffer.alloc(0), nextOffset: 0n, endOffset: 0n, pauseMs: 5000 };
+            await sleep(5000, clock);
+          }
+          await sleep(60_000, clock, how.signal);
+        },
+      },
+      directory: { refresh() {} } as unknown as Directory,
+      ...{ random: new SeededRandom(1), clock, isConnected: () => true, prefersLeader: () => false },
+    },
+  );
+  const first = Promise.allSettled([stream[Symbol.asyncIterator]().next()]);
+  await clock.pass(15_000);
+  expect(attempts.map(({ aborted }) => aborted)).toEqual([false]);
+  await clock.pass(5000);
+  expect(await first).toMatchObject([{ reason: { code: 'UNAVAILABLE' } }]);
 });

@@ -289,6 +289,17 @@ test('an aborted read is cancelled on the server, although no next() is pending'
   expect(reads.written.map(({ action }) => action?.$case)).toEqual(['read', 'more', 'cancel']);
 });
 
+test('the notice of a pause asks for no further response', async () => {
+  const { client, reads } = given();
+  const first = client
+    .read({ log: 'orders' } as logV1.ReadRequest, how())
+    [Symbol.asyncIterator]()
+    .next();
+  await reads.answer({ number: 1n, result: { $case: 'response', value: { pauseMs: 5000 } } });
+  await first;
+  expect(reads.written.map(({ action }) => action?.$case)).toEqual(['read']);
+});
+
 test('streams share a call only while the calls of their own are used up', () => {
   const { client, alone, shared } = given({ ownCallsMax: 1 });
   const first = streamOf(client);
