@@ -89,6 +89,7 @@ export type {
   Retention,
 } from './public/logs.js';
 export type { KeyedRecord, PartitionedProducer, Producer, ProducerSettings } from './public/producer.js';
+export type { Quota, QuotaKind, QuotaList, Quotas, ThrottledSubject } from './public/quotas.js';
 export type {
   InPartition,
   PartitionedReading,

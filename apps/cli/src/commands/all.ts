@@ -30,6 +30,7 @@ import { logRestoreCommand } from './log-restore.js';
 import { logsCommands } from './logs.js';
 import { produceCommand } from './produce.js';
 import { quarantineCommands } from './quarantine.js';
+import { quotaCommands } from './quota.js';
 import { restoreCommand } from './restore.js';
 import { timelineCommand } from './timeline.js';
 import { tokenCommands } from './token.js';
@@ -73,6 +74,7 @@ export function addCommands(program: Command, invocation: Invocation): void {
   keyringCommands(program, invocation);
   aclCommands(program, invocation);
   tokenCommands(program, invocation);
+  quotaCommands(program, invocation);
   configCommands(program, invocation);
   timelineCommand(program, invocation);
   errorsCommand(program, invocation);

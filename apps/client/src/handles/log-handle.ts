@@ -14,6 +14,7 @@ import { named } from '../logs/log-messages.js';
 import { LogsClient } from '../logs/logs-client.js';
 import { withNullWarning } from '../logs/null-values.js';
 import { createPartitioned, type OpenPartitions, openPartitioned } from '../logs/partitions-client.js';
+import { QuotasClient } from '../logs/quotas-client.js';
 import { type Codec, requireCodec } from '../public/codec.js';
 import type {
   Commitlog,
@@ -28,6 +29,7 @@ import type { Groups } from '../public/groups.js';
 import type { Logs, PartitionedLogSettings } from '../public/logs.js';
 import { optionsCheck, requireSignal } from '../public/options.js';
 import type { Producer, ProducerSettings } from '../public/producer.js';
+import type { Quotas } from '../public/quotas.js';
 import type { InPartition, Reading, ReadOptions } from '../public/reading.js';
 import {
   type AppendBatchOptions,
@@ -333,6 +335,10 @@ export class LogHandle<T> implements Commitlog<T> {
 
   get logs(): Logs {
     return new LogsClient(this.#scope);
+  }
+
+  get quotas(): Quotas {
+    return new QuotasClient(this.#scope);
   }
 
   get groups(): Groups {

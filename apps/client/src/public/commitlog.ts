@@ -5,6 +5,7 @@ import type { Consumer, WorkerSettings } from './consumer.js';
 import type { Groups } from './groups.js';
 import type { Logs, PartitionedLogSettings, PartitionHash } from './logs.js';
 import type { PartitionedProducer, Producer, ProducerSettings } from './producer.js';
+import type { Quotas } from './quotas.js';
 import type { InPartition, PartitionedReading, PartitionedReadOptions, Reading, ReadOptions } from './reading.js';
 import type {
   AppendBatchOptions,
@@ -204,6 +205,9 @@ export interface Commitlog<T = Uint8Array> {
 
   /** Lists, describes, resets and deletes the consumer groups of the cluster. */
   readonly groups: Groups;
+
+  /** Sets, lists and deletes the quotas of the cluster. */
+  readonly quotas: Quotas;
 
   /**
    * Finishes an upgrade of a cluster with `upgrade.finalize: manual`, as `commitlog cluster
