@@ -17,7 +17,9 @@
  * `"reordered"`, `"refused"`, `"elections"` and `"peakRssMb"`. `growing` has `"reordered"` and
  * `"longestPauseMs"` instead, and `bucket` has `"archivedBytes"`, `"diskBytes"` and `"restored"`.
  * `shares` has `"reordered"`, `"overlapped"` and `"workersAtOnce"`, and its `"duplicated"` counts
- * dead letters. If one of these four runs alone, its numbers are at the top level too.
+ * dead letters. `quotas` has `"limit"` and `"greedy": { "sdk", "kafka", "http" }` in bytes per
+ * second, `"failed"` and `"quietMs"`. If one of these five runs alone, its numbers are at the top
+ * level too.
  */
 
 import { mkdtemp } from 'node:fs/promises';
@@ -108,6 +110,10 @@ function summaryOf(outcome: Outcome): string {
   if ('workersAtOnce' in outcome) {
     const { reordered, overlapped, workersAtOnce } = outcome;
     return `${verdict}: ${records}, ${reordered} reordered, ${overlapped} overlapped; workers at the same time: ${workersAtOnce}`;
+  }
+  if ('greedy' in outcome) {
+    const { limit, greedy, quietMs } = outcome;
+    return `${verdict}: ${records}, ${outcome.failed} failed; of ${limit} bytes per second, the SDK got ${greedy.sdk}, Kafka ${greedy.kafka} and HTTP ${greedy.http}; another subject's appends took ${quietMs} ms (p50)`;
   }
   if ('archivedBytes' in outcome) {
     const { restored, archivedBytes, diskBytes } = outcome;

@@ -19,6 +19,7 @@ import { KafkaLoad } from './kafka/kafka-load.js';
 import { Load } from './load.js';
 import { ManyLogsLoad } from './many-logs-load.js';
 import { type OverloadOutcome, runOverload } from './overload/overload.js';
+import { type QuotasOutcome, quotasCluster, runQuotas } from './quotas.js';
 import { runShares, type SharesOutcome } from './shares/shares.js';
 import { type AnyScenario, needsOf, type Stage } from './stage.js';
 import { TraceRecorder } from './trace-recorder.js';
@@ -45,7 +46,7 @@ export interface RunOptions {
 export type Outcome = CyclesOutcome | ({ readonly name: string } & OwnOutcome);
 
 /** Of a scenario with its own load. */
-type OwnOutcome = OverloadOutcome | GrowingOutcome | BucketOutcome | SharesOutcome;
+type OwnOutcome = OverloadOutcome | GrowingOutcome | BucketOutcome | SharesOutcome | QuotasOutcome;
 
 interface CyclesOutcome {
   readonly name: string;
@@ -100,6 +101,7 @@ export async function runScenario(scenario: AnyScenario, options: RunOptions): P
       if ('isOverload' in scenario) outcome = await runOverload(cluster, options.overloadMs, cleanups);
       else if ('isBucket' in scenario) outcome = await runBucket(cluster, bucket!, cleanups);
       else if ('isShares' in scenario) outcome = await runShares(cluster, dir, cleanups);
+      else if ('isQuotas' in scenario) outcome = await runQuotas(cluster, cleanups);
       else outcome = await runGrowing(cluster, cleanups);
       isKept ||= !outcome.passed;
       if (isKept) console.log(`${name}: its files are in ${dir}`);
@@ -233,6 +235,7 @@ async function createCluster(scenario: AnyScenario, dir: string) {
     ...('isOverload' in scenario ? { hasDefaultTiming: true, flags } : { flags: [...agentFlags, ...flags] }),
     ...(disks && { dataDir: (name: string) => join(disks.of({ name }).path, 'data') }),
     ...(bucket && { hasKafka: true, flags: ['--archive-url', bucket.url], environment: bucket.server.environment }),
+    ...('isQuotas' in scenario && quotasCluster),
     ...(throttle && { environment: throttle.environment }),
     // The bucket is on loopback, which nodes in namespaces of their own cannot reach.
     ...(network && !bucket && { placeOf: (name: string) => network.placeOf(name) }),

@@ -93,7 +93,18 @@ export interface SharesScenario extends Setup {
   readonly isShares: true;
 }
 
-export type AnyScenario = Scenario | OverloadScenario | GrowingScenario | BucketScenario | SharesScenario;
+/** It runs once, on nodes that serve all protocols. */
+export interface QuotasScenario extends Setup {
+  readonly isQuotas: true;
+}
+
+export type AnyScenario =
+  | Scenario
+  | OverloadScenario
+  | GrowingScenario
+  | BucketScenario
+  | SharesScenario
+  | QuotasScenario;
 
 export function needsOf({ needs = [] }: Setup): readonly Need[] {
   return [needs].flat();

@@ -20,6 +20,7 @@ import { overload } from './overload.js';
 import { pauseLeader } from './pause-leader.js';
 import { directPowerCut, journalPowerCut, powerCut } from './power-cut.js';
 import { leaderPowerLoss, totalPowerLoss } from './power-loss.js';
+import { quotas } from './quotas.js';
 import { restartLeader } from './restart-leader.js';
 import { rollingRestart } from './rolling-restart.js';
 import { rollingUpgrade } from './rolling-upgrade.js';
@@ -60,6 +61,7 @@ export const scenarios: readonly AnyScenario[] = [
   compaction,
   growing,
   shares,
+  quotas,
   bucket,
   manyLogsKill,
   drainUnderLoad,
