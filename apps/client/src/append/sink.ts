@@ -35,6 +35,8 @@ interface SinkComponents {
   readonly starved: () => readonly Sink[];
   /** Whether silence is expected, and so is no stall. Default: no. */
   readonly expectsSilence?: () => boolean;
+  /** Makes a call that does not wait behind the server's appends. */
+  readonly ping?: (() => Promise<unknown>) | undefined;
 }
 
 /** All logs of a silent leader must send: only an unanswered batch makes a log seek a new one. */
@@ -64,8 +66,8 @@ const refill = { size: 10, below: 7 };
 /** The fastest answer is forgotten at this rate, in ms per ms, also while answers vary. */
 const forgetting = 0.0005;
 /**
- * Slow answers show that the round trip has grown if they are steady at the lowest limit: over
- * this many rounds, their mean is within this factor of the fastest. Those of a busy server vary.
+ * The round trip may have grown if slow answers are steady at the lowest limit: over this many
+ * rounds, their mean is within this factor of the fastest. Those of a server short of CPU vary.
  */
 const steady = { rounds: 8, factor: 1.25 };
 /** Time without an answer after which a server that is usually quick may have stopped. */
@@ -177,7 +179,7 @@ export class Sink {
   }
 
   #adaptLimit(tookMs: number, nowMs: number): void {
-    const fastestMs = this.#fastest.ms + forgetting * (nowMs - this.#fastest.atMs);
+    const fastestMs = this.#fastestMsAt(nowMs);
     if (tookMs < fastestMs) this.#fastest = { ms: tookMs, atMs: nowMs };
     this.#isStalled = false;
     const { slowMs, limitMin } = this.#settings;
@@ -186,17 +188,36 @@ export class Sink {
     else if (tookMs > 2 * fastestMs + slowMs) this.#limit -= 0.5;
     else if (this.#waiting.size > 0) this.#limit = Math.min(limitMax, this.#limit + 0.5);
     this.#limit = Math.max(limitMin, this.#limit);
-    if (tookMs > 2 * fastestMs + slowMs && (this.#limit === limitMin || this.isStarved)) this.#noteSlow(tookMs, nowMs);
+    if (tookMs > 2 * fastestMs + slowMs && (this.#limit === limitMin || this.isStarved)) this.#noteSlow(tookMs);
     else this.#slowMs.length = 0;
   }
 
-  /** Measures the round trip while this client causes the least load, as BBR's ProbeRTT does. */
-  #noteSlow(tookMs: number, nowMs: number): void {
+  #noteSlow(tookMs: number): void {
     if (this.#slowMs.push(tookMs) < steady.rounds * this.#settings.limitMin) return;
     const times = this.#slowMs.splice(0);
-    const ms = Math.min(...times);
+    const fastestMs = Math.min(...times);
     const meanMs = times.reduce((sum, each) => sum + each) / times.length;
-    if (meanMs <= steady.factor * ms) this.#fastest = { ms, atMs: nowMs };
+    if (meanMs <= steady.factor * fastestMs) this.#measureRoundTrip(fastestMs);
+  }
+
+  /**
+   * A long queue gives steady answers too, so only a ping can confirm a longer round trip. Clients
+   * that took each other's queue for one would raise their limits in turn, without end.
+   */
+  #measureRoundTrip(answerMs: number): void {
+    const { ping, clock } = this.#with;
+    const sentMs = clock.monotonicMs();
+    const adopt = (): void => {
+      const atMs = clock.monotonicMs();
+      const ms = Math.min(atMs - sentMs, answerMs);
+      if (ms > this.#fastestMsAt(atMs)) this.#fastest = { ms, atMs };
+    };
+    // After a failure, the next slow answers lead to another ping.
+    ping?.().then(adopt, () => {});
+  }
+
+  #fastestMsAt(nowMs: number): number {
+    return this.#fastest.ms + forgetting * (nowMs - this.#fastest.atMs);
   }
 
   #forgetBlocked(): void {
@@ -275,13 +296,16 @@ export class ClientSinks {
    */
   readonly openTimeouts: Timeouts;
   readonly #clock: Clock;
+  readonly #ping: ((server: string) => Promise<unknown>) | undefined;
   readonly #byServer = new Map<string | undefined, Sink>();
   readonly #starved = (): readonly Sink[] => [...this.#byServer.values()].filter(({ isStarved }) => isStarved);
   #lookups = 0;
   #preparingUntilMs = Number.NEGATIVE_INFINITY;
 
-  constructor(clock: Clock) {
+  /** @param ping makes a cheap call to a server, to measure the round trip */
+  constructor(clock: Clock, ping?: (server: string) => Promise<unknown>) {
     this.#clock = clock;
+    this.#ping = ping;
     // While the servers seem to create logs, further openings would only delay their answers.
     const expectsSilence = (): boolean => this.#lookups > 0 || clock.monotonicMs() < this.#preparingUntilMs;
     this.openings = new Sink(forOpenings, { clock, starved: this.#starved, expectsSilence });
@@ -298,7 +322,8 @@ export class ClientSinks {
     const known = this.#byServer.get(server);
     if (known !== undefined) return known;
     if (this.#byServer.size === serversMax) this.#byServer.clear();
-    const sink = new Sink(forBatches, { clock: this.#clock, starved: this.#starved });
+    const ping = server === undefined ? undefined : this.#ping?.bind(undefined, server);
+    const sink = new Sink(forBatches, { clock: this.#clock, starved: this.#starved, ping });
     this.#byServer.set(server, sink);
     return sink;
   }

@@ -1,11 +1,15 @@
+import { sleep } from '@commitlog/runtime';
 import { expect, test } from 'vitest';
 import { ClientSinks, type Sink, type SinkRequest } from '../../src/append/sink.js';
 import { SeededRandom, VirtualClock } from './network.js';
 
 /** Logs that always have another request. */
-function load(logs: number, answerMsOf: (log: number, running: number) => number) {
-  const clock = new VirtualClock();
-  const sink = new ClientSinks(clock).of('n1');
+function load(
+  logs: number,
+  answerMsOf: (log: number, running: number) => number,
+  { clock = new VirtualClock(), pingMsOf = () => answerMsOf(0, 1) } = {},
+) {
+  const sink = new ClientSinks(clock, () => sleep(pingMsOf(), clock)).of('n1');
   const state = { clock, running: 0, served: Array.from({ length: logs }, () => 0) };
   for (let log = 0; log < logs; log += 1) {
     const pull = (): void => {
@@ -60,6 +64,18 @@ test('a server that is near again is not taken for far when it becomes busy', as
   answerMsOf = (running) => 2 * running;
   await state.clock.pass(3000);
   expect(state.running).toBeLessThan(25);
+});
+
+test('clients that share a busy server do not take its queue for a longer round trip', async () => {
+  const clock = new VirtualClock();
+  let freeMs = 0;
+  const queued = (): number => {
+    freeMs = Math.max(freeMs, clock.nowMs) + 4;
+    return freeMs - clock.nowMs;
+  };
+  const clients = Array.from({ length: 8 }, () => load(100, queued, { clock, pingMsOf: () => 1 }));
+  await clock.pass(30_000);
+  expect(clients.reduce((sum, { running }) => sum + running, 0)).toBeLessThan(180);
 });
 
 test.each([40, 400])('answers that vary around %i ms do not raise the limit', async (meanMs) => {
