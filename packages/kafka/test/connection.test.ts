@@ -362,6 +362,17 @@ describe('limits', () => {
     for (const { connection } of peers) connection.closeIfStalled();
     expect(peers.map(({ closes }) => closes.length)).toEqual([1, 1, 1, 0, 0, 0]);
   });
+
+  it('gives a client one interval for each 2 MiB of an answer', async () => {
+    const slow = await Object.assign(new Peer(), { isReading: false }).send(request('Fetch', 4));
+    const records = Buffer.alloc(5 * 2 ** 20);
+    await slow.answer(0, { responses: [{ topic: 't', partitions: [{ partitionIndex: 0, records }] }] });
+    const closes = [1, 2, 3, 4].map(() => {
+      slow.connection.closeIfStalled();
+      return slow.closes.length;
+    });
+    expect(closes).toEqual([0, 0, 0, 1]);
+  });
 });
 
 describe('a shared budget', () => {

@@ -65,6 +65,8 @@ const readAheadBytes = 65_536;
 const headBytes = 1024;
 /** Estimated memory of a decoded array element. */
 const elementBytes = 64;
+/** A client gets one interval of `closeIfStalled` for this much of an answer. */
+const intervalBytes = 2 * 2 ** 20;
 /** These may wait for long, which is useless once the client has left. */
 const longPolls: readonly (ApiName | undefined)[] = ['Fetch', 'JoinGroup', 'SyncGroup'];
 
@@ -102,6 +104,8 @@ export class KafkaConnection {
   #isAdvancing = false;
   /** What the client had left unfinished at the last `closeIfStalled`. */
   #awaited: 'authenticate' | 'disconnect' | Call | number | undefined;
+  /** For how many whole intervals it has done so. */
+  #awaitedIntervals = 0;
   /** Calls of `closeIfStalled` that have found no request since the client last sent something. */
   #idleChecks = 0;
 
@@ -165,8 +169,8 @@ export class KafkaConnection {
 
   /**
    * Call this at an interval, such as 30 s. Closes the connection if the client has spent a whole
-   * interval on authenticating, sending one request, reading one answer, or disconnecting after the
-   * last answer. An idle connection stays for `idleIntervalsMax`.
+   * interval on authenticating, sending one request, reading 2 MiB of an answer, or disconnecting
+   * after the last answer. An idle connection stays for `idleIntervalsMax`.
    */
   closeIfStalled(): void {
     if (!this.#hasCalls && this.#input.byteLength === 0) this.#idleChecks += 1;
@@ -177,7 +181,9 @@ export class KafkaConnection {
     if (this.signal.aborted) this.#awaited = 'disconnect';
     else if (!this.#sasl.allowsRequests) this.#awaited = 'authenticate';
     else this.#awaited = unsent ?? (isReceiving ? this.#startedCount : undefined);
-    if (before === undefined || before !== this.#awaited) return;
+    this.#awaitedIntervals = before === this.#awaited ? this.#awaitedIntervals + 1 : 0;
+    if (before === undefined || this.#awaitedIntervals === 0) return;
+    if (typeof before === 'object' && before.answerBytes > this.#awaitedIntervals * intervalBytes) return;
     if (typeof before === 'number') this.drain(stalled('complete a request'));
     else this.close(stalled(typeof before === 'string' ? before : 'read an answer'));
   }
