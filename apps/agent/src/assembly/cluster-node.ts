@@ -136,8 +136,8 @@ export class ClusterNode implements ClientServices {
       followers: local.followers,
       zoneOf: (node: string) => this.zones.get(node),
       syncOfNodes: async () => {
-        const { outOfSync } = await local.inSync.recent();
-        return (node: string) => !this.isMissing(node) && !outOfSync.includes(node);
+        const behind = await local.inSync.recentlyBehind();
+        return (node: string) => !this.isMissing(node) && !behind.includes(node);
       },
       sizes,
       quotas: quotaHandlers({ self: nodeId, logs: namedLogs, rates: broker.rates, peers, forwarding }),

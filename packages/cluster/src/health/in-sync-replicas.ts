@@ -41,6 +41,15 @@ export class InSyncReplicas {
   }
 
   /**
+   * The nodes with a replica that is behind. While answers are late, the last complete report still
+   * counts. Otherwise a node with a congested link would find no fault with itself.
+   */
+  async recentlyBehind(): Promise<readonly string[]> {
+    const { outOfSync } = await this.recent();
+    return [...new Set([...outOfSync, ...(this.#latest?.report.outOfSync ?? [])])];
+  }
+
+  /**
    * @throws ApiError `FAILED_PRECONDITION` if a group needs this node because another is behind, or
    * if no leader says whether it does
    */

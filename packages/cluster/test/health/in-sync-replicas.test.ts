@@ -59,6 +59,25 @@ it('does not let a silent node hold up a recent report', async () => {
   expect((await report).of('g')?.inSync).toEqual(['a']);
 });
 
+it('counts a node as behind until its leader has answered again', async () => {
+  const answers: Record<string, Answer> = { a: { outOfSync: ['b'] } };
+  const { replicas, clock } = given(answers);
+  expect(await replicas.recentlyBehind()).toEqual(['b']);
+  answers.a = {};
+  clock.advance(60_000);
+  expect(await replicas.recentlyBehind()).toEqual([]);
+
+  answers.a = { outOfSync: ['b'] };
+  clock.advance(60_000);
+  await replicas.recent();
+  answers.a = 'silent';
+  clock.advance(60_000);
+  const behind = replicas.recentlyBehind();
+  await nextTurn();
+  clock.advance(300);
+  expect(await behind).toEqual(['b']);
+});
+
 it('keeps a running node while no leader reports its group', async () => {
   const { replicas } = given({ a: 'failed', b: { group: 'other' } });
   await expect(replicas.requireDispensable('b')).rejects.toThrow('no leader has confirmed');
