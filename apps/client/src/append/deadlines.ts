@@ -11,8 +11,12 @@ import type { Unsent } from './unsent.js';
 export interface Timeouts {
   /** Notes an acknowledgement. @param sinceMs when its append began, by the monotonic clock */
   acknowledged(sinceMs: number): void;
-  /** When an append that began at `sinceMs` times out, unless further ones are acknowledged. */
-  dueMsOf(sinceMs: number, timeoutMs: number): number;
+  /**
+   * When an append that began at `sinceMs` times out, unless further ones are acknowledged.
+   *
+   * @param sentMs when it was first sent. Appends that began until then may be ahead of it
+   */
+  dueMsOf(sinceMs: number, timeoutMs: number, sentMs?: number): number;
 }
 
 /**
@@ -49,8 +53,8 @@ export class RestartingTimeouts implements Timeouts {
     if (entries.length > entriesMax) this.#entries = entries.slice(entriesMax / 2);
   }
 
-  dueMsOf(sinceMs: number, timeoutMs: number): number {
-    const latestMs = sinceMs + slack * timeoutMs;
+  dueMsOf(sinceMs: number, timeoutMs: number, sentMs: number = sinceMs): number {
+    const latestMs = sentMs + slack * timeoutMs;
     let [low, high] = [0, this.#entries.length];
     while (low < high) {
       const middle = (low + high) >>> 1;
@@ -73,6 +77,7 @@ interface Opener {
 interface TimedAppends {
   readonly entries: Iterable<PendingAppend>;
   readonly timeoutMs: number;
+  readonly sentMs?: number | undefined;
   readonly errorOf: () => CommitlogError;
 }
 
@@ -149,12 +154,13 @@ export class Deadlines {
   #timedAppends(): TimedAppends[] {
     const { deadlineMs, settleMs, pendingBytesMax } = this.#settings;
     const { inFlight, unsent, transport, trouble } = this.#with;
-    const sentMs = deadlineMs + settleMs;
+    const timeoutMs = deadlineMs + settleMs;
     return [
-      ...inFlight.batches.map(({ entries }) => ({
+      ...inFlight.batches.map(({ entries, sentMs }) => ({
         entries,
-        timeoutMs: sentMs,
-        errorOf: () => tooLate(sentMs, 'unknown', trouble()),
+        timeoutMs,
+        sentMs,
+        errorOf: () => tooLate(timeoutMs, 'unknown', trouble()),
       })),
       ...unsent.batches.map(({ entries }) => ({
         entries,
@@ -173,9 +179,9 @@ export class Deadlines {
     const { clock, timeouts } = this.#with;
     const all = this.#timedAppends();
     let dueMs = Number.POSITIVE_INFINITY;
-    for (const { entries, timeoutMs } of all) {
+    for (const { entries, timeoutMs, sentMs } of all) {
       const oldest = firstOpen(entries);
-      if (oldest !== undefined) dueMs = Math.min(dueMs, timeouts.dueMsOf(oldest.sinceMs, timeoutMs));
+      if (oldest !== undefined) dueMs = Math.min(dueMs, timeouts.dueMsOf(oldest.sinceMs, timeoutMs, sentMs));
     }
     if (dueMs === Number.POSITIVE_INFINITY) return;
     // A later append with a shorter timeout may be due first.
@@ -188,10 +194,10 @@ export class Deadlines {
     this.#timer = undefined;
     const nowMs = clock.monotonicMs();
     let first: CommitlogError | undefined;
-    for (const { entries, timeoutMs, errorOf } of this.#timedAppends()) {
+    for (const { entries, timeoutMs, sentMs, errorOf } of this.#timedAppends()) {
       for (const entry of entries) {
         if (entry.isOver) continue;
-        if (timeouts.dueMsOf(entry.sinceMs, timeoutMs) > nowMs) break;
+        if (timeouts.dueMsOf(entry.sinceMs, timeoutMs, sentMs) > nowMs) break;
         const error = errorOf();
         first ??= error;
         appends.reject(entry, error);

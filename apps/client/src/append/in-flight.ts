@@ -1,4 +1,5 @@
 import type { ApiError, Partitioning } from '@commitlog/api/client';
+import type { Clock } from '@commitlog/runtime';
 import type { PendingBatch, SenderObserver } from './pending-batch.js';
 import type { Unsent } from './unsent.js';
 
@@ -54,6 +55,7 @@ export interface Transport {
 }
 
 interface InFlightComponents {
+  readonly clock: Clock;
   readonly transport: Transport;
   readonly observer?: SenderObserver;
 }
@@ -190,6 +192,7 @@ export class InFlight {
   #write(batch: PendingBatch): void {
     this.#onStream.push(batch);
     batch.sendCount += 1;
+    batch.sentMs ??= this.#with.clock.monotonicMs();
     this.#with.transport.send(batch.bytes, batch.expectedOffset);
     this.#with.observer?.sent?.(batch);
   }

@@ -218,6 +218,8 @@ export class PendingBatch {
   isMaybe = false;
   /** How often it was passed to the transport. */
   sendCount = 0;
+  /** When that first happened, by the monotonic clock. */
+  sentMs: number | undefined;
   /** Why the batch will not be sent again. */
   refusal: ApiError | undefined;
   #builder: BatchBuilder | undefined;

@@ -34,6 +34,29 @@ test('an append to a stopped log fails, although later appends to another log su
   expect(outcome).toEqual({ code: 'DEADLINE_EXCEEDED', outcome: 'not-applied' });
 });
 
+test('a batch also waits for newer appends that were sent before it', async () => {
+  const client = newClient();
+  const [quiet, ...busy] = Array.from({ length: 4 }, () => openSender({}, client));
+  const { sender, opened } = quiet!;
+  outcomeOf(sender.append(record));
+  await client.clock.pass(0);
+  opened();
+  const outcome = outcomeOf(sender.append(record));
+  await client.clock.pass(500);
+  for (const each of busy) outcomeOf(each.sender.append(record));
+  await client.clock.pass(0);
+  for (const each of busy) each.opened();
+  sender.answered(place(0));
+  for (const each of busy) {
+    await client.clock.pass(900);
+    each.sender.answered(place(0));
+  }
+  await client.clock.pass(999);
+  expect(outcome).toEqual({});
+  await client.clock.pass(1);
+  expect(outcome).toEqual({ code: 'DEADLINE_EXCEEDED', outcome: 'unknown' });
+});
+
 test('producers wait to be opened while earlier ones are opened', async () => {
   const client = newClient();
   const logs = Array.from({ length: 4 }, () => openSender({ isNamed: true }, client));
