@@ -37,8 +37,9 @@ interface Total {
 interface Counted {
   readonly total: Total;
   readonly bytes: number;
-  /** Absent if the log counts towards no quota. */
-  readonly name: string | undefined;
+  readonly name: string;
+  /** How the log counts towards quotas. Carriers do not. */
+  readonly quota: 'live' | 'deleted' | undefined;
 }
 
 const defaultLimits: LogLimits = { logsMax, liveBytesMax: budgets.logs, deletedBytesMax: budgets.deletedLogs };
@@ -187,9 +188,10 @@ export class LogCount {
     total.logs += 1;
     total.bytes += bytes;
     // A log that is being restored looks like a deleted one.
-    const hasQuota = !isCarrier && (total === this.#live || (state === 'deleted' && restore !== undefined));
-    this.#counted.set(key, { total, bytes, name: hasQuota ? name : undefined });
-    if (hasQuota) this.#with.quotas?.noteLog(name, 1);
+    const isLive = total === this.#live || (state === 'deleted' && restore !== undefined);
+    const counted = { total, bytes, name, quota: isCarrier ? undefined : isLive ? 'live' : 'deleted' } as const;
+    this.#counted.set(key, counted);
+    this.#tellQuotas(counted, 1);
     if (total === this.#live) this.#pending.delete(name);
   }
 
@@ -199,6 +201,11 @@ export class LogCount {
     counted.total.logs -= 1;
     counted.total.bytes -= counted.bytes;
     this.#counted.delete(key);
-    if (counted.name !== undefined) this.#with.quotas?.noteLog(counted.name, -1);
+    this.#tellQuotas(counted, -1);
+  }
+
+  #tellQuotas({ name, quota }: Counted, change: 1 | -1): void {
+    if (quota === 'live') this.#with.quotas?.noteLog(name, change);
+    else if (quota === 'deleted') this.#with.quotas?.noteDeleted(name, change);
   }
 }

@@ -3,7 +3,13 @@ import { newId } from '@commitlog/cluster/internal';
 import type { Clock, Random } from '@commitlog/runtime';
 import { CatalogError } from '../records/catalog-error.js';
 import { textOf } from '../records/catalog-records.js';
-import { type Quota, type QuotaRules, quotasMax } from './quota-rules.js';
+import { matches, NameCounts } from './name-counts.js';
+import type { Quota, QuotaRules } from './quota-rules.js';
+
+interface LogQuotasSettings {
+  /** Number of deleted logs of a pattern that do not count. */
+  readonly deletedLogsFree?: number;
+}
 
 export interface LogQuotasComponents {
   readonly store: Pick<SystemStore, 'transact'>;
@@ -25,6 +31,11 @@ export const claimKey = 'logs-claim';
 const claimMs = 30_000;
 /** How long a node waits until its copy of the store has its own claim. */
 const verdictMs = 5000;
+/**
+ * A small part of the budget for deleted logs. Beyond that budget they keep all subjects from
+ * creating logs, which a program that creates and deletes in a loop must not cause.
+ */
+const deletedLogsFreeDefault = 20_000;
 
 /**
  * Enforces the quotas on numbers of logs. Several nodes create logs at the same time, and a
@@ -33,30 +44,27 @@ const verdictMs = 5000;
  * order. Unlike a counter, this makes no creation conflict with another.
  */
 export class LogQuotas {
+  readonly #deletedLogsFree: number;
   readonly #with: LogQuotasComponents;
-  /** The number of logs with each name. A hidden log may share its name with another one. */
-  readonly #logs = new Map<string, number>();
+  /** A hidden log may share its name with another one. */
+  readonly #logs = new NameCounts();
+  readonly #deleted = new NameCounts();
   /** The granted names that have no log yet, each with its time, the oldest first. */
   readonly #claimed = new Map<string, number>();
-  /** The number of logs and claimed names, for the patterns that were asked for. */
-  readonly #used = new Map<string, number>();
+  /** Each name of a log or a claim, once. */
+  readonly #used = new NameCounts();
   /** Takes the verdicts on this node's claims, by their ids. */
   readonly #waiting = new Map<string, (refusal: CatalogError | undefined) => void>();
 
-  constructor(components: LogQuotasComponents) {
+  constructor({ deletedLogsFree = deletedLogsFreeDefault }: LogQuotasSettings, components: LogQuotasComponents) {
+    this.#deletedLogsFree = deletedLogsFree;
     this.#with = components;
   }
 
-  /** The number of logs that match a pattern, with those that are being created. */
+  /** The logs that count for a pattern, with those that are being created. */
   usedBy(pattern: string): number {
     this.#expireClaims();
-    let used = this.#used.get(pattern);
-    if (used !== undefined) return used;
-    used = countMatching(pattern, this.#logs.keys()) + countMatching(pattern, this.#claimed.keys());
-    // The patterns of deleted quotas would stay.
-    if (this.#used.size === quotasMax) this.#used.clear();
-    this.#used.set(pattern, used);
-    return used;
+    return this.#used.matching(pattern) + this.#countedDeleted(pattern);
   }
 
   /**
@@ -89,7 +97,7 @@ export class LogQuotas {
     for (const name of refusal === undefined ? claim.names : []) {
       if (this.#has(name)) continue;
       this.#claimed.set(name, this.#with.clock.monotonicMs());
-      this.#count(name, 1);
+      this.#used.add(name, 1);
     }
     this.#waiting.get(claim.id)?.(refusal);
   }
@@ -97,11 +105,14 @@ export class LogQuotas {
   /** Notes that a log has got a name, or has lost it. */
   noteLog(name: string, change: 1 | -1): void {
     const had = this.#has(name);
-    const logs = (this.#logs.get(name) ?? 0) + change;
-    if (logs === 0) this.#logs.delete(name);
-    else this.#logs.set(name, logs);
+    this.#logs.add(name, change);
     this.#claimed.delete(name);
-    if (had !== this.#has(name)) this.#count(name, change);
+    if (had !== this.#has(name)) this.#used.add(name, change);
+  }
+
+  /** Notes that the catalog has one deleted log more or less. */
+  noteDeleted(name: string, change: 1 | -1): void {
+    this.#deleted.add(name, change);
   }
 
   async #verdictOn(claim: Claim): Promise<CatalogError | undefined> {
@@ -122,7 +133,10 @@ export class LogQuotas {
     for (const { name: pattern, limit } of quotas) {
       const [used, added] = [this.usedBy(pattern), countMatching(pattern, newNames)];
       if (added === 0 || used + added <= limit) continue;
-      const message = `the quota for "${pattern}" limits its logs and partitions to ${limit}, there are ${used}, and this would add ${added}: delete logs that are no longer used, or raise it with \`commitlog quota set\``;
+      const deleted = this.#countedDeleted(pattern);
+      const remedy =
+        deleted === 0 ? 'delete logs that are no longer used' : 'erase deleted logs with `commitlog log purge`';
+      const message = `the quota for "${pattern}" limits its logs and partitions to ${limit}, there are ${used}${deleted === 0 ? '' : ` (${deleted} of them deleted)`}, and this would add ${added}: ${remedy}, or raise it with \`commitlog quota set\``;
       return new CatalogError('too-many-logs', message);
     }
     return undefined;
@@ -132,10 +146,8 @@ export class LogQuotas {
     return this.#logs.has(name) || this.#claimed.has(name);
   }
 
-  #count(name: string, change: number): void {
-    for (const [pattern, used] of this.#used) {
-      if (matches(pattern, name)) this.#used.set(pattern, used + change);
-    }
+  #countedDeleted(pattern: string): number {
+    return Math.max(this.#deleted.matching(pattern) - this.#deletedLogsFree, 0);
   }
 
   #expireClaims(): void {
@@ -143,13 +155,9 @@ export class LogQuotas {
     for (const [name, sinceMs] of this.#claimed) {
       if (nowMs - sinceMs < claimMs) return;
       this.#claimed.delete(name);
-      this.#count(name, -1);
+      this.#used.add(name, -1);
     }
   }
-}
-
-function matches(pattern: string, name: string): boolean {
-  return name.startsWith(pattern.slice(0, -1));
 }
 
 function countMatching(pattern: string, names: Iterable<string>): number {

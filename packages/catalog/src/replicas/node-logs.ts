@@ -178,7 +178,7 @@ export class NodeLogs {
     });
     const completeSeal = (seal: PendingSeal) => this.sealer.complete(seal);
     this.quotas = new QuotaRules({ store, hasQuotas: () => features.has('quotas') });
-    this.#logQuotas = new LogQuotas({ store, rules: this.quotas, clock, random });
+    this.#logQuotas = new LogQuotas({}, { store, rules: this.quotas, clock, random });
     const hasMoreLogs = (): boolean => features.has('moreLogs');
     this.#count = new LogCount({}, { store, clock: catalogClock, quotas: this.#logQuotas, hasMoreLogs });
     const catalog = new SystemCatalog({

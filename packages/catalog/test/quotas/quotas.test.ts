@@ -8,14 +8,14 @@ import { defaultEntry, TestSystem } from '../logs/test-system.js';
 const refused = { code: 'too-many-logs', message: expect.stringContaining('the quota for "a/*"') };
 
 /** Two nodes of a cluster in which `a/*` has a quota. */
-async function limitedTo(limit: number) {
+async function limitedTo(limit: number, settings = {}) {
   const system = await TestSystem.open('quotas');
   const { store, clock } = system;
   const rules = new QuotaRules({ store });
   await system.result(rules.set({ kind: 'logs', name: 'a/*', limit }));
   const nodeOf = async (node: string) => {
     const random = system.random.fork(node);
-    const quotas = new LogQuotas({ store, clock, random, rules: new QuotaRules({ store }) });
+    const quotas = new LogQuotas(settings, { store, clock, random, rules: new QuotaRules({ store }) });
     const count = new LogCount({}, { store, clock, quotas });
     await system.result(count.load());
     return new SystemCatalog({
@@ -40,6 +40,19 @@ test('refuses only logs with the prefix, until one is deleted or the limit rises
   await expect(system.result(one.undelete(deleted.id))).rejects.toMatchObject(refused);
   await system.result(rules.set({ kind: 'logs', name: 'a/*', limit: 2 }));
   await system.result(one.undelete(deleted.id));
+});
+
+test('counts deleted logs beyond an allowance, so that they cannot fill the catalog', async () => {
+  const { system, one, other } = await limitedTo(1, { deletedLogsFree: 2 });
+  for (const name of ['b', 'b', 'a/1', 'a/1', 'a/2']) {
+    await system.result(one.create(name, {}));
+    await system.result(one.delete(name));
+  }
+  await expect(system.result(other.create('a/3', {}))).rejects.toMatchObject({
+    ...refused,
+    message: expect.stringContaining('1 of them deleted'),
+  });
+  await system.result(other.create('b', {}));
 });
 
 test('gives the last places to only one of two nodes', async () => {
