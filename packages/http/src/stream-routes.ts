@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import { type Clock, isError, untilAborted } from '@commitlog/runtime';
+import { type Clock, isError, sleep, untilAborted } from '@commitlog/runtime';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { StreamAction, Visitor } from './access.js';
 import { type Admitted, admit, clientGone } from './admission.js';
@@ -242,6 +242,7 @@ export class StreamRoutes {
       const { bytes, release } = await readBody(raw, limits);
       atEnd(release);
       if (bytes.length > announcedBytes) throttle?.charge(bytes.length - announcedBytes);
+      if (paused !== undefined) await this.#requireClient(caller.signal);
       // Check after reading, because a client that is still sending does not read the response.
       if (bytes.length > 0) requireUnencoded(headers);
       return bytes;
@@ -250,6 +251,15 @@ export class StreamRoutes {
       if (!raw.complete) this.#clock.after(closeAfterMs, () => reply.raw.destroy());
       throw error;
     }
+  }
+
+  /**
+   * The end of an HTTP/1.1 connection comes after its unread body, so it needs a few turns of the
+   * event loop to show. A client that has given up during its pause will send the append again.
+   */
+  async #requireClient(gone: AbortSignal): Promise<void> {
+    for (let turn = 0; turn < 4; turn += 1) await sleep(1, this.#clock);
+    gone.throwIfAborted();
   }
 
   async #read(call: Call): Promise<Response | undefined> {

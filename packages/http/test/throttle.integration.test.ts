@@ -1,3 +1,5 @@
+import { once } from 'node:events';
+import { request } from 'node:http';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { eventsOf, next } from './events.js';
 import { openGateway } from './open-gateway.js';
@@ -9,10 +11,12 @@ async function throttled() {
     if (greedy.end !== undefined) greedy.waits += 1;
     return greedy.end;
   };
+  const ended: number[] = [];
   const { url, gateway } = await openGateway(
     { largeBodiesBytesMax: 100_000 },
     {
       authorize: ({ headers }) => ({ subject: String(headers.subject), may: () => true, done() {} }),
+      onEnded: ({ status }) => void ended.push(status),
       throttle: (_, { subject }) => ({ pass: subject === 'greedy' ? pass : () => undefined, charge() {} }),
     },
   );
@@ -32,7 +36,7 @@ async function throttled() {
       };
     });
   };
-  return { greedy, hold, send };
+  return { url, greedy, hold, send, ended };
 }
 
 it('leaves the memory for bodies to others while a request waits', async () => {
@@ -44,6 +48,20 @@ it('leaves the memory for bodies to others while a request waits', async () => {
   greedy.release();
   expect((await waiting).status).toBe(204);
   expect(await (await send('quiet', 'GET')).text()).toMatch(/^q+g+$/);
+});
+
+it('appends nothing for a client that has given up during its pause', async () => {
+  const { url, greedy, hold, send, ended } = await throttled();
+  hold();
+  const headers = { subject: 'greedy', 'content-type': 'text/plain' };
+  const gone = request(`${url}/streams/a`, { method: 'POST', headers, agent: false }).on('error', () => {});
+  await once(gone.end('g'.repeat(90_000)), 'finish');
+  await vi.waitUntil(() => greedy.waits > 0);
+  await new Promise((resolve) => gone.destroy().once('close', resolve));
+  greedy.release();
+  await vi.waitUntil(() => ended.length === 2);
+  await send('quiet', 'POST', '', 'q');
+  expect((await (await send('quiet', 'GET')).text()).length).toBe(1);
 });
 
 it('lets other live readers go on, and then sends what the waiting one has missed', async () => {
