@@ -20,7 +20,12 @@ export class BucketError extends Error {
   /** Set if a `temporary` failure may last for minutes: throttling, or an expired token. */
   readonly needsPatience?: true;
 
-  constructor(code: BucketErrorCode, url: string, problem: string, { needsPatience = false } = {}) {
+  constructor(
+    code: BucketErrorCode,
+    url: string,
+    problem: string,
+    { needsPatience = false }: { readonly needsPatience?: boolean } = {},
+  ) {
     super(`${url}: ${problem}`);
     this.name = 'BucketError';
     this.code = code;

@@ -46,7 +46,7 @@ export class VerifyReport {
   readonly #unread: { readonly log: string; readonly records: number }[] = [];
   #intactRecords = 0;
 
-  constructor({ readsArchive } = { readsArchive: false }) {
+  constructor({ readsArchive }: { readonly readsArchive: boolean } = { readsArchive: false }) {
     this.#readsArchive = readsArchive;
   }
 
