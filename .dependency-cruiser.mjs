@@ -24,6 +24,7 @@ export const layers = {
   ],
   backup: ['agent', 'client', 'log', 'bucket', 'api', 'record', 'runtime'],
   agent: [
+    'kafka-broker',
     'groups',
     'broker',
     'bucket',
@@ -46,6 +47,20 @@ export const layers = {
   // The SDK stays small.
   client: ['api', 'record', 'runtime'],
   // packages
+  'kafka-broker': [
+    'api',
+    'auth',
+    'broker',
+    'cluster',
+    'groups',
+    'kafka',
+    'kv',
+    'membership',
+    'raft',
+    'record',
+    'replicated-log',
+    'runtime',
+  ],
   groups: ['api', 'auth', 'broker', 'catalog', 'cluster', 'kv', 'record', 'replicated-log', 'runtime'],
   broker: ['api', 'auth', 'catalog', 'cluster', 'kv', 'raft', 'record', 'replicated-log', 'runtime'],
   catalog: ['api', 'bucket', 'cluster', 'kv', 'log', 'raft', 'record', 'replicated-log', 'runtime'],

@@ -130,6 +130,9 @@ importers:
       '@commitlog/kafka':
         specifier: workspace:^
         version: link:../../packages/kafka
+      '@commitlog/kafka-broker':
+        specifier: workspace:^
+        version: link:../../packages/kafka-broker
       '@commitlog/kv':
         specifier: workspace:^
         version: link:../../packages/kv
@@ -796,6 +799,55 @@ importers:
       vitest:
         specifier: 'catalog:'
         version: 4.1.12(@opentelemetry/api@1.9.1)(@types/node@20.19.25)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.25)(esbuild@0.28.2)(jiti@2.7.0)(tsx@4.23.15)(yaml@2.9.1))
+
+  packages/kafka-broker:
+    dependencies:
+      '@commitlog/api':
+        specifier: workspace:^
+        version: link:../api
+      '@commitlog/auth':
+        specifier: workspace:^
+        version: link:../auth
+      '@commitlog/broker':
+        specifier: workspace:^
+        version: link:../broker
+      '@commitlog/cluster':
+        specifier: workspace:^
+        version: link:../cluster
+      '@commitlog/groups':
+        specifier: workspace:^
+        version: link:../groups
+      '@commitlog/kafka':
+        specifier: workspace:^
+        version: link:../kafka
+      '@commitlog/kv':
+        specifier: workspace:^
+        version: link:../kv
+      '@commitlog/membership':
+        specifier: workspace:^
+        version: link:../membership
+      '@commitlog/raft':
+        specifier: workspace:^
+        version: link:../raft
+      '@commitlog/record':
+        specifier: workspace:^
+        version: link:../record
+      '@commitlog/replicated-log':
+        specifier: workspace:^
+        version: link:../replicated-log
+      '@commitlog/runtime':
+        specifier: workspace:^
+        version: link:../runtime
+    devDependencies:
+      '@commitlog/simulation':
+        specifier: workspace:^
+        version: link:../simulation
+      tsup:
+        specifier: 'catalog:'
+        version: 8.5.1(jiti@2.7.0)(postcss@8.5.35)(tsx@4.23.15)(typescript@6.0.3)(yaml@2.9.1)
+      vitest:
+        specifier: 'catalog:'
+        version: 4.1.12(@opentelemetry/api@1.9.1)(@types/node@20.19.25)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.25)(esbuild@0.27.7)(jiti@2.7.0)(tsx@4.23.15)(yaml@2.9.1))
 
   packages/kv:
     dependencies:

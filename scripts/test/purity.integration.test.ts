@@ -203,12 +203,15 @@ it('keeps each front end from the catalog and the policy', () => {
   ];
   const plant = (folder: string): string[] =>
     sources.map((source, at) => {
-      const path = `apps/agent/src/${folder}/${at}.ts`;
+      const path = `${folder}/${at}.ts`;
       tree.write(path, `${source}\n`);
       return path;
     });
-  const refused = ['grpc', 'http', 'kafka', 'console'].flatMap(plant);
-  plant('security');
+  const refused = [
+    ...['grpc', 'http', 'kafka', 'console'].map((name) => `apps/agent/src/${name}`),
+    'packages/kafka-broker/src',
+  ].flatMap(plant);
+  plant('apps/agent/src/security');
   tree.write('apps/agent/src/kafka/right.ts', `session.names.find('orders');\n`);
   const found = lint(tree).findings.filter(({ code }) => code === 'front-ends(only-the-session)');
   expect(new Set(found.map(({ filename }) => filename))).toEqual(new Set(refused));

@@ -1,9 +1,7 @@
+import type { Side } from '@commitlog/kafka-broker';
 import { isWildcard } from '@commitlog/membership/core';
 import type { Address } from '@commitlog/runtime';
 import type { Configuration } from './settings.js';
-
-/** Whether a listener is for clients in the nodes' network, or for those outside. */
-export type Side = 'inside' | 'outside';
 
 /** The settings of one listener for Kafka's clients. */
 interface SidePaths {

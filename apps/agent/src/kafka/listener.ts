@@ -5,26 +5,26 @@ import type { ServerTls } from '@commitlog/auth/server';
 import { AgentError } from '@commitlog/cluster';
 import { addressText } from '@commitlog/cluster/internal';
 import { type Handlers, type KafkaConnection, KafkaError, MemoryBudget, serveStream } from '@commitlog/kafka';
-import { type Address, type Logger, type Random, TaskLimit, type Timer, Wakeup } from '@commitlog/runtime';
+import {
+  answerBytesMax,
+  Brokers,
+  brokerTags,
+  KafkaRequests,
+  type Side,
+  type TopicCreation,
+} from '@commitlog/kafka-broker';
+import { type Address, type Logger, type Random, type Timer, Wakeup } from '@commitlog/runtime';
 import type { ClusterNode } from '../assembly/cluster-node.js';
 import { brokerIdOf } from '../assembly/kafka-id.js';
-import { kafkaAddressOf, kafkaSides, type Side } from '../configuration/kafka-sides.js';
+import { kafkaAddressOf, kafkaSides } from '../configuration/kafka-sides.js';
 import { retentionIn } from '../configuration/retention.js';
 import type { Configuration } from '../configuration/settings.js';
 import type { ListenerLimits } from '../connection-limits.js';
 import type { Metrics } from '../observability/metrics.js';
 import { connectedCaller, type Identity } from '../security/grants.js';
 import { type AuthenticationComponents, auditedMethod, authenticationOf } from './authentication.js';
-import { Brokers, brokerTags } from './brokers.js';
-import { EndWatches } from './end-watches.js';
-import { FirstUse, type TopicCreation } from './first-use.js';
-import { type HandlersComponents, handlersOf } from './handlers.js';
 import { registerKafkaMetrics } from './metrics.js';
-import { answerBytesMax } from './read-ahead.js';
-import { ReadMemory } from './read-memory.js';
-import { ReplicaIds } from './replica-ids.js';
 import type { KafkaServer, KafkaSocket, KafkaSockets } from './sockets.js';
-import { Topics } from './topics.js';
 
 export interface KafkaListenerComponents extends AuthenticationComponents {
   readonly node: ClusterNode;
@@ -41,8 +41,6 @@ export interface KafkaListenerComponents extends AuthenticationComponents {
 
 /** The memory of all connections for requests and answers. */
 const requestMemoryBytes = 64 * 2 ** 20;
-/** For reads and their records. It is separate, so that consumers never delay producers. */
-const readMemoryBytes = 128 * 2 ** 20;
 /** A client that takes this long to authenticate, send a request or read an answer is closed. */
 const stallMs = 15_000;
 /** An idle connection is closed after this time, as with Kafka's `connections.max.idle.ms`. */
@@ -68,7 +66,7 @@ export class KafkaListener {
   readonly addresses: Map<Side, Address> = new Map();
   readonly #configuration: Configuration;
   readonly #with: KafkaListenerComponents;
-  readonly #shared: Omit<HandlersComponents, 'onDefect'>;
+  readonly #requests: KafkaRequests;
   readonly #budget = new MemoryBudget(requestMemoryBytes);
   readonly #servers: KafkaServer[] = [];
   readonly #connections = new Set<KafkaConnection>();
@@ -81,22 +79,22 @@ export class KafkaListener {
 
   constructor(configuration: Configuration, components: KafkaListenerComponents) {
     const { node, clock, random, logger, metrics } = components;
-    const { nodeId: self, clusterId } = node.identity;
     this.#configuration = configuration;
     this.#with = components;
     this.#wakeup = new Wakeup({ clock });
-    const memory = new ReadMemory(readMemoryBytes);
-    const creation = creationOf(configuration);
-    this.#shared = {
-      ...{ node, self, clusterId, clock, random, logger, broker: node.broker, batchBytesMax: node.batchBytesMax },
-      ...{ memory, watches: new EndWatches({ broker: node.broker, memory }) },
-      ...{ dataDir: configuration['data-dir'], disk: node.disk.forecast },
-      replicaIds: new ReplicaIds({ store: node.system.store, clock }),
-      patternTurns: new TaskLimit(1),
-      ...{ creation, firstUse: new FirstUse(creation, { clock, logger }) },
-      untilInformed: (signal) => this.#untilInformed(signal),
-      observeAppend: registerKafkaMetrics(metrics.registry, { clock, connections: () => this.#connections.size }),
-    };
+    this.#requests = new KafkaRequests(
+      { dataDir: configuration['data-dir'], creation: creationOf(configuration) },
+      {
+        node,
+        clock,
+        random,
+        logger,
+        disk: node.disk.forecast,
+        brokerIdOf: (name, signal) => brokerIdOf(name, node.system.store, signal),
+        untilInformed: (signal) => this.#untilInformed(signal),
+        observeAppend: registerKafkaMetrics(metrics.registry, { clock, connections: () => this.#connections.size }),
+      },
+    );
   }
 
   /** Call this after gossip has started. @throws errors of listening; AgentError `settings` */
@@ -184,19 +182,12 @@ export class KafkaListener {
   }
 
   #serve(socket: KafkaSocket, brokers: Brokers): void {
-    const { node, security, clock } = this.#with;
     const ended = new AbortController();
     setMaxListeners(0, ended.signal);
     const drain = (reason: unknown): void => connection.drain(reason);
     const newHandlers = (): Handlers => {
-      const caller = connectedCaller(() => identity, security, ended.signal);
-      const session = node.broker.session(caller);
-      ended.signal.addEventListener('abort', () => session.close());
-      const topics = new Topics(session.names, { signal: ended.signal, clusterId: node.identity.clusterId, clock });
-      return handlersOf(
-        { caller, session, topics, brokers, host: socket.from.host },
-        { ...this.#shared, onDefect: drain },
-      );
+      const caller = connectedCaller(() => identity, this.#with.security, ended.signal);
+      return this.#requests.handlersOf({ caller, brokers, host: socket.from.host, onDefect: drain });
     };
     const onToken = (accepted: Identity, isFirst: boolean): void => {
       identity = accepted;

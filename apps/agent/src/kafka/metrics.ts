@@ -1,13 +1,13 @@
+import type { AppendObserver } from '@commitlog/kafka-broker';
 import type { Clock } from '@commitlog/runtime';
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import { durationBuckets } from '../observability/request-metrics.js';
-import type { ProduceComponents } from './produce.js';
 
 /** Adds the metrics of Kafka's clients to a registry. */
 export function registerKafkaMetrics(
   registry: Registry,
   { connections, clock }: { readonly connections: () => number; readonly clock: Clock },
-): ProduceComponents['observeAppend'] {
+): AppendObserver {
   const registers = [registry];
   const open: Gauge = new Gauge({
     name: 'commitlog_kafka_connections',

@@ -1,12 +1,11 @@
 import { errorCodes, type RequestContext } from '@commitlog/kafka';
+import type { KafkaClient } from '@commitlog/kafka-broker/internal';
+import { consumerGroupHandlers, Topics } from '@commitlog/kafka-broker/internal';
 import { TaskLimit } from '@commitlog/runtime';
 import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
 import { consumerGroupHeartbeatV1, listGroupsV5, offsetCommitV9, offsetFetchV9 } from '@platformatic/kafka';
 import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest';
 import { type Agent, createTestCluster, type TestCluster } from '../../src/index.js';
-import type { KafkaClient } from '../../src/kafka/client.js';
-import { consumerGroupHandlers } from '../../src/kafka/consumer-groups.js';
-import { Topics } from '../../src/kafka/topics.js';
 import { connected, kafkajs, sessionOn } from './clients.js';
 import { wireTo } from './wire.js';
 

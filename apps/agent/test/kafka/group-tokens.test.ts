@@ -1,12 +1,11 @@
 import { brokerWith, caller } from '@commitlog/broker/test/test-broker.js';
 import { errorCodes, type RequestContext } from '@commitlog/kafka';
+import type { GroupComponents, KafkaClient } from '@commitlog/kafka-broker/internal';
+import { groupAdministrationHandlers } from '@commitlog/kafka-broker/internal';
 import { SimulatedClock } from '@commitlog/simulation';
 import { describe, expect, it, vi } from 'vitest';
 import { deleteGroup, resetGroup } from '../../src/console/cursors.js';
 import type { ConsoleRequest } from '../../src/console/request.js';
-import type { KafkaClient } from '../../src/kafka/client.js';
-import { groupAdministrationHandlers } from '../../src/kafka/group-administration.js';
-import type { GroupComponents } from '../../src/kafka/group-calls.js';
 
 // The group "billing" has a cursor in the log "orders".
 describe.each([

@@ -1,14 +1,16 @@
 import { ApiChannel, ApiError, ChannelCredentials, groupsV1 } from '@commitlog/api';
 import { errorCodes } from '@commitlog/kafka';
+import { Brokers } from '@commitlog/kafka-broker';
+import {
+  groupAdministrationHandlers,
+  groupMemberHandlers,
+  groupOffsetHandlers,
+  Topics,
+} from '@commitlog/kafka-broker/internal';
 import { nodeClock, nodeRandom } from '@commitlog/runtime/node';
 import { Admin, Consumer, stringDeserializers } from '@platformatic/kafka';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { type Agent, createTestCluster, type TestCluster } from '../../src/index.js';
-import { Brokers } from '../../src/kafka/brokers.js';
-import { groupAdministrationHandlers } from '../../src/kafka/group-administration.js';
-import { groupMemberHandlers } from '../../src/kafka/group-members.js';
-import { groupOffsetHandlers } from '../../src/kafka/group-offsets.js';
-import { Topics } from '../../src/kafka/topics.js';
 import { connected, kafkajs, sessionOn } from './clients.js';
 
 const patience = { timeout: 120_000, interval: 50 };

@@ -1,8 +1,8 @@
 import { errorCodes } from '@commitlog/kafka';
+import { Brokers } from '@commitlog/kafka-broker';
 import type { RaftGroup } from '@commitlog/raft';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { type Agent, createTestCluster, type TestCluster } from '../../src/index.js';
-import { Brokers } from '../../src/kafka/brokers.js';
 import { connected, kafkajs, sessionOn } from './clients.js';
 import { wireTo } from './wire.js';
 

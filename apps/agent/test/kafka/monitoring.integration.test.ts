@@ -1,9 +1,8 @@
 import { errorCodes } from '@commitlog/kafka';
+import { Brokers } from '@commitlog/kafka-broker';
+import { monitoringHandlers, Topics } from '@commitlog/kafka-broker/internal';
 import { nodeClock } from '@commitlog/runtime/node';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { Brokers } from '../../src/kafka/brokers.js';
-import { monitoringHandlers } from '../../src/kafka/monitoring.js';
-import { Topics } from '../../src/kafka/topics.js';
 import { createTestCluster, type TestCluster } from '../../src/node/test-cluster.js';
 import { wireTo } from './wire.js';
 

@@ -1,13 +1,11 @@
 import { errorCodes } from '@commitlog/kafka';
+import type { Brokers } from '@commitlog/kafka-broker';
+import { Topics, topicAdministrationHandlers, topicConfigsHandlers } from '@commitlog/kafka-broker/internal';
 import { encodeBatch } from '@commitlog/record';
 import { nodeClock } from '@commitlog/runtime/node';
 import { Admin, Consumer } from '@platformatic/kafka';
 import kafka, { type ITopicConfig } from 'kafkajs';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
-import type { Brokers } from '../../src/kafka/brokers.js';
-import { topicAdministrationHandlers } from '../../src/kafka/topic-administration.js';
-import { topicConfigsHandlers } from '../../src/kafka/topic-configs.js';
-import { Topics } from '../../src/kafka/topics.js';
 import { createTestCluster, type TestCluster } from '../../src/node/test-cluster.js';
 import { connected, kafkajs, sessionOn } from './clients.js';
 import { wireTo } from './wire.js';

@@ -1,9 +1,9 @@
 import { ApiError } from '@commitlog/api';
 import { errorCodes } from '@commitlog/kafka';
+import { Brokers } from '@commitlog/kafka-broker';
 import { describeClusterV1 } from '@platformatic/kafka';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { createTestCluster, type TestCluster } from '../../src/index.js';
-import { Brokers } from '../../src/kafka/brokers.js';
 import { wireTo } from './wire.js';
 
 const patience = { timeout: 60_000, interval: 50 };

@@ -2,9 +2,9 @@ import type { NameResolver } from '@commitlog/broker';
 import { errorCodes, type Handlers, KafkaError, type ResponseOf } from '@commitlog/kafka';
 import { nodeOf } from '@commitlog/raft';
 import type { Clock, DiskSpace } from '@commitlog/runtime';
-import type { ClusterNode } from '../assembly/cluster-node.js';
 import type { KafkaClient } from './client.js';
 import { readErrorOf } from './errors.js';
+import type { KafkaNode } from './kafka-node.js';
 import { Pace } from './pace.js';
 import { logOf, type Topic } from './topics.js';
 
@@ -13,7 +13,7 @@ export interface MonitoringComponents {
   readonly self: string;
   readonly dataDir: string;
   readonly clock: Clock;
-  readonly node: Pick<ClusterNode, 'logs' | 'system'>;
+  readonly node: Pick<KafkaNode, 'logs' | 'system'>;
   readonly disk: { lookAhead(): Promise<DiskSpace | undefined> };
 }
 

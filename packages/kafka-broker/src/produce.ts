@@ -16,13 +16,15 @@ import { Pace } from './pace.js';
 import { recordRulesOf } from './topic-settings.js';
 import { logOf, type Topic } from './topics.js';
 
+/** Call this when a batch arrives, and the returned function with its error, if it has one. */
+export type AppendObserver = () => (error?: KafkaError) => void;
+
 export interface ProduceComponents {
   readonly clock: Clock;
   readonly random: Random;
   /** The size of the largest batch that the cluster accepts now. */
   readonly batchBytesMax: () => number;
-  /** Call this when a batch arrives, and the returned function with its error, if it has one. */
-  readonly observeAppend: () => (error?: KafkaError) => void;
+  readonly observeAppend: AppendObserver;
 }
 
 type PartitionRequest = RequestOf<'Produce'>['topicData'][number]['partitionData'][number];

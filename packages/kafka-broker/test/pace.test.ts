@@ -1,6 +1,6 @@
 import type { Clock } from '@commitlog/runtime';
 import { expect, it } from 'vitest';
-import { Pace } from '../../src/kafka/pace.js';
+import { Pace } from '../src/pace.js';
 
 /** Queues 100 items, ten for each turn. `turn` returns those that were worked on so far. */
 function queued() {

@@ -2,7 +2,9 @@ import type { Gossip } from '@commitlog/cluster';
 import { addressText, isGone, parseAddress, tagNames } from '@commitlog/cluster/internal';
 import type { Member, Tags } from '@commitlog/membership';
 import type { Address } from '@commitlog/runtime';
-import type { Side } from '../configuration/kafka-sides.js';
+
+/** Whether a listener is for clients in the nodes' network, or for those outside. */
+export type Side = 'inside' | 'outside';
 
 /** A node, as Kafka's clients know it. */
 export interface KafkaBroker extends Address {

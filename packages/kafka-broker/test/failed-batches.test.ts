@@ -2,8 +2,8 @@ import { ApiError, type ApiErrorCode } from '@commitlog/api';
 import type { KafkaError } from '@commitlog/kafka';
 import { SimulatedClock } from '@commitlog/simulation';
 import { describe, expect, it } from 'vitest';
-import { kafkaErrorOf } from '../../src/kafka/errors.js';
-import { FailedBatches } from '../../src/kafka/failed-batches.js';
+import { kafkaErrorOf } from '../src/errors.js';
+import { FailedBatches } from '../src/failed-batches.js';
 
 const again = 'NOT_LEADER_OR_FOLLOWER';
 

@@ -1,10 +1,9 @@
-import type { SystemStore } from '@commitlog/cluster';
 import { abortedAfter } from '@commitlog/cluster/internal';
 import type { Clock } from '@commitlog/runtime';
-import { brokerIdOf } from '../assembly/kafka-id.js';
 
 export interface ReplicaIdsComponents {
-  readonly store: SystemStore;
+  /** Returns the broker id of a node, and chooses it at the first call. */
+  readonly brokerIdOf: (node: string, signal: AbortSignal) => Promise<number>;
   readonly clock: Clock;
 }
 
@@ -32,9 +31,9 @@ export class ReplicaIds {
   }
 
   async #find(node: string): Promise<number | undefined> {
-    const { store, clock } = this.#with;
+    const { brokerIdOf, clock } = this.#with;
     try {
-      return await brokerIdOf(node, store, abortedAfter(clock, waitMsMax));
+      return await brokerIdOf(node, abortedAfter(clock, waitMsMax));
     } catch {
       // The store has no leader or no space. Clients need their Metadata nevertheless.
       clock.after(retryMs, () => this.#ids.delete(node));

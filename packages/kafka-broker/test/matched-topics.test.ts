@@ -1,8 +1,8 @@
 import { type Clock, TaskLimit } from '@commitlog/runtime';
 import { nodeClock } from '@commitlog/runtime/node';
 import { expect, it } from 'vitest';
-import type { KafkaClient } from '../../src/kafka/client.js';
-import { MatchedTopics } from '../../src/kafka/matched-topics.js';
+import type { KafkaClient } from '../src/client.js';
+import { MatchedTopics } from '../src/matched-topics.js';
 
 it('pauses after a slow search, and for longer if no topic has changed', async () => {
   let [nowMs, searches] = [0, 0];

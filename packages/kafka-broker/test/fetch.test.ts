@@ -8,10 +8,10 @@ import { encodeBatch, stampBatch } from '@commitlog/record';
 import { untilAborted } from '@commitlog/runtime';
 import { SeededRandom, SimulatedClock } from '@commitlog/simulation';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { KafkaClient } from '../../src/kafka/client.js';
-import { EndWatches } from '../../src/kafka/end-watches.js';
-import { fetchHandlers } from '../../src/kafka/fetch.js';
-import { ReadMemory } from '../../src/kafka/read-memory.js';
+import type { KafkaClient } from '../src/client.js';
+import { EndWatches } from '../src/end-watches.js';
+import { fetchHandlers } from '../src/fetch.js';
+import { ReadMemory } from '../src/read-memory.js';
 
 const range = (length: number): number[] => Array.from({ length }, (_, at) => at);
 

@@ -1,6 +1,6 @@
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
-import { ReadReplicas } from '../../src/kafka/read-replicas.js';
+import { ReadReplicas } from '../src/read-replicas.js';
 
 const zones = new Map(Object.entries({ n1: 'a', n2: 'b', n3: 'c', n4: 'b', n5: 'd' }));
 const replicas = ['n1', 'n2', 'n3'];

@@ -1,11 +1,11 @@
 import { ApiError } from '@commitlog/api';
 import { errorCodes, type Handlers, KafkaError, type RequestOf, type ResponseOf } from '@commitlog/kafka';
 import type { Clock } from '@commitlog/runtime';
-import type { ClusterNode } from '../assembly/cluster-node.js';
 import { clusterOperations, topicOperations } from './authorized-operations.js';
 import type { KafkaClient } from './client.js';
 import { kafkaErrorOf } from './errors.js';
 import type { FirstUse } from './first-use.js';
+import type { KafkaNode } from './kafka-node.js';
 import { leaderEpochOf } from './leader-epochs.js';
 import { Pace } from './pace.js';
 import { type KnownNodes, partitionOf } from './partition-leader.js';
@@ -18,7 +18,7 @@ export interface MetadataComponents {
   readonly clusterId: string;
   readonly clock: Clock;
   readonly node: Pick<
-    ClusterNode,
+    KafkaNode,
     'isMissing' | 'features' | 'system' | 'view' | 'removed' | 'followers' | 'inSync' | 'zones'
   >;
   readonly replicaIds: ReplicaIds;

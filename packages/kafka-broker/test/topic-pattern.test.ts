@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { TopicPattern } from '../../src/kafka/topic-pattern.js';
+import { TopicPattern } from '../src/topic-pattern.js';
 
 const names = ['a', 'b', 'ab', 'aab', 'aaab', 'abab', 'A', 'Ab', 'a.b', 'a-1', 'a_b', '12', 'orders', 'orders-eu'];
 const matched = (text: string) => names.filter((name) => new TopicPattern(text).matches(name));

@@ -3,7 +3,7 @@ import type { ForwardedCall } from '@commitlog/cluster';
 import { untilAborted } from '@commitlog/runtime';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it, vi } from 'vitest';
-import { senderTo } from '../../src/kafka/group-forwarding.js';
+import { senderTo } from '../src/group-forwarding.js';
 
 type Parts = AsyncIterable<{ readonly part: Uint8Array }>;
 

@@ -5,7 +5,7 @@ import {
   settingsOf,
   withDefaultRetention,
   withRestoredLimits,
-} from '../../src/kafka/topic-settings.js';
+} from '../src/topic-settings.js';
 
 const checked = (given: Record<string, string | null>) =>
   checkedConfigs(Object.entries(given).map(([name, value]) => ({ name, value })));

@@ -1,6 +1,6 @@
 import { errorCodes } from '@commitlog/kafka';
 import { expect, it } from 'vitest';
-import { type KnownNodes, partitionOf } from '../../src/kafka/partition-leader.js';
+import { type KnownNodes, partitionOf } from '../src/partition-leader.js';
 
 const ids: Record<string, number> = { a: 1, b: 2, down: 3, lost: 4, slow: 5, plain: 6 };
 /** Gossip calls `slow` failed, so it is no broker. `plain` has no listener. */

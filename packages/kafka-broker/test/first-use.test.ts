@@ -3,7 +3,7 @@ import { KafkaError } from '@commitlog/kafka';
 import { sleep } from '@commitlog/runtime';
 import { SimulatedClock } from '@commitlog/simulation';
 import { expect, it, vi } from 'vitest';
-import { FirstUse } from '../../src/kafka/first-use.js';
+import { FirstUse } from '../src/first-use.js';
 
 it('does not hold up a connection for names whose deletion is pending', async () => {
   const clock = new SimulatedClock();

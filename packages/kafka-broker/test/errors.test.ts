@@ -1,7 +1,7 @@
 import { ApiError } from '@commitlog/api';
 import { encodeBatch } from '@commitlog/record';
 import { expect, it } from 'vitest';
-import { recordErrorsOf } from '../../src/kafka/errors.js';
+import { recordErrorsOf } from '../src/errors.js';
 
 it('names the records without a key, if they are the reason for a refusal', () => {
   const value = Buffer.from('tea');

@@ -5,15 +5,15 @@ import { KafkaError, type KafkaErrorCode } from '@commitlog/kafka';
 import { KvError } from '@commitlog/kv';
 import { nodeOf } from '@commitlog/raft';
 import type { Clock, Logger } from '@commitlog/runtime';
-import type { ClusterNode } from '../assembly/cluster-node.js';
 import type { KafkaBroker } from './brokers.js';
 import type { KafkaClient } from './client.js';
 import { kafkaErrorOf } from './errors.js';
 import { EarlierCoordinator, senderTo } from './group-forwarding.js';
+import type { KafkaNode } from './kafka-node.js';
 import { Pace } from './pace.js';
 
 export interface GroupComponents {
-  readonly node: ClusterNode;
+  readonly node: KafkaNode;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -31,7 +31,7 @@ const loggedCodes: ReadonlySet<KafkaErrorCode> = new Set([
 ]);
 const warnEveryMs = 5000;
 /** When each node has last logged an error of each kind. Clients repeat requests quickly. */
-const warnedMs = new WeakMap<ClusterNode, Map<KafkaErrorCode, number>>();
+const warnedMs = new WeakMap<KafkaNode, Map<KafkaErrorCode, number>>();
 
 /** What all requests of one client about groups share: permissions, the coordinator, and errors. */
 export class GroupCalls {
