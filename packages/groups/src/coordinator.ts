@@ -84,7 +84,7 @@ const answeredProgressBytesMax = 4 * 1024 * 1024;
 
 /**
  * Coordinates the consumer groups of the cluster: members, assignments and cursors. Every node has
- * one. Only that of the node that leads the system group is used: see `office.ts`.
+ * one. Only that of the node that leads the system group is used: see `coordinator-fence.ts`.
  */
 export class GroupCoordinator {
   /** Lists, describes, resets and deletes groups. */

@@ -197,7 +197,7 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'rounds/rounds.ts',
-        find: 'if (operations.length === 0) await this.#office.confirm();',
+        find: 'if (operations.length === 0) await this.#fence.confirm();',
         replace: 'if (operations.length === 0) await undefined;',
       },
     ],

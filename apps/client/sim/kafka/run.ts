@@ -61,7 +61,7 @@ class KafkaRun {
   #downUntilMs = 0;
   #isNativeRunning = false;
   #hasGroup = false;
-  /** The servers that have taken the office of the coordinator, in order. */
+  /** The servers that have become the coordinator, in order. */
   readonly #takers: string[] = [];
 
   constructor(world: World<Plan>) {

@@ -225,7 +225,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'a coordinator that was replaced answers requests without changes',
     patches: [
       {
-        file: 'packages/groups/src/rounds/office.ts',
+        file: 'packages/groups/src/rounds/coordinator-fence.ts',
         find: 'if (found?.modRevision !== this.#revision) throw replaced();',
         replace: 'if (found === undefined) throw replaced();',
       },
@@ -236,7 +236,7 @@ export const mutants: readonly Mutant[] = [
     trap: 'the writes of a coordinator that was replaced take effect',
     patches: [
       {
-        file: 'packages/groups/src/rounds/office.ts',
+        file: 'packages/groups/src/rounds/coordinator-fence.ts',
         find: 'if: [condition], do: part',
         replace: 'if: condition.modRevision === 0 ? [condition] : [], do: part',
       },

@@ -161,7 +161,7 @@ export class InFlight {
 
   /** Removes a batch that is in the log. */
   remove(batch: PendingBatch): void {
-    this.#isPredecessorSettled = !batch.isMaybe;
+    this.#isPredecessorSettled = !batch.mayBeStored;
     if (this.#batches[0] === batch) this.#batches.shift();
     else this.#batches.splice(this.#batches.indexOf(batch), 1);
   }
@@ -171,7 +171,7 @@ export class InFlight {
    * the batches in flight, and refuses their late copies, unless a late copy closes that gap first.
    */
   predecessorLost(): void {
-    if (this.#isPredecessorSettled) for (const batch of this.#batches) batch.isMaybe = false;
+    if (this.#isPredecessorSettled) for (const batch of this.#batches) batch.mayBeStored = false;
   }
 
   /** Removes and returns all batches. Their sequences stay used. */

@@ -215,7 +215,7 @@ export class PendingBatch {
   /** Sequence of the first record, once finished. */
   baseSequence = 0;
   /** A copy was sent without a response, so the batch may be in the log or arrive there later. */
-  isMaybe = false;
+  mayBeStored = false;
   /** How often it was passed to the transport. */
   sendCount = 0;
   /** When that first happened, by the monotonic clock. */
@@ -304,7 +304,7 @@ export class PendingBatch {
   reopen(): void {
     const bytes = this.#bytes!;
     this.#bytes = undefined;
-    this.isMaybe = false;
+    this.mayBeStored = false;
     this.refusal = undefined;
     this.#builder = takeBuilder();
     this.#withoutThoseOver(bytes);

@@ -46,7 +46,7 @@ export class Refusals {
       return 'give-up-producer';
     }
     if (error.code === 'SEQUENCE_FORGOTTEN') {
-      batch.isMaybe = true;
+      batch.mayBeStored = true;
       return 'give-up-producer';
     }
     if (growthIn(error) !== undefined) return 'retry';
@@ -54,7 +54,7 @@ export class Refusals {
       batch.refusal = error;
       return 'give-up-producer';
     }
-    if (error.retry !== 'yes') batch.isMaybe = true;
+    if (error.retry !== 'yes') batch.mayBeStored = true;
     return 'retry';
   }
 
@@ -75,7 +75,7 @@ export class Refusals {
     let failure: CommitlogError | undefined;
     for (const batch of batches) {
       // After a batch that is not in the log, no later one can be.
-      mayBeIn &&= batch.isMaybe;
+      mayBeIn &&= batch.mayBeStored;
       if (!mayBeIn && (batch.refusal === undefined || this.#rejectInvalid(batch))) {
         again.push(batch);
         continue;

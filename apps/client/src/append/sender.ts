@@ -392,7 +392,7 @@ export class Sender {
     this.#hasAnswered = false;
     const unanswered = this.#inFlight.streamEnded();
     if (unanswered.length === 0) return;
-    if (!isUntaken) for (const batch of unanswered) batch.isMaybe = true;
+    if (!isUntaken) for (const batch of unanswered) batch.mayBeStored = true;
     this.#trouble = error;
     if (!isWorthWaiting(error)) this.#isAbandoning = true;
     this.#drained();
@@ -607,7 +607,7 @@ export class Sender {
    */
   #mismatched(error: ApiError, batch: PendingBatch): void {
     const refusal = refused(error, 'not-applied');
-    if (batch.isMaybe && (refusal.actual ?? 0) < (refusal.expected ?? 0)) {
+    if (batch.mayBeStored && (refusal.actual ?? 0) < (refusal.expected ?? 0)) {
       batch.refusal = error;
       this.#trouble = error;
       this.#isAbandoning = true;
@@ -632,7 +632,7 @@ export class Sender {
       this.#keyMoved(this.#trouble!);
       return;
     }
-    if (!this.#inFlight.batches.some(({ isMaybe }) => isMaybe)) {
+    if (!this.#inFlight.batches.some(({ mayBeStored }) => mayBeStored)) {
       // Every copy of these batches was refused, so their sequences are free.
       this.#requeue(this.#inFlight.takeRefused());
     }
@@ -643,7 +643,7 @@ export class Sender {
   #keyMoved(refusal: ApiError): void {
     const batches = this.#inFlight.takeRefused();
     // A late copy of a later batch could fit the sequences, if they were used again.
-    if (batches.some(({ isMaybe }) => isMaybe)) this.#identity = undefined;
+    if (batches.some(({ mayBeStored }) => mayBeStored)) this.#identity = undefined;
     const failure = this.#refusals.rejectMoved(batches[0]!, refusal);
     for (const batch of batches) this.#with.observer?.settled?.(batch, refused(refusal, 'not-applied'));
     this.#requeue(batches);

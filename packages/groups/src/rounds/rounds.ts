@@ -34,8 +34,8 @@ import {
   plainGrowth,
 } from '../state/key-limits.js';
 import { memberTimeoutMsDefault } from '../state/lease.js';
+import { CoordinatorFence } from './coordinator-fence.js';
 import { KeyCount } from './key-count.js';
-import { Office } from './office.js';
 import { SequentialCallers } from './sequential-callers.js';
 
 /** A larger value counts as several groups or cursors. */
@@ -105,7 +105,7 @@ interface Waiting extends Step<unknown> {
  */
 export class Rounds {
   readonly #with: RoundsComponents;
-  readonly #office: Office;
+  readonly #fence: CoordinatorFence;
   readonly #count: KeyCount;
   readonly #groups: Map<string, Group> = new Map();
   /** Groups for which the limit on subscriptions was logged. */
@@ -121,7 +121,7 @@ export class Rounds {
 
   constructor(node: string, components: RoundsComponents) {
     this.#with = components;
-    this.#office = new Office(node, components.store);
+    this.#fence = new CoordinatorFence(node, components.store);
     this.#count = new KeyCount({ prefix: groupKeys.prefix, valueBytes, everyMs: recountMs }, components);
   }
 
@@ -214,15 +214,15 @@ export class Rounds {
 
   #leave(): void {
     this.#isResigning = false;
-    this.#office.leave();
+    this.#fence.leave();
     this.#with.onLeft();
   }
 
   async #round(steps: readonly Waiting[]): Promise<void> {
     const { clock, onSettled } = this.#with;
-    if (!this.#office.isHeld) {
+    if (!this.#fence.isHeld) {
       this.#groups.clear();
-      await this.#office.take();
+      await this.#fence.take();
     }
     const creators = new Map<string, Waiting | undefined>();
     for (const step of steps) {
@@ -283,15 +283,15 @@ export class Rounds {
   /** Stores the records that have changed. Cursors may rely on them, so they go first. */
   async #storeRecords(before: ReadonlyMap<Group, StoredGroup>): Promise<void> {
     const changed = [...before.keys()].filter((group) => group.record !== before.get(group) && !group.isDeleted);
-    if (changed.length > 0) await this.#office.write(changed.map(({ name, record }) => putRecord(name, record)));
+    if (changed.length > 0) await this.#fence.write(changed.map(({ name, record }) => putRecord(name, record)));
   }
 
   async #store(groups: readonly Group[]): Promise<void> {
     const isUpgraded = this.#with.isUpgraded?.() ?? true;
     const operations = groups.flatMap((group) => operationsOf(group, isUpgraded));
     for (const group of groups) if (!group.isDeleted) operations.push(...(await this.#subscribe(group)));
-    if (operations.length === 0) await this.#office.confirm();
-    else await this.#office.write(operations);
+    if (operations.length === 0) await this.#fence.confirm();
+    else await this.#fence.write(operations);
     for (const { name, isDeleted } of groups) if (isDeleted) this.#groups.delete(name);
   }
 
@@ -335,7 +335,7 @@ export class Rounds {
         : await this.#partsOf(name);
     const createdMs = clock.wallMs();
     const record = found ? decodeGroup(found) : { createdMs, ...(creator?.isKafka && { kafkaUsedMs: createdMs }) };
-    const createRevision = found?.createRevision ?? (await this.#office.write([putRecord(name, record)]));
+    const createRevision = found?.createRevision ?? (await this.#fence.write([putRecord(name, record)]));
     const group = new Group({ name, record, createRevision }, stored, clock.monotonicMs(), memberTimeoutMs, index);
     for (const log of stored.cursors.keys()) if (await isPurged(log, this.#with)) group.forget(log);
     this.#groups.set(name, group);

@@ -3,7 +3,7 @@ import { inspecting } from '@commitlog/catalog/test/recovery/inspected-nodes.js'
 import { LogNodes } from '@commitlog/catalog/test/replicas/log-nodes.js';
 import { expect, it, onTestFinished } from 'vitest';
 import { cursorsAhead, rewindCursors } from '../../src/restore/cursor-rewind.js';
-import { Office } from '../../src/rounds/office.js';
+import { CoordinatorFence } from '../../src/rounds/coordinator-fence.js';
 import { decodeCursor, encodeCursor, encodeLatest, firstCursor, groupKeys } from '../../src/state/group-records.js';
 
 it.each([
@@ -20,12 +20,12 @@ it.each([
   };
   const log = await nodes.create('orders', { replicas: 3 });
   const { store } = nodes.system;
-  const office = new Office('a', store);
+  const fence = new CoordinatorFence('a', store);
   const first = firstCursor({ createdMs: 0 });
   const keys = [groupKeys.cursor('fast', log.id), groupKeys.cursor('slow', log.id), groupKeys.cursor('slow', 'x')];
-  await result(office.take());
+  await result(fence.take());
   await result(
-    office.write([
+    fence.write([
       ...keys.map((key) => ({ kind: 'put', key, value: encodeCursor(first) }) as const),
       { kind: 'put', key: groupKeys.latest('fast'), value: encodeLatest([[log.id, { ...first, cursor: 2 }]]) },
     ]),
@@ -45,5 +45,5 @@ it.each([
     { cursor: 0, epoch: 1 },
     first,
   ]);
-  await expect(result(office.confirm())).rejects.toMatchObject({ code: 'not-leader' });
+  await expect(result(fence.confirm())).rejects.toMatchObject({ code: 'not-leader' });
 });

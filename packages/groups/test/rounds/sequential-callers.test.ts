@@ -1,6 +1,6 @@
 import { sleep } from '@commitlog/runtime';
 import { expect, it, vi } from 'vitest';
-import { Office } from '../../src/rounds/office.js';
+import { CoordinatorFence } from '../../src/rounds/coordinator-fence.js';
 import { TestGroups } from '../groups.js';
 
 interface Consumers {
@@ -38,7 +38,7 @@ async function commitTogether(...kinds: readonly Consumers[]) {
   });
   await system.pass(2000);
   commits.fill(0);
-  using writes = vi.spyOn(Office.prototype, 'write');
+  using writes = vi.spyOn(CoordinatorFence.prototype, 'write');
   await system.pass(1000);
   const result = { commits: [...commits], rounds: writes.mock.calls.length };
   isRunning = false;

@@ -12,7 +12,7 @@ const bytesMax = 512 * 1024;
  * the key `coordinator`. From then on, all writes and answers of the former coordinator fail,
  * because they expect the former revision of that key.
  */
-export class Office {
+export class CoordinatorFence {
   readonly #store: SystemStore;
   readonly #node: string;
   #revision: number | undefined;
