@@ -2,7 +2,7 @@ import type { Buffer } from 'node:buffer';
 import { checkBatch } from './check.js';
 import { plainOf } from './compression.js';
 import { BatchError } from './errors.js';
-import { type BatchType, batchTypes, fieldAt, readHeader, typeOf } from './header.js';
+import { type BatchType, batchTypes, blankAttribute, fieldAt, isBlank, readHeader, typeOf } from './header.js';
 import { readUint32 } from './integers.js';
 import { type BatchLimits, batchBytesMaxOf } from './limits.js';
 import { RecordWalk } from './walk.js';
@@ -10,6 +10,8 @@ import { RecordWalk } from './walk.js';
 export interface AdmitOptions extends BatchLimits {
   /** Types that are accepted. Default: data only, since only servers create the others. */
   readonly types?: readonly BatchType[] | undefined;
+  /** Whether a blank is accepted, as in a restore. Default: false. */
+  readonly allowsBlank?: boolean | undefined;
 }
 
 const dataOnly: readonly BatchType[] = [batchTypes.data];
@@ -22,7 +24,7 @@ const dataOnly: readonly BatchType[] = [batchTypes.data];
  *
  * @param batch exactly one batch; not changed
  * @throws BatchError what `checkBatch` throws, `length` when bytes follow, `stamped`, `type`,
- *   `count`, `record` or `number`
+ *   `flags` for a blank, `count`, `record` or `number`
  */
 export function admitBatch(batch: Buffer, options: AdmitOptions = {}): void {
   const length = checkBatch(batch, 0, options);
@@ -32,6 +34,7 @@ export function admitBatch(batch: Buffer, options: AdmitOptions = {}): void {
   const type = typeOf(batch);
   const types = options.types ?? dataOnly;
   if (!types.includes(type)) throw unwanted(type, types);
+  if (isBlank(batch) && !options.allowsBlank) throw unwantedBlank();
   if (type === batchTypes.data) walkRecords(plainOf(batch, batchBytesMaxOf(options)));
 }
 
@@ -61,6 +64,14 @@ function unwanted(type: BatchType, types: readonly BatchType[]): BatchError {
     `batch type ${type} is not allowed here, expected ${types.join(' or ')}: a producer sends data batches`,
     { at: fieldAt.type, expected: types[0], found: type },
   );
+}
+
+function unwantedBlank(): BatchError {
+  return new BatchError('flags', 'the batch is a blank, which only servers create: send a batch with records', {
+    at: fieldAt.attributes,
+    expected: 0,
+    found: blankAttribute,
+  });
 }
 
 function stampedAlready(batch: Buffer): BatchError {

@@ -3,7 +3,9 @@ import { BatchError } from './errors.js';
 import {
   appendTimeOf,
   attributesOf,
+  baseSequenceOf,
   batchTypes,
+  blankAttribute,
   bodyCrcOf,
   codecs,
   computeBodyCrc,
@@ -13,20 +15,28 @@ import {
   headerBytes,
   headerCrcOf,
   indexOf,
+  isBlank,
   isCompressed,
   lengthOf,
   nextOffsetOf,
+  producerEpochOf,
   producerIdOf,
   requireHeader,
   termOf,
   typeOf,
 } from './header.js';
-import { type BatchLimits, batchBytesMaxOf } from './limits.js';
+import { type BatchLimits, batchBytesMaxLargest, batchBytesMaxOf } from './limits.js';
 import { lz4RatioMax } from './lz4.js';
 import { baseTimeBytes, plainLengthBytes, recordBytesMin } from './walk.js';
 
 /** The bits of `attributes` for the compression codec. */
 const codecMask = 0x0f;
+
+/** The body of a blank is a base time of 0. */
+export const blankBytes: number = headerBytes + baseTimeBytes;
+const blankBodyCrc = 0x6522df69;
+/** A blank has at most as many offsets as the largest batch has records. */
+export const blankCountMax: number = Math.floor((batchBytesMaxLargest - blankBytes) / recordBytesMin);
 
 /**
  * Checks a header; the body need not be present. Checks that there are 64 bytes, headerCrc, that
@@ -79,8 +89,11 @@ export function checkFields(buffer: Buffer, at: number, batchBytesMax: number): 
   const length = lengthOf(buffer, at);
   if (length < headerBytes || length > batchBytesMax) throw wrongLength(at, length, batchBytesMax);
   const type = typeOf(buffer, at);
-  checkAttributes(buffer, at, type === batchTypes.data);
-  checkCount(buffer, at, type === batchTypes.data, length);
+  if (isBlank(buffer, at) && type === batchTypes.data) checkBlank(buffer, at, length);
+  else {
+    checkAttributes(buffer, at, type === batchTypes.data);
+    checkCount(buffer, at, type === batchTypes.data, length);
+  }
   checkNumbers(buffer, at);
   return length;
 }
@@ -107,6 +120,13 @@ function checkCount(buffer: Buffer, at: number, isData: boolean, length: number)
   const recordBytes = isCompressed(buffer, at) ? (stored - plainLengthBytes) * lz4RatioMax : stored;
   const max = isData ? Math.max(0, Math.floor(recordBytes / recordBytesMin)) : 0;
   if (count < min || count > max) throw wrongCount(at, isData, length, { count, min, max });
+}
+
+function checkBlank(buffer: Buffer, at: number, length: number): void {
+  const hasProducer = producerIdOf(buffer, at) + producerEpochOf(buffer, at) + baseSequenceOf(buffer, at) > 0;
+  if (length !== blankBytes || bodyCrcOf(buffer, at) !== blankBodyCrc || hasProducer) throw filledBlank(at);
+  const count = countOf(buffer, at);
+  if (count < 1 || count > blankCountMax) throw wrongBlankCount(at, count);
 }
 
 /** Refuses values that the accessors of the fields would have to round. */
@@ -186,7 +206,7 @@ function unknownAttributes(at: number, attributes: number, codecMax: number): Ba
   }
   return new BatchError(
     'flags',
-    `flags ${hex(attributes)} of the batch at byte ${at} are unknown to this version, which knows none: upgrade`,
+    `flags ${hex(attributes)} of the batch at byte ${at} are unknown to this version, which knows only ${hex(blankAttribute)} for a blank: upgrade`,
     { ...values, found: attributes },
   );
 }
@@ -203,6 +223,22 @@ function wrongCount(
       ? `the data batch at byte ${at} says ${count} records, expected ${min} or more, of which its ${length} bytes hold at most ${max}: no version of this program wrote it`
       : `the control batch at byte ${at} says ${count} records, expected none: no version of this program wrote it`,
     { at: at + fieldAt.count, expected: count < min ? min : max, found: count },
+  );
+}
+
+function filledBlank(at: number): BatchError {
+  return new BatchError(
+    'flags',
+    `the batch at byte ${at} is marked as a blank, but has a producer or content: no version of this program wrote it`,
+    { at: at + fieldAt.attributes, expected: 0, found: blankAttribute },
+  );
+}
+
+function wrongBlankCount(at: number, found: number): BatchError {
+  return new BatchError(
+    'count',
+    `the blank at byte ${at} says ${found} offsets, expected 1 to ${blankCountMax}: no version of this program wrote it`,
+    { at: at + fieldAt.count, expected: found < 1 ? 1 : blankCountMax, found },
   );
 }
 

@@ -1,26 +1,25 @@
 import { Buffer } from 'node:buffer';
+import { encodeBlank } from './blank.js';
 import { encodeBatch } from './build.js';
 import { compressBatch, plainOf } from './compression.js';
 import { finishBatch } from './finish.js';
 import { sourceHeader } from './group-headers.js';
 import {
-  appendTimeOf,
   baseOffsetOf,
   batchTypes,
   countOf,
   headerBytes,
-  indexOf,
+  isBlank,
   isCompressed,
   nextOffsetOf,
   producerEpochOf,
   producerIdOf,
-  termOf,
   typeOf,
 } from './header.js';
 import { RecordView } from './read.js';
 import { nullHeader } from './record.js';
 import { hasRequest } from './request.js';
-import { stampBatch } from './stamp.js';
+import { stampedLike } from './stamp.js';
 import { baseTimeBytes, RecordWalk } from './walk.js';
 
 /* The records of a log that is compacted by key. */
@@ -84,6 +83,7 @@ export function mayHaveMissedDeletion(
  */
 export function isStub(buffer: Buffer, at = 0): boolean {
   if (countOf(buffer, at) !== 1 || typeOf(buffer, at) !== batchTypes.data || isCompressed(buffer, at)) return false;
+  if (isBlank(buffer, at)) return false;
   // Most batches end here, without an allocation. The key follows the length and the time delta.
   if (buffer[afterVarint(buffer, afterVarint(buffer, at + recordsAt))] !== noKey) return false;
   // An empty result of `transform`, from before the log became compacted.
@@ -128,11 +128,16 @@ export function stretchOf(plain: Buffer, first: RecordPlace, end: RecordPlace): 
 /**
  * The records of a stamped data batch from `firstOffset` to before `nextOffset`, as
  * {@link stretchOf} copies them, and compressed if the batch is. The range must have one of them.
+ * Of a blank, it returns a blank with these offsets.
  *
  * @returns the batch itself if the range has all of its records
  */
 export function batchWithin(batch: Buffer, firstOffset: number, nextOffset: number = nextOffsetOf(batch)): Buffer {
   if (firstOffset <= baseOffsetOf(batch) && nextOffset >= nextOffsetOf(batch)) return batch;
+  if (isBlank(batch)) {
+    const first = Math.max(firstOffset, baseOffsetOf(batch));
+    return stampedLike(batch, encodeBlank(Math.min(nextOffset, nextOffsetOf(batch)) - first), first);
+  }
   const plain = plainOf(batch);
   const walk = new RecordWalk(plain);
   const placeOf = (offset: number): RecordPlace => {
@@ -141,12 +146,6 @@ export function batchWithin(batch: Buffer, firstOffset: number, nextOffset: numb
   };
   const stretch = stretchOf(plain, placeOf(firstOffset), placeOf(nextOffset));
   return isCompressed(batch) ? compressBatch(stretch) : stretch;
-}
-
-function stampedLike(original: Buffer, batch: Buffer, baseOffset: number): Buffer {
-  const stamp = { index: indexOf(original), term: termOf(original), baseOffset, appendTime: appendTimeOf(original) };
-  stampBatch(batch, stamp, { isChecked: true });
-  return batch;
 }
 
 function afterVarint(buffer: Buffer, start: number): number {

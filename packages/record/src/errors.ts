@@ -12,7 +12,7 @@ export type BatchErrorCode =
   | 'type'
   /** This version does not know the compression codec. */
   | 'codec'
-  /** A flag is set that this version does not know. */
+  /** A flag is set that this version does not know, or that is not accepted here. */
   | 'flags'
   /**
    * The count does not fit the type or the number of bytes, or differs from the number of records.

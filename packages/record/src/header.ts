@@ -62,6 +62,9 @@ export type BatchType = (typeof batchTypes)[keyof typeof batchTypes];
 /** How the records of a batch are compressed: bits 0–3 of `attributes`. */
 export const codecs = { none: 0, lz4: 1 } as const;
 
+/** The `attributes` of a blank. */
+export const blankAttribute = 0x10;
+
 /** Types of batches without records. */
 export type ControlBatchType = Exclude<BatchType, typeof batchTypes.data>;
 
@@ -75,10 +78,10 @@ export interface BatchHeader {
   readonly term: number;
   /** Offset of the first record. In a control batch, the offset of the next record. */
   readonly baseOffset: number;
-  /** Number of records; 0 in control batches. */
+  /** Number of records; 0 in control batches. In a blank, the number of its offsets. */
   readonly count: number;
   readonly type: BatchType;
-  /** Bits 0–3: compression, 0 for none, 1 for LZ4. Bits 4–7: flags, of which there are none. */
+  /** Bits 0–3: compression, 0 for none, 1 for LZ4. Bit 4: a blank. Bits 5–7: unused. */
   readonly attributes: number;
   readonly producerEpoch: number;
   /** 0 if the producer has no id. Then repeated batches are not detected. */
@@ -184,6 +187,11 @@ export function attributesOf(buffer: Buffer, at = 0): number {
 /** Whether the records of the batch are compressed. */
 export function isCompressed(buffer: Buffer, at = 0): boolean {
   return attributesOf(buffer, at) === codecs.lz4;
+}
+
+/** Whether the batch is a blank: a data batch that has the offsets of aborted records, but none. */
+export function isBlank(buffer: Buffer, at = 0): boolean {
+  return attributesOf(buffer, at) === blankAttribute;
 }
 
 export function producerEpochOf(buffer: Buffer, at = 0): number {

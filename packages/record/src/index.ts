@@ -14,6 +14,7 @@
  */
 
 export { type AdmitOptions, admitBatch } from './admit.js';
+export { blankOf, encodeBlank } from './blank.js';
 export { type Crc32, useCrc32 } from './body-crc.js';
 export { type EncodeOptions, encodeBatch, encodeControlBatch } from './build.js';
 export { BatchBuilder, type BuilderLimits } from './builder.js';
@@ -60,6 +61,7 @@ export {
   headerBytes,
   headerCrcOf,
   indexOf,
+  isBlank,
   isCompressed,
   lengthOf,
   nextOffsetOf,

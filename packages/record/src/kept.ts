@@ -43,7 +43,7 @@ export interface KeptHeader {
   readonly run: number;
   /** Counts these entries from 0. */
   readonly ordinal: number;
-  /** Number of records, without stubs. */
+  /** Number of records, without stubs, and with the offsets of blanks. */
   readonly records: number;
   /** The offset after the last batch. */
   readonly nextOffset: number;

@@ -95,8 +95,8 @@ export function requestOf(batch: Buffer): string | undefined {
 }
 
 /**
- * The records of a batch in order, without copying. A control batch has none. The result can be
- * iterated repeatedly. A compressed batch is decompressed into new memory, of at most
+ * The records of a batch in order, without copying. A control batch or a blank has none. The
+ * result can be iterated repeatedly. A compressed batch is decompressed into new memory, of at most
  * `batchBytesMaxLargest`.
  *
  * Use it for bytes that `checkBatch` has accepted: this function does not check checksums. It

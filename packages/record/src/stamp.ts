@@ -1,6 +1,6 @@
 import type { Buffer } from 'node:buffer';
 import { checkHeaderCrc } from './check.js';
-import { countOf, fieldAt, headerCrcOf } from './header.js';
+import { appendTimeOf, countOf, fieldAt, headerCrcOf, indexOf, termOf } from './header.js';
 import { crcOfChange } from './header-crc.js';
 import { readUint32, requireInteger, upperHalfOf, writeUint32 } from './integers.js';
 
@@ -48,6 +48,13 @@ export function stampBatch(batch: Buffer, stamp: Stamp, { isChecked = false }: S
     rewriteInt64(batch, fieldAt.baseOffset, baseOffset) ^
     rewriteInt64(batch, fieldAt.appendTime, appendTime);
   writeUint32(batch, fieldAt.headerCrc, headerCrcOf(batch) ^ change);
+}
+
+/** Gives a new batch the stamp of another one, with its own base offset. @returns `batch` */
+export function stampedLike(original: Buffer, batch: Buffer, baseOffset: number): Buffer {
+  const stamp = { index: indexOf(original), term: termOf(original), baseOffset, appendTime: appendTimeOf(original) };
+  stampBatch(batch, stamp, { isChecked: true });
+  return batch;
 }
 
 /**

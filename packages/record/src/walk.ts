@@ -1,6 +1,6 @@
 import { Buffer, isUtf8 } from 'node:buffer';
 import { BatchError } from './errors.js';
-import { baseOffsetOf, countOf, headerBytes, lengthOf } from './header.js';
+import { baseOffsetOf, countOf, headerBytes, isBlank, lengthOf } from './header.js';
 import { readInt64 } from './integers.js';
 import { VarintReader } from './varint.js';
 
@@ -35,13 +35,14 @@ export function baseTimeOf(buffer: Buffer, at = 0): number {
 
 /**
  * Iterates over the records of a data batch and provides the positions of their parts. Admission
- * and consumers both use it, so they accept the same bytes. Allocates nothing per record.
+ * and consumers both use it, so they accept the same bytes. Allocates nothing per record. A blank
+ * has no records.
  *
  * The caller has checked the header and that the batch is complete. The body is not trusted: every
  * step advances by at least five bytes or throws.
  */
 export class RecordWalk {
-  /** Offset of the current record. */
+  /** Offset of the current record. After the last one, and in a blank, the batch's last offset. */
   offset: number;
   /** Time of the current record, in ms since the epoch. */
   time = 0;
@@ -61,7 +62,7 @@ export class RecordWalk {
   private readonly end: number;
   private readonly baseTime: number;
   private readonly count: number;
-  private walked = 0;
+  private walked: number;
   private memory: ArrayBufferLike | undefined;
   private memoryAt = 0;
 
@@ -72,8 +73,9 @@ export class RecordWalk {
   constructor(batch: Buffer) {
     this.end = lengthOf(batch);
     this.count = countOf(batch);
+    this.walked = isBlank(batch) ? this.count : 0;
     this.baseTime = baseTimeOf(batch);
-    this.offset = baseOffsetOf(batch) - 1;
+    this.offset = baseOffsetOf(batch) + this.walked - 1;
     this.varints = new VarintReader(batch, headerBytes + baseTimeBytes, this.end);
   }
 
