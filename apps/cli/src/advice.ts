@@ -13,6 +13,7 @@ export const advice: Readonly<Record<ApiErrorCode, string>> = {
     'Read within the offsets that `commitlog log info` shows. Retention has removed earlier records. To wait for later ones, follow the log. If the log went back, read it again from its start.',
   LOG_NOT_FOUND:
     'Use a log that `commitlog log list` shows, or create this one with `commitlog log create`. `default` always exists.',
+  RECORD_ABORTED: 'Read from `continue_at`. This offset will never have a record.',
   LOG_EXISTS:
     'Use the log as it is, or change it with `commitlog log change`. `commitlog log describe` shows its settings.',
   DELETION_PENDING:

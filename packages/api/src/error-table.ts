@@ -27,6 +27,7 @@ export type ApiErrorCode =
   | 'INVALID_OFFSET'
   | 'INVALID_BATCH'
   | 'OFFSET_OUT_OF_RANGE'
+  | 'RECORD_ABORTED'
   | 'LOG_NOT_FOUND'
   | 'LOG_EXISTS'
   | 'DELETION_PENDING'
@@ -76,6 +77,7 @@ export const errorTable: Readonly<Record<ApiErrorCode, ErrorKind>> = {
     'no',
     'there is no record at this offset; readable offsets are `start` ≤ offset < `end`',
   ),
+  RECORD_ABORTED: kind('NOT_FOUND', 'no', 'the record at `offset` was aborted; the log continues at `continue_at`'),
   LOG_NOT_FOUND: kind('NOT_FOUND', 'no', 'the log does not exist; `log` names it'),
   LOG_EXISTS: kind('ALREADY_EXISTS', 'no', 'there is a log with this name and other settings; `log` names it'),
   DELETION_PENDING: kind(

@@ -189,7 +189,8 @@ export class NodeLogs {
       isPartitioning: () => features.has('partitionedLogs'),
       hasHyphenParts: () => features.has('hyphenParts'),
       hasGrowth: () => features.has('growth'),
-      hasRestores: () => features.has('logRestore'),
+      // Any backup may contain blanks.
+      hasRestores: () => features.has('logRestore') && features.has('blanks'),
       hasDeletionReserves: () => features.has('deletionReserves'),
       isFull() {
         const member = system.opened?.member;

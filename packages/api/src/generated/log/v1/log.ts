@@ -17,7 +17,10 @@ export enum Consistency {
 /** A record and its position in the log. */
 export interface Record {
   value: Uint8Array;
-  /** The first record of a log has offset 0. Only compaction leaves gaps. Ignored in requests. */
+  /**
+   * The first record of a log has offset 0. Only compaction and blanks leave gaps. Ignored in
+   * requests.
+   */
   offset: bigint;
   /** Term of the leader that appended it. Ignored in requests. */
   term: bigint;
@@ -268,7 +271,15 @@ export interface ReadRequest {
    * The client understands `ReadResponse.pause_ms`. Absent: a quota delays a response without
    * notice, for at most 3 seconds.
    */
-  acceptsPauses?: boolean | undefined;
+  acceptsPauses?:
+    | boolean
+    | undefined;
+  /**
+   * The client reads blanks: batches with the offsets of aborted records, and without records.
+   * Absent: with `accepts_gaps`, a blank becomes a gap. Without it, with `fork_source`, or with
+   * `with_stubs` below `history_end`, the read ends at a blank with FAILED_PRECONDITION.
+   */
+  acceptsBlanks?: boolean | undefined;
 }
 
 export interface ReadResponse {
@@ -296,7 +307,10 @@ export interface ReadResponse {
   logId?:
     | string
     | undefined;
-  /** Only for a compacted log. Then there may be gaps before and between the batches. */
+  /**
+   * For a compacted log, and once the read has left out a blank. Then there may be gaps before and
+   * between the batches.
+   */
   compaction?:
     | CompactionView
     | undefined;
@@ -1419,6 +1433,7 @@ function createBaseReadRequest(): ReadRequest {
     withStubs: undefined,
     lineage: undefined,
     acceptsPauses: undefined,
+    acceptsBlanks: undefined,
   };
 }
 
@@ -1485,6 +1500,9 @@ export const ReadRequest: MessageFns<ReadRequest> = {
     }
     if (message.acceptsPauses !== undefined) {
       writer.uint32(208).bool(message.acceptsPauses);
+    }
+    if (message.acceptsBlanks !== undefined) {
+      writer.uint32(216).bool(message.acceptsBlanks);
     }
     return writer;
   },
@@ -1638,6 +1656,14 @@ export const ReadRequest: MessageFns<ReadRequest> = {
             message.acceptsPauses = reader.bool();
             continue;
           }
+          case 27: {
+            if (tag !== 216) {
+              break;
+            }
+
+            message.acceptsBlanks = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1699,6 +1725,7 @@ export const ReadRequest: MessageFns<ReadRequest> = {
     message.withStubs = object.withStubs ?? undefined;
     message.lineage = object.lineage ?? undefined;
     message.acceptsPauses = object.acceptsPauses ?? undefined;
+    message.acceptsBlanks = object.acceptsBlanks ?? undefined;
     return message;
   },
 };
@@ -2464,7 +2491,7 @@ export const LogDefinition = {
     },
     /**
      * Reads the record at an offset. Returns OUT_OF_RANGE, with the readable offsets, if there is
-     * none.
+     * none, and RECORD_ABORTED for an offset in a blank.
      */
     consume: {
       name: "Consume",
@@ -2474,7 +2501,7 @@ export const LogDefinition = {
       responseStream: false,
       options: { _unknownFields: { 407290: [new Uint8Array([7, 99, 111, 110, 115, 117, 109, 101]) as Uint8Array] } },
     },
-    /** Reads all records from an offset, in order, and waits at the end for more. */
+    /** Reads all records from an offset, in order, and waits at the end for more. Skips blanks. */
     consumeStream: {
       name: "ConsumeStream",
       requestType: ConsumeRequest as typeof ConsumeRequest,
