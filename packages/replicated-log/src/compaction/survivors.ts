@@ -4,12 +4,22 @@ import {
   baseOffsetOf,
   compressBatch,
   countOf,
+  isBlank,
   isCompressed,
   isStub,
   isTombstone,
   nextOffsetOf,
 } from '@commitlog/record';
-import { none, plainOf, type RecordPlace, RecordView, RecordWalk, stretchOf, stubOf } from '@commitlog/record/format';
+import {
+  batchWithin,
+  none,
+  plainOf,
+  type RecordPlace,
+  RecordView,
+  RecordWalk,
+  stretchOf,
+  stubOf,
+} from '@commitlog/record/format';
 import type { KeyTable } from './key-table.js';
 import { batchOverheadBytes, emptyTally, type Tally } from './tally.js';
 
@@ -34,7 +44,8 @@ const recordsMax = 2 ** 32;
 /**
  * Decides which records of a log survive a compaction. It sees all data batches in their order, in
  * one or more passes of `scan`. Records are numbered in that order. Then `copy` sees each piece
- * once, in any order.
+ * once, in any order. A blank has no numbers, and survives only as the last batch, which shows
+ * readers the end of the log.
  */
 export class Survivors {
   /** Results of the scan. Stubs do not count as records. */
@@ -72,6 +83,10 @@ export class Survivors {
   /** Finds the records that those of a batch replace. */
   scan(batch: Buffer, keys: KeyTable): void {
     const isFirstPass = this.#passes === 0;
+    if (isBlank(batch)) {
+      if (isFirstPass) this.#countBlank(batch);
+      return;
+    }
     if (isFirstPass) this.#count(batch);
     const plain = plainOf(batch);
     const walk = new RecordWalk(plain);
@@ -99,6 +114,7 @@ export class Survivors {
    * to the end before the next call.
    */
   copy(batch: Buffer): Iterable<Buffer> {
+    if (isBlank(batch)) return this.#isLast(batch) ? [batchWithin(batch, this.#rules.firstOffset)] : [];
     const first = this.#ordinal;
     this.#ordinal += countOf(batch);
     const isPinned = this.#hasPin(batch);
@@ -145,6 +161,20 @@ export class Survivors {
       this.#firstYoung = this.#ordinal;
       this.youngOffset = baseOffsetOf(batch);
     }
+  }
+
+  #countBlank(blank: Buffer): void {
+    const tally = this.#tallies.at(-1)!;
+    tally.plainBytes += blank.length;
+    if (this.#isLast(blank)) tally.survivorBytes += blank.length;
+    else {
+      tally.replacedBytes += blank.length;
+      this.isWorthCopying = true;
+    }
+  }
+
+  #isLast(batch: Buffer): boolean {
+    return nextOffsetOf(batch) === this.#rules.endOffset;
   }
 
   #noteEmpty(plain: Buffer, walk: RecordWalk, ordinal: number): void {

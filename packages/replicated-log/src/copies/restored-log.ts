@@ -5,8 +5,10 @@ import {
   appendTimeOf,
   baseOffsetOf,
   batchBytesMaxLargest,
+  blankOf,
   compressBatch,
   encodeBatch,
+  isBlank,
   isCompressed,
   KeptWriter,
   keepableBatches,
@@ -284,6 +286,7 @@ class FirstMember {
 }
 
 function withoutProducer(source: Buffer): Buffer {
+  if (isBlank(source)) return blankOf(source);
   const plain = encodeBatch([...records(source)], { batchBytesMax: batchBytesMaxLargest });
   // Otherwise the log would grow, and retention by size would remove records.
   return isCompressed(source) ? compressBatch(plain) : plain;

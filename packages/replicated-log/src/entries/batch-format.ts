@@ -60,6 +60,7 @@ export class BatchFormat implements EntryFormat {
   readonly #limits: BatchLimits;
   readonly #proposable: AdmitOptions;
   readonly #ofRequests: AdmitOptions;
+  readonly #ofRestores: AdmitOptions;
   readonly #with: BatchFormatComponents;
   readonly #admitted: WeakSet<Buffer> = new WeakSet();
   /** The append times of restored batches. */
@@ -74,6 +75,7 @@ export class BatchFormat implements EntryFormat {
     this.#limits = limits;
     this.#proposable = { ...limits, types: proposed };
     this.#ofRequests = { ...limits, types: requestTypes };
+    this.#ofRestores = { ...limits, allowsBlank: true };
     this.#with = components;
   }
 
@@ -96,7 +98,8 @@ export class BatchFormat implements EntryFormat {
   admitData(batch: Buffer, isRequest = false): void {
     if (this.#admitted.has(batch))
       throw new BatchError('stamped', 'this batch is being appended already: encode it again');
-    admitBatch(batch, isRequest ? this.#ofRequests : this.#limits);
+    if (this.#keptTimes?.has(batch)) admitBatch(batch, this.#ofRestores);
+    else admitBatch(batch, isRequest ? this.#ofRequests : this.#limits);
     this.#admitted.add(batch);
   }
 
@@ -118,7 +121,10 @@ export class BatchFormat implements EntryFormat {
     this.#admitted.delete(batch);
   }
 
-  /** A batch that is about to be proposed gets this append time instead of the clock's. */
+  /**
+   * Marks a batch that is about to be proposed as restored. It gets this append time instead of the
+   * clock's, and may be a blank.
+   */
   keepTime(batch: Buffer, appendTime: number): void {
     this.#keptTimes ??= new WeakMap();
     this.#keptTimes.set(batch, appendTime);

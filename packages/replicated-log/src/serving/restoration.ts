@@ -57,6 +57,7 @@ interface RestoredBatch {
 
 /** Append times never decrease, so a time in the future would pass to later records. */
 export const restoredAheadMsMax = 86_400_000;
+const restorable = { batchBytesMax: batchBytesMaxLargest, allowsBlank: true };
 const noStamp = { index: 0, term: 0, baseOffset: 0, appendTime: 0 } as const;
 
 /**
@@ -161,7 +162,7 @@ export class Restoration {
     const { start } = state;
     const writer = new KeptWriter({ run: start.index, firstOrdinal: state.pendingParts.length });
     const entries = missing.map(({ batch, baseOffset, appendTime }) => {
-      admitBatch(batch, { batchBytesMax: batchBytesMaxLargest });
+      admitBatch(batch, restorable);
       // Terms never decrease along a log, and those of the former group mean nothing here.
       stampBatch(batch, { index: start.index, term: start.term, baseOffset, appendTime });
       return writer.add(batch);
@@ -217,7 +218,7 @@ function fitting(whole: RestoredBatch, expected: number): readonly RestoredBatch
 }
 
 function partOf(whole: RestoredBatch, baseOffset: number, nextOffset: number): RestoredBatch {
-  admitBatch(whole.batch, { batchBytesMax: batchBytesMaxLargest });
+  admitBatch(whole.batch, restorable);
   const batch = batchWithin(whole.batch, baseOffset - whole.baseOffset, nextOffset - whole.baseOffset);
   stampBatch(batch, noStamp);
   return { ...whole, batch, baseOffset, nextOffset };

@@ -1,4 +1,4 @@
-import { compressBatch, encodeBatch, isTombstone, records, stampBatch } from '@commitlog/record';
+import { blankOf, compressBatch, encodeBatch, isTombstone, records, stampBatch } from '@commitlog/record';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { hashOf, KeyTable, shardCount } from '../../src/compaction/key-table.js';
@@ -74,6 +74,17 @@ test('keeps what a simple model keeps, with any amount of memory', () => {
       expect(bytes).toBeGreaterThanOrEqual(Buffer.concat(kept).length);
     }),
   );
+});
+
+test('keeps only a last blank, and lets the tombstone before it expire', () => {
+  const batches = batchesOf([['a=0'], ['a=1', 'b'], ['a=2', 'a=3'], ['a=4', 'a=5']]).map((batch, at) =>
+    at === 1 ? batch : blankOf(batch),
+  );
+  const rules = { firstOffset: 0, endOffset: 7, youngAfterMs: 9, expiredBefore: 7, markedBefore: 7 };
+  const { survivors, kept } = compacted(batches, { ...rules, pins: new Set() }, 1000);
+  expect(recordsOf(kept)).toMatchObject([{ offset: 1, value: '1' }]);
+  expect(kept.slice(1)).toEqual([batches[3]]);
+  expect(survivors).toMatchObject({ recordsBefore: 2, recordsAfter: 1, purgedOffset: 3 });
 });
 
 test('refuses a pass with other records than the first one', () => {
