@@ -12,7 +12,7 @@ import {
 } from './event-stream.js';
 import type { LiveRead, LiveReads } from './live-reads.js';
 import type { Throttle } from './settings.js';
-import type { Caller, Page, StreamStore } from './stream-store.js';
+import { type Caller, firstOffsetOf, type Page, type StreamStore } from './stream-store.js';
 import type { TailPage, TailReader, Tails } from './tails.js';
 
 export interface EventReaderSettings {
@@ -153,7 +153,7 @@ export class EventReader implements TailReader, LiveRead {
         page ??= await store.read(name, { from: this.#position, bytesMax, after }, caller);
         if (page.next === this.#position) this.#lineage = page.lineage;
         // The stream was created again, or trimmed.
-        if (page.id !== id || page.next - page.values.length !== this.#position) return this.end();
+        if (page.id !== id || firstOffsetOf(page) !== this.#position) return this.end();
         const events = pageEvents(page, this.#cursor(), this.#isAfterReturn);
         if (events !== undefined) this.#send(events, page);
         if (page.isAtEnd && !this.#mustWait) this.#wait(page);
@@ -175,10 +175,10 @@ export class EventReader implements TailReader, LiveRead {
     this.#leaveTail = this.#with.tails.join({ name, id, from: next, lineage, caller, isPrivate }, this);
   }
 
-  #send({ bytes, next, lineage, isAfterReturn }: PageEvents, { values, isAtEnd, isClosed }: Page): void {
+  #send({ bytes, next, lineage, isAfterReturn }: PageEvents, { isAtEnd, isClosed }: Page): void {
     if (!this.#mayContinue()) return;
     // The client knows already.
-    if (values.length === 0 && this.#isUpToDate && !isClosed) return;
+    if (next === this.#position && this.#isUpToDate && !isClosed) return;
     this.#write(bytes);
     this.#with.throttle?.charge(bytes.length);
     this.#pause = this.#with.throttle?.pass(0);

@@ -123,7 +123,8 @@ function withWholeCharacters(page: Page): Page | undefined {
     const heldBytes = values.reduce((sum, { length }) => sum + length, 0);
     return values.length > 1 && heldBytes > heldBytesMax ? page : undefined;
   }
-  return { ...page, values: values.slice(0, count), next: next - (values.length - count), isAtEnd: false };
+  const heldOffset = page.sparse?.offsets[count] ?? next - (values.length - count);
+  return { ...page, values: values.slice(0, count), next: heldOffset, isAtEnd: false };
 }
 
 /**

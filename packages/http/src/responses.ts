@@ -5,7 +5,14 @@ import { isMedia, isPlain } from './content-type.js';
 import { HttpError } from './http-error.js';
 import { jsonArray } from './json-values.js';
 import { formatEventId, formatOffset } from './offset.js';
-import type { Append, AppendResult, Page, StreamSettings, StreamState } from './stream-store.js';
+import {
+  type Append,
+  type AppendResult,
+  firstOffsetOf,
+  type Page,
+  type StreamSettings,
+  type StreamState,
+} from './stream-store.js';
 
 export type Headers = Record<string, string>;
 
@@ -45,7 +52,7 @@ export function pageResponse(page: Page, from: number | 'end', isPublic: boolean
     const end = page.isClosed ? ':c' : page.isAtEnd ? '' : ':more';
     // After a trim, a read from the start begins later than `from`. After a recovery, other
     // records may have these offsets.
-    headers.etag = `"${page.id}:${page.next - page.values.length}:${page.next}:${crc32(body)}${end}"`;
+    headers.etag = `"${page.id}:${firstOffsetOf(page)}:${page.next}:${crc32(body)}${end}"`;
     // Caches must ask each time: the permission may have ended, or another stream has the name.
     headers['cache-control'] = `${isPublic && page.isPrivate !== true ? 'public' : 'private'}, no-cache`;
     headers.vary = 'Origin, Authorization, Sec-Fetch-Dest';

@@ -25,7 +25,14 @@ import {
 } from './requests.js';
 import { appendResponse, pageResponse, type Response, stateHeaders } from './responses.js';
 import type { GatewayComponents, GatewaySettings, Throttle } from './settings.js';
-import type { Append, AppendResult, Page, Partitions, StreamStore } from './stream-store.js';
+import {
+  type Append,
+  type AppendResult,
+  firstOffsetOf,
+  type Page,
+  type Partitions,
+  type StreamStore,
+} from './stream-store.js';
 import { Tails } from './tails.js';
 
 /** A request with the client that sent it. */
@@ -330,7 +337,7 @@ export class StreamRoutes {
     caller.signal.throwIfAborted();
     if (!isText(page.contentType)) reply.header('stream-sse-data-encoding', 'base64');
     beginEvents(reply, () => this.#isStopped);
-    const from = page.next - page.values.length;
+    const from = firstOffsetOf(page);
     const components = {
       store: this.#store,
       tails: this.#tails,
@@ -390,7 +397,7 @@ function createdAgain(name: string): HttpError {
 }
 
 /** For offset 0, a store begins with its first record. @throws HttpError 410 if that is later */
-function requireNoGap({ from, isFromStart }: ReadRequest, { next, values }: Page): void {
-  if (from !== 0 || isFromStart || next === values.length) return;
+function requireNoGap({ from, isFromStart }: ReadRequest, page: Page): void {
+  if (from !== 0 || isFromStart || firstOffsetOf(page) === 0) return;
   throw new HttpError(410, 'the records at this offset were removed: read from offset=-1 for those that are left');
 }

@@ -181,7 +181,7 @@ export type AppendResult =
 export interface Read {
   /** The first record, or `end`: no record, only the current state. */
   readonly from: number | 'end';
-  /** Return no more than this, but at least one record. */
+  /** Return no more than this, but at least one record, or some offsets without records. */
   readonly bytesMax: number;
   /**
    * Present for a reader that keeps the `lineage` of its pages, with the values of its last one.
@@ -201,8 +201,10 @@ export interface Page extends StreamSettings {
   readonly id: string;
   /** The values. The gateway does not change them, and the store does not reuse their memory. */
   readonly values: readonly Uint8Array[];
-  /** The offset after the last value. */
+  /** The offset after the last value, or after the offsets without records that follow it. */
   readonly next: number;
+  /** Only if some offsets of the page have no record: its first offset, and that of each value. */
+  readonly sparse?: { readonly from: number; readonly offsets: readonly number[] } | undefined;
   /** Stands for the records before `next`. A store that never loses records needs none. */
   readonly lineage?: string | undefined;
   /** No record follows at present. */
@@ -214,4 +216,9 @@ export interface Page extends StreamSettings {
    * must not keep the page, and each subject follows the stream by itself. Default: false.
    */
   readonly isPrivate?: boolean;
+}
+
+/** The offset at which a page begins. */
+export function firstOffsetOf({ values, next, sparse }: Pick<Page, 'values' | 'next' | 'sparse'>): number {
+  return sparse?.from ?? next - values.length;
 }

@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '@commitlog/runtime';
 import { type PageEvents, pageEvents } from './event-stream.js';
-import type { Caller, Page, StreamStore } from './stream-store.js';
+import { type Caller, firstOffsetOf, type Page, type StreamStore } from './stream-store.js';
 
 /** New records at the end of a stream, for all of its live readers. */
 export class TailPage {
@@ -137,7 +137,7 @@ class Tail {
         // The stream may have been deleted and created again since the reader has seen its end.
         if (page.id !== id) return;
         // For offset 0, a store begins with the first record that is left.
-        const tailPage = new TailPage(page.next - page.values.length, page, cursor);
+        const tailPage = new TailPage(firstOffsetOf(page), page, cursor);
         this.position = page.next;
         for (const reader of this.#readers) reader.onPage(tailPage);
         if (page.isClosed) return;

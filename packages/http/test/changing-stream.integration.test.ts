@@ -98,3 +98,15 @@ it.each(['sse', 'long-poll'])('asks the store for each subject that follows a pr
     await vi.waitFor(() => expect(follow.mock.lastCall?.[2].subject).toBe(subject), 5000);
   }
 });
+
+it('moves a live reader past offsets without records', async () => {
+  const { store, get } = await open();
+  const page = { id: '', contentType: 'text/plain', isAtEnd: true, isClosed: false };
+  vi.spyOn(store, 'follow').mockImplementation(async function* (_, { after }) {
+    const id = after!.id!;
+    yield { ...page, id, values: [], next: 2, sparse: { from: 0, offsets: [] } };
+    yield { ...page, id, values: [Buffer.from('a')], next: 5, sparse: { from: 2, offsets: [3] }, isClosed: true };
+  });
+  const events = await (await get('offset=now&live=sse')).text();
+  expect(events.match(/^data:a$|(?<="streamNextOffset":"0{15})\d/gm)).toEqual(['0', '2', 'data:a', '5']);
+});

@@ -10,3 +10,9 @@ it.each([
   expect(events).toMatchObject({ next, lineage });
   expect(events.bytes.includes('of-fork')).toBe(lineage !== undefined);
 });
+
+it('continues at a record that it has held back, also before offsets without records', () => {
+  const page = { id: 'id', contentType: 'text/plain', next: 9, isAtEnd: true, isClosed: false };
+  const values = [Buffer.from('a'), Buffer.from('é').subarray(0, 1)];
+  expect(pageEvents({ ...page, values, sparse: { from: 0, offsets: [1, 4] } }, 0, false)).toMatchObject({ next: 4 });
+});

@@ -10,10 +10,11 @@ import {
 } from '@commitlog/api';
 import { type Slice, withAddress } from '@commitlog/broker';
 import { batchOf, type RecordSession, type Throttle, type Traffic } from '@commitlog/broker/internal';
-import { type RecordView, recordsFrom } from '@commitlog/record';
+import { isBlank, nextOffsetOf, type RecordView, recordsFrom } from '@commitlog/record';
 import { bufferOf, type Clock } from '@commitlog/runtime';
 import type { AppendObserver } from '../observability/request-metrics.js';
 import { checkedElsewhere } from '../security/grants.js';
+import { acceptedSlices } from './blanks.js';
 import { callOf, type Listener } from './listener.js';
 import {
   answerAppend,
@@ -50,7 +51,7 @@ export interface LogHandlersComponents extends Pick<Listener, 'addressOf' | 'fea
 /** Maximum number of unanswered appends on one stream. */
 const inFlightMax = 1024;
 
-/** The clients of `Consume` and `ConsumeStream` know neither forks nor gaps. */
+/** The clients of `Consume` and `ConsumeStream` know neither forks nor compaction. */
 const byOffset = { scope: 'stored', acceptsGaps: false } as const;
 
 /** gRPC status of the older service for an offset outside the log. */
@@ -114,6 +115,7 @@ export class LogHandlers implements Handlers<typeof logV1.LogDefinition> {
     try {
       let last: Slice | undefined;
       for await (last of session.read(call, { from: { offset }, maxBytes: 1, ...byOffset })) {
+        if (last.bytes.length > 0 && isBlank(last.bytes)) throw recordAborted(offset, nextOffsetOf(last.bytes));
         for (const record of recordsFrom(last.bytes, offset)) {
           await this.#with.throttleOf?.('grpcRead', context).pass(record.value.length);
           return this.#responseOf(record);
@@ -197,7 +199,8 @@ export class LogHandlers implements Handlers<typeof logV1.LogDefinition> {
     };
     const failover = isRepeated ? 'client' : 'none';
     const options = { ...readOptionsOf(request, context, features, throttle), failover } as const;
-    for await (const slice of sessionOf(context).read(callOf(request.log, request.logId), options)) {
+    const slices = sessionOf(context).read(callOf(request.log, request.logId), options);
+    for await (const slice of acceptedSlices(request, slices)) {
       if (slice.bytes.length > 0) await throttle?.passRead(slice.bytes.length, context.signal, announce);
       await responses.write(readResponseOf(slice));
     }
@@ -243,6 +246,11 @@ export class LogHandlers implements Handlers<typeof logV1.LogDefinition> {
   #responseOf({ value, offset, term }: RecordView): logV1.ConsumeResponse {
     return { record: { value, offset: BigInt(offset), term: this.#with.legacyClients ? 0n : BigInt(term), type: 0 } };
   }
+}
+
+function recordAborted(offset: number, continueAt: number): ApiError {
+  const message = `the record at offset ${offset} was aborted: continue at offset ${continueAt}`;
+  return new ApiError('RECORD_ABORTED', message, { metadata: { offset, continue_at: continueAt } });
 }
 
 /** @throws ApiError `INVALID_REQUEST` */

@@ -13,6 +13,7 @@ import type { Broker } from '@commitlog/broker';
 import type { Followers } from '@commitlog/cluster/internal';
 import { type Clock, untilAborted } from '@commitlog/runtime';
 import type { AppendObserver } from '../observability/request-metrics.js';
+import { acceptedSlices } from './blanks.js';
 import { Answers, handleBundle } from './bundles.js';
 import { concurrently } from './concurrently.js';
 import { callOf, type Listener, serversOf } from './listener.js';
@@ -185,7 +186,8 @@ export class ManyLogsService implements Handlers<typeof manyLogsV1.ManyLogsDefin
         const shareBytes = Math.floor(preparedBytesMax / reads.size);
         const shared = { ...request, responseBytesMax: Math.min(responseBytesMax || shareBytes, shareBytes) };
         const options = { ...readOptionsOf(shared, context, features, throttle), failover: 'client' } as const;
-        for await (const slice of session.read(callOf(request.log, request.logId), options)) {
+        const slices = session.read(callOf(request.log, request.logId), options);
+        for await (const slice of acceptedSlices(request, slices)) {
           await read.accepted();
           const paused = slice.bytes.length > 0 && throttle.passRead(slice.bytes.length, read.signal, announce);
           if (paused) await paused;

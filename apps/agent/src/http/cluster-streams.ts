@@ -212,11 +212,19 @@ async function pagesOf(
 ): Promise<(values: Values, bounds: Omit<LogBounds, 'startOffset'>) => Page> {
   requireReadable(log);
   const settings = { ...settingsOf(log, clusterId), ...((await streams.hasDeadLetters(log)) && { isPrivate: true }) };
-  return ({ values, next, lineage }, { endOffset, isClosed }) => {
+  return ({ values, next, sparse, lineage }, { endOffset, isClosed }) => {
     // Records that were appended since the end was confirmed may follow it.
     const isAtEnd = next >= endOffset;
     // An older node would take an event id with a lineage for that of another stream.
     const shown = features.has('eventLineages') ? lineage : undefined;
-    return { values, next, lineage: shown, isAtEnd, isClosed: isAtEnd && isClosed, ...settings };
+    return {
+      values,
+      next,
+      lineage: shown,
+      isAtEnd,
+      isClosed: isAtEnd && isClosed,
+      ...(sparse && { sparse }),
+      ...settings,
+    };
   };
 }

@@ -94,7 +94,7 @@ async function divergence(
   const slice =
     offset < end ? await readPage(session, entry, { from: offset, bytesMax: 1 }, { linearizable: true }) : undefined;
   // A read from offset 0 begins at the first record that is left.
-  if (slice !== undefined && slice.next - slice.values.length !== offset) {
+  if (slice !== undefined && (slice.sparse?.from ?? slice.next - slice.values.length) !== offset) {
     const message = `the record at offset ${offset} of "${source.name}" was removed: fork at a later offset`;
     throw new StreamError('trimmed', message);
   }

@@ -1,19 +1,14 @@
 import type { CatalogEntry, CatalogLog, ReadOptions, Session } from '@commitlog/broker';
-import { StreamError } from '@commitlog/http';
-import { recordsFrom } from '@commitlog/record';
+import { type Page, StreamError } from '@commitlog/http';
+import { baseOffsetOf, batchBytesMaxLargest, batches, isBlank, nextOffsetOf, recordsFrom } from '@commitlog/record';
 
 /** The values of records that follow each other. */
-export interface Values {
-  readonly values: readonly Uint8Array[];
-  /** The offset after the last value. */
-  readonly next: number;
-  readonly lineage?: string | undefined;
-}
+export type Values = Pick<Page, 'values' | 'next' | 'sparse' | 'lineage'>;
 
 export interface PageRequest {
   /** 0: the first record that the log still has. */
   readonly from: number;
-  /** Return no more than this, but at least one record. */
+  /** Return no more than this, but at least one record or blank. */
   readonly bytesMax: number;
   /** That of the page that has ended at `from`. */
   readonly lineage?: string | undefined;
@@ -66,7 +61,7 @@ export async function lineageAt(
   return undefined;
 }
 
-/** Waits for records. Each page has at least one value, or says that the log is closed. */
+/** Waits for records. Each page has at least one offset, or says that the log is closed. */
 export async function* followPages(
   session: Pick<Session, 'read'>,
   entry: CatalogEntry,
@@ -80,9 +75,9 @@ export async function* followPages(
     while (bytes.length > 0 && next < nextOffset) {
       const page = new PageValues(next, bytesMax);
       page.add(bytes);
-      if (page.values.length === 0) break;
+      if (page.next === next) break;
       next = page.next;
-      yield { values: page.values, next, lineage, endOffset, isClosed };
+      yield { values: page.values, next, sparse: page.sparse, lineage, endOffset, isClosed };
     }
     if (isClosed) return;
   }
@@ -95,6 +90,7 @@ function positionOf(from: number, lineage: string | undefined): ReadOptions['fro
 class PageValues implements Values {
   readonly values: Uint8Array[] = [];
   next: number;
+  sparse: { readonly from: number; readonly offsets: number[] } | undefined;
   lineage: string | undefined;
   #leftBytes: number;
 
@@ -105,14 +101,34 @@ class PageValues implements Values {
 
   /** Adds the records of some batches, from `next` on. @returns whether there is space for more */
   add(bytes: Buffer): boolean {
-    for (const { value, offset } of recordsFrom(bytes, this.next)) {
+    for (const batch of batches(bytes, { isChecked: true, batchBytesMax: batchBytesMaxLargest })) {
+      if (nextOffsetOf(batch) <= this.next) continue;
+      if (isBlank(batch)) this.#pass(batch);
+      else this.#addRecords(batch);
+      if (this.#leftBytes <= 0) return false;
+    }
+    return true;
+  }
+
+  #addRecords(batch: Buffer): void {
+    for (const { value, offset } of recordsFrom(batch, this.next)) {
       // An empty value counts as 1, so that their number has a limit.
       this.#leftBytes -= Math.max(value.length, 1);
       if (this.values.length > 0 && this.#leftBytes < 0) break;
       // A view would keep a whole decompressed batch in memory.
-      this.values.push(value.buffer === bytes.buffer ? value : Buffer.from(value));
+      this.values.push(value.buffer === batch.buffer ? value : Buffer.from(value));
+      this.sparse?.offsets.push(offset);
       this.next = offset + 1;
     }
-    return this.#leftBytes > 0;
+  }
+
+  #pass(blank: Buffer): void {
+    if (this.sparse === undefined) {
+      // A read from offset 0 begins later in a trimmed log.
+      const from = Math.max(this.next, baseOffsetOf(blank)) - this.values.length;
+      this.sparse = { from, offsets: this.values.map((_, at) => from + at) };
+    }
+    this.#leftBytes -= blank.length;
+    this.next = nextOffsetOf(blank);
   }
 }

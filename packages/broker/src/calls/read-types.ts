@@ -43,7 +43,10 @@ export interface ReadOptions {
 
 /** Batches that follow each other. Without batches, it tells where the read is, or of a trim. */
 export interface Slice {
-  /** Whole batches, owned by the caller. The first may begin before the requested offset. */
+  /**
+   * Whole batches, owned by the caller. The first may begin before the requested offset. Any may be
+   * a blank, so continue at `nextOffset`, and not after the last record.
+   */
   readonly bytes: Buffer;
   /** Offset after the last record. */
   readonly nextOffset: number;

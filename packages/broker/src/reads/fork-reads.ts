@@ -6,11 +6,13 @@ import {
   batchBytesMaxLargest,
   batches,
   encodeBatch,
+  isBlank,
   nextOffsetOf,
   readHeader,
   records,
   stampBatch,
 } from '@commitlog/record';
+import { batchWithin } from '@commitlog/record/format';
 import type { ReadFrom } from '@commitlog/replicated-log';
 import type { Call } from '../calls/call.js';
 import type { ReadOptions, Slice } from '../calls/read-types.js';
@@ -162,8 +164,8 @@ function before(end: number, bytes: Buffer): Buffer {
   for (const batch of batches(bytes, limits)) {
     const header = readHeader(batch);
     if (header.baseOffset >= end) break;
-    if (nextOffsetOf(batch) <= end) {
-      kept.push(batch);
+    if (nextOffsetOf(batch) <= end || isBlank(batch)) {
+      kept.push(batchWithin(batch, header.baseOffset, end));
       continue;
     }
     const part = encodeBatch([...records(batch)].slice(0, end - header.baseOffset), limits);

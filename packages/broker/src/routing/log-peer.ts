@@ -68,6 +68,7 @@ export class LogPeer {
       acceptsLz4: !decompresses,
       forkSource: hasForksOnly,
       acceptsGaps: options.acceptsGaps,
+      acceptsBlanks: true,
       withStubs: options.withStubs,
       lineage: typeof from === 'object' && 'offset' in from ? from.lineage : undefined,
     };

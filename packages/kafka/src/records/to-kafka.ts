@@ -7,6 +7,7 @@ import {
   batches,
   countOf,
   hasRequest,
+  isBlank,
   nextOffsetOf,
   plainLengthOf,
 } from '@commitlog/record';
@@ -45,7 +46,7 @@ export interface KafkaBatches {
 /**
  * Converts batches of a log into uncompressed batches of Kafka, in new memory. Omits control
  * batches, producers and HTTP requests. Every leader epoch is −1. Records without a time get the
- * append time.
+ * append time. A blank becomes a gap marker at its last offset.
  *
  * @param bytes consecutive stamped batches, whose checksums the caller has checked
  * @throws BatchError if their structure is invalid
@@ -57,7 +58,7 @@ export function toKafkaBatches(bytes: Buffer, options: ToKafkaOptions = {}): Kaf
   for (const batch of batches(bytes, { isChecked: true, batchBytesMax: batchBytesMaxLargest })) {
     if (countOf(batch) === 0 || nextOffsetOf(batch) <= firstOffset) continue;
     if (records.length > 0 && byteLength + plainLengthOf(batch) + growthMaxOf(batch) > bytesMax) break;
-    const kafka = convert(plainOf(batch), usesLogAppendTime);
+    const kafka = isBlank(batch) ? gapMarkerAt(nextOffsetOf(batch) - 1) : convert(plainOf(batch), usesLogAppendTime);
     records.push(kafka);
     byteLength += kafka.length;
     nextOffset = nextOffsetOf(batch);
@@ -90,6 +91,7 @@ export function gapMarkerAt(offset: number): Buffer {
  * gets the append time, the time deltas of its batch may grow from one byte to eight.
  */
 function growthMaxOf(batch: Buffer): number {
+  if (isBlank(batch)) return commitRecord.length;
   return countOf(batch) * (2 + varintBytes(countOf(batch)) + 7);
 }
 
