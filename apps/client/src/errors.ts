@@ -21,6 +21,8 @@ export type CommitlogErrorCode =
   | 'OFFSET_OUT_OF_RANGE'
   /** Compaction has removed the record at `offset`: its key has a newer one, or was deleted. */
   | 'RECORD_COMPACTED'
+  /** The record at `offset` was aborted, so the offset stays without a record. */
+  | 'RECORD_ABORTED'
   /** The leader of a log could not compact it. The message says why. */
   | 'COMPACTION_FAILED'
   | 'LOG_NOT_FOUND'

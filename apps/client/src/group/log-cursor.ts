@@ -36,7 +36,11 @@ export class LogCursor {
   }
 
   addGap(gap: Gap): void {
-    this.#gaps.push(gap);
+    const last = this.#gaps.at(-1);
+    // Blanks take none of the read budget, so any number of them may arrive while a handler runs.
+    const continuesLast = gap.isCompacted && last?.isCompacted && last.nextOffset === gap.firstOffset;
+    if (continuesLast) this.#gaps[this.#gaps.length - 1] = { ...last, nextOffset: gap.nextOffset };
+    else this.#gaps.push(gap);
   }
 
   /** Whether the cursor will count records as skipped on its way to this offset. */

@@ -39,7 +39,7 @@ export class ReadBudget {
 export interface Gap {
   readonly firstOffset: number;
   readonly nextOffset: number;
-  /** Compaction has removed them, so they do not count as skipped. */
+  /** Compaction has removed them, or they were aborted, so they do not count as skipped. */
   readonly isCompacted?: boolean;
 }
 

@@ -1,4 +1,5 @@
 import { isLogName, logNameProblem } from '@commitlog/api/client';
+import { hasErrorCode } from '@commitlog/runtime';
 import { recordsOf } from '../append/batch-records.js';
 import type { Appender } from '../append/handover.js';
 import { LogProducer } from '../append/log-producer.js';
@@ -226,6 +227,7 @@ export class LogHandle<T> implements Commitlog<T> {
         logId,
         isForkSource,
         withStubs: options.withStubs === true,
+        withBlanks: options.withBlanks === true,
         deadlineMs,
         from,
         follow,
@@ -253,15 +255,21 @@ export class LogHandle<T> implements Commitlog<T> {
       from: { offset },
       limit: 1,
       consistency: 'committed',
+      withBlanks: true,
       forkSource,
       logId,
       ...(signal && { signal }),
     } as const;
     const reading = this.#read(options);
     try {
-      for await (const record of reading) if (record.offset === offset) return record;
+      for await (const { firstOffset, records } of reading.batches()) {
+        if (firstOffset > offset) break;
+        if (records.length > 0) return records[0]!;
+        throw new CommitlogError('RECORD_ABORTED', `the record at offset ${offset} was aborted`, { offset });
+      }
     } catch (error) {
       if (namesPartitions(error)) return await (await this.#findPartitions()).get(at, given);
+      if (hasErrorCode(error, 'RECORD_ABORTED')) throw error;
       // The read has continued at a later record, which the codec need not know.
       if (reading.nextOffset === undefined || reading.nextOffset <= offset) throw error;
     }

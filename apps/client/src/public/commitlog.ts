@@ -112,7 +112,7 @@ export interface Commitlog<T = Uint8Array> {
    * have an acknowledged record yet waits for it.
    *
    * @throws CommitlogError `OFFSET_OUT_OF_RANGE`, with the bounds, if there is no such record;
-   * `RECORD_COMPACTED` if compaction has removed it
+   * `RECORD_COMPACTED` if compaction has removed it; `RECORD_ABORTED` if it was aborted
    */
   get(at: number | (Position & Partial<InPartition>), options?: GetOptions): Promise<LogRecord<T>>;
 

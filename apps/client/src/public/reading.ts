@@ -71,6 +71,12 @@ export interface ReadOptions {
    * @internal
    */
   readonly withStubs?: boolean;
+  /**
+   * `batches` also returns each blank, as a batch with offsets and without records.
+   *
+   * @internal
+   */
+  readonly withBlanks?: boolean;
   /** Cancels the read with `ABORTED`. */
   readonly signal?: AbortSignal;
 }

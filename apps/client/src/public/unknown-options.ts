@@ -27,7 +27,7 @@ interface OptionsOf {
   readonly producer: ProducerSettings;
   readonly 'producer.append': RecordOptions;
   readonly 'producer.write': RecordOptions;
-  readonly read: Omit<ReadOptions, 'withStubs'> & PartitionedReadOptions;
+  readonly read: Omit<ReadOptions, 'withStubs' | 'withBlanks'> & PartitionedReadOptions;
   readonly get: GetOptions;
   readonly lookup: LookupOptions<unknown>;
   readonly consumer: ConsumerSettings<unknown>;
@@ -190,8 +190,8 @@ export class UnknownOptions {
     if (typeof options !== 'object' || options === null || isRecordFor(call, options)) return;
     for (const name in options) {
       const value = (options as Record<string, unknown>)[name];
-      // `withStubs` is internal, so the warning does not offer it.
-      if (value === undefined || name === 'withStubs') continue;
+      // These are internal, so the warning does not offer them.
+      if (value === undefined || name === 'withStubs' || name === 'withBlanks') continue;
       if (!Object.hasOwn(known[call], name)) this.#reportUnknown(call, name.slice(0, 64));
       else if (hasNestedOptions(name)) this.check(name, value);
       else if (hasDurations(call)) this.#checkDuration(call, name, options as Record<string, unknown>);

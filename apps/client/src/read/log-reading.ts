@@ -9,6 +9,8 @@ import { BatchStream, type BatchStreamInit, type ReadComponents, type StoredBatc
 
 export interface LogReadingInit<T> extends Omit<BatchStreamInit, 'signal'> {
   readonly codec: Codec<T>;
+  /** Whether `batches` also returns blanks. Default: false. */
+  readonly withBlanks?: boolean;
   /** The caller's signal. */
   readonly signal: AbortSignal | undefined;
 }
@@ -108,6 +110,11 @@ export class LogReading<T> implements Reading<T> {
   async *#decoded(): AsyncGenerator<RecordBatch<T>, void, undefined> {
     const { codec } = this.#init;
     for await (const batch of this.#take()) {
+      if (batch.bytes.length === 0) {
+        const { bytes: _, ...blank } = batch;
+        yield { records: [], ...blank };
+        continue;
+      }
       const decoded: LogRecord<T>[] = [];
       let failure: CommitlogError | undefined;
       for (const view of wantedOf(batch)) {
@@ -160,8 +167,8 @@ export class LogReading<T> implements Reading<T> {
         // The offset of the stream is after this batch already.
         if (batch.bytes.length > 0) this.#nextOffset ??= batch.firstOffset;
         if (this.#ending !== undefined) break;
-        if (batch.bytes.length > 0) yield batch;
-        else this.#passed(batch.nextOffset);
+        if (batch.bytes.length === 0) this.#passed(batch.nextOffset);
+        if (batch.bytes.length > 0 || (this.#init.withBlanks && batch.nextOffset > batch.firstOffset)) yield batch;
       }
     } finally {
       this.#over();

@@ -6,6 +6,7 @@ import {
   batchBytesMaxDefault,
   batches,
   type CompactionView,
+  isBlank,
   nextOffsetOf,
   termOf,
 } from '@commitlog/record';
@@ -72,6 +73,8 @@ export interface StoredBatch extends BatchPlace {
   readonly nextOffset: number;
 }
 
+const noBytes = Buffer.alloc(0);
+
 /** Size of a response: large enough to make the cost per message small, and quick to process. */
 const responseBytes = 256 * 1024;
 
@@ -90,6 +93,7 @@ const moving = new ApiError('CANCELLED', 'the read moves to another server');
 /**
  * The batches of one read. Opens a new stream where the previous one broke. For a response without
  * records, it returns a batch without bytes at the read's position, which may be after a gap.
+ * For a blank, it returns a batch without bytes that has the blank's offsets.
  */
 export class BatchStream {
   /** The end of the log by the servers' responses: one above the newest committed offset. */
@@ -231,6 +235,7 @@ export class BatchStream {
       ...(follow && { stallTimeoutMs: this.#stallTimeoutMs }),
       acceptsLz4: true,
       acceptsGaps: true,
+      acceptsBlanks: true,
       acceptsPauses: true,
       ...(withStubs && { withStubs }),
       responseBytesMax: limit === 1 ? 1 : responseBytes,
@@ -290,14 +295,15 @@ export class BatchStream {
       const firstOffset = this.#continued(batch);
       // Only before the first record: the time may go back where a fork leaves its source.
       if (firstOffset === undefined || (this.nextOffset === undefined && timeMs < notBefore)) continue;
-      const nextOffset = Math.min(nextOffsetOf(batch), firstOffset + this.#left);
-      this.#left -= nextOffset - firstOffset;
+      const hasRecords = !isBlank(batch);
+      const nextOffset = hasRecords ? Math.min(nextOffsetOf(batch), firstOffset + this.#left) : nextOffsetOf(batch);
+      if (hasRecords) this.#left -= nextOffset - firstOffset;
       this.nextOffset = nextOffset;
       this.#silentSinceMs = undefined;
       this.#trouble = undefined;
       this.#stallTimeoutMs = stallMs.first;
       this.#backoff.reset();
-      yield { bytes: batch, firstOffset, nextOffset, term: termOf(batch), timeMs };
+      yield { bytes: hasRecords ? batch : noBytes, firstOffset, nextOffset, term: termOf(batch), timeMs };
     }
     if (this.nextOffset === undefined) this.skippedOffset = requireOffset(response.nextOffset);
     // An empty response reports the start of the read. For a start by time, it reports the end of
