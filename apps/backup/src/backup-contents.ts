@@ -23,6 +23,8 @@ export interface BackedUpLog
    * them, and `directories` have the readable ones before it.
    */
   readonly unreadable?: { readonly end: number; readonly directories: readonly string[] } | undefined;
+  /** Whether a run has copied a blank. Earlier releases cannot read one. */
+  readonly hasBlanks?: boolean;
   /** Whether the run could not read the log to its end. */
   readonly isOutdated?: boolean;
   /** Whether the records have left the backup since. Only in earlier restore points. */
@@ -183,8 +185,8 @@ export function ownStartOf({ fork }: Pick<BackedUpLog, 'fork'>): number {
 }
 
 /** Earlier releases refuse a later version. They would drop its settings, or not find its names. */
-function versionFor({ name, partition, compaction, kafka, unreadable }: BackedUpLog): number {
-  if (unreadable !== undefined) return 4;
+function versionFor({ name, partition, compaction, kafka, unreadable, hasBlanks }: BackedUpLog): number {
+  if (unreadable !== undefined || hasBlanks) return 4;
   if (hasHyphenPart(name) || partition?.earlierPartitions !== undefined) return 3;
   const isClassic =
     isClassicLogName(name) && (partition?.hash ?? 'crc32') === 'crc32' && (compaction ?? kafka) === undefined;

@@ -8,7 +8,7 @@ import {
   urlOf,
 } from '@commitlog/bucket';
 import { LogError, type LogPosition, origin, positionAfter } from '@commitlog/log';
-import { baseOffsetOf, batchBytesMaxLargest, batches, indexOf, nextOffsetOf, termOf } from '@commitlog/record';
+import { baseOffsetOf, batchBytesMaxLargest, batches, indexOf, isBlank, nextOffsetOf, termOf } from '@commitlog/record';
 import { batchWithin } from '@commitlog/record/format';
 import { type CopySummary, isCompactedBackup, summaryOf } from '../compacted-copy.js';
 import type { CheckOptions, CopyWriter, DamagedFile } from '../copy-writer.js';
@@ -49,12 +49,14 @@ export class BucketCopyWriter implements CopyWriter {
   /** Of the compacted copies, by the index before each. */
   readonly #summaries: Map<number, CopySummary> = new Map();
   #isSynced = false;
+  #hasBlanks: true | undefined;
 
   constructor(copy: ListedCopy | undefined, components: WriterComponents) {
     this.isNew = copy === undefined;
     this.start = copy?.start ?? origin;
     this.tail = copy === undefined ? origin : endOfObjects(copy);
     this.sourceId = copy?.sourceId;
+    this.#hasBlanks = copy?.hasBlanks;
     this.#with = components;
     this.#unwritten = new ObjectWriter({ bytesMax: components.backup.limits.objectBytes });
     this.#objects = copy?.objects ?? [];
@@ -71,6 +73,7 @@ export class BucketCopyWriter implements CopyWriter {
       const found = `index ${indexOf(entry)}, offset ${baseOffsetOf(entry)} and term ${termOf(entry)}`;
       throw new RangeError(`expected the entry after ${JSON.stringify(this.tail)}, found ${found}`);
     }
+    if (isBlank(entry)) this.#hasBlanks = true;
     while (!this.#unwritten.add(entry)) await this.#startUpload([]);
     this.tail = positionAfter(entry);
     if (this.#isCompacted) await this.#summarize(entry);
@@ -173,7 +176,8 @@ export class BucketCopyWriter implements CopyWriter {
 
   get #stored(): ListedCopy {
     const { start, sourceId } = this;
-    return { start, sourceId, summary: this.#summaries.get(start.index), objects: this.#objects };
+    const stored = { start, sourceId, summary: this.#summaries.get(start.index), objects: this.#objects };
+    return this.#hasBlanks ? { ...stored, hasBlanks: true } : stored;
   }
 
   get #isCompacted(): boolean {

@@ -28,6 +28,8 @@ export interface BucketList {
 export interface ListedCopy {
   readonly start: LogPosition;
   readonly sourceId?: string | undefined;
+  /** Whether an entry was a blank. */
+  readonly hasBlanks?: true | undefined;
   /** Of a compacted log, so that a run need not download it. */
   readonly summary?: CopySummary | undefined;
   readonly objects: readonly CopyObject[];
@@ -43,12 +45,16 @@ export interface CopyObject extends StoredObject {
 /** The state before the first run. It is never stored. */
 export const emptyList: BucketList = { number: 0, run: '', copies: {}, progress: {}, kept: {}, setAside: {} };
 
-/** A release that knows no pages must refuse them, or it would delete their objects. */
-const versions = { plain: 1, paged: 2 } as const;
+/**
+ * Earlier releases must refuse a list with pages or blanks. They would delete the objects of a
+ * page, and report an object with a blank as damaged.
+ */
+const versions = { plain: 1, extended: 2 } as const;
 
 /** @throws BucketError `unsupported` if the list is too large to be read again */
 export function encodeList(list: BucketList, url: string): Buffer {
-  const version = listedKeys(list).some(isPage) ? versions.paged : versions.plain;
+  const hasBlanks = [list.copies, list.progress].flatMap(Object.values<ListedCopy>).some((copy) => copy.hasBlanks);
+  const version = hasBlanks || listedKeys(list).some(isPage) ? versions.extended : versions.plain;
   const fields = JSON.stringify({ version, ...list }).slice(1);
   const content = Buffer.from(`{"checksum":${crc32(fields)},${fields}`);
   if (content.length < contentBytesMax) return content;
@@ -63,7 +69,7 @@ export function decodeList(content: Buffer, number: number, url: string): Bucket
   }
   const stored = JSON.parse(content.toString()) as BucketList & { checksum: number; version: number };
   const { checksum: _, version: found, ...list } = stored;
-  if (found !== versions.plain && found !== versions.paged) {
+  if (found !== versions.plain && found !== versions.extended) {
     throw new BucketError('unsupported', url, `expected format version 1 or 2, found ${found}: upgrade Commitlog`);
   }
   if (list.number !== number) throw new BucketError('damaged', url, `expected list ${number}, found ${list.number}`);

@@ -1,6 +1,6 @@
 import { ApiError } from '@commitlog/api';
 import type { Commitlog, CommitlogError, RecordBatch } from '@commitlog/client';
-import { batchBytesMaxLargest, compressBatch, encodeBatch, stampBatch } from '@commitlog/record';
+import { batchBytesMaxLargest, compressBatch, encodeBatch, encodeBlank, stampBatch } from '@commitlog/record';
 import { hasErrorCode } from '@commitlog/runtime';
 import type { OpenBackup } from '../backup-place.js';
 import { isCompactedBackup } from '../compacted-copy.js';
@@ -79,11 +79,14 @@ export interface UpdateOptions {
   /** Whether to search all earlier records for damage, and not only the last segment. */
   readonly repairs: boolean;
   readonly signal: AbortSignal;
+  /** A batch without records is a blank. */
   readonly onBatch: (batch: RecordBatch<Uint8Array>, recordsLeft: number) => void;
 }
 
 /** A deleted log is read as long as forks need its records. */
 const forkSource = true;
+/** A copy has no gaps, so it stores the blanks of aborted records. */
+const withBlanks = true;
 
 /** The records of a log in a backup. They keep their offsets, terms and append times. */
 export class BackupLog {
@@ -129,7 +132,7 @@ export class BackupLog {
     const before = this.isEmpty ? undefined : this.nextOffset;
     const offset = before ?? (await options.findStart?.());
     const from = offset === undefined ? 'start' : { offset };
-    const reading = log.read({ from, logId, forkSource, signal, ...(consistency && { consistency }) });
+    const reading = log.read({ from, logId, forkSource, withBlanks, signal, ...(consistency && { consistency }) });
     let isLastAdded = false;
     try {
       for await (const batch of reading.batches()) {
@@ -170,9 +173,10 @@ export class BackupLog {
         await file.mend(async function* (before, lastIndex) {
           offset = before.nextOffset;
           let index = before.index + 1;
-          for await (const batch of log.read({ from: { offset }, logId, forkSource, signal }).batches()) {
+          const reading = log.read({ from: { offset }, logId, forkSource, withBlanks, signal });
+          for await (const batch of reading.batches()) {
             yield storedBatch(batch, index);
-            fetched += batch.records.length;
+            fetched += batch.nextOffset - batch.firstOffset;
             if (index === lastIndex) return;
             index += 1;
           }
@@ -206,7 +210,7 @@ export class BackupLog {
     if (options.isLastArchived) return await this.#requireLineageOf(log, options);
     const offset = this.nextOffset - 1;
     const { term, appendTime } = tail;
-    const found = await log.get(offset, { logId, forkSource }).catch((error: unknown) => this.#withoutLast(error));
+    const found = await stampAt(offset, log, logId).catch((error: unknown) => this.#withoutLast(error));
     if (found === undefined) {
       if (sourceId === undefined || [undefined, sourceId].includes(this.#writer.sourceId)) return;
       throw this.#brokenOff('other-records', 'the log that starts there is not the one that was copied');
@@ -232,7 +236,7 @@ export class BackupLog {
   /** Refuses a log that would lower the stored end, because a restore would then reuse offsets. */
   async #requireEndReachedBy(log: Commitlog, logId: string | undefined): Promise<void> {
     if (this.nextOffset === 0) return;
-    await log.get(this.nextOffset - 1, { logId, forkSource }).catch((error: CommitlogError) => {
+    await stampAt(this.nextOffset - 1, log, logId).catch((error: CommitlogError) => {
       const { code, start = 0, end = 0, archive } = error;
       if (archive?.problem === 'damaged') return;
       if (code !== 'OFFSET_OUT_OF_RANGE') throw error;
@@ -271,13 +275,32 @@ export class BackupLog {
   }
 }
 
+/** The term and the append time of the record or the blank at an offset. @throws as `get` does */
+async function stampAt(
+  offset: number,
+  log: Commitlog,
+  logId: string | undefined,
+): Promise<Pick<RecordBatch<Uint8Array>, 'term' | 'timeMs'>> {
+  try {
+    return await log.get(offset, { logId, forkSource });
+  } catch (error) {
+    if (!hasErrorCode(error, 'RECORD_ABORTED')) throw error;
+    const reading = log.read({ from: { offset }, limit: 1, logId, forkSource, withBlanks, consistency: 'committed' });
+    for await (const blank of reading.batches()) return blank;
+    throw error;
+  }
+}
+
 /** The same records always give the same bytes, which a repair relies on. */
 export function storedBatch(
-  { records, firstOffset, term, timeMs, isCompressed }: RecordBatch<Uint8Array>,
+  { records, firstOffset, nextOffset, term, timeMs, isCompressed }: RecordBatch<Uint8Array>,
   index: number,
 ): Buffer {
   const inputs = records.map(({ value, key, headers, producerTimeMs: time }) => ({ value, key, headers, time }));
-  const plain = encodeBatch(inputs, { batchBytesMax: batchBytesMaxLargest });
+  const plain =
+    records.length === 0
+      ? encodeBlank(nextOffset - firstOffset)
+      : encodeBatch(inputs, { batchBytesMax: batchBytesMaxLargest });
   const batch = isCompressed ? compressBatch(plain) : plain;
   stampBatch(batch, { index, term, baseOffset: firstOffset, appendTime: timeMs });
   return batch;

@@ -159,7 +159,7 @@ export class BackupRun {
   }
 
   #noteResult({ name }: LogDescription, { records }: RecordBatch<Uint8Array>): void {
-    const source = resultSourceOf(records.at(-1)!.headers);
+    const source = resultSourceOf(records.at(-1)?.headers ?? []);
     if (source?.writer?.log !== name) return;
     this.writers.add(source.writer.group);
     this.#inputEnds.set(source.logId, Math.max(source.nextOffset, this.#inputEnds.get(source.logId) ?? 0));

@@ -279,12 +279,13 @@ function withoutRenamed(
  * records. A restored log keeps its former id until a run has compared the records.
  */
 function keptEntry(log: LogDescription, old: BackedUpLog): BackedUpLog {
-  const { id, directory, unreadable, firstOffset, nextOffset, term, isClosed } = old;
+  const { id, directory, unreadable, firstOffset, nextOffset, term, isClosed, hasBlanks } = old;
   const records = {
     ...(directory !== undefined && { directory, firstOffset, unreadable }),
     nextOffset,
     term,
     ...(isClosed && { isClosed }),
+    ...(hasBlanks && { hasBlanks }),
   };
   return { ...settingsOf(log), id, ...records, isOutdated: true };
 }

@@ -133,7 +133,7 @@ export class CompactedBackup {
       const start = this.#writer.tail;
       let added = 0;
       const onBatch = (batch: RecordBatch<Uint8Array>, recordsLeft: number): void => {
-        if (batch.firstOffset >= oldEnd) added += batch.records.length;
+        if (batch.firstOffset >= oldEnd) added += batch.nextOffset - batch.firstOffset;
         else if (batch.term > (old?.last?.term ?? batch.term)) {
           throw this.#brokenOff('other-records', `has another record at offset ${batch.firstOffset}`);
         }
@@ -222,5 +222,5 @@ export class CompactedBackup {
 /** Stubs have the source headers from which a restore takes the cursors of `transform`. */
 function read(log: Commitlog, from: 'start' | { readonly offset: number }, options: Options): Reading<Uint8Array> {
   const { logId, consistency, signal } = options;
-  return log.read({ from, logId, withStubs: true, signal, ...(consistency && { consistency }) });
+  return log.read({ from, logId, withStubs: true, withBlanks: true, signal, ...(consistency && { consistency }) });
 }

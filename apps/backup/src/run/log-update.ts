@@ -44,14 +44,19 @@ export async function updateLog(toUpdate: LogToUpdate, components: LogUpdateComp
     return { entry, added: 0, records: 0, firstOffset: 0, repaired: 0, damage: [] };
   }
   const source = components.client.log(log.name);
+  let hasBlanks = toUpdate.old?.hasBlanks;
+  const onBatch: LogToUpdate['onBatch'] = (batch, recordsLeft) => {
+    if (batch.records.length === 0) hasBlanks = true;
+    toUpdate.onBatch(batch, recordsLeft);
+  };
   try {
-    const { directory, unreadable, update: all } = await copyRecords(source, toUpdate, components);
+    const { directory, unreadable, update: all } = await copyRecords(source, { ...toUpdate, onBatch }, components);
     const { nextOffset, isClosed, logStart, ...update } = all;
     const isWhole = unreadable === undefined || logStart >= unreadable.end;
     const firstOffset = Math.max(logStart, isWhole ? update.firstOffset : ownStartOf(log));
     const records = { directory, firstOffset, nextOffset, term: Math.max(source.cluster.term, 1) };
     const entry = { ...settingsOf(log), ...records, ...(!isWhole && { unreadable }), ...(isClosed && { isClosed }) };
-    return { ...update, entry };
+    return { ...update, entry: hasBlanks ? { ...entry, hasBlanks } : entry };
   } finally {
     await source.close();
   }
@@ -111,6 +116,7 @@ async function firstReadable(source: Commitlog, from: number, { log, signal }: L
       return offset;
     } catch (error) {
       const { code, archive, start = 0 } = error as CommitlogError;
+      if (code === 'RECORD_ABORTED') return offset;
       if (code === 'OFFSET_OUT_OF_RANGE') return Math.max(offset, start);
       if (archive?.problem !== 'damaged' || archive.continueAt <= offset) throw error;
       offset = archive.continueAt;
