@@ -109,8 +109,8 @@ export const protocolNumbers = {
   groupShares: 17,
   /** Logs that are filled from a backup while the cluster runs. */
   logRestore: 17,
-  /** Data batches that have offsets, but no records. */
-  blanks: 17,
+  /** Markers of transactions, the keys of their coordinator, and blanks for aborted batches. */
+  transactions: 17,
 } as const;
 
 /** The protocol numbers that this release knows, both included. */

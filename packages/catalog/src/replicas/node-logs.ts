@@ -190,7 +190,7 @@ export class NodeLogs {
       hasHyphenParts: () => features.has('hyphenParts'),
       hasGrowth: () => features.has('growth'),
       // Any backup may contain blanks.
-      hasRestores: () => features.has('logRestore') && features.has('blanks'),
+      hasRestores: () => features.has('logRestore') && features.has('transactions'),
       hasDeletionReserves: () => features.has('deletionReserves'),
       isFull() {
         const member = system.opened?.member;
