@@ -45,3 +45,19 @@ export {
   type Roster,
   type Share,
 } from './state/kafka-protocol.js';
+export {
+  type Added,
+  type AddedLogs,
+  type InitRequest,
+  type Outcome,
+  type PendingOffsets,
+  type ProducerClaim,
+  type ProducerEpoch,
+  type TransactionCalls,
+  TransactionError,
+  type TransactionErrorCode,
+  type TransactionLog,
+  type TransactionState,
+  type TransactionStatus,
+  transactionLimits,
+} from './transactions/transaction-calls.js';

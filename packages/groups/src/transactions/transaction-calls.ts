@@ -1,0 +1,163 @@
+/*
+ * The calls of the transaction coordinator, which runs on the node that coordinates the groups.
+ *
+ * Kafka's front end finds them in `KafkaCoordinator.transactions`, so it routes them like the calls
+ * about groups: `GroupCalls.coordinator()` returns the local coordinator, forwards to one that the
+ * client cannot reach, or throws `NOT_COORDINATOR`. The front end checks all permissions, because
+ * only it knows the client's token. The coordinator checks the ids, the limits and the upgrade.
+ */
+import type { Commit, MemberClaim } from '../state/kafka-protocol.js';
+
+export const transactionLimits = {
+  /** Size of a transactional id in UTF-8. */
+  idBytes: 255,
+  /** Number of transactional ids in a cluster. */
+  ids: 100_000,
+  /** Number of logs, groups and cursors in one transaction. */
+  parts: 4096,
+  /** Size of one stored transaction. */
+  bytes: 256 * 1024,
+} as const;
+
+export type TransactionErrorCode =
+  /** Some nodes do not know transactions yet. */
+  | 'not-upgraded'
+  /** The transactional id is empty, too long, or not valid Unicode. */
+  | 'invalid-id'
+  /** The timeout is not positive, or above `transactions.max-timeout`. */
+  | 'invalid-timeout'
+  /** The id does not exist, or it has another producer id or subject. */
+  | 'unknown-id'
+  /** A later `init`, a timeout or an operator has raised the epoch. */
+  | 'fenced'
+  /** No transaction is open, it has the opposite outcome, or the group was not added to it. */
+  | 'invalid-state'
+  /** `end` names another transaction than the latest, whose number is in the error. */
+  | 'other-transaction'
+  /** The transaction would exceed {@link transactionLimits}. It stays open, without the addition. */
+  | 'too-large'
+  /** The store has no room, because too many transactions are open. */
+  | 'no-room'
+  /** Markers or earlier calls for this id have not finished within 5 s. Repeat the call. */
+  | 'busy'
+  /** The outcome of the call is unknown. Find the coordinator, and repeat the call. */
+  | 'not-coordinator';
+
+/** The coordinator refuses a call about a transaction. */
+export class TransactionError extends Error {
+  override readonly name = 'TransactionError';
+  readonly code: TransactionErrorCode;
+  /** Only for `other-transaction`: the number of the id's latest transaction. */
+  readonly number: number | undefined;
+
+  constructor(code: TransactionErrorCode, message: string, number?: number) {
+    super(message);
+    this.code = code;
+    this.number = number;
+  }
+}
+
+export interface ProducerEpoch {
+  readonly producerId: number;
+  /** From 0 to 32,766, so that it fits Kafka's field. */
+  readonly epoch: number;
+}
+
+export interface InitRequest {
+  /** The transactional id. */
+  readonly id: string;
+  /** The authenticated caller, as `subjectOf` names it. */
+  readonly subject: string;
+  /** Time from the first addition to a transaction until the coordinator aborts it. */
+  readonly timeoutMs: number;
+  /** Sent by a running producer that recovers from an error (KIP-360). */
+  readonly current?: ProducerEpoch | undefined;
+}
+
+/** The sender of a call. */
+export interface ProducerClaim extends ProducerEpoch, Pick<InitRequest, 'id' | 'subject'> {}
+
+/** A plain log or a partition. The default log has the id `default`. */
+export interface TransactionLog {
+  readonly name: string;
+  readonly id: string;
+}
+
+export interface Added {
+  /** The number of the open transaction. The connection remembers it for `end`. */
+  readonly number: number;
+}
+
+export interface AddedLogs extends Added {
+  /** The logs that take no batches. The others were added. */
+  readonly refused: readonly {
+    readonly id: string;
+    readonly code: 'LOG_NOT_FOUND' | 'LOG_CLOSED';
+    readonly message: string;
+  }[];
+}
+
+export interface PendingOffsets {
+  readonly group: string;
+  /** Not checked if it has a negative generation and no id, as with clients that send neither. */
+  readonly member: MemberClaim;
+  readonly commits: readonly Commit[];
+}
+
+export type Outcome = 'commit' | 'abort';
+
+/** `empty`: the epoch has had no transaction. `committing`, `aborting`: markers are missing. */
+export type TransactionState = 'empty' | 'open' | 'committing' | 'aborting' | 'committed' | 'aborted';
+
+/** A transactional id and its latest transaction. */
+export interface TransactionStatus extends ProducerClaim {
+  readonly state: TransactionState;
+  readonly timeoutMs: number;
+  /** 0 before the first transaction. */
+  readonly number: number;
+  /** This field and the next are wall-clock times. They are absent once all markers are written. */
+  readonly startedMs?: number | undefined;
+  readonly deadlineMs?: number | undefined;
+  /** This field and the next are empty once all markers are written. */
+  readonly logs: readonly TransactionLog[];
+  readonly groups: readonly string[];
+}
+
+/**
+ * Calls for one id run in the order of their arrival, and each may be repeated.
+ *
+ * All throw {@link TransactionError}. A forwarded call also throws the errors of its connection.
+ */
+export interface TransactionCalls {
+  /** Ends the id's transaction, and fences its earlier producers. */
+  init(request: InitRequest): Promise<ProducerEpoch>;
+  /** Opens a transaction if none is open. Resolves when the logs accept its batches. */
+  addLogs(claim: ProducerClaim, logs: readonly TransactionLog[]): Promise<AddedLogs>;
+  /** Opens a transaction if none is open, and allows {@link addOffsets} for a group. */
+  addGroup(claim: ProducerClaim, group: string): Promise<Added>;
+  /**
+   * Stores offsets that become the group's cursors if the transaction commits: all of them, or none.
+   * Until then, `KafkaGroups.committed` with `requiresStable` reports them as `isPending`.
+   *
+   * @throws also GroupRefusal and ApiError, as `KafkaGroups.commit` does
+   */
+  addOffsets(claim: ProducerClaim, offsets: PendingOffsets): Promise<void>;
+  /**
+   * Decides the open transaction. Resolves when its markers are committed, or 5 s after the call if
+   * the decision is stored by then. Repeating it with the same outcome succeeds.
+   *
+   * @param number from the last addition on this connection, or from `other-transaction`, so that a
+   *   late request cannot end the next transaction (KAFKA-17754). Without it, the latest one ends
+   */
+  end(claim: ProducerClaim, outcome: Outcome, number?: number): Promise<void>;
+  /** All ids in these states, without regard to permissions. Default: all states. */
+  list(states?: readonly TransactionState[]): Promise<readonly TransactionStatus[]>;
+  /** @returns `undefined` for an unknown id */
+  describe(id: string): Promise<TransactionStatus | undefined>;
+  /**
+   * For an operator: aborts the open transaction as its timeout would.
+   *
+   * @throws TransactionError `unknown-id`; `invalid-state` if none is open, or it is decided
+   */
+  abort(id: string): Promise<TransactionStatus>;
+}
