@@ -37,6 +37,10 @@ const offered: Readonly<Record<string, Versions>> = {
   DeleteRecords: [0, 2],
   InitProducerId: [0, 4],
   OffsetForLeaderEpoch: [2, 4],
+  AddPartitionsToTxn: [0, 3],
+  AddOffsetsToTxn: [0, 3],
+  EndTxn: [0, 3],
+  TxnOffsetCommit: [0, 3],
   DescribeAcls: [1, 3],
   DescribeConfigs: [0, 4],
   AlterConfigs: [0, 1],
@@ -51,6 +55,8 @@ const offered: Readonly<Record<string, Versions>> = {
   DeleteGroups: [0, 2],
   IncrementalAlterConfigs: [0, 1],
   OffsetDelete: [0, 0],
+  DescribeTransactions: [0, 0],
+  ListTransactions: [0, 0],
   ConsumerGroupHeartbeat: [0, 1],
   ConsumerGroupDescribe: [0, 1],
 };
@@ -186,7 +192,7 @@ function fieldsOf(definitions: readonly FieldDefinition[], [min, max]: Versions)
     const [nullableFrom] = rangeOf(definition.nullableVersions ?? 'none');
     const text = String(ownDefaults[name] ?? definition.default ?? '');
     return {
-      name: name[0]!.toLowerCase() + name.slice(1),
+      name: nameOf(name),
       type: fields === undefined ? (type.replace('[]', '') as Primitive) : fieldsOf(fields, versions),
       ...(type.startsWith('[]') && { isArray: true }),
       ...((first > min || last < max) && { versions }),
@@ -194,6 +200,12 @@ function fieldsOf(definitions: readonly FieldDefinition[], [min, max]: Versions)
       ...(text !== '' && { default: text.startsWith('0x') ? Number(text) : JSON.parse(text) }),
     };
   });
+}
+
+/** Version 4 of AddPartitionsToTxn, which only brokers send, has renamed the fields of clients. */
+function nameOf(defined: string): string {
+  const name = defined.replace('V3AndBelow', '');
+  return name[0]!.toLowerCase() + name.slice(1);
 }
 
 function tableText(fields: readonly Field[], indent: string): string {

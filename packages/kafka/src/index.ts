@@ -10,7 +10,15 @@ export {
   KafkaConnection,
   type Transport,
 } from './connection/connection.js';
-export type { Handler, HandlerName, Handlers, RequestContext, RequestOf, ResponseOf } from './connection/handlers.js';
+export {
+  type Handler,
+  type HandlerName,
+  type Handlers,
+  keyTypes,
+  type RequestContext,
+  type RequestOf,
+  type ResponseOf,
+} from './connection/handlers.js';
 export { MemoryBudget } from './connection/memory-budget.js';
 export type { BearerCredentials, Credentials, Sasl, SaslPlain } from './connection/sasl.js';
 export { type DuplexStream, type StreamParts, serveStream } from './connection/stream.js';
@@ -29,6 +37,7 @@ export {
   type DecompressionQuota,
   type FromKafkaOptions,
   fromKafkaBatch,
+  isTransactional,
   type SequenceNumber,
   sequenceNumberOf,
 } from './records/from-kafka.js';

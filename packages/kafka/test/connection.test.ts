@@ -158,6 +158,12 @@ describe('versions and refusals', () => {
   it.each<[ApiName, number, object, object]>([
     ['Produce', 2, { acks: 1, topicData: topicData(0) }, refusedPartition(35)],
     ['Produce', 3, { acks: 2, topicData: topicData(0) }, refusedPartition(21)],
+    ['FindCoordinator', 4, { keyType: 2, coordinatorKeys: ['s'] }, { coordinators: [{ key: 's', errorCode: 42 }] }],
+  ])('refuses an unsupported use of %s %i', async (name, version, body, expected) => {
+    expect((await new Peer().send(request(name, version, body))).last(name, version)).toMatchObject(expected);
+  });
+
+  it.each<[ApiName, number, object, object]>([
     ['Produce', 9, { acks: 1, transactionalId: 't', topicData: topicData(0) }, refusedPartition(53)],
     ['InitProducerId', 4, { transactionalId: 't' }, { errorCode: 53, producerId: -1 }],
     [
@@ -166,9 +172,10 @@ describe('versions and refusals', () => {
       { keyType: 1 },
       { errorCode: 53, errorMessage: expect.stringContaining('transactional.id') },
     ],
-    ['FindCoordinator', 4, { keyType: 2, coordinatorKeys: ['s'] }, { coordinators: [{ key: 's', errorCode: 42 }] }],
-  ])('refuses an unsupported use of %s %i', async (name, version, body, expected) => {
-    expect((await new Peer().send(request(name, version, body))).last(name, version)).toMatchObject(expected);
+  ])('passes a transactional %s %i on only if EndTxn has a handler', async (name, version, body, refusal) => {
+    expect((await new Peer().send(request(name, version, body))).calls).toHaveLength(1);
+    const without = new Peer({}, { handlers: { [name]: () => ({}) } });
+    expect((await without.send(request(name, version, body))).last(name, version)).toMatchObject(refusal);
   });
 
   const topics = [{ name: 'a', partitionIndexes: [2] }];

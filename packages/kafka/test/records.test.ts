@@ -15,7 +15,7 @@ import {
 import { selfChosenIdMin } from '@commitlog/record/format';
 import { SeededRandom } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
-import { fromKafkaBatch, toKafkaBatches, useCrc32c } from '../src/index.js';
+import { fromKafkaBatch, isTransactional, toKafkaBatches, useCrc32c } from '../src/index.js';
 import { fieldAt } from '../src/records/layout.js';
 import { refusalOf } from './refusal.js';
 import { hex, javaBatch, javaVectors, withChecksum } from './vectors/vectors.js';
@@ -134,8 +134,8 @@ it.each([
   ['damage', javaBatch('none').fill(0, 72, 73), 'CORRUPT_MESSAGE'],
   ['an old format', changed(fieldAt.magic, '01'), 'UNSUPPORTED_FOR_MESSAGE_FORMAT'],
   ['an unknown compression', changed(fieldAt.attributes, '0005'), 'UNSUPPORTED_COMPRESSION_TYPE'],
-  ['a transactional batch', changed(fieldAt.attributes, '0010'), 'not supported'],
-  ['a control batch', changed(fieldAt.attributes, '0020'), 'not supported'],
+  ['a transactional batch', changed(fieldAt.attributes, '0010'), 'a transactional id'],
+  ['a control batch', changed(fieldAt.attributes, '0020'), 'a control batch'],
   ['a wrong count', changed(fieldAt.count, '7f'), 'last offset delta'],
   ['a gap in the offsets', changed(fieldAt.records + 3, '02'), 'the offset delta 0'],
   ['a time that would be rounded', changed(fieldAt.baseTime, '01'), 'INVALID_TIMESTAMP'],
@@ -144,6 +144,16 @@ it.each([
   ['bytes after the records', withChecksum(Buffer.concat([javaBatch('none'), hex('00')])), 'nothing after'],
 ])('refuses %s', (_, batch, message) => {
   expect(refusalOf(() => fromKafkaBatch(batch))).toMatch(message);
+});
+
+it('accepts transactional batches on request, unless they lack a producer or are markers', () => {
+  const options = { allowsTransactional: true };
+  const [plain, marked] = [javaBatch('none'), changed(fieldAt.attributes, '0010')];
+  expect([plain, marked].map(isTransactional)).toEqual([false, true]);
+  expect(fromKafkaBatch(marked, options)).toEqual(fromKafkaBatch(plain, options));
+  const anonymous = withChecksum(marked.fill(0xff, fieldAt.producerId, fieldAt.producerEpoch));
+  expect(refusalOf(() => fromKafkaBatch(anonymous, options))).toMatch('a producer id');
+  expect(refusalOf(() => fromKafkaBatch(changed(fieldAt.attributes, '0030'), options))).toMatch('a control batch');
 });
 
 it('requires keys on request', () => {

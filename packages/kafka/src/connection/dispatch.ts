@@ -3,7 +3,7 @@ import { apis } from '../generated/fields.js';
 import type { WireRequests, WireResponses } from '../generated/types.js';
 import { type ApiName, apiNames, type DecodedRequest, encodeResponse, unsupported } from '../messages/frames.js';
 import { noTopicId } from '../messages/interpreter.js';
-import type { Handler, HandlerName, Handlers, RequestContext } from './handlers.js';
+import { type Handler, type HandlerName, type Handlers, keyTypes, type RequestContext } from './handlers.js';
 
 /** The outcome of a request. */
 export interface Answer {
@@ -14,14 +14,16 @@ export interface Answer {
 }
 
 const builtIn: readonly ApiName[] = ['ApiVersions', 'SaslHandshake', 'SaslAuthenticate', 'DescribeAcls'];
-const keyTypes = { group: 0, transaction: 1 };
 
 /** After this code, Java and librdkafka stop at once. */
 const noTransactions = {
   errorCode: errorCodes.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
   errorMessage: 'this server does not support transactions: remove transactional.id',
 };
-const onlyGroups = { errorCode: errorCodes.INVALID_REQUEST, errorMessage: 'only consumer groups have a coordinator' };
+const noCoordinator = {
+  errorCode: errorCodes.INVALID_REQUEST,
+  errorMessage: 'only consumer groups and transactions have a coordinator',
+};
 /** Without this answer, MirrorMaker keeps logging errors. */
 const noAcls = { errorCode: errorCodes.SECURITY_DISABLED, errorMessage: "this server does not use Kafka's ACLs" };
 
@@ -29,30 +31,32 @@ type Adapter<Name extends HandlerName> = (
   request: WireRequests[Name],
   context: RequestContext,
   handle: Handler<Name>,
+  hasTransactions: boolean,
 ) => WireResponses[Name] | Promise<WireResponses[Name]>;
 
 /** These refuse unsupported features, and give old versions the form of the newest. */
 const adapters: { readonly [Name in HandlerName]?: Adapter<Name> } = {
-  Produce(request, context, handle) {
+  Produce(request, context, handle, hasTransactions) {
     // Older versions are listed only because kcat does not compress otherwise.
     if (context.version < 3) return refuseProduce(request, { errorCode: errorCodes.UNSUPPORTED_VERSION });
-    if (request.transactionalId) return refuseProduce(request, noTransactions);
+    if (request.transactionalId && !hasTransactions) return refuseProduce(request, noTransactions);
     if (Math.abs(request.acks) > 1) return refuseProduce(request, { errorCode: errorCodes.INVALID_REQUIRED_ACKS });
     return handle(request, context);
   },
-  InitProducerId(request, context, handle) {
-    return request.transactionalId ? { ...noTransactions, producerEpoch: -1 } : handle(request, context);
+  InitProducerId(request, context, handle, hasTransactions) {
+    if (request.transactionalId && !hasTransactions) return { ...noTransactions, producerEpoch: -1 };
+    return handle(request, context);
   },
   Metadata(request, context, handle) {
     const wantsAll = context.version === 0 && request.topics?.length === 0;
     return handle(wantsAll ? { ...request, topics: null } : request, context);
   },
-  async FindCoordinator(request, context, handle) {
+  async FindCoordinator(request, context, handle, hasTransactions) {
     const { keyType } = request;
     const coordinatorKeys = context.version < 4 ? [request.key] : request.coordinatorKeys;
-    const refusal = keyType === keyTypes.transaction ? noTransactions : onlyGroups;
+    const refusal = keyType === keyTypes.transaction ? noTransactions : noCoordinator;
     const response =
-      keyType === keyTypes.group
+      keyType === keyTypes.group || (keyType === keyTypes.transaction && hasTransactions)
         ? await handle({ keyType, coordinatorKeys }, context)
         : { coordinators: coordinatorKeys.map((key) => ({ key, nodeId: -1, port: -1, ...refusal })) };
     return { ...response, ...response.coordinators?.[0] };
@@ -118,7 +122,10 @@ export async function dispatch(
     throw unsupported(name);
   }
   const adapter = adapters[name] as Adapter<HandlerName> | undefined;
-  const response = await (adapter === undefined ? handle(body, context) : adapter(body, context, handle));
+  const hasTransactions = handlers.EndTxn !== undefined;
+  const response = await (adapter === undefined
+    ? handle(body, context)
+    : adapter(body, context, handle, hasTransactions));
   if (name === 'Produce' && body.acks === 0) return withoutAnswer(response as WireResponses['Produce']);
   return { parts: encodeResponse(request, response) };
 }

@@ -26,6 +26,9 @@ export type ResponseOf<Name extends HandlerName> = Name extends keyof Replaced
   ? Omit<WireResponses[Name], Replaced[Name]['response']>
   : WireResponses[Name];
 
+/** The values of `keyType` in FindCoordinator that reach its handler. */
+export const keyTypes = { group: 0, transaction: 1 } as const;
+
 export interface RequestContext {
   readonly version: number;
   /** Chosen by the client, and possibly empty. */
@@ -54,5 +57,8 @@ export type Handler<Name extends HandlerName> = (
   context: RequestContext,
 ) => ResponseOf<Name> | Promise<ResponseOf<Name>>;
 
-/** ApiVersions lists the requests that have a handler. */
+/**
+ * ApiVersions lists the requests that have a handler. Without one for EndTxn, the connection
+ * refuses transactional ids.
+ */
 export type Handlers = { readonly [Name in HandlerName]?: Handler<Name> };

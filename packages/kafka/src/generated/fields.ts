@@ -536,6 +536,85 @@ export const apis: Readonly<Record<keyof WireRequests, Api>> = {
       ] },
     ],
   },
+  AddPartitionsToTxn: {
+    key: 24, versions: [0,3], flexibleFrom: 3,
+    request: [
+      { name: "transactionalId", type: "string" },
+      { name: "producerId", type: "int64" },
+      { name: "producerEpoch", type: "int16" },
+      { name: "topics", isArray: true, type: [
+        { name: "name", type: "string" },
+        { name: "partitions", isArray: true, type: "int32" },
+      ] },
+    ],
+    response: [
+      { name: "throttleTimeMs", type: "int32" },
+      { name: "resultsByTopic", isArray: true, type: [
+        { name: "name", type: "string" },
+        { name: "resultsByPartition", isArray: true, type: [
+          { name: "partitionIndex", type: "int32" },
+          { name: "partitionErrorCode", type: "int16" },
+        ] },
+      ] },
+    ],
+  },
+  AddOffsetsToTxn: {
+    key: 25, versions: [0,3], flexibleFrom: 3,
+    request: [
+      { name: "transactionalId", type: "string" },
+      { name: "producerId", type: "int64" },
+      { name: "producerEpoch", type: "int16" },
+      { name: "groupId", type: "string" },
+    ],
+    response: [
+      { name: "throttleTimeMs", type: "int32" },
+      { name: "errorCode", type: "int16" },
+    ],
+  },
+  EndTxn: {
+    key: 26, versions: [0,3], flexibleFrom: 3,
+    request: [
+      { name: "transactionalId", type: "string" },
+      { name: "producerId", type: "int64" },
+      { name: "producerEpoch", type: "int16" },
+      { name: "committed", type: "bool" },
+    ],
+    response: [
+      { name: "throttleTimeMs", type: "int32" },
+      { name: "errorCode", type: "int16" },
+    ],
+  },
+  TxnOffsetCommit: {
+    key: 28, versions: [0,3], flexibleFrom: 3,
+    request: [
+      { name: "transactionalId", type: "string" },
+      { name: "groupId", type: "string" },
+      { name: "producerId", type: "int64" },
+      { name: "producerEpoch", type: "int16" },
+      { name: "generationId", versions: [3,3], default: -1, type: "int32" },
+      { name: "memberId", versions: [3,3], type: "string" },
+      { name: "groupInstanceId", versions: [3,3], nullableFrom: 3, default: null, type: "string" },
+      { name: "topics", isArray: true, type: [
+        { name: "name", type: "string" },
+        { name: "partitions", isArray: true, type: [
+          { name: "partitionIndex", type: "int32" },
+          { name: "committedOffset", default: -1, type: "int64" },
+          { name: "committedLeaderEpoch", versions: [2,3], default: -1, type: "int32" },
+          { name: "committedMetadata", nullableFrom: 0, type: "string" },
+        ] },
+      ] },
+    ],
+    response: [
+      { name: "throttleTimeMs", type: "int32" },
+      { name: "topics", isArray: true, type: [
+        { name: "name", type: "string" },
+        { name: "partitions", isArray: true, type: [
+          { name: "partitionIndex", type: "int32" },
+          { name: "errorCode", type: "int16" },
+        ] },
+      ] },
+    ],
+  },
   DescribeAcls: {
     key: 29, versions: [1,3], flexibleFrom: 2,
     request: [
@@ -878,6 +957,45 @@ export const apis: Readonly<Record<keyof WireRequests, Api>> = {
           { name: "partitionIndex", type: "int32" },
           { name: "errorCode", type: "int16" },
         ] },
+      ] },
+    ],
+  },
+  DescribeTransactions: {
+    key: 65, versions: [0,0], flexibleFrom: 0,
+    request: [
+      { name: "transactionalIds", isArray: true, type: "string" },
+    ],
+    response: [
+      { name: "throttleTimeMs", type: "int32" },
+      { name: "transactionStates", isArray: true, type: [
+        { name: "errorCode", type: "int16" },
+        { name: "transactionalId", type: "string" },
+        { name: "transactionState", type: "string" },
+        { name: "transactionTimeoutMs", type: "int32" },
+        { name: "transactionStartTimeMs", type: "int64" },
+        { name: "producerId", type: "int64" },
+        { name: "producerEpoch", type: "int16" },
+        { name: "topics", isArray: true, type: [
+          { name: "topic", type: "string" },
+          { name: "partitions", isArray: true, type: "int32" },
+        ] },
+      ] },
+    ],
+  },
+  ListTransactions: {
+    key: 66, versions: [0,0], flexibleFrom: 0,
+    request: [
+      { name: "stateFilters", isArray: true, type: "string" },
+      { name: "producerIdFilters", isArray: true, type: "int64" },
+    ],
+    response: [
+      { name: "throttleTimeMs", type: "int32" },
+      { name: "errorCode", type: "int16" },
+      { name: "unknownStateFilters", isArray: true, type: "string" },
+      { name: "transactionStates", isArray: true, type: [
+        { name: "transactionalId", type: "string" },
+        { name: "producerId", type: "int64" },
+        { name: "transactionState", type: "string" },
       ] },
     ],
   },

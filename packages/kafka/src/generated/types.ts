@@ -267,6 +267,50 @@ export interface WireRequests {
       }[];
     }[];
   };
+  AddPartitionsToTxn: {
+    readonly transactionalId: string;
+    readonly producerId: number;
+    readonly producerEpoch: number;
+    readonly topics: readonly {
+      readonly name: string;
+      readonly partitions: readonly number[];
+    }[];
+  };
+  AddOffsetsToTxn: {
+    readonly transactionalId: string;
+    readonly producerId: number;
+    readonly producerEpoch: number;
+    readonly groupId: string;
+  };
+  EndTxn: {
+    readonly transactionalId: string;
+    readonly producerId: number;
+    readonly producerEpoch: number;
+    readonly committed: boolean;
+  };
+  TxnOffsetCommit: {
+    readonly transactionalId: string;
+    readonly groupId: string;
+    readonly producerId: number;
+    readonly producerEpoch: number;
+    /** Versions 3 to 3. Default -1. */
+    readonly generationId: number;
+    /** Versions 3 to 3. */
+    readonly memberId: string;
+    /** Versions 3 to 3. Default null. */
+    readonly groupInstanceId: string | null;
+    readonly topics: readonly {
+      readonly name: string;
+      readonly partitions: readonly {
+        readonly partitionIndex: number;
+        /** Default -1. */
+        readonly committedOffset: number;
+        /** Versions 2 to 3. Default -1. */
+        readonly committedLeaderEpoch: number;
+        readonly committedMetadata: string | null;
+      }[];
+    }[];
+  };
   DescribeAcls: {
     readonly resourceTypeFilter: number;
     readonly resourceNameFilter: string | null;
@@ -378,6 +422,13 @@ export interface WireRequests {
         readonly partitionIndex: number;
       }[];
     }[];
+  };
+  DescribeTransactions: {
+    readonly transactionalIds: readonly string[];
+  };
+  ListTransactions: {
+    readonly stateFilters: readonly string[];
+    readonly producerIdFilters: readonly number[];
   };
   ConsumerGroupHeartbeat: {
     readonly groupId: string;
@@ -753,6 +804,34 @@ export interface WireResponses {
       }[] | undefined;
     }[] | undefined;
   };
+  AddPartitionsToTxn: {
+    readonly throttleTimeMs?: number | undefined;
+    readonly resultsByTopic?: readonly {
+      readonly name?: string | undefined;
+      readonly resultsByPartition?: readonly {
+        readonly partitionIndex?: number | undefined;
+        readonly partitionErrorCode?: number | undefined;
+      }[] | undefined;
+    }[] | undefined;
+  };
+  AddOffsetsToTxn: {
+    readonly throttleTimeMs?: number | undefined;
+    readonly errorCode?: number | undefined;
+  };
+  EndTxn: {
+    readonly throttleTimeMs?: number | undefined;
+    readonly errorCode?: number | undefined;
+  };
+  TxnOffsetCommit: {
+    readonly throttleTimeMs?: number | undefined;
+    readonly topics?: readonly {
+      readonly name?: string | undefined;
+      readonly partitions?: readonly {
+        readonly partitionIndex?: number | undefined;
+        readonly errorCode?: number | undefined;
+      }[] | undefined;
+    }[] | undefined;
+  };
   DescribeAcls: {
     readonly throttleTimeMs?: number | undefined;
     readonly errorCode?: number | undefined;
@@ -980,6 +1059,32 @@ export interface WireResponses {
         readonly partitionIndex?: number | undefined;
         readonly errorCode?: number | undefined;
       }[] | undefined;
+    }[] | undefined;
+  };
+  DescribeTransactions: {
+    readonly throttleTimeMs?: number | undefined;
+    readonly transactionStates?: readonly {
+      readonly errorCode?: number | undefined;
+      readonly transactionalId?: string | undefined;
+      readonly transactionState?: string | undefined;
+      readonly transactionTimeoutMs?: number | undefined;
+      readonly transactionStartTimeMs?: number | undefined;
+      readonly producerId?: number | undefined;
+      readonly producerEpoch?: number | undefined;
+      readonly topics?: readonly {
+        readonly topic?: string | undefined;
+        readonly partitions?: readonly number[] | undefined;
+      }[] | undefined;
+    }[] | undefined;
+  };
+  ListTransactions: {
+    readonly throttleTimeMs?: number | undefined;
+    readonly errorCode?: number | undefined;
+    readonly unknownStateFilters?: readonly string[] | undefined;
+    readonly transactionStates?: readonly {
+      readonly transactionalId?: string | undefined;
+      readonly producerId?: number | undefined;
+      readonly transactionState?: string | undefined;
     }[] | undefined;
   };
   ConsumerGroupHeartbeat: {

@@ -38,6 +38,11 @@ export interface FromKafkaOptions {
   readonly requiresKeys?: boolean | undefined;
   /** Compress the result with LZ4 if the producer used any compression. Default true. */
   readonly allowsLz4?: boolean | undefined;
+  /**
+   * Accept a batch of a transaction. The result has no such flag, so ask {@link isTransactional}.
+   * Default false.
+   */
+  readonly allowsTransactional?: boolean | undefined;
   /** The `quota` of the request's context. */
   readonly quota?: DecompressionQuota | undefined;
 }
@@ -60,6 +65,7 @@ export function fromKafkaBatch(kafka: Buffer | null, options: FromKafkaOptions =
   requireLimit('batchBytesMax', batchBytesMax);
   checkHeader(kafka);
   const producer = producerOf(kafka);
+  checkKind(kafka, producer, options.allowsTransactional ?? false);
   const [count, baseTime] = [kafka.readInt32BE(fieldAt.count), readInt64(kafka, fieldAt.baseTime)];
   requireTime(baseTime);
   const codec = kafka.readInt16BE(fieldAt.attributes) & attribute.codec;
@@ -88,15 +94,23 @@ function checkHeader(kafka: Buffer | null): asserts kafka is Buffer {
   if (found !== expected) {
     throw new KafkaError('CORRUPT_MESSAGE', `expected the checksum ${expected}, found ${found}: send the batch again`);
   }
-  if (kafka.readInt16BE(fieldAt.attributes) & (attribute.transactional | attribute.control)) {
-    throw new KafkaError(
-      'INVALID_RECORD',
-      'transactional and control batches are not supported: remove transactional.id',
-    );
-  }
   const [count, lastDelta] = [kafka.readInt32BE(fieldAt.count), kafka.readInt32BE(fieldAt.lastOffsetDelta)];
   if (count < 1) throw invalid('at least one record', count);
   if (lastDelta !== count - 1) throw invalid(`the last offset delta ${count - 1}`, lastDelta);
+}
+
+function checkKind(kafka: Buffer, { producerId }: ProducerFields, allowsTransactional: boolean): void {
+  if (kafka.readInt16BE(fieldAt.attributes) & attribute.control) {
+    throw invalid('records', 'a control batch, which only servers write');
+  }
+  if (!isTransactional(kafka)) return;
+  if (!allowsTransactional) throw invalid('a transactional id for a transactional batch', 'none');
+  if (producerId === undefined) throw invalid('a producer id in a transactional batch', 'none');
+}
+
+/** Whether a batch that {@link fromKafkaBatch} has accepted belongs to a transaction. */
+export function isTransactional(kafka: Buffer): boolean {
+  return (kafka.readInt16BE(fieldAt.attributes) & attribute.transactional) !== 0;
 }
 
 /** The place of a batch among those of an idempotent producer. */

@@ -17,7 +17,8 @@ class Vectors {
   static final int[] NEWEST = {
     0, 9, 1, 13, 2, 7, 3, 12, 8, 9, 9, 9, 10, 4, 11, 7, 12, 4, 13, 4, 14, 5, 15, 5, 16, 5, 17, 1,
     18, 3, 19, 7, 20, 6, 21, 2, 22, 4, 23, 4, 29, 3, 32, 4, 33, 1, 36, 2, 42, 2, 44, 1,
-    35, 4, 46, 0, 47, 0, 48, 1, 55, 1, 60, 1, 61, 0, 68, 1, 69, 1, 37, 3
+    35, 4, 46, 0, 47, 0, 48, 1, 55, 1, 60, 1, 61, 0, 68, 1, 69, 1, 37, 3,
+    24, 3, 25, 3, 26, 3, 28, 3, 65, 0, 66, 0
   };
 
   public static void main(String[] args) {
@@ -70,7 +71,7 @@ class Vectors {
     if (type instanceof Schema schema) {
       Struct struct = new Struct(schema);
       for (BoundField field : schema.fields()) {
-        struct.set(field, sample(field.def.type, field.def.name.replace("_", "")));
+        struct.set(field, sample(field.def.type, field.def.name.replaceAll("v3_and_below|_", "")));
       }
       return struct;
     }
