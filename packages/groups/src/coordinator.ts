@@ -42,9 +42,12 @@ import {
 import { ExpiryScan } from './rounds/expiry-scan.js';
 import { expirePurgedCursors } from './rounds/purged-cursors.js';
 import { type FindGroup, Rounds } from './rounds/rounds.js';
+import { Takeover } from './rounds/takeover.js';
 import type { Group, WantedStart } from './state/group.js';
 import { leaseMs, type MemberConnection } from './state/lease.js';
 import type { MemberReport, Selection } from './state/member.js';
+import { TransactionCoordinator, type TransactionSupport } from './transactions/transaction-coordinator.js';
+import { type TableLimits, TransactionTable } from './transactions/transaction-table.js';
 
 export interface GroupCoordinatorComponents {
   readonly store: SystemStore;
@@ -67,6 +70,12 @@ export interface GroupCoordinatorComponents {
   readonly isLeading?: () => boolean;
   /** How long a silent member with an open connection keeps its logs, in ms. Default: 15,000. */
   readonly memberTimeoutMs?: number;
+  /** Without this, the coordinator refuses transactions. */
+  readonly transactions?: TransactionSupport;
+  /** @internal Lower limits, for tests. */
+  readonly tableLimits?: Partial<TableLimits>;
+  /** @internal Splits the writes of a round earlier, for tests. */
+  readonly writeOperationsMax?: number;
 }
 
 /** A request of one member. */
@@ -93,6 +102,9 @@ export class GroupCoordinator {
   readonly restore: CursorRestore;
   /** Serves the members that are Kafka clients. */
   readonly kafka: KafkaGroups;
+  /** Serves transactional producers. */
+  readonly transactions: TransactionCoordinator;
+  readonly #takeover: Takeover | undefined;
   readonly #progressRoom: ProgressRoom;
   readonly #expiry: ExpiryScan;
   readonly #with: GroupCoordinatorComponents;
@@ -122,16 +134,22 @@ export class GroupCoordinator {
     this.#access = access;
     this.#index = index;
     this.#selections = new Selections({ index, access });
+    const table = new TransactionTable(components.tableLimits);
     this.#rounds = new Rounds(node, {
-      ...{ ...components, index },
-      onSettled: (groups) => {
+      ...{ ...components, index, table },
+      onSettled: (groups, ids) => {
         for (const group of groups) {
           for (const wanted of group.wantedStarts()) void this.#findStart(group, wanted);
           this.#warnOfUnassigned(group);
         }
         this.kafka.settled(groups);
+        this.transactions.settled(ids);
       },
-      onLeft: () => this.kafka.abandon(),
+      onLeft: () => {
+        this.kafka.abandon();
+        this.transactions.abandon();
+        this.#takeover?.check();
+      },
       onSweep: () => {
         this.#selections.sweep();
         this.#checked = new WeakMap();
@@ -143,6 +161,8 @@ export class GroupCoordinator {
     this.#progressRoom = new ProgressRoom(shared);
     this.#replays = new ReplayMembers({ index, rounds: this.#rounds, room: this.#progressRoom });
     this.kafka = new KafkaGroups(shared);
+    this.transactions = new TransactionCoordinator({ ...shared, table });
+    this.#takeover = components.transactions && new Takeover(shared);
     this.#expiry = new ExpiryScan(
       [(entries) => expireKafkaGroups(entries, shared), (entries) => expirePurgedCursors(entries, shared)],
       shared,
@@ -158,7 +178,14 @@ export class GroupCoordinator {
     return { access: this.#access, index: this.#index, rounds: this.#rounds };
   }
 
+  /** Call this when `isLeading` has changed. A new leader then finishes the transactions. */
+  leadershipChanged(): void {
+    this.#takeover?.check();
+  }
+
   close(): void {
+    this.#takeover?.close();
+    this.transactions.close();
     this.#unwatchPolicy();
     this.#index.close();
     this.#expiry.close();

@@ -197,8 +197,8 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'rounds/rounds.ts',
-        find: 'if (operations.length === 0) await this.#fence.confirm();',
-        replace: 'if (operations.length === 0) await undefined;',
+        find: 'if (all.length === 0) await this.#fence.confirm();',
+        replace: '',
       },
     ],
   },

@@ -459,14 +459,22 @@ export function requireGroup(find: FindGroup, name: string): Group {
 function requireUnused(find: FindGroup, name: string, nowMs: number): Group {
   const group = requireGroup(find, name);
   const count = group.memberCount(nowMs);
-  if (count === 0) return group;
+  if (count === 0) return requireNothingPending(group);
   const message = `group "${name}" has ${count} ${count === 1 ? 'member' : 'members'}: stop them first`;
   throw new ApiError('GROUP_IN_USE', message, { metadata: { group: name } });
 }
 
 /** @throws ApiError `GROUP_IN_USE` */
-export function requireNoKafkaMembers({ name, kafka }: Group, advice: string): void {
-  if (kafka.size === 0) return;
+function requireNothingPending(group: Group): Group {
+  if (group.pendingLogs.length === 0) return group;
+  const message = `an open transaction has offsets of group "${group.name}": wait until it ends, or abort it`;
+  throw new ApiError('GROUP_IN_USE', message, { metadata: { group: group.name } });
+}
+
+/** Also refuses a group with pending cursors of their transactions. @throws ApiError `GROUP_IN_USE` */
+export function requireNoKafkaMembers(group: Group, advice: string): void {
+  const { name, kafka } = group;
+  if (kafka.size === 0) return void requireNothingPending(group);
   const message = `group "${name}" has Kafka clients as members: ${advice}`;
   throw new ApiError('GROUP_IN_USE', message, { metadata: { group: name } });
 }

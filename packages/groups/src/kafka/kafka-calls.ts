@@ -9,6 +9,11 @@ import * as z from 'zod';
 import type { GroupAdministration } from '../administration/administration.js';
 import { profileRecord, shareRecord } from '../state/group-records.js';
 import { assignors, GroupRefusal, type RefusalCode } from '../state/kafka-protocol.js';
+import {
+  type TransactionCalls,
+  TransactionError,
+  type TransactionErrorCode,
+} from '../transactions/transaction-calls.js';
 import type { KafkaGroups } from './kafka-groups.js';
 
 /** What Kafka's front end uses of a coordinator, on its own node or on another one. */
@@ -18,6 +23,7 @@ export interface KafkaCoordinator {
     'join' | 'sync' | 'heartbeat' | 'memberHeartbeat' | 'leave' | 'commit' | 'committed' | 'deleteOffsets' | 'describe'
   >;
   readonly administration: Pick<GroupAdministration, 'rosters' | 'delete'>;
+  readonly transactions: TransactionCalls;
 }
 
 /** Sends a call to {@link answerKafkaCall} on the coordinator's node. */
@@ -58,6 +64,11 @@ const memberHeartbeat = memberName.extend({
 });
 const sync = claim.extend({ protocolType: z.string().optional(), protocol: z.string().optional() });
 const commit = z.object({ log, offset: z.number(), metadata: z.string() });
+const commits = z.array(commit).readonly();
+const producerEpoch = z.object({ producerId: z.number(), epoch: z.number() });
+const transactionalId = z.object({ id: z.string(), subject: z.string() });
+const producer = producerEpoch.extend(transactionalId.shape);
+const state = z.enum(['empty', 'open', 'committing', 'aborting', 'committed', 'aborted']);
 
 /** A call, and how the coordinator answers it. Maps travel as lists of their entries. */
 interface Method<Input, Output> {
@@ -84,12 +95,13 @@ const methods = {
     const refusals = await kafka.leave(input.group, input.members);
     return refusals.map((refusal) => (refusal === undefined ? null : fieldsOf(refusal)));
   }),
-  commit: method(z.object({ group, claim, commits: z.array(commit).readonly() }), ({ kafka }, input) =>
+  commit: method(z.object({ group, claim, commits }), ({ kafka }, input) =>
     kafka.commit(input.group, input.claim, input.commits),
   ),
-  committed: method(z.object({ group, reader: claim.optional() }), async ({ kafka }, input) => [
-    ...(await kafka.committed(input.group, input.reader)),
-  ]),
+  committed: method(
+    z.object({ group, reader: claim.optional(), requiresStable: z.boolean().optional() }),
+    async ({ kafka }, input) => [...(await kafka.committed(input.group, input.reader, input.requiresStable))],
+  ),
   deleteOffsets: method(
     z.object({ group, logs: z.array(z.object({ topic: z.string(), log })).readonly() }),
     async ({ kafka }, input) => [...(await kafka.deleteOffsets(input.group, input.logs))],
@@ -105,6 +117,30 @@ const methods = {
         signal,
       ),
   ),
+  initTransactions: method(
+    transactionalId.extend({ timeoutMs: z.number(), current: producerEpoch.optional() }),
+    ({ transactions }, input) => transactions.init(input),
+  ),
+  addLogs: method(
+    z.object({ producer, logs: z.array(z.object({ name: z.string(), id: log })).readonly() }),
+    ({ transactions }, input) => transactions.addLogs(input.producer, input.logs),
+  ),
+  addGroup: method(z.object({ producer, group }), ({ transactions }, input) =>
+    transactions.addGroup(input.producer, input.group),
+  ),
+  addOffsets: method(
+    z.object({ producer, offsets: z.object({ group, member: claim, commits }) }),
+    ({ transactions }, input) => transactions.addOffsets(input.producer, input.offsets),
+  ),
+  endTransaction: method(
+    z.object({ producer, outcome: z.enum(['commit', 'abort']), number: z.number().optional() }),
+    ({ transactions }, input) => transactions.end(input.producer, input.outcome, input.number),
+  ),
+  listTransactions: method(z.object({ states: z.array(state).readonly().optional() }), ({ transactions }, input) =>
+    transactions.list(input.states),
+  ),
+  describeTransaction: method(z.object({ id: z.string() }), ({ transactions }, { id }) => transactions.describe(id)),
+  abortTransaction: method(z.object({ id: z.string() }), ({ transactions }, { id }) => transactions.abort(id)),
 };
 
 type Name = keyof typeof methods;
@@ -123,6 +159,7 @@ interface Answer<Output> {
   readonly output?: Output;
   readonly refusal?: Failure<RefusalCode>;
   readonly error?: Failure<ApiErrorCode>;
+  readonly transactionError?: Failure<TransactionErrorCode> & Pick<TransactionError, 'number'>;
 }
 
 /**
@@ -136,8 +173,9 @@ export function remoteKafkaCoordinator(send: SendKafkaCall): KafkaCoordinator {
       const message = `expected a request of at most ${callBytesMax} bytes, got ${call.length}: send less metadata`;
       throw new GroupRefusal('INVALID_REQUEST', message);
     }
-    const { output, refusal, error } = jsonOf(await send(call)) as Answer<OutputOf<Of>>;
+    const { output, refusal, error, transactionError: refused } = jsonOf(await send(call)) as Answer<OutputOf<Of>>;
     if (refusal !== undefined) throw new GroupRefusal(refusal.code, refusal.message);
+    if (refused !== undefined) throw new TransactionError(refused.code, refused.message, refused.number);
     if (error !== undefined) throw new ApiError(error.code, error.message);
     return output as OutputOf<Of>;
   };
@@ -152,7 +190,8 @@ export function remoteKafkaCoordinator(send: SendKafkaCall): KafkaCoordinator {
         return refusals.map((each) => (each === null ? undefined : new GroupRefusal(each.code, each.message)));
       },
       commit: (name, member, commits) => ask('commit', { group: name, claim: member, commits }),
-      committed: async (name, reader) => new Map(await ask('committed', { group: name, reader })),
+      committed: async (name, reader, requiresStable) =>
+        new Map(await ask('committed', { group: name, reader, requiresStable })),
       deleteOffsets: async (name, logs) => new Set(await ask('deleteOffsets', { group: name, logs })),
       describe: (name) => ask('describe', { group: name }),
     },
@@ -160,6 +199,16 @@ export function remoteKafkaCoordinator(send: SendKafkaCall): KafkaCoordinator {
       rosters: async (isWanted) => new Map((await ask('rosters', {})).filter(([name]) => isWanted(name))),
       delete: (request, principal) =>
         ask('delete', { group: request.group, subject: subjectOf(principal), only: request.only }),
+    },
+    transactions: {
+      init: (request) => ask('initTransactions', request),
+      addLogs: (sender, logs) => ask('addLogs', { producer: sender, logs }),
+      addGroup: (sender, name) => ask('addGroup', { producer: sender, group: name }),
+      addOffsets: (sender, offsets) => ask('addOffsets', { producer: sender, offsets }),
+      end: (sender, outcome, number) => ask('endTransaction', { producer: sender, outcome, number }),
+      list: (states) => ask('listTransactions', { states }),
+      describe: (id) => ask('describeTransaction', { id }),
+      abort: (id) => ask('abortTransaction', { id }),
     },
   };
 }
@@ -185,7 +234,8 @@ function parseCall(call: Uint8Array): { readonly wanted: Method<unknown, unknown
     const { name, input } = callRecord.parse(jsonOf(call));
     return { wanted: methods[name], input: methods[name].input.parse(input) };
   } catch (cause) {
-    const message = "expected a request of a Kafka client about a group, as this node's release knows it";
+    const message =
+      "expected a request of a Kafka client about a group or a transaction, as this node's release knows it";
     throw new ApiError('INVALID_REQUEST', message, { cause, metadata: { field: 'call' } });
   }
 }
@@ -193,6 +243,7 @@ function parseCall(call: Uint8Array): { readonly wanted: Method<unknown, unknown
 /** @throws the error itself if it is a defect */
 function failedAnswer(error: unknown): Answer<never> {
   if (error instanceof GroupRefusal) return { refusal: fieldsOf(error) };
+  if (error instanceof TransactionError) return { transactionError: { ...fieldsOf(error), number: error.number } };
   if (error instanceof KvError) return { refusal: { code: 'NOT_COORDINATOR', message: error.message } };
   if (error instanceof ApiError) return { error: fieldsOf(error) };
   throw error;

@@ -45,7 +45,8 @@ export async function expireKafkaGroups(
     isCreating: false,
     change: (find) => {
       const groups = names.flatMap((name) => find(name) ?? []);
-      for (const group of groups) if (!group.kafka.isIdle) noteUse(group, clock.wallMs());
+      for (const group of groups)
+        if (!group.kafka.isIdle || group.pendingLogs.length > 0) noteUse(group, clock.wallMs());
       const old = groups.filter(({ record }) => isOld(record));
       for (const group of old) group.delete();
       return () => old;

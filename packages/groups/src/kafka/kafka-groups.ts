@@ -39,6 +39,8 @@ export interface KafkaGroupsComponents {
 /** A committed offset, with its log unless that was deleted. */
 export interface Committed extends Commit {
   readonly indexed: IndexedLog | undefined;
+  /** Only with `requiresStable`: a transaction may still replace the offset, which is then -1. */
+  readonly isPending?: boolean;
 }
 
 interface KafkaStep<Answer> {
@@ -135,11 +137,7 @@ export class KafkaGroups {
       isCreating: claim.generation < 0,
       // A consumer outside of the group has no id.
       caller: `${name}/${claim.memberId || commits[0]?.log}`,
-      growth: (group) =>
-        cursorGrowth(
-          group,
-          commits.map((commit) => growthBy(commit, group)),
-        ),
+      growth: (group) => commitGrowth(group, commits),
       change: (found, nowMs) => {
         const group = existing(found);
         // Kafka's answer to a commit from outside a group that has members.
@@ -157,16 +155,24 @@ export class KafkaGroups {
    * A partition that was added to one of its topics has 0, so that `latest` skips no record.
    *
    * @param reader a member with the new protocol, whose epoch is checked
+   * @param requiresStable whether logs with a pending cursor of a transaction get `isPending`
+   *   instead of their last offset
    */
-  async committed(name: string, reader?: MemberClaim): Promise<ReadonlyMap<string, Committed>> {
+  async committed(name: string, reader?: MemberClaim, requiresStable = false): Promise<ReadonlyMap<string, Committed>> {
     const { index } = this.#with;
     const commits = await this.#run(name, {
-      change: (group): readonly Commit[] => {
+      change: (group): readonly Omit<Committed, 'indexed'>[] => {
         if (group === undefined) return [];
         if (reader !== undefined) group.kafka.requireReader(reader);
         return [
           ...Array.from(group.cursors, ([log, { cursor, metadata = '' }]) => ({ log, offset: cursor, metadata })),
           ...addedPartitions(group, index).map(({ id }) => ({ log: id, offset: 0, metadata: '' })),
+          ...(requiresStable ? group.pendingLogs : []).map((log) => ({
+            log,
+            offset: -1,
+            metadata: '',
+            isPending: true,
+          })),
         ];
       },
     });
@@ -186,6 +192,9 @@ export class KafkaGroups {
       change: (group, nowMs) => {
         if (group === undefined) throw new GroupRefusal('GROUP_ID_NOT_FOUND', 'there is no such group');
         takeFromNativeMembers(group, nowMs, 'NON_EMPTY_GROUP');
+        if (group.pendingLogs.length > 0) {
+          throw new GroupRefusal('NON_EMPTY_GROUP', 'an open transaction has offsets of the group: wait until it ends');
+        }
         const { members, protocolType } = group.kafka.roster;
         if (members.length > 0 && protocolType !== 'consumer') {
           throw new GroupRefusal('NON_EMPTY_GROUP', 'the group has members: stop them first');
@@ -284,6 +293,32 @@ export class KafkaGroups {
       },
     });
   }
+}
+
+/** The room that commits need in the store. */
+export function commitGrowth(group: Group, commits: readonly Commit[]): Growth {
+  return cursorGrowth(
+    group,
+    commits.map((commit) => growthBy(commit, group)),
+  );
+}
+
+/** Checks that a client may commit offsets in a transaction. @throws GroupRefusal */
+export function acceptPending(
+  found: Group | undefined,
+  claim: MemberClaim,
+  commits: readonly Commit[],
+  nowMs: number,
+): Group {
+  if (found === undefined && claim.generation < 0) throw notReady('the group is being deleted');
+  const group = existing(found);
+  takeFromNativeMembers(group, nowMs, 'UNKNOWN_MEMBER_ID');
+  group.kafka.requireTransactionalCommitter(
+    claim,
+    nowMs,
+    commits.map(({ log }) => log),
+  );
+  return group;
 }
 
 function existing(group: Group | undefined): Group {

@@ -3,7 +3,7 @@ import { KvError, type Operation } from '@commitlog/kv';
 import { groupKeys } from '../state/group-records.js';
 
 /** Maximum number of operations in a transaction, together with its condition. */
-const operationsMax = 1000;
+const operationsMaxDefault = 1000;
 /** Maximum size of their keys and values in bytes, so that they fit into an entry of 1 MiB. */
 const bytesMax = 512 * 1024;
 
@@ -15,15 +15,27 @@ const bytesMax = 512 * 1024;
 export class CoordinatorFence {
   readonly #store: SystemStore;
   readonly #node: string;
+  readonly #operationsMax: number;
   #revision: number | undefined;
 
-  constructor(node: string, store: SystemStore) {
+  constructor(node: string, store: SystemStore, operationsMax: number = operationsMaxDefault) {
+    this.#operationsMax = operationsMax;
     this.#node = node;
     this.#store = store;
   }
 
   get isHeld(): boolean {
     return this.#revision !== undefined;
+  }
+
+  /** The revision with which this node has taken the right; 0 if it does not have it. */
+  get revision(): number {
+    return this.#revision ?? 0;
+  }
+
+  /** Whether {@link write} would take one transaction. */
+  isAtomic(operations: readonly Operation[]): boolean {
+    return partsOf(operations, this.#operationsMax).length <= 1;
   }
 
   /** Makes this node the coordinator. */
@@ -46,7 +58,7 @@ export class CoordinatorFence {
   async write(operations: readonly Operation[]): Promise<number> {
     const condition = { key: groupKeys.coordinator, modRevision: this.#revision! };
     const results = await Promise.all(
-      partsOf(operations).map((part) => this.#store.transact({ if: [condition], do: part })),
+      partsOf(operations, this.#operationsMax).map((part) => this.#store.transact({ if: [condition], do: part })),
     );
     if (results.some(({ succeeded }) => !succeeded)) throw replaced();
     return results[0]!.revision;
@@ -63,7 +75,7 @@ export class CoordinatorFence {
   }
 }
 
-function partsOf(operations: readonly Operation[]): readonly (readonly Operation[])[] {
+function partsOf(operations: readonly Operation[], operationsMax: number): readonly (readonly Operation[])[] {
   const parts: Operation[][] = [];
   let bytes = 0;
   for (const operation of operations) {

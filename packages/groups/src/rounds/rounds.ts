@@ -34,6 +34,7 @@ import {
   plainGrowth,
 } from '../state/key-limits.js';
 import { memberTimeoutMsDefault } from '../state/lease.js';
+import type { TransactionTable } from '../transactions/transaction-table.js';
 import { CoordinatorFence } from './coordinator-fence.js';
 import { KeyCount } from './key-count.js';
 import { SequentialCallers } from './sequential-callers.js';
@@ -56,15 +57,18 @@ export interface RoundsComponents {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly index: Pick<LogIndex, 'get' | 'topicOf' | 'awaitedBy' | 'partitionKeyOf'>;
+  readonly table: TransactionTable;
+  /** Maximum number of operations in one write. Default: 1,000. */
+  readonly writeOperationsMax?: number;
   /** Whether all nodes can read cursors that are stored together. Default: true. */
   readonly isUpgraded?: () => boolean;
   /** Whether all nodes can read the names of Kafka's groups. Default: true. */
   readonly hasKafka?: () => boolean;
   /** How long a silent member with an open connection keeps its logs, in ms. Default: 15,000. */
   readonly memberTimeoutMs?: number;
-  /** Called after each round with the groups that took part. */
-  readonly onSettled: (groups: readonly Group[]) => void;
-  /** Called when the groups in memory no longer count. Later rounds read them again. */
+  /** Called after each round with the groups and the transactional ids that took part. */
+  readonly onSettled: (groups: readonly Group[], ids: readonly string[]) => void;
+  /** Called when the groups and ids in memory no longer count. Later rounds read them again. */
   readonly onLeft: () => void;
   /** Called from time to time. */
   readonly onSweep: () => void;
@@ -82,6 +86,8 @@ export interface Step<Answer> {
   readonly isKafka?: boolean;
   /** Names a caller that may wait for each answer; see {@link SequentialCallers}. */
   readonly caller?: string | undefined;
+  /** Whether its round begins without waiting for further requests. Default: false. */
+  readonly isUrgent?: boolean;
   /** The values that it adds, or only their sizes. Without room for them, the step fails. */
   readonly growth?: (find: FindGroup) => Growth | readonly number[] | undefined;
   /**
@@ -99,7 +105,7 @@ interface Waiting extends Step<unknown> {
 }
 
 /**
- * Runs requests on groups in rounds. Requests that arrive shortly after each other share a round,
+ * Runs requests on groups and transactions in rounds. Requests that arrive shortly after each other share a round,
  * and its changes are written together. A round without changes confirms that this node still
  * coordinates the groups. So no answer comes from a node that was replaced before the request.
  */
@@ -112,7 +118,7 @@ export class Rounds {
   readonly #overLimit: WeakSet<Group> = new WeakSet();
   readonly #callers = new SequentialCallers();
   #waiting: Waiting[] = [];
-  /** Whether one of the waiting steps is from a sequential caller. */
+  /** Whether one of the waiting steps is urgent, or from a sequential caller. */
   #isUrgent = false;
   #endGathering: (() => void) | undefined;
   #isRunning = false;
@@ -121,7 +127,7 @@ export class Rounds {
 
   constructor(node: string, components: RoundsComponents) {
     this.#with = components;
-    this.#fence = new CoordinatorFence(node, components.store);
+    this.#fence = new CoordinatorFence(node, components.store, components.writeOperationsMax);
     this.#count = new KeyCount({ prefix: groupKeys.prefix, valueBytes, everyMs: recountMs }, components);
   }
 
@@ -132,12 +138,18 @@ export class Rounds {
   run<Answer>(step: Step<Answer>): Promise<Answer> {
     return new Promise((resolve, reject) => {
       this.#waiting.push({ ...step, resolve: resolve as Waiting['resolve'], reject });
-      if (step.caller !== undefined && this.#callers.isUrgent(step.caller, this.#with.clock.monotonicMs())) {
+      const { caller, isUrgent = false } = step;
+      if (isUrgent || (caller !== undefined && this.#callers.isUrgent(caller, this.#with.clock.monotonicMs()))) {
         this.#isUrgent = true;
         this.#endGathering?.();
       }
       if (!this.#isRunning) void this.#run();
     });
+  }
+
+  /** The revision of the key `coordinator` that this node has written; 0 if it must write it again. */
+  get fenceRevision(): number {
+    return this.#fence.revision;
   }
 
   /** A group that is in memory because it had members lately. */
@@ -215,15 +227,15 @@ export class Rounds {
   #leave(): void {
     this.#isResigning = false;
     this.#fence.leave();
+    this.#with.table.clear();
     this.#with.onLeft();
   }
 
   async #round(steps: readonly Waiting[]): Promise<void> {
-    const { clock, onSettled } = this.#with;
-    if (!this.#fence.isHeld) {
-      this.#groups.clear();
-      await this.#fence.take();
-    }
+    const { clock, table, onSettled } = this.#with;
+    /** The groups that take part, with their records before the round. */
+    const records = new Map<Group, StoredGroup>();
+    const inherited = this.#fence.isHeld ? [] : await this.#takeOver(records);
     const creators = new Map<string, Waiting | undefined>();
     for (const step of steps) {
       for (const name of step.groups) creators.set(name, step.isCreating ? step : creators.get(name));
@@ -243,8 +255,7 @@ export class Rounds {
     };
     const claims = await this.#claimRoom(steps, find);
     const nowMs = clock.monotonicMs();
-    const groups = [...creators.keys()].flatMap((name) => this.#groups.get(name) ?? []);
-    const records = new Map(groups.map((group) => [group, group.record]));
+    this.#include(creators.keys(), records);
     const outcomes = steps.map((step) => {
       const claim = claims.get(step);
       if (claim instanceof ApiError) return { error: claim };
@@ -253,18 +264,55 @@ export class Rounds {
       if ('error' in outcome && claim !== undefined) this.#count.release(claim.sizes);
       return outcome;
     });
+    if (table.committedGroups.size > 0) await this.#moveCursors(records);
+    const groups = [...records.keys()];
     for (const group of groups) group.settle(nowMs);
     const unused = this.#sweep(nowMs);
     await this.#storeRecords(records);
-    await this.#store([...new Set([...groups, ...unused])]);
+    const ids = await this.#store([...new Set([...groups, ...unused])]);
     for (const [at, { resolve, reject }] of steps.entries()) {
       const outcome = outcomes[at]!;
       const answer = 'error' in outcome ? outcome : attempt(outcome.value);
       if ('error' in answer) reject(answer.error);
       else resolve(answer.value);
     }
-    onSettled(groups.filter(({ isDeleted }) => !isDeleted));
+    onSettled(
+      groups.filter(({ isDeleted }) => !isDeleted),
+      [...inherited, ...ids],
+    );
     for (const { name } of unused) this.#groups.delete(name);
+  }
+
+  /** @returns the ids whose transactions the former coordinator has not finished */
+  async #takeOver(records: Map<Group, StoredGroup>): Promise<readonly string[]> {
+    const { table } = this.#with;
+    this.#groups.clear();
+    await this.#fence.take();
+    await table.load(this.#with);
+    // Before the steps, which must not see a part of a transaction's cursors.
+    await this.#moveCursors(records);
+    return table.unfinished;
+  }
+
+  /** Moves the cursors of committed transactions. */
+  async #moveCursors(records: Map<Group, StoredGroup>): Promise<void> {
+    const { table } = this.#with;
+    const names = table.committedGroups;
+    await Promise.all(Array.from(names, (name) => this.#load(name, undefined)));
+    this.#include(names, records);
+    for (const { name, commits } of table.takeCommitted()) {
+      const group = this.#groups.get(name);
+      if (group === undefined || commits.length === 0) continue;
+      group.releaseAll();
+      for (const commit of commits) group.commit(commit);
+    }
+  }
+
+  #include(names: Iterable<string>, records: Map<Group, StoredGroup>): void {
+    for (const name of names) {
+      const group = this.#groups.get(name);
+      if (group !== undefined && !records.has(group)) records.set(group, group.record);
+    }
   }
 
   /** @returns for each step that adds values, the room that it has got, or its refusal */
@@ -286,13 +334,19 @@ export class Rounds {
     if (changed.length > 0) await this.#fence.write(changed.map(({ name, record }) => putRecord(name, record)));
   }
 
-  async #store(groups: readonly Group[]): Promise<void> {
+  /** @returns the transactional ids that it has stored */
+  async #store(groups: readonly Group[]): Promise<readonly string[]> {
     const isUpgraded = this.#with.isUpgraded?.() ?? true;
     const operations = groups.flatMap((group) => operationsOf(group, isUpgraded));
     for (const group of groups) if (!group.isDeleted) operations.push(...(await this.#subscribe(group)));
-    if (operations.length === 0) await this.#fence.confirm();
-    else await this.#fence.write(operations);
+    const { ids, decisions, operations: ofIds } = this.#with.table.takeChanges();
+    const all = [...operations, ...ofIds];
+    // Any part of a split write can be lost. In this order, a successor can complete the cursors.
+    const writes = decisions.length === 0 || this.#fence.isAtomic(all) ? [all] : [decisions, operations, ofIds];
+    if (all.length === 0) await this.#fence.confirm();
+    for (const write of writes) if (write.length > 0) await this.#fence.write(write);
     for (const { name, isDeleted } of groups) if (isDeleted) this.#groups.delete(name);
+    return ids;
   }
 
   /** Adds the subscriptions of the members to a group's record. Usually it has them already. */
@@ -321,7 +375,7 @@ export class Rounds {
   /** Reads a group into memory. @returns why it cannot be created */
   async #load(name: string, creator: Waiting | undefined): Promise<ApiError | undefined> {
     if (this.#groups.has(name)) return undefined;
-    const { store, clock, index, memberTimeoutMs = memberTimeoutMsDefault } = this.#with;
+    const { store, clock, index, table, memberTimeoutMs = memberTimeoutMsDefault } = this.#with;
     const found = await store.get(groupKeys.group(name));
     if (found === undefined && creator === undefined) return undefined;
     if (found === undefined && !isNativeGroupName(name) && this.#with.hasKafka?.() === false) return notUpgraded(name);
@@ -336,7 +390,8 @@ export class Rounds {
     const createdMs = clock.wallMs();
     const record = found ? decodeGroup(found) : { createdMs, ...(creator?.isKafka && { kafkaUsedMs: createdMs }) };
     const createRevision = found?.createRevision ?? (await this.#fence.write([putRecord(name, record)]));
-    const group = new Group({ name, record, createRevision }, stored, clock.monotonicMs(), memberTimeoutMs, index);
+    const init = { name, record, createRevision, pendingLogs: () => table.pendingLogsOf(name) };
+    const group = new Group(init, stored, clock.monotonicMs(), memberTimeoutMs, index);
     for (const log of stored.cursors.keys()) if (await isPurged(log, this.#with)) group.forget(log);
     this.#groups.set(name, group);
     return undefined;

@@ -180,6 +180,11 @@ export class ClassicMembers {
     if (this.#phase === 'assigning') throw rebalancing();
   }
 
+  /** As {@link requireCommitter}, but in every phase. */
+  requireGeneration(claim: MemberClaim, nowMs: number): void {
+    this.#current(claim, nowMs);
+  }
+
   /** Makes the members that wait for a reply join again. */
   interrupt(nowMs: number): void {
     for (const member of this.#members.values()) this.#reply(member, rebalancing(), nowMs);

@@ -63,6 +63,11 @@ export interface AwaitedLog {
   readonly endOffset: number | undefined;
 }
 
+export interface GroupInit extends Pick<Group, 'name' | 'record' | 'createRevision'> {
+  /** The ids of the logs in which unfinished transactions may move its cursors. Default: none. */
+  readonly pendingLogs?: () => readonly string[];
+}
+
 /** What a group asks about logs. */
 export interface GroupLogs extends Topics {
   /**
@@ -90,6 +95,7 @@ export class Group {
   readonly kafka: KafkaMembers;
   /** The revision of the store that created the group. */
   readonly createRevision: number;
+  readonly #pendingLogs: () => readonly string[];
   readonly #memberTimeoutMs: number;
   readonly #logs: GroupLogs;
   readonly #cursors: Cursors;
@@ -107,13 +113,14 @@ export class Group {
 
   /** @param nowMs the owners in the store have their logs for one lease from now on */
   constructor(
-    { name, record, createRevision }: Pick<Group, 'name' | 'record' | 'createRevision'>,
+    { name, record, createRevision, pendingLogs = () => [] }: GroupInit,
     { roster, ...stored }: StoredParts,
     nowMs: number,
     memberTimeoutMs: number,
     logs: GroupLogs,
   ) {
     this.#logs = logs;
+    this.#pendingLogs = pendingLogs;
     this.#memberTimeoutMs = memberTimeoutMs;
     this.name = name;
     this.createdMs = record.createdMs;
@@ -130,6 +137,11 @@ export class Group {
 
   get cursors(): ReadonlyMap<string, StoredCursor> {
     return this.#cursors.all;
+  }
+
+  /** The logs with a pending cursor of a transaction. While there is one, the group is in use. */
+  get pendingLogs(): readonly string[] {
+    return this.#pendingLogs();
   }
 
   get isDeleted(): boolean {

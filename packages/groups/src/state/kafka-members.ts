@@ -93,11 +93,27 @@ export class KafkaMembers {
     return logs;
   }
 
-  /** @deprecated Use {@link acceptCommit}. This refuses the logs which that leaves out. */
+  /** As {@link acceptCommit}, but refuses the logs which that leaves out. */
   requireCommitter(claim: MemberClaim, nowMs: number, logs: readonly string[] = []): void {
     const accepted = new Set(this.acceptCommit(claim, nowMs, logs));
     const foreign = logs.filter((log) => !accepted.has(log));
     if (foreign.length > 0) throw new GroupRefusal('UNKNOWN_MEMBER_ID', 'another member has the partition', foreign);
+  }
+
+  /**
+   * Checks the sender of a transaction's offsets. Kafka's producers treat `REBALANCE_IN_PROGRESS`
+   * and `STALE_MEMBER_EPOCH` as fatal there, so neither is thrown.
+   */
+  requireTransactionalCommitter(claim: MemberClaim, nowMs: number, logs: readonly string[]): void {
+    // Older clients do not name the member.
+    if (claim.generation < 0 && claim.memberId === '' && claim.instanceId === undefined) return;
+    try {
+      if (this.#members instanceof ClassicMembers) this.#members.requireGeneration(claim, nowMs);
+      else this.requireCommitter(claim, nowMs, logs);
+    } catch (error) {
+      const isStale = error instanceof GroupRefusal && error.code === 'STALE_MEMBER_EPOCH';
+      throw isStale ? new GroupRefusal('ILLEGAL_GENERATION', error.message) : error;
+    }
   }
 
   /** Only the new protocol checks a member that reads offsets. */

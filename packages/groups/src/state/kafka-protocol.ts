@@ -28,7 +28,7 @@ export type RefusalCode =
 export class GroupRefusal extends Error {
   override readonly name = 'GroupRefusal';
   readonly code: RefusalCode;
-  /** Only from the deprecated `requireCommitter`: the logs that the member may not commit. */
+  /** Only from `requireCommitter`: the logs that the member may not commit. */
   readonly logs?: readonly string[] | undefined;
 
   constructor(code: RefusalCode, message: string, logs?: readonly string[]) {

@@ -22,7 +22,7 @@ export const transactionLimits = {
 export type TransactionErrorCode =
   /** Some nodes do not know transactions yet. */
   | 'not-upgraded'
-  /** The transactional id is empty, too long, or not valid Unicode. */
+  /** The transactional id is empty or too long, or has control characters. */
   | 'invalid-id'
   /** The timeout is not positive, or above `transactions.max-timeout`. */
   | 'invalid-timeout'
@@ -38,7 +38,7 @@ export type TransactionErrorCode =
   | 'too-large'
   /** The store has no room, because too many transactions are open. */
   | 'no-room'
-  /** Markers or earlier calls for this id have not finished within 5 s. Repeat the call. */
+  /** A log has not stored a marker of this id within 5 s. Repeat the call. */
   | 'busy'
   /** The outcome of the call is unknown. Find the coordinator, and repeat the call. */
   | 'not-coordinator';
@@ -118,13 +118,15 @@ export interface TransactionStatus extends ProducerClaim {
   /** This field and the next are wall-clock times. They are absent once all markers are written. */
   readonly startedMs?: number | undefined;
   readonly deadlineMs?: number | undefined;
-  /** This field and the next are empty once all markers are written. */
+  /** Empty once all markers are written. */
   readonly logs: readonly TransactionLog[];
+  /** Empty once the transaction is decided. */
   readonly groups: readonly string[];
 }
 
 /**
- * Calls for one id run in the order of their arrival, and each may be repeated.
+ * Calls take effect in the order of their arrival, except that an addition waits for the markers of
+ * the id's former transaction. Each call may be repeated.
  *
  * All throw {@link TransactionError}. A forwarded call also throws the errors of its connection.
  */

@@ -130,7 +130,7 @@ it('ignores a commit of the present epoch for the partitions of other members', 
   expect(group.commit('b', group.epochOf('b'), 'o/2', 'o/3')).toEqual(['o/2', 'o/3']);
 });
 
-it('refuses the partitions of other members in the deprecated requireCommitter', () => {
+it('refuses the partitions of other members in requireCommitter', () => {
   const group = revoking();
   group.beat('a', owning(0, 1));
   group.beat('b');

@@ -1,0 +1,354 @@
+import { isAnyGroupName } from '@commitlog/api';
+import { upgradeAdvice } from '@commitlog/api/peer';
+import { KvError } from '@commitlog/kv';
+import { randomProducerId } from '@commitlog/replicated-log';
+import type { Clock, Logger, Random, Timer } from '@commitlog/runtime';
+import { noteUse } from '../kafka/kafka-expiry.js';
+import { acceptPending, commitGrowth } from '../kafka/kafka-groups.js';
+import type { LogIndex } from '../logs/log-index.js';
+import type { Rounds, Step } from '../rounds/rounds.js';
+import { type Markers, MarkerWriter, markerOf } from './markers.js';
+import {
+  type Added,
+  type AddedLogs,
+  type InitRequest,
+  type Outcome,
+  type PendingOffsets,
+  type ProducerClaim,
+  type ProducerEpoch,
+  type TransactionCalls,
+  TransactionError,
+  type TransactionLog,
+  type TransactionState,
+  type TransactionStatus,
+  transactionLimits,
+} from './transaction-calls.js';
+import type { StoredId } from './transaction-records.js';
+import {
+  ended,
+  initialized,
+  isFinishing,
+  isOpen,
+  type OpenId,
+  opened,
+  requireProducer,
+  statusOf,
+  timedOut,
+  withGroup,
+  withLogs,
+  withOffsets,
+} from './transaction-rules.js';
+import type { TransactionTable } from './transaction-table.js';
+
+/** What a coordinator of groups needs in addition, to coordinate transactions. */
+export interface TransactionSupport {
+  readonly markers: Markers;
+  readonly random: Pick<Random, 'uint32'>;
+  /** The longest timeout that a producer may choose. */
+  readonly timeoutMsMax: number;
+  /** Whether all nodes know transactions. */
+  readonly isUpgraded: () => boolean;
+}
+
+export interface TransactionCoordinatorComponents {
+  readonly transactions?: TransactionSupport | undefined;
+  readonly table: TransactionTable;
+  readonly rounds: Rounds;
+  readonly index: Pick<LogIndex, 'loaded'>;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly isLeading: () => boolean;
+}
+
+/** How long a call waits for markers. */
+const waitMsMax = 5000;
+
+/** The final markers of one transaction, while they are being written. */
+interface Finish {
+  /** Each is told whether all markers are committed. */
+  readonly waiting: Set<(isDone: boolean) => void>;
+}
+
+/**
+ * Runs the calls about transactions in the rounds of the groups, so they share writes, and every
+ * answer is stored or confirmed first. Markers are written between the rounds, and delay none.
+ */
+export class TransactionCoordinator implements TransactionCalls {
+  readonly #with: TransactionCoordinatorComponents;
+  readonly #writer: MarkerWriter;
+  /** The timeouts of open transactions, by id. */
+  readonly #timeouts: Map<string, { readonly number: number; readonly timer: Timer }> = new Map();
+  readonly #finishes: Map<string, Finish> = new Map();
+  #isClosed = false;
+
+  constructor(components: TransactionCoordinatorComponents) {
+    this.#with = components;
+    const markers: Markers = { mark: (...call) => this.#support.markers.mark(...call) };
+    this.#writer = new MarkerWriter({ ...components, markers });
+  }
+
+  async init(request: InitRequest): Promise<ProducerEpoch> {
+    const { table, clock } = this.#with;
+    const untilMs = clock.monotonicMs() + waitMsMax;
+    const { id } = request;
+    requireValid(request, this.#support.timeoutMsMax);
+    const { producerId, epoch } = await this.#run(() => {
+      // This node may learn of the upgrade later than the former coordinator.
+      if (!this.#support.isUpgraded() && table.all.size === 0) throw notUpgraded();
+      const context = { wallMs: clock.wallMs(), newProducerId: () => this.#newProducerId() };
+      const next = initialized(table.all.get(id), request, context);
+      table.admit(id, next);
+      return next;
+    });
+    if (!(await this.#finished(id, untilMs))) throw busy(id);
+    return { producerId, epoch };
+  }
+
+  async addLogs(claim: ProducerClaim, logs: readonly TransactionLog[]): Promise<AddedLogs> {
+    const { clock } = this.#with;
+    const untilMs = clock.monotonicMs() + waitMsMax;
+    const stored = await this.#add(claim, untilMs, (open) => withLogs(open, logs));
+    const written = this.#writer.write(logs, markerOf(claim.id, stored, 'begin'), () => clock.monotonicMs() < untilMs);
+    const refused = await new Promise<AddedLogs['refused'] | undefined>((resolve, reject) => {
+      const timer = clock.after(Math.max(untilMs - clock.monotonicMs(), 0), () => resolve(undefined));
+      written.finally(() => timer.cancel()).then(resolve, reject);
+    });
+    if (refused === undefined) throw busy(claim.id);
+    return { number: stored.number, refused };
+  }
+
+  async addGroup(claim: ProducerClaim, group: string): Promise<Added> {
+    const untilMs = this.#with.clock.monotonicMs() + waitMsMax;
+    const { number } = await this.#add(claim, untilMs, (open) => withGroup(open, group));
+    return { number };
+  }
+
+  async addOffsets(claim: ProducerClaim, { group: name, member, commits }: PendingOffsets): Promise<void> {
+    const { table, clock } = this.#with;
+    await this.#runStep({
+      ...{ groups: [name], isCreating: member.generation < 0, isKafka: true },
+      growth: (find) => {
+        const group = find(name);
+        return group && commitGrowth(group, commits);
+      },
+      change: (find, nowMs) => {
+        const next = withOffsets(requireProducer(table.all.get(claim.id), claim), name, commits);
+        table.requireRoom(claim.id, next);
+        noteUse(acceptPending(find(name), member, commits, nowMs), clock.wallMs());
+        table.set(claim.id, next);
+        return () => undefined;
+      },
+    });
+  }
+
+  async end(claim: ProducerClaim, outcome: Outcome, number?: number): Promise<void> {
+    const { table, clock } = this.#with;
+    const untilMs = clock.monotonicMs() + waitMsMax;
+    const { id } = claim;
+    await this.#run(() => table.set(id, ended(requireProducer(table.all.get(id), claim), outcome, number)));
+    await this.#finished(id, untilMs);
+  }
+
+  list(states?: readonly TransactionState[]): Promise<readonly TransactionStatus[]> {
+    return this.#run(() =>
+      Array.from(this.#with.table.all, ([id, stored]) => statusOf(id, stored)).filter(
+        ({ state }) => states?.includes(state) ?? true,
+      ),
+    );
+  }
+
+  describe(id: string): Promise<TransactionStatus | undefined> {
+    return this.#run(() => {
+      const stored = this.#with.table.all.get(id);
+      return stored && statusOf(id, stored);
+    });
+  }
+
+  async abort(id: string): Promise<TransactionStatus> {
+    const { table, clock } = this.#with;
+    const untilMs = clock.monotonicMs() + waitMsMax;
+    const status = await this.#run(() => {
+      const stored = table.all.get(id);
+      if (stored === undefined)
+        throw new TransactionError('unknown-id', `there is no transactional id ${JSON.stringify(id)}`);
+      return statusOf(id, this.#timeOut(id, stored));
+    });
+    return (await this.#finished(id, untilMs)) ? { ...status, state: 'aborted' } : status;
+  }
+
+  /** @internal Continues the transactions of these ids, whose states in the table are stored. */
+  settled(ids: readonly string[]): void {
+    if (this.#isClosed) return;
+    for (const id of ids) {
+      const stored = this.#with.table.all.get(id);
+      this.#watchDeadline(id, stored);
+      if (isFinishing(stored) && !this.#finishes.has(id)) void this.#finish(id, stored!);
+    }
+  }
+
+  /** @internal The table no longer counts. A successor repeats the unfinished work. */
+  abandon(): void {
+    for (const { timer } of this.#timeouts.values()) timer.cancel();
+    this.#timeouts.clear();
+    for (const { waiting } of this.#finishes.values()) for (const tell of waiting) tell(false);
+    this.#finishes.clear();
+  }
+
+  /** @internal */
+  close(): void {
+    this.#isClosed = true;
+    this.abandon();
+  }
+
+  get #support(): TransactionSupport {
+    if (this.#with.transactions === undefined) throw notUpgraded();
+    return this.#with.transactions;
+  }
+
+  #newProducerId(): number {
+    return randomProducerId(this.#support.random);
+  }
+
+  /** Adds to the open transaction, or to the next one once the former has all its markers. */
+  async #add(claim: ProducerClaim, untilMs: number, add: (open: OpenId) => OpenId): Promise<OpenId> {
+    const { table, clock } = this.#with;
+    do {
+      const added = await this.#run(() => {
+        const stored = requireProducer(table.all.get(claim.id), claim);
+        if (isFinishing(stored)) return undefined;
+        const next = add(opened(stored, clock.wallMs()));
+        table.requireRoom(claim.id, next);
+        table.set(claim.id, next);
+        return next;
+      });
+      if (added !== undefined) return added;
+    } while ((await this.#finished(claim.id, untilMs)) && clock.monotonicMs() < untilMs);
+    throw busy(claim.id);
+  }
+
+  #timeOut(id: string, stored: StoredId): StoredId {
+    const next = timedOut(stored, () => this.#newProducerId());
+    this.#with.table.set(id, next);
+    return next;
+  }
+
+  #watchDeadline(id: string, stored: StoredId | undefined): void {
+    const { clock } = this.#with;
+    const watched = this.#timeouts.get(id);
+    if (isOpen(stored) && watched?.number === stored.number) return;
+    watched?.timer.cancel();
+    this.#timeouts.delete(id);
+    if (!isOpen(stored)) return;
+    const { number, timeoutMs, unfinished } = stored;
+    // The clock of the former coordinator may have been ahead.
+    const leftMs = Math.min(Math.max(unfinished.deadlineMs - clock.wallMs(), 0), timeoutMs);
+    this.#timeouts.set(id, { number, timer: clock.after(leftMs, () => void this.#expire(id, number)) });
+  }
+
+  async #expire(id: string, number: number): Promise<void> {
+    const { table, logger } = this.#with;
+    const aborted = await this.#runOwn({ isUrgent: true }, () => {
+      const stored = table.all.get(id);
+      return isOpen(stored) && stored.number === number ? this.#timeOut(id, stored) : undefined;
+    });
+    if (aborted === undefined) return;
+    const { subject, timeoutMs } = aborted;
+    logger.info({ transaction: id, subject, timeoutMs }, 'aborted a transaction after its timeout');
+  }
+
+  /** Writes the final markers of a transaction whose decision and cursors are stored. */
+  async #finish(id: string, stored: StoredId): Promise<void> {
+    const { table, rounds, isLeading } = this.#with;
+    const finish: Finish = { waiting: new Set() };
+    this.#finishes.set(id, finish);
+    const isCurrent = (): boolean => this.#finishes.get(id) === finish;
+    const { logs, outcome } = stored.unfinished!;
+    const written = await this.#writer.write(logs, markerOf(id, stored, outcome!), () => isCurrent() && isLeading());
+    if (!isCurrent()) return;
+    if (written === undefined) return rounds.resign();
+    this.#finishes.delete(id);
+    // No answer waits until this is stored: a successor would only repeat the markers.
+    table.set(id, { ...table.all.get(id)!, unfinished: undefined });
+    for (const tell of finish.waiting) tell(true);
+    await this.#runOwn({ isUrgent: false }, () => undefined);
+  }
+
+  /** Waits for the final markers of an id. Call it right after a round. @returns whether it has all */
+  #finished(id: string, untilMs: number): Promise<boolean> {
+    const { clock, table } = this.#with;
+    const finish = this.#finishes.get(id);
+    if (finish === undefined) return Promise.resolve(table.all.has(id) && !isFinishing(table.all.get(id)));
+    return new Promise((resolve) => {
+      const tell = (isDone: boolean): void => {
+        timer.cancel();
+        finish.waiting.delete(tell);
+        resolve(isDone);
+      };
+      const timer = clock.after(Math.max(untilMs - clock.monotonicMs(), 0), () => tell(false));
+      finish.waiting.add(tell);
+    });
+  }
+
+  /** Runs a step that no client waits for. @returns `undefined` if it has failed */
+  async #runOwn<Answer>(
+    { isUrgent }: { readonly isUrgent: boolean },
+    change: () => Answer,
+  ): Promise<Answer | undefined> {
+    const { rounds, isLeading } = this.#with;
+    if (!isLeading()) return void rounds.resign();
+    // After a failed round, `takeover.ts` reads the transactions again.
+    return await rounds.run({ ...stepOf(change), isUrgent }).catch(() => undefined);
+  }
+
+  #run<Answer>(change: () => Answer): Promise<Answer> {
+    return this.#runStep(stepOf(change));
+  }
+
+  async #runStep<Answer>(step: Step<Answer>): Promise<Answer> {
+    const { rounds, index, isLeading } = this.#with;
+    await index.loaded();
+    // A round would take the transactions from the coordinator.
+    if (this.#isClosed || !isLeading()) {
+      throw new TransactionError('not-coordinator', 'another node coordinates the transactions');
+    }
+    try {
+      return await rounds.run({ ...step, isUrgent: true });
+    } catch (error) {
+      throw error instanceof KvError ? new TransactionError('not-coordinator', error.message) : error;
+    }
+  }
+}
+
+function stepOf<Answer>(change: () => Answer): Step<Answer> {
+  return {
+    ...{ groups: [], isCreating: false },
+    change: () => {
+      const answer = change();
+      return () => answer;
+    },
+  };
+}
+
+function requireValid({ id, timeoutMs }: InitRequest, timeoutMsMax: number): void {
+  // Permissions name the id as they name a group.
+  if (!isAnyGroupName(id)) {
+    const message = `expected a transactional id of 1 to ${transactionLimits.idBytes} bytes without control characters, got ${JSON.stringify(id.slice(0, 64))}`;
+    throw new TransactionError('invalid-id', message);
+  }
+  if (!(timeoutMs > 0 && timeoutMs <= timeoutMsMax)) {
+    const message = `expected a transaction timeout of 1 to ${timeoutMsMax} ms, got ${timeoutMs}: lower it, or raise the servers' setting transactions.max-timeout`;
+    throw new TransactionError('invalid-timeout', message);
+  }
+}
+
+function notUpgraded(): TransactionError {
+  return new TransactionError(
+    'not-upgraded',
+    `transactions need the cluster's upgrade to be finished: ${upgradeAdvice}`,
+  );
+}
+
+function busy(id: string): TransactionError {
+  const message = `a log has not stored a marker of the transactional id ${JSON.stringify(id)} yet: try again`;
+  return new TransactionError('busy', message);
+}

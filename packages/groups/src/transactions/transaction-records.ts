@@ -1,0 +1,90 @@
+import type { SystemStore } from '@commitlog/cluster';
+import type { KeyValue } from '@commitlog/kv';
+import * as z from 'zod';
+import type { Commit } from '../state/kafka-protocol.js';
+import type { Outcome, ProducerEpoch, TransactionLog } from './transaction-calls.js';
+
+/** Keys in the store of the system group. */
+export const transactionKeys = {
+  prefix: 'transactions/',
+  id: (id: string): string => `transactions/${id}`,
+} as const;
+
+/** A transactional id. */
+export interface StoredId extends ProducerEpoch {
+  readonly subject: string;
+  /** The producer that may still ask for the current epoch, after a lost answer or a timeout. */
+  readonly previous?: ProducerEpoch | undefined;
+  readonly timeoutMs: number;
+  /** The number of the latest transaction; 0 before the first one. */
+  readonly number: number;
+  /** When the id was last initialized, or has last begun a transaction. */
+  readonly usedMs: number;
+  /** That of the latest transaction, for a repeated `end`. A new producer begins without one. */
+  readonly outcome?: Outcome | undefined;
+  /** The latest transaction, until all its final markers are committed. */
+  readonly unfinished?: StoredTransaction | undefined;
+}
+
+/** Has its own producer, epoch and subject, because `init` replaces those of the id at once. */
+export interface StoredTransaction extends ProducerEpoch {
+  readonly subject: string;
+  readonly startedMs: number;
+  readonly deadlineMs: number;
+  readonly logs: readonly TransactionLog[];
+  /** With their pending cursors. Empty once a decision has moved or dropped these. */
+  readonly groups: readonly GroupOffsets[];
+  /** Absent while the transaction is open. */
+  readonly outcome?: Outcome | undefined;
+}
+
+export interface GroupOffsets {
+  readonly name: string;
+  readonly commits: readonly Commit[];
+}
+
+const producer = z.object({ producerId: z.number(), epoch: z.number() });
+const outcome = z.enum(['commit', 'abort']).optional();
+const commit = z.object({ log: z.string(), offset: z.number(), metadata: z.string() });
+const idRecord: z.ZodType<StoredId> = producer.extend({
+  subject: z.string(),
+  previous: producer.optional(),
+  timeoutMs: z.number(),
+  number: z.number(),
+  usedMs: z.number(),
+  outcome,
+  unfinished: producer
+    .extend({
+      subject: z.string(),
+      startedMs: z.number(),
+      deadlineMs: z.number(),
+      logs: z.array(z.object({ name: z.string(), id: z.string() })),
+      groups: z.array(z.object({ name: z.string(), commits: z.array(commit) })),
+      outcome,
+    })
+    .optional(),
+});
+
+export function encodeId(stored: StoredId): Buffer {
+  return Buffer.from(JSON.stringify(stored));
+}
+
+export function decodeId({ value }: Pick<KeyValue, 'value'>): StoredId {
+  return idRecord.parse(JSON.parse(Buffer.from(value).toString()));
+}
+
+/**
+ * Whether the coordinator will still send a final marker for a transaction. Works on every node.
+ * The read is linearizable, and a transaction is stored before its first `begin`, so `false` is
+ * final.
+ *
+ * @throws KvError
+ */
+export async function isTransactionKnown(
+  { id, producerId, number }: { readonly id: string; readonly producerId: number; readonly number: number },
+  store: Pick<SystemStore, 'get'>,
+): Promise<boolean> {
+  const found = await store.get(transactionKeys.id(id));
+  const stored = found && decodeId(found);
+  return stored?.unfinished?.producerId === producerId && stored.number === number;
+}
