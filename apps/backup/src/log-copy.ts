@@ -70,13 +70,17 @@ export async function copyInBackup(stored: StoredCopy, dir: string): Promise<Bac
   };
 }
 
-/** A log that must not be compacted. */
+/** A log that must neither be compacted nor have markers of transactions. */
 export function plainCopyOf(stored: StoredCopy, dir: string): LogCopy {
   const { start, end } = stored;
   const entries = async function* (): AsyncGenerator<Buffer> {
     for await (const entry of stored.entries) {
       if (typeOf(entry) === batchTypes.kept || typeOf(entry) === batchTypes.switch) {
         const message = `${dir} has a compacted log, which cannot become "default": name the whole backup or data directory, and add --log NAME`;
+        throw new BackupError('wrong-file', message, { path: dir });
+      }
+      if (typeOf(entry) === batchTypes.marker) {
+        const message = `${dir} has transactions, and does not say by itself which records are aborted: name the whole data directory`;
         throw new BackupError('wrong-file', message, { path: dir });
       }
       yield entry;

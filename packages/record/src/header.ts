@@ -55,6 +55,8 @@ export const batchTypes = {
   kept: 9,
   /** Ends a compaction by key: its kept batches replace the earlier records. */
   switch: 10,
+  /** Begins, commits or aborts a transaction. */
+  marker: 11,
 } as const;
 
 export type BatchType = (typeof batchTypes)[keyof typeof batchTypes];
@@ -225,5 +227,5 @@ export function computeBodyCrc(buffer: Buffer, at = 0): number {
 }
 
 function isBatchType(type: number): type is BatchType {
-  return type >= batchTypes.data && type <= batchTypes.switch;
+  return type >= batchTypes.data && type <= batchTypes.marker;
 }

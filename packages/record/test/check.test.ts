@@ -47,7 +47,7 @@ describe('checkHeader', () => {
     expectRefusal(() => checkHeader(goldenStamped, 0, { batchBytesMax: max }), 'number', { found: max });
   });
 
-  it.each([11, 255])('refuses the unknown type %i', (type) => {
+  it.each([12, 255])('refuses the unknown type %i', (type) => {
     const forged = forgeHeader(goldenStamped, (copy) => copy.writeUInt8(type, fieldAt.type));
     expectRefusal(() => checkHeader(forged), 'type', { at: 36, found: type });
   });

@@ -20,6 +20,7 @@ import type { ReplicatedLogComponents, ReplicatedLogSettings } from './settings.
 import { ReplicaSpace } from './space/replica-space.js';
 import type { LogStorage } from './storage/log-storage.js';
 import { Scrub } from './storage/scrub.js';
+import { OverdueTransactions } from './transactions/overdue-transactions.js';
 
 /** The parts of a member on which its jobs work. */
 export interface MemberParts {
@@ -42,12 +43,14 @@ const checkMsDefault = 30_000;
 
 /**
  * The background jobs of one member, which its node's housekeeper runs. Every log has the first
- * four. A log gets a cleaner, a compactor or an archiver when it needs one.
+ * ones. A log gets a cleaner, a compactor or an archiver when it needs one.
  */
 export class LogJobs {
   readonly retention: Retention;
   readonly expiry: ProducerExpiry;
   readonly scrub: Scrub;
+  /** Only with a coordinator to ask. */
+  readonly overdue: OverdueTransactions | undefined;
   readonly #trimmed: TrimmedSpace;
   readonly space: ReplicaSpace;
   readonly #settings: ReplicatedLogSettings;
@@ -84,6 +87,7 @@ export class LogJobs {
       const producerCount = (): number => state.producerCount + parts.carriedProducers.count;
       this.retention = this.#newRetention(policy);
       this.expiry = this.#newExpiry();
+      this.overdue = this.#newOverdue();
       this.scrub = new Scrub(settings.scrub ?? { bytesPerSecond: 0 }, {
         log,
         state,
@@ -227,6 +231,21 @@ export class LogJobs {
       state: storage.state,
       jobs: this.#jobs,
       commit: (entry) => appender.expire(entry),
+    });
+  }
+
+  #newOverdue(): OverdueTransactions | undefined {
+    const { clock, isTransactionKnown: isKnown } = this.#with;
+    const { storage, group, appender, carrier } = this.#parts;
+    if (isKnown === undefined) return undefined;
+    return new OverdueTransactions({
+      group,
+      clock,
+      isKnown,
+      state: storage.state,
+      carried: storage.carried,
+      jobs: this.#jobs,
+      mark: (marker, id) => (id === undefined ? appender : carrier.log(id)).mark(marker),
     });
   }
 

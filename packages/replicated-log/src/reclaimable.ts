@@ -8,7 +8,7 @@ export type Reclaiming = 'remove' | 'replace' | 'upload';
 /** All that can keep a log's entries in their place. */
 export interface ReclaimableLog {
   readonly log: { readonly durable: LogPosition; readonly segments: readonly LogPart[] };
-  readonly state: Pick<LogState, 'applied'>;
+  readonly state: Pick<LogState, 'stableEnd'>;
   /** The first entry that the logs in this log's Raft group need; `Infinity` if they need none. */
   readonly firstCarried?: Index;
   readonly isCompacted?: boolean;
@@ -22,7 +22,7 @@ export type ReclaimableEnd = (purpose: Reclaiming) => LogPosition | undefined;
 
 /**
  * The position up to which retention, cleaning, compaction and the archive may go. Their policies
- * choose within that.
+ * choose within that. It is never after the stable end, because later records may be aborted.
  *
  * @returns `undefined` if no entry may be touched at present
  */
@@ -34,9 +34,9 @@ export function reclaimableEnd(purpose: Reclaiming, reclaimable: ReclaimableLog)
   if (purpose === 'upload' && isCompacted) return undefined;
   if (Number.isFinite(firstCarried)) {
     // The entries of several logs are mixed, so only whole segments that none of them needs can go.
-    const last = Math.min(firstCarried - 1, state.applied.index);
+    const last = Math.min(firstCarried - 1, state.stableEnd.index);
     return purpose === 'remove' ? log.segments.findLast(({ base }) => base.index <= last)?.base : undefined;
   }
   // A leader may apply a batch before its own disk has it. Only a compaction waits for that.
-  return purpose !== 'replace' && log.durable.index < state.applied.index ? log.durable : state.applied;
+  return purpose !== 'replace' && log.durable.index < state.stableEnd.index ? log.durable : state.stableEnd;
 }

@@ -24,8 +24,10 @@ import { NewestBatches } from './state/newest-batches.js';
 import { logMachine } from './storage/log-machine.js';
 import { LogStorage } from './storage/log-storage.js';
 import type { ScrubProgress } from './storage/scrub.js';
+import { rangeBytesMax } from './transactions/aborted-ranges.js';
 
 const pendingBytesMaxDefault = 32 * 1024 * 1024;
+const pageRangesDefault = 1024;
 /** With more bytes than this, the fixed cost of a read from the disk does not matter. */
 const cachedBytesMax = 256 * 1024;
 
@@ -73,6 +75,7 @@ export class ReplicatedLog extends ServedLog {
       turns,
       canExpireProducers,
       pendingBytesMax: settings.pendingBytesMax ?? pendingBytesMaxDefault,
+      pageRanges: pageRangesOf(settings),
       newProducerId: () => (settings.producerIds === 'random' ? randomOpenedId(random) : 0),
       isCrowded: (isNamed) => jobs.expiry.isCrowded(isNamed),
       admit: () => jobs.space.brake.admit(),
@@ -103,6 +106,7 @@ export class ReplicatedLog extends ServedLog {
       bytesMax: limits.wrapped,
       onCarried: (id) => {
         carriedProducers.onChanged(id);
+        jobs.overdue?.onChanged(id);
         components.onCarried?.(id);
       },
     });
@@ -156,6 +160,7 @@ export class ReplicatedLog extends ServedLog {
       cleaning: _cleaning,
       producerExpiry: _producerExpiry,
       pendingBytesMax: _pending,
+      pageRanges: _pageRanges,
       appendBytesMax: _append,
       carriedRetention: _carriedRetention,
       ...ofStorage
@@ -432,6 +437,14 @@ function batchLimitsOf(settings: ReplicatedLogSettings, storage: LogStorage): Re
   const plain = (): number => appendBytesMax(storage.state.metadata);
   const wrapped = (): number => Math.min(plain(), batchBytesMax - carriedOverheadBytes);
   return { own: () => (storage.isCompacted ? wrapped() : plain()), wrapped };
+}
+
+/** A page takes at most half of a batch. */
+function pageRangesOf({
+  pageRanges = pageRangesDefault,
+  batchBytesMax = batchBytesMaxDefault,
+}: ReplicatedLogSettings): number {
+  return Math.max(1, Math.min(pageRanges, Math.floor(batchBytesMax / 2 / rangeBytesMax)));
 }
 
 /** Requests known damaged batches from other members. Returns whether all were included. */

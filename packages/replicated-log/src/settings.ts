@@ -17,7 +17,8 @@ import type { ScrubProblem, ScrubSettings } from './storage/scrub.js';
 /**
  * Settings of a member of a replicated log. They should be the same on each member, except `dir`,
  * `node`, `storageId`, `retention`, `compaction`, `scrub` and `pendingBytesMax`.
- */
+ */ import type { Transaction } from './transactions/marker.js';
+
 export interface ReplicatedLogSettings extends Omit<LogStorageSettings, 'isSnapshotDerivable'> {
   /** The Raft group's id, which identifies the log on a host. */
   readonly id: string;
@@ -43,6 +44,8 @@ export interface ReplicatedLogSettings extends Omit<LogStorageSettings, 'isSnaps
    * Must be below Raft's `uncommittedBytesMax`. Default: 32 MiB.
    */
   readonly pendingBytesMax?: number;
+  /** @internal Number of aborted ranges that leave the memory together. Default: 1,024. */
+  readonly pageRanges?: number;
   /**
    * Returns the largest batch that may be appended under the log's present metadata, so that its
    * users can agree on a limit. At most `batchBytesMax`, which every member can store and which is
@@ -109,6 +112,11 @@ export interface ReplicatedLogComponents extends LogStorageComponents {
    * this option. Default: always false.
    */
   readonly canExpireProducers?: (() => boolean) | undefined;
+  /**
+   * Asked by a leader about a transaction that is still open a minute after its deadline. Return
+   * false only if no coordinator will end it: then the leader aborts it. Default: never asked.
+   */
+  readonly isTransactionKnown?: ((transaction: Transaction) => Promise<boolean>) | undefined;
   /** While this returns false, nothing is removed for its age. Default: always true. */
   readonly isClockTrusted?: () => boolean;
   /** Called when a log that shares this log's Raft group has changed. It must not throw. */

@@ -14,6 +14,7 @@ import {
   ReplicatedLog,
   type ReplicatedLogSettings,
   type ServedLog,
+  type Transaction,
 } from '../src/index.js';
 import type { Reserve } from '../src/storage/reserve.js';
 
@@ -50,6 +51,8 @@ export class Logs {
   reserve: Reserve | undefined;
   canExpireProducers = false;
   isRestoring = false;
+  /** Set this before the members start. */
+  isTransactionKnown: ((transaction: Transaction) => Promise<boolean>) | undefined;
   readonly #hosts: RaftHost[] = [];
   readonly #paused: Set<number> = new Set();
   readonly #settings: Partial<ReplicatedLogSettings>;
@@ -94,6 +97,7 @@ export class Logs {
       diskBudget,
       canExpireProducers: () => this.canExpireProducers,
       isRestoring: () => this.isRestoring,
+      isTransactionKnown: this.isTransactionKnown,
       ...(this.moves && { moves: this.moves }),
       ...(this.compaction && { compaction: this.compaction }),
       ...(this.turns && { turns: this.turns }),

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { type ReclaimableLog, reclaimableEnd } from '../src/reclaimable.js';
 
-/** Segments begin after the entries 0, 10 and 20. The disk is behind the applied entry. */
+/** Segments begin after the entries 0, 10 and 20. The disk is behind the stable end. */
 const plain = {
   log: { durable: { index: 24 }, segments: [0, 10, 20].map((index) => ({ base: { index } })) },
-  state: { applied: { index: 25 } },
+  state: { stableEnd: { index: 25 } },
 } as unknown as ReclaimableLog;
 
 test.each<[string, Partial<ReclaimableLog>, (number | undefined)[]]>([

@@ -16,7 +16,7 @@ export interface StoredLog extends ListedLog {
   readonly records: 'created' | 'elsewhere' | OwnRecords | RecordsToRestore;
 }
 
-interface OwnRecords extends Pick<StoredExtent, 'isClosed' | 'isStateLost' | 'history' | 'archive'> {
+interface OwnRecords extends Pick<StoredExtent, 'isClosed' | 'isStateLost' | 'history' | 'archive' | 'withBlanks'> {
   readonly dir: string;
 }
 
@@ -62,7 +62,7 @@ export async function readStoredCluster(
 
 function recordsOf({ copies: [newest], isUnused, isOutdated }: StoredCopies): StoredLog['records'] {
   if (newest === undefined || isOutdated) return isUnused ? 'created' : 'elsewhere';
-  const { dir, carried, nextOffset, known, isClosed, isStateLost, history, archive } = newest;
+  const { dir, carried, nextOffset, known, isClosed, isStateLost, history, archive, withBlanks } = newest;
   if (carried === undefined)
     return {
       dir,
@@ -70,6 +70,7 @@ function recordsOf({ copies: [newest], isUnused, isOutdated }: StoredCopies): St
       ...(isStateLost && { isStateLost }),
       ...(history && { history }),
       ...(archive && { archive }),
+      ...(withBlanks && { withBlanks }),
     };
   if (nextOffset === 0 && !isClosed) return 'created';
   return { batches: carried.batches, emptyAt: { nextOffset, term: Math.max(known.term, 1) }, isClosed };

@@ -52,11 +52,12 @@ export async function clusterInNodes(
   const { first, logs, groups, unusedSetAside, unreadableCatalogs, catalogDamage, journalDamage = [] } = found;
   const recordsOf = ({ id: logId, name }: Pick<ListedLog, 'id' | 'name'>, stored: StoredCopies): FoundRecords => ({
     ...stored,
-    copies: stored.copies.map(({ dir, firstOffset, nextOffset, known, isClosed, carried, history, archive }) => {
+    copies: stored.copies.map((copy) => {
+      const { dir, firstOffset, nextOffset, known, isClosed, carried, history, archive, withBlanks } = copy;
       const entries = entriesIn({ dir, cluster: clusterId }, components);
       const local = {
         ...{ dir, firstOffset, nextOffset, term: known.term, isClosed },
-        batches: carried?.batches ?? dataIn(entries),
+        batches: carried?.batches ?? withBlanks?.(dataIn(entries)) ?? dataIn(entries),
         history: history && historyOfReplica(history, entries),
       };
       return archive ? withArchive(local, { ...archive, clusterId, logId }, bucket) : local;

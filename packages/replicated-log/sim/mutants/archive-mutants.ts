@@ -45,8 +45,8 @@ const ofState: readonly Mutant[] = [
     'if (false &&',
   ]),
   planted('leaves-no-mark', 'a member that has lost its snapshot takes archived records for trimmed', [
-    'storage/archive-mark.ts',
-    'if (!(await this.isSet()))',
+    'storage/state-marks.ts',
+    'if (!(await this.has(mark)))',
     'if (false)',
   ]),
 ];

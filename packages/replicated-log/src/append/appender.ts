@@ -7,6 +7,7 @@ import { type Expiry, producersGranted } from '../producers/expiry.js';
 import { isShared, type ProducerOwner, type Registration } from '../producers/producer.js';
 import type { Go, Wait } from '../space/admission.js';
 import type { LogState } from '../state/log-state.js';
+import { encodeMarker, type Marker, type StoredMarker } from '../transactions/marker.js';
 import type { ChainLink } from './append-chain.js';
 import { type BatchPosition, InFlight } from './in-flight.js';
 import type { BatchTerms, Judgement, LeaderState, Opening } from './leader-state.js';
@@ -27,6 +28,7 @@ type Wanted =
   | DataToAppend
   | { readonly kind: 'open'; readonly owner: ProducerOwner }
   | { readonly kind: 'expiry'; readonly expiry: Expiry }
+  | { readonly kind: 'marker'; readonly marker: Marker }
   | ({ readonly kind: 'trim' } & Trim)
   /** Computes the new metadata from the current one when the entry is proposed. */
   | { readonly kind: 'metadata'; readonly change: (current: string) => string };
@@ -62,6 +64,8 @@ export interface AppenderComponents {
   readonly format: BatchFormat;
   /** Maximum size of the appends that wait or are in flight, in bytes. */
   readonly pendingBytesMax: number;
+  /** Number of aborted ranges in a page. */
+  readonly pageRanges: number;
   /** Returns the id of a new producer; 0 for the index of its registration. */
   readonly newProducerId: () => number;
   /** Whether all members know temporary producers. */
@@ -320,8 +324,15 @@ export class Appender {
     }
     const opening = wanted.kind === 'open' ? this.#openingOf(wanted.owner, leaderState) : undefined;
     const registration = opening?.registration;
+    const marker = wanted.kind === 'marker' ? leaderState.withPage(wanted.marker, this.#with.pageRanges) : undefined;
     // This may throw, so it comes before the leader's state counts any batch.
-    const accepted = acceptedOf(log, leaderState, batchOf(wanted, registration, log.state), registration);
+    const accepted = acceptedOf(
+      log,
+      leaderState,
+      batchOf(wanted, registration, marker, log.state),
+      registration,
+      marker,
+    );
     const first = judgement.registration;
     if (first !== undefined) accept(acceptedOf(log, leaderState, encodeRegistration(first), first), judged);
     accepted.link = linkOf(wanted);
@@ -421,9 +432,10 @@ function acceptedOf(
   leaderState: LeaderState,
   batch: Buffer,
   registration: Registration | undefined,
+  marker?: StoredMarker,
 ): Accepted {
   const entry = log.entryOf?.(batch) ?? batch;
-  return { leaderState, batch, entry, item: new InFlight(batch, registration), link: undefined };
+  return { leaderState, batch, entry, item: new InFlight(batch, registration, marker), link: undefined };
 }
 
 function accept(accepted: Accepted, judged: Accepted[]): void {
@@ -447,6 +459,7 @@ function judgementOf({ log, wanted }: Waiting, leaderState: LeaderState): Judgem
 
 function judgementByContent(log: AppendedLog, wanted: Wanted, leaderState: LeaderState): Judgement {
   if (wanted.kind === 'open') return leaderState.judgeOpening(wanted.owner);
+  if (wanted.kind === 'marker') return leaderState.judgeMarker(wanted.marker);
   if (wanted.kind !== 'data') return { kind: 'propose' };
   const { batch, expectedMetadata = log.state.metadata, isRequest } = wanted;
   if (expectedMetadata !== log.state.metadata) return { kind: 'refuse', error: metadataMismatch() };
@@ -473,7 +486,12 @@ function sizeRefusalOf(log: AppendedLog, batch: Buffer): ReplicatedLogError | un
   return new ReplicatedLogError('too-large', message, { expected, actual });
 }
 
-function batchOf(wanted: Wanted, registration: Registration | undefined, state: LogState): Buffer {
+function batchOf(
+  wanted: Wanted,
+  registration: Registration | undefined,
+  marker: StoredMarker | undefined,
+  state: LogState,
+): Buffer {
   switch (wanted.kind) {
     case 'data':
       return wanted.batch;
@@ -483,6 +501,8 @@ function batchOf(wanted: Wanted, registration: Registration | undefined, state: 
       return encodeMetadata(wanted.change(state.metadata));
     case 'expiry':
       return encodeExpiry(wanted.expiry);
+    case 'marker':
+      return encodeMarker(marker!);
     case 'open':
       return encodeRegistration(registration!);
   }

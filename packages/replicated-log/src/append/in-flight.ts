@@ -12,6 +12,7 @@ import {
 import { changeOf, type RequestChange } from '../producers/log-request.js';
 import type { Registration } from '../producers/producer.js';
 import type { ProducerBatch } from '../producers/producer-window.js';
+import type { StoredMarker } from '../transactions/marker.js';
 import type { ProducerView } from './producer-view.js';
 
 /** The final position of a batch. */
@@ -43,6 +44,8 @@ export class InFlight {
   readonly registration: Registration | undefined;
   /** The HTTP request that it contains, if any. */
   readonly change: RequestChange | undefined;
+  /** The marker that it is, if any. */
+  readonly marker: StoredMarker | undefined;
   readonly #producer: { readonly id: number; readonly epoch: number };
   readonly #sequence: number;
   readonly #count: number;
@@ -52,7 +55,7 @@ export class InFlight {
   #resolve!: (position: BatchPosition) => void;
   #reject!: (error: unknown) => void;
 
-  constructor(batch: Buffer, registration?: Registration) {
+  constructor(batch: Buffer, registration?: Registration, marker?: StoredMarker) {
     const id = producerIdOf(batch);
     const epoch = producerEpochOf(batch);
     const sequence = baseSequenceOf(batch);
@@ -61,6 +64,7 @@ export class InFlight {
     this.#count = countOf(batch);
     this.key = id === 0 ? undefined : keyOf(id, epoch, sequence);
     this.registration = registration;
+    this.marker = marker;
     this.change = changeOf(batch);
     this.outcome = new Promise((resolve, reject) => {
       this.#resolve = resolve;
@@ -125,6 +129,8 @@ export class InFlight {
 export class Flight {
   readonly #items: InFlight[] = [];
   readonly #byKey: Map<string, InFlight> = new Map();
+  /** By producer id. Most logs never have one. */
+  #markers: Map<number, readonly InFlight[]> | undefined;
 
   get size(): number {
     return this.#items.length;
@@ -138,15 +144,29 @@ export class Flight {
     return this.#byKey.size === 0 ? undefined : this.#byKey.get(keyOf(id, epoch, sequence));
   }
 
+  /** Whether a marker of a producer is in flight. */
+  isMarking(producerId: number): boolean {
+    return this.#markers?.has(producerId) ?? false;
+  }
+
+  get hasPage(): boolean {
+    return this.#items.some(({ marker }) => marker?.page !== undefined);
+  }
+
   add(item: InFlight): void {
     this.#items.push(item);
+    if (item.marker !== undefined) {
+      const { producerId } = item.marker;
+      this.#markers ??= new Map();
+      this.#markers.set(producerId, [...(this.#markers.get(producerId) ?? []), item]);
+    }
     if (item.key !== undefined) this.#byKey.set(item.key, item);
   }
 
   remove(items: ReadonlySet<InFlight>): void {
     const kept = this.#items.filter((item) => !items.has(item));
     this.#items.splice(0, this.#items.length, ...kept);
-    for (const { key } of items) if (key !== undefined) this.#byKey.delete(key);
+    for (const item of items) this.#unindex(item);
   }
 
   /** Removes applied proposals. */
@@ -155,13 +175,22 @@ export class Flight {
     for (; gone < this.#items.length; gone += 1) {
       const item = this.#items[gone]!;
       if (item.index > index) break;
-      if (item.key !== undefined) this.#byKey.delete(item.key);
+      this.#unindex(item);
     }
     if (gone > 0) this.#items.splice(0, gone);
   }
 
   [Symbol.iterator](): IterableIterator<InFlight> {
     return this.#items.values();
+  }
+
+  #unindex(item: InFlight): void {
+    if (item.key !== undefined) this.#byKey.delete(item.key);
+    if (item.marker === undefined) return;
+    const { producerId } = item.marker;
+    const others = this.#markers!.get(producerId)!.filter((each) => each !== item);
+    if (others.length > 0) this.#markers!.set(producerId, others);
+    else this.#markers!.delete(producerId);
   }
 }
 

@@ -26,6 +26,7 @@ import { batchesMax, ProducerWindow } from '../producers/producer-window.js';
 import type { RequestTable, RequestVerdict } from '../producers/request-table.js';
 import { widenedSequence } from '../producers/self-registration.js';
 import type { LogState } from '../state/log-state.js';
+import type { Marker, StoredMarker } from '../transactions/marker.js';
 import { type BatchPosition, Flight, type InFlight } from './in-flight.js';
 import { ProducerView } from './producer-view.js';
 
@@ -40,6 +41,8 @@ export interface BatchTerms {
   readonly sequenceBits?: number | undefined;
   /** The first batch of such a producer may have any sequence. */
   readonly beginsAnywhere?: boolean | undefined;
+  /** The batch belongs to the open transaction of its producer. */
+  readonly isTransactional?: boolean | undefined;
 }
 
 /** A leader's decision on a batch that is to be appended. */
@@ -131,7 +134,8 @@ export class LeaderState {
   }
 
   /** Decides on a batch that would follow all proposals. */
-  judge(batch: Buffer, { subject, expectedOffset, sequenceBits, beginsAnywhere = false }: BatchTerms): Judgement {
+  judge(batch: Buffer, terms: BatchTerms): Judgement {
+    const { subject, expectedOffset, sequenceBits, beginsAnywhere = false } = terms;
     if (changeOf(batch) !== undefined) {
       return { kind: 'refuse', error: misplaced('the batch contains an HTTP request, which only servers append') };
     }
@@ -139,14 +143,28 @@ export class LeaderState {
       sequenceBits === undefined
         ? this.#judgeProducer(batch, subject, this.senderOf(batch))
         : this.#judgeSelfRegistering(batch, subject, sequenceBits, beginsAnywhere);
-    if (judgement.kind !== 'propose') return judgement;
+    if (judgement.kind === 'answer') return judgement;
+    const outside = this.#judgeTransaction(batch, terms);
+    if (outside !== undefined || judgement.kind === 'refuse') return outside ?? judgement;
     const { isClosed } = this.#requests;
     if (isClosed) return { kind: 'refuse', error: logClosed(this.#nextOffset), after: this.#tail };
-    if (expectedOffset === undefined || expectedOffset === this.#nextOffset) return judgement;
+    if (expectedOffset === undefined || this.#endsAt(expectedOffset)) return judgement;
     const actual = this.#nextOffset;
     const message = `the next record gets offset ${actual}, not ${expectedOffset}, so nothing was appended: read the last records, then try again`;
     const error = new ReplicatedLogError('offset-mismatch', message, { expected: expectedOffset, actual });
     return { kind: 'refuse', error, after: this.#tail };
+  }
+
+  /** A closed log takes no further transaction, but those that it has must end. */
+  judgeMarker({ kind }: Marker): Judgement {
+    if (kind !== 'begin' || !this.#requests.isClosed) return { kind: 'propose' };
+    return { kind: 'refuse', error: logClosed(this.#nextOffset), after: this.#tail };
+  }
+
+  /** Adds a page to a marker if one is due. So pages need no job, and no entries of their own. */
+  withPage(marker: Marker, pageRanges: number): StoredMarker {
+    const page = this.#state.transactions?.aborted.nextPage(pageRanges);
+    return { ...marker, page: page && !this.#flight.hasPage ? page : undefined };
   }
 
   /** Refuses to open a producer that its consumer group has opened in a later epoch. */
@@ -224,6 +242,32 @@ export class LeaderState {
     this.#appliedCount += size - this.#flight.size;
     // Otherwise the views of a log that never rests would collect all of its producers.
     if (this.#appliedCount > viewTurnover * this.#flight.size) this.dropViews();
+  }
+
+  /**
+   * Members take a batch for a part of its producer's open transaction, and otherwise for a plain
+   * one. So a batch that arrives after its transaction must be refused (KIP-890).
+   *
+   * @returns `undefined` if the batch will be taken for what its sender says
+   */
+  #judgeTransaction(batch: Buffer, { subject, isTransactional = false }: BatchTerms): Judgement | undefined {
+    const id = producerIdOf(batch);
+    // Raft may still refuse the marker, so the batch cannot be judged by it.
+    if (this.#flight.isMarking(id)) return { kind: 'refuse', error: marking(id) };
+    const open = this.#state.transactions?.openOf(id);
+    if (open === undefined && !isTransactional) return undefined;
+    const epoch = producerEpochOf(batch);
+    if (isTransactional && open?.epoch === epoch && open.subject === subject) return undefined;
+    return { kind: 'refuse', error: outsideTransaction(id, epoch, open?.epoch, isTransactional), after: this.#tail };
+  }
+
+  /**
+   * Writers expect the offset after the last record that they have read, and read no aborted one.
+   */
+  #endsAt(offset: number): boolean {
+    if (offset >= this.#nextOffset) return offset === this.#nextOffset;
+    const { transactions, applied } = this.#state;
+    return applied.nextOffset === this.#nextOffset && offset >= (transactions?.unabortedEnd ?? this.#nextOffset);
   }
 
   /**
@@ -334,6 +378,23 @@ function misplaced(message: string): ReplicatedLogError {
 function foreignId(id: number): ReplicatedLogError {
   const message = `expected a producer id from 2^51 to below 2^52, found ${id}; nothing was appended: start the producer again, so that it gets a new id`;
   return new ReplicatedLogError('invalid', message);
+}
+
+function marking(id: number): ReplicatedLogError {
+  const message = `a transaction of producer ${id} is beginning or ending, so nothing was appended: try again in a moment`;
+  return new ReplicatedLogError('overloaded', message);
+}
+
+function outsideTransaction(
+  id: number,
+  actual: number,
+  expected: number | undefined,
+  isTransactional: boolean,
+): ReplicatedLogError {
+  const message = isTransactional
+    ? `producer ${id} has no open transaction with epoch ${actual} in this log, so nothing was appended: it has ended or timed out, or has not added the log`
+    : `producer ${id} has an open transaction in this log, but the batch is not transactional, so nothing was appended: end the transaction first`;
+  return new ReplicatedLogError('fenced', message, { expected: expected ?? actual, actual });
 }
 
 function logClosed(end: number): ReplicatedLogError {

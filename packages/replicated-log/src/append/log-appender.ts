@@ -2,6 +2,7 @@ import type { LogPosition } from '@commitlog/log';
 import type { Archiving } from '../archive/archive-types.js';
 import type { Expiry } from '../producers/expiry.js';
 import type { ProducerOwner } from '../producers/producer.js';
+import type { Marker } from '../transactions/marker.js';
 import type { Appended, Appender, DataToAppend } from './appender.js';
 import type { Opening } from './leader-state.js';
 import type { AppendedLog } from './leadership.js';
@@ -41,6 +42,10 @@ export class LogAppender {
   /** Only for the group's own log. */
   async expire(expiry: Expiry): Promise<void> {
     await this.#appender.append(this.#log, { kind: 'expiry', expiry });
+  }
+
+  async mark(marker: Marker, signal?: AbortSignal): Promise<void> {
+    await this.#appender.append(this.#log, { kind: 'marker', marker }, signal);
   }
 
   async trim(start: LogPosition, cutOffset?: number): Promise<void> {

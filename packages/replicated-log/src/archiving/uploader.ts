@@ -4,6 +4,7 @@ import { batchBytesMaxLargest, batches, batchTypes, typeOf } from '@commitlog/re
 import type { Clock } from '@commitlog/runtime';
 import { withObjects } from '../archive/archive-changes.js';
 import type { ArchiveComponents, ArchivedObject, ArchiveLimits, Archiving } from '../archive/archive-types.js';
+import { Blanking } from '../transactions/blanking.js';
 import { Backlog, type BacklogComponents, type DueBatches } from './backlog.js';
 import { dueForIndex, limited, objectSpanMsMax } from './object-limits.js';
 
@@ -166,15 +167,23 @@ export class Uploader {
     return isOverdue || due.bytes >= this.#limits.objectBytes ? due : undefined;
   }
 
-  /** Stores as many of the batches as fit into one object. Control batches are left out. */
+  /**
+   * Stores as many of the batches as fit into one object. Control batches are left out, and aborted
+   * ones become blanks.
+   */
   async #store(due: DueBatches, signal: AbortSignal): Promise<{ object: ArchivedObject; end: LogPosition }> {
     const { log, node, clock } = this.#with;
     const request = { from: { index: due.start.index + 1 }, throughIndex: due.end.index, maxBytes: readBytes, signal };
+    // A trim may drop aborted ranges meanwhile, but then members ignore the entry of this upload.
+    const blanking = new Blanking(this.#with);
     let end = due.start;
     const object = await node.objects.store(async (addAny) => {
       const add = limited(addAny, this.#limits.objectBytes);
       for await (const { bytes } of log.slices(request)) {
-        for (const batch of batches(bytes, { isChecked: true, batchBytesMax: batchBytesMaxLargest })) {
+        for (const batch of batches(await blanking.blank(bytes), {
+          isChecked: true,
+          batchBytesMax: batchBytesMaxLargest,
+        })) {
           if (typeOf(batch) === batchTypes.data && !add(batch)) return;
           end = positionAfter(batch);
         }

@@ -42,7 +42,7 @@ export class CarriedProducers {
     this.#count += count - (this.#counts.get(id) ?? 0);
     if (count > 0) this.#counts.set(id, count);
     else this.#counts.delete(id);
-    if (count > 0 || state?.producerSummary.sequencesMs !== undefined) this.#watched.add(id);
+    if (count > 0 || (state?.transactions ?? state?.producerSummary.sequencesMs) !== undefined) this.#watched.add(id);
     else this.#watched.delete(id);
   }
 

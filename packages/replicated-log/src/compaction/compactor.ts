@@ -245,7 +245,8 @@ export class Compactor implements Reliever {
   }
 
   get #isRequested(): boolean {
-    return !this.#isCompactedThrough(this.#requested);
+    // A run before the end of an open transaction could not fulfil the request.
+    return !this.#isCompactedThrough(this.#requested) && this.#with.state.stableEnd.index >= this.#requested;
   }
 
   get #isEmpty(): boolean {

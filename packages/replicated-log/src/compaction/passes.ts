@@ -4,11 +4,12 @@ import { batchTypes, countOf, keptBatchesOf, lengthOf, nextOffsetOf, plainLength
 import { type Clock, sleep } from '@commitlog/runtime';
 import { endOffsetOf } from '../read/data-slices.js';
 import type { LogState } from '../state/log-state.js';
+import { Blanking } from '../transactions/blanking.js';
 import type { Piece } from './pieces.js';
 
 export interface PassesComponents {
   readonly log: Pick<Log, 'read'>;
-  readonly state: Pick<LogState, 'applied'>;
+  readonly state: Pick<LogState, 'applied' | 'transactions'>;
   readonly clock: Clock;
   /** Throws if the run must end. Called before each read. */
   readonly requireCurrent: () => void;
@@ -31,6 +32,7 @@ export class Passes {
   doneBytes = 0;
   readonly #firstOffset: number;
   readonly #with: PassesComponents;
+  readonly #blanking: Blanking;
   #sliceBeganMs = 0;
   #endOffsetSeen: number;
   #busyUntilMs = Number.NEGATIVE_INFINITY;
@@ -39,11 +41,13 @@ export class Passes {
   constructor(firstOffset: number, components: PassesComponents) {
     this.#firstOffset = firstOffset;
     this.#with = components;
+    this.#blanking = new Blanking(components);
     this.#endOffsetSeen = components.state.applied.nextOffset;
   }
 
   /**
-   * Visits each data batch of a piece with records from the first offset on, in their order.
+   * Visits each data batch of a piece with records from the first offset on, in their order. An
+   * aborted one is a blank, so that it replaces no record.
    *
    * @param visit may return a promise, for which the pass waits
    * @throws LogError for damage. A skipped batch would lose its keys on all members
@@ -63,7 +67,9 @@ export class Passes {
       if (bytes.length === 0) {
         throw new Error(`expected the records up to offset ${end.nextOffset}, found those up to ${offset}`);
       }
-      const dataBytes = await this.#visitAll(bytes, visit);
+      // A trim during the read would have dropped the aborted ranges.
+      this.#with.requireCurrent();
+      const dataBytes = await this.#visitAll(await this.#blanking.blank(bytes), visit);
       this.doneBytes += dataBytes;
       offset = endOffsetOf(bytes);
       // The kept entries of the previous run are among these batches.

@@ -7,6 +7,7 @@ import { entryOf } from '../entries/entries.js';
 import { encodeState, stateFrom, unfinishedIndex } from '../state/derived-state.js';
 import { installBeginning, laterTerms } from '../storage/beginning.js';
 import { LogStorage, type LogStorageComponents, type LogStorageSettings } from '../storage/log-storage.js';
+import { repositioned } from '../transactions/transaction-table.js';
 
 export interface MoveSettings extends Omit<LogStorageSettings, 'founders' | 'firstOffset'> {
   /** The members of the new group, the same on each of them. */
@@ -89,7 +90,8 @@ export class MoveWriter {
     }
     // The batches count as applied, so that no append waits while the member reads them again.
     // All founders need the same snapshot, and their indexes of times may differ.
-    const moved = { ...state, start, applied: end, derived: end, times: undefined };
+    const transactions = state.transactions && repositioned(state.transactions, inNewGroup);
+    const moved = { ...state, start, applied: end, derived: end, times: undefined, transactions };
     const snapshot = {
       id: `moved.${start.index}.${start.term}`,
       index: start.index,

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import type { LogPosition } from '@commitlog/log';
-import { batchTypes, typeOf } from '@commitlog/record';
+import { batchTypes, indexOf, typeOf } from '@commitlog/record';
 import { batchWithin } from '@commitlog/record/format';
 import type { CarriedLogState } from '../carried/carried-logs.js';
 import type { CarriedPart } from '../carried/carried-part.js';
@@ -8,6 +8,7 @@ import { type CarriedEntry, PartSearch, placedBatch } from '../carried/part-sear
 import { decodeCarried } from '../entries/carried-batch.js';
 import { salvagedEntries } from '../entries/damaged-entries.js';
 import type { LogStorageComponents } from '../storage/log-storage.js';
+import { blankedBatches, pageIn } from '../transactions/blanking.js';
 import {
   openStored,
   openStoredLog,
@@ -17,6 +18,7 @@ import {
   type StoredMember,
   type StoredState,
 } from './stored-log.js';
+import { uncommittedRanges } from './stored-transactions.js';
 
 /** A log in the stored log of a carrier. */
 export interface StoredCarriedLog extends StoredCopy {
@@ -129,8 +131,9 @@ export class StoredCarrier {
   }
 
   /**
-   * The batches with records of a log. An unknown or released log is empty. Read one log at a time.
-   * Reading them in ascending order of their ids takes the fewest passes.
+   * The data batches of a log, with blanks for those of transactions that are not committed. An
+   * unknown or released log is empty. Read one log at a time. Reading them in ascending order of
+   * their ids takes the fewest passes.
    *
    * @throws LogError if the group's log cannot be read; Error if the log is partial
    */
@@ -147,7 +150,14 @@ export class StoredCarrier {
     const found = this.#readAhead.get(id)!;
     this.#readAhead.delete(id);
     const { firstOffset } = this.extentOf(id);
-    for (const batch of found) if (typeOf(batch) === batchTypes.data) yield batchWithin(batch, firstOffset);
+    const uncommitted = await uncommittedRanges(this.#stored.carried.of(id).state, this.#settings, (index) =>
+      pageIn(
+        found.find((batch) => indexOf(batch) === index),
+        index,
+      ),
+    );
+    const data = found.filter((batch) => typeOf(batch) === batchTypes.data);
+    for await (const batch of blankedBatches(data, uncommitted)) yield batchWithin(batch, firstOffset);
   }
 
   /** A log, and as many of the next ones as fit into `readAheadBytes`. */

@@ -7,13 +7,16 @@ import { salvagedEntries } from '../entries/damaged-entries.js';
 import { type DerivedState, decodeState, encodeState, stateFrom } from '../state/derived-state.js';
 import { awaitedHistory, fieldsOf, servedParts } from '../state/history.js';
 import { LogState } from '../state/log-state.js';
-import { ArchiveMark } from '../storage/archive-mark.js';
 import type { LogStorageComponents, LogStorageSettings } from '../storage/log-storage.js';
 import { hasKeptEntries, newestState, stateAtStart } from '../storage/saved-state.js';
 import { SnapshotFile } from '../storage/snapshot-file.js';
+import { StateMarks } from '../storage/state-marks.js';
+import { blankedBatches, readPage } from '../transactions/blanking.js';
+import type { AbortedRange } from '../transactions/marker.js';
+import { type StoredDecisions, uncommittedRanges } from './stored-transactions.js';
 
 /** The directory of a member that is not running. */
-export interface StoredMember extends Pick<LogStorageSettings, 'dir' | 'cluster' | 'isCompacted'> {
+export interface StoredMember extends Pick<LogStorageSettings, 'dir' | 'cluster' | 'isCompacted'>, StoredDecisions {
   /**
    * Leaves out damaged batches instead of failing. `ids` are those of all logs that the group may
    * carry. They must be random, because they identify the log of a damaged entry.
@@ -55,6 +58,11 @@ export interface StoredExtent extends Omit<StoredCopy, 'term'> {
   readonly history?: StoredHistory;
   /** The first records, if they are in a bucket. The disk has those from `endOffset` on. */
   readonly archive?: Archive & { readonly endOffset: number };
+  /**
+   * Present if the log's own files have records of transactions that are not committed. Pass their
+   * data batches through it. A carrier returns blanks itself.
+   */
+  readonly withBlanks?: (batches: AsyncIterable<Buffer>) => AsyncIterable<Buffer>;
 }
 
 /** Where a member has the records that compaction has kept. */
@@ -107,12 +115,17 @@ export async function storedCopy(member: StoredMember, components: LogStorageCom
  * Like {@link storedCopy}, with more details.
  *
  * @throws LogError if the log cannot be read; `damaged` if it lacks a part of its history, or the
- *   state that locates its archive
+ *   state that locates its archive or its aborted records
  */
 export async function storedExtent(member: StoredMember, components: LogStorageComponents): Promise<StoredExtent> {
   const { log, state, isPartial, isStateLost } = await openStored(member, components);
   const { start, tail, damage } = log;
-  await log.close();
+  let uncommitted: readonly AbortedRange[];
+  try {
+    uncommitted = await uncommittedRanges(state, member, (index) => readPage(log, index));
+  } finally {
+    await log.close();
+  }
   const history = storedHistoryOf(state, tail, member.dir);
   const archive = state.archive?.objects.length ? { ...state.archive, endOffset: state.start.nextOffset } : undefined;
   // The files follow a trim later than the state does.
@@ -125,6 +138,9 @@ export async function storedExtent(member: StoredMember, components: LogStorageC
     ...(isStateLost && { isStateLost }),
     ...(history && { history }),
     ...(archive && { archive }),
+    ...(uncommitted.length > 0 && {
+      withBlanks: (batches) => ({ [Symbol.asyncIterator]: () => blankedBatches(batches, uncommitted) }),
+    }),
   };
 }
 
@@ -199,10 +215,15 @@ async function savedState(
   const { newest } = await SnapshotFile.open(member.dir, files);
   const isSnapshotOld = (newest?.meta.index ?? 0) < log.start.index;
   const isCompacted = member.isCompacted || (isSnapshotOld && (await hasKeptEntries(log)));
-  const isArchived = isSnapshotOld && (await new ArchiveMark(member.dir, files).isSet());
+  const marks = new StateMarks(member.dir, files);
+  const isArchived = isSnapshotOld && (await marks.has('ARCHIVED'));
   const derived = isSnapshotOld ? await stateAtStart(log, newest?.data, isCompacted || isArchived) : undefined;
   if (isArchived && derived === undefined) {
     const message = `${member.dir} has lost the snapshot that locates the archived records of its log`;
+    throw new LogError('damaged', message, { path: member.dir });
+  }
+  if (isSnapshotOld && derived === undefined && (await marks.has('TRANSACTIONS'))) {
+    const message = `${member.dir} has lost the snapshot that says which records of its log are aborted`;
     throw new LogError('damaged', message, { path: member.dir });
   }
   if (isCompacted && isSnapshotOld && derived === undefined) {

@@ -44,6 +44,7 @@ const proposed = [
   batchTypes.closing,
   batchTypes.kept,
   batchTypes.switch,
+  batchTypes.marker,
 ];
 const requestTypes = [batchTypes.data, batchTypes.closing];
 

@@ -5,6 +5,7 @@ import type { Archiving } from '../archive/archive-types.js';
 import type { Expiry } from '../producers/expiry.js';
 import { changeOf, type RequestChange } from '../producers/log-request.js';
 import type { Registration } from '../producers/producer.js';
+import { decodeMarker, type StoredMarker } from '../transactions/marker.js';
 import { type CarriedRecord, decodeCarried } from './carried-batch.js';
 import type { SwitchFields } from './switch-batch.js';
 
@@ -36,7 +37,8 @@ export type ControlRecord =
   /** Has records that a compaction by key keeps. */
   | { readonly kind: 'kept' }
   /** Ends a compaction by key. */
-  | { readonly kind: 'switch'; readonly fields: SwitchFields };
+  | { readonly kind: 'switch'; readonly fields: SwitchFields }
+  | { readonly kind: 'marker'; readonly marker: StoredMarker };
 
 export function encodeRegistration({
   id,
@@ -89,6 +91,8 @@ export function controlRecordOf(batch: Buffer): ControlRecord | undefined {
       return { kind: 'kept' };
     case batchTypes.switch:
       return { kind: 'switch', fields: bodyOf(batch) as SwitchFields };
+    case batchTypes.marker:
+      return { kind: 'marker', marker: decodeMarker(batch) };
     default:
       return undefined;
   }

@@ -2,6 +2,7 @@ import type { Buffer } from 'node:buffer';
 import type { Entry, EntryType } from '@commitlog/raft';
 import { batches, batchTypes, indexOf, keptHeaderOf, termOf, typeOf } from '@commitlog/record';
 import { bufferOf } from '@commitlog/runtime';
+import { decodeMarker } from '../transactions/marker.js';
 import { decodeCarried } from './carried-batch.js';
 import { controlRecordOf } from './control-batches.js';
 
@@ -32,10 +33,15 @@ const essential: readonly number[] = [
 const essentialCarried: readonly number[] = [batchTypes.trim, batchTypes.closing, batchTypes.metadata];
 
 export function isEssential(batch: Buffer): boolean {
-  if (typeOf(batch) !== batchTypes.carried) return essential.includes(typeOf(batch));
+  if (typeOf(batch) !== batchTypes.carried) return essential.includes(typeOf(batch)) || endsTransaction(batch);
   const record = decodeCarried(batch);
-  if (record.kind === 'append') return essentialCarried.includes(typeOf(record.batch));
+  if (record.kind === 'append') return essentialCarried.includes(typeOf(record.batch)) || endsTransaction(record.batch);
   return record.kind !== 'copy';
+}
+
+/** Readers wait for such a marker, and so does a trim that would free the disk. */
+function endsTransaction(batch: Buffer): boolean {
+  return typeOf(batch) === batchTypes.marker && decodeMarker(batch).kind !== 'begin';
 }
 
 export function isKept(batch: Buffer): boolean {

@@ -3,6 +3,7 @@ export type JobKind =
   | 'measuring'
   | 'retention'
   | 'expiry'
+  | 'aborting'
   | 'packing'
   | 'snapshot'
   | 'shortening'

@@ -23,6 +23,8 @@ export interface DataSlice {
   readonly isClosed?: boolean;
   /** Only in a compacted log, whose offsets may have gaps: before and between its batches. */
   readonly compaction?: CompactionView;
+  /** Only while an open transaction delays the read: it will not end before this offset. */
+  readonly confirmedEnd?: number;
 }
 
 /** Batches to skip: those that end before an offset, or were appended before a time. */

@@ -35,7 +35,13 @@ export async function hasLost(log: Log, offset: number, lineage: string, signal?
   if (offset === last?.nextOffset) return last.term > term || last.appendTime > appendTimeMs;
   // Without the record, any recovery counts as a loss. The lost members may have had more terms.
   const isOfLaterGroup = (found: number): boolean => found > term + laterTerms / 2;
-  const options = { from: { offset: offset - 1 }, maxBytes: 1, withStubs: true, ...(signal && { signal }) };
+  const options = {
+    from: { offset: offset - 1 },
+    maxBytes: 1,
+    withStubs: true,
+    uncommitted: true,
+    ...(signal && { signal }),
+  };
   try {
     for await (const { bytes } of log.read(options)) {
       const isCompactedAway = baseOffsetOf(bytes) >= offset;

@@ -5,9 +5,10 @@ import type { ReadableLog } from '../carried/carried-batches.js';
 import { ReplicatedLogError } from '../errors.js';
 import type { LogState } from '../state/log-state.js';
 import type { NewestBatches } from '../state/newest-batches.js';
+import { Blanking } from '../transactions/blanking.js';
 import { type DataSlice, dataSlices, endOffsetOf } from './data-slices.js';
 import { viewOf } from './history-reader.js';
-import { type Cursor, placeOf, type Read, type Source, type SourceSlices } from './read.js';
+import { type Cursor, endFor, placeOf, type Read, type Source, type SourceSlices } from './read.js';
 import type { ReadChecks } from './read-checks.js';
 
 export interface LocalSourceComponents {
@@ -28,24 +29,29 @@ const emptySlicesMax = 8;
 export class LocalSource implements Source {
   readonly #with: LocalSourceComponents;
   readonly #checks: ReadChecks;
+  readonly #blanking: Blanking;
 
   constructor(components: LocalSourceComponents, checks: ReadChecks) {
     this.#with = components;
     this.#checks = checks;
+    this.#blanking = new Blanking(components);
   }
 
-  /** Reads up to the entry that is applied at the call. */
+  /** Reads up to the end that the log has for this read at the call. */
   async *slices(read: Read): SourceSlices {
     const { state, log, newest, isCompacted } = this.#with;
-    const { maxBytes, isUncut, signal } = read.options;
-    const { index: throughIndex, nextOffset: endOffset } = state.applied;
-    const closedAt = state.isClosed ? endOffset : undefined;
+    const { maxBytes, isUncut, uncommitted, signal } = read.options;
+    const { applied } = state;
+    const { index: throughIndex, nextOffset: endOffset } = endFor(read.options, state);
+    const isDelayed = endOffset < applied.nextOffset;
+    const closedAt = state.isClosed && !isDelayed ? endOffset : undefined;
+    const isWaiting = isDelayed && read.wanted >= endOffset;
     // A comparison of members must see their disks.
     const cache = isUncut ? undefined : newest;
     // The entries of a compaction are large, and have no new record.
     if (isCompacted?.() && read.wanted === endOffset) read.cursor = { index: throughIndex + 1 };
     try {
-      while (!('index' in read.cursor) || read.cursor.index <= throughIndex) {
+      while (!isWaiting && (!('index' in read.cursor) || read.cursor.index <= throughIndex)) {
         let emptySlices = 0;
         signal?.throwIfAborted();
         const inMemory: Slice | undefined = cache?.read(read.cursor, throughIndex, maxBytes);
@@ -53,8 +59,10 @@ export class LocalSource implements Source {
         const slices: Iterable<Slice> | AsyncIterable<Slice> = inMemory
           ? [inMemory]
           : log.slices({ from: read.cursor, throughIndex, ...read.limits });
-        for await (const { bytes, next } of slices) {
-          this.#requireServed(indexOf(bytes), read);
+        for await (const { bytes: found, next } of slices) {
+          this.#requireServed(indexOf(found), read);
+          const blanked = uncommitted ? found : this.#blanking.blank(found);
+          const bytes = blanked instanceof Promise ? await blanked : blanked;
           const wantedBefore = read.wanted;
           const compaction = isCompacted?.() ? viewOf(state) : undefined;
           for (const stored of dataSlices(bytes, read.unwanted)) {
@@ -79,7 +87,9 @@ export class LocalSource implements Source {
       return undefined;
     }
     read.noteStart(state.firstOffset);
-    if (read.owesSlice(closedAt)) yield read.tell(this.emptyAt(endOffset), closedAt);
+    if (read.owesSlice(closedAt)) yield read.tell(this.emptyAt(isWaiting ? read.wanted : endOffset), closedAt);
+    // Any later entry may move the stable end.
+    if (throughIndex < applied.index) return applied.index + 1;
     return 'index' in read.cursor ? read.cursor.index : throughIndex + 1;
   }
 

@@ -7,7 +7,7 @@ import type { DataSlice, Unwanted } from './data-slices.js';
  * Where to begin: `start`: at the log's start. `end`: after its end. `offset`: at the record with
  * this offset, 0 to 2^53−1. `time`: at the first batch appended then or later, in ms since 1970 by
  * the leaders' clocks. `last`: at this many records before the end. In a compacted log, a read from
- * a removed record begins at the next one.
+ * a removed record begins at the next one. Without `uncommitted`, the end is the stable end.
  */
 export type ReadFrom =
   | 'start'
@@ -20,8 +20,16 @@ export interface ReadOptions {
   readonly from: ReadFrom;
   /** Wait at the end for more until the signal is aborted. Default: end there. */
   readonly follow?: boolean;
-  /** Read everything that was committed when the read was requested. The leader is asked first. */
+  /**
+   * Read everything that was committed when the read was requested. The leader is asked first. The
+   * read waits for the open transactions that have records before that end.
+   */
   readonly linearizable?: boolean;
+  /**
+   * Also return the records of open transactions, those after them, and aborted ones that are still
+   * stored. Default: false.
+   */
+  readonly uncommitted?: boolean | undefined;
   /**
    * Begin with an empty run that contains the first offset, if the first batch does not reveal it:
    * that batch may start earlier, or not exist yet. Default: false.
@@ -85,6 +93,11 @@ export function placeOf(offset: number, { start, history, archive }: LogState): 
   return archive === undefined ? 'local' : 'archive';
 }
 
+/** The position at which a read stops at present. */
+export function endFor({ uncommitted }: Pick<ReadOptions, 'uncommitted'>, state: LogState): LogPosition {
+  return uncommitted ? state.applied : state.stableEnd;
+}
+
 /** The progress of one read, which passes from source to source. */
 export class Read {
   readonly options: ReadOptions;
@@ -96,6 +109,8 @@ export class Read {
   cursor: Cursor;
   /** Whether the caller needs an empty slice, unless a record tells it where the read is. */
   owesOffset: boolean;
+  /** While the stable end is before an offset that the read must reach, this is that offset. */
+  confirmedEnd: number | undefined;
   #owesClosing: boolean;
   #toldStart: number;
 
@@ -125,7 +140,9 @@ export class Read {
    *
    * @param closedAt the end of the log, if it is closed
    */
-  tell(slice: DataSlice, closedAt?: number): DataSlice {
+  tell(found: DataSlice, closedAt?: number): DataSlice {
+    const { confirmedEnd } = this;
+    const slice = confirmedEnd === undefined ? found : { ...found, confirmedEnd };
     this.owesOffset = false;
     if (!this.#owesClosing || slice.nextOffset !== closedAt) return slice;
     this.#owesClosing = false;

@@ -13,7 +13,7 @@ import type { DataSlice, Unwanted } from './data-slices.js';
 import { HistoryReader, offsetBeforeTime } from './history-reader.js';
 import { HistorySource } from './history-source.js';
 import { LocalSource } from './local-source.js';
-import { type Beginning, placeOf, Read, type ReadFrom, type ReadOptions, type Source } from './read.js';
+import { type Beginning, endFor, placeOf, Read, type ReadOptions, type Source } from './read.js';
 import { ReadChecks } from './read-checks.js';
 
 export interface ReaderComponents {
@@ -61,24 +61,30 @@ export class Reader {
   }
 
   async *batches(options: ReadOptions): AsyncGenerator<DataSlice, void, undefined> {
-    const { from, follow = false, linearizable = false, signal } = options;
+    const { follow = false, linearizable = false, signal } = options;
     signal?.throwIfAborted();
     this.#checks.requireOpen();
     if (linearizable) await this.#confirm(signal);
     const { state, newest, committed } = this.#with;
-    const beginning = await this.#begin(from, follow, signal);
+    const beginning = await this.#begin(options);
     const read = new Read(options, beginning, state.firstOffset);
-    const endOffset = state.applied.nextOffset;
+    const owedEnd = owedEndOf(options, state.applied.nextOffset);
+    const endOffset = Math.max(endFor(options, state).nextOffset, owedEnd);
+    const noteDelay = (): void => {
+      read.confirmedEnd = endFor(options, state).nextOffset < owedEnd ? owedEnd : undefined;
+    };
+    noteDelay();
     if (read.owesOffset && beginning.beforeOffset > 0) yield read.tell(this.#local.emptyAt(beginning.beforeOffset));
     const unfollow = follow ? newest.follow() : undefined;
     try {
       for (;;) {
+        noteDelay();
         const awaited = yield* this.#sourceOf(read).slices(read);
         // A reader that is slower than the producers would never leave the archive.
         const isDone = !follow && read.wanted >= endOffset && !read.owesOffset;
         if (isDone && placeOf(read.wanted, state) === 'archive') return;
         if (awaited === undefined) continue;
-        if (!follow) return;
+        if (!follow && read.confirmedEnd === undefined) return;
         signal?.throwIfAborted();
         this.#checks.requireOpen();
         const endWait = awaited > state.applied.index ? newest.beginWait() : undefined;
@@ -109,15 +115,16 @@ export class Reader {
     return this.#archiveSource;
   }
 
-  async #begin(from: ReadFrom, follow: boolean, signal: AbortSignal | undefined): Promise<Beginning> {
+  async #begin(options: ReadOptions): Promise<Beginning> {
+    const { from, follow = false, signal } = options;
     const { state } = this.#with;
     if (from === 'start') return { ...everything, from: { index: state.start.index + 1 } };
-    const { index, nextOffset } = state.applied;
+    const { index, nextOffset } = endFor(options, state);
     if (from === 'end') return { ...everything, from: { index: index + 1 }, offset: nextOffset };
     if (typeof from === 'object' && from !== null) {
       if ('offset' in from) return await this.#atOffset(from.offset, follow, signal);
       if ('time' in from) return await this.#atTime(from.time, signal);
-      if ('last' in from) return await this.#atLast(from.last);
+      if ('last' in from) return await this.#atLast(from.last, options);
     }
     const expected = `'start', 'end', { offset }, { time } or { last }`;
     throw new ReplicatedLogError('invalid', `from: expected ${expected}, got ${inspect(from)}`);
@@ -138,14 +145,15 @@ export class Reader {
   }
 
   /** Counts records, not the offsets of a compacted log. */
-  async #atLast(count: number): Promise<Beginning> {
+  async #atLast(count: number, options: ReadOptions): Promise<Beginning> {
     requireInteger('last', count);
     const { state } = this.#with;
     for (;;) {
-      const { history, start, applied, firstOffset } = state;
-      const offset = Math.max(firstOffset, applied.nextOffset - count);
+      const { history, start, firstOffset } = state;
+      const end = endFor(options, state);
+      const offset = Math.max(firstOffset, end.nextOffset - count);
       if (history === undefined || offset >= start.nextOffset) return this.#at(offset);
-      const missing = count - (applied.nextOffset - start.nextOffset);
+      const missing = count - (end.nextOffset - start.nextOffset);
       const found = await new HistoryReader(this.#with).offsetOfLast(history, missing).catch((error: unknown) => {
         throw this.#checks.translated(error, offset);
       });
@@ -197,4 +205,13 @@ export class Reader {
     // The entries that were applied meanwhile may have removed the log.
     this.#checks.requireOpen();
   }
+}
+
+/**
+ * The offset up to which a read must get, although open transactions delay it. An offset that a
+ * client has received can be read, so the read of one after the stable end waits.
+ */
+function owedEndOf({ from, linearizable }: ReadOptions, endOffset: number): number {
+  if (linearizable) return endOffset;
+  return typeof from === 'object' && 'offset' in from && from.offset < endOffset ? from.offset + 1 : 0;
 }

@@ -96,6 +96,7 @@ export class Administration {
       const message = `offset ${beforeOffset} is past the log's end, ${bounds.end}: nothing was trimmed`;
       throw new ReplicatedLogError('out-of-range', message, { requested: beforeOffset, ...bounds });
     }
+    requireStable(beforeOffset, state);
     if (beforeOffset > state.firstOffset) {
       const finding = beforeOffset === applied.nextOffset ? this.#end() : this.#startAt(beforeOffset);
       const start = await finding.catch((error: unknown) => {
@@ -174,6 +175,14 @@ export class Administration {
       throw new ReplicatedLogError('unconfirmed', message, { cause });
     }
   }
+}
+
+function requireStable(requested: number, { stableEnd, firstOffset: first, transactions }: LogState): void {
+  const end = stableEnd.nextOffset;
+  if (requested <= end) return;
+  const name = JSON.stringify(transactions?.open[0]?.id);
+  const message = `the transaction ${name} is open from offset ${end} on, so nothing was trimmed: trim up to there, or wait until it has ended`;
+  throw new ReplicatedLogError('out-of-range', message, { requested, first, end });
 }
 
 /** The position before the batch that contains a record. */

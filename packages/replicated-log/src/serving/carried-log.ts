@@ -9,6 +9,7 @@ import type { DataSlice } from '../read/data-slices.js';
 import type { ReadOptions } from '../read/read.js';
 import { reclaimableEnd } from '../reclaimable.js';
 import { RetainedStart } from '../retention/retained-start.js';
+import type { OpenTransaction } from '../transactions/marker.js';
 import type { LogDescription } from './administration.js';
 import { type CarriedLogComponents, CarriedReplica } from './carried-replica.js';
 import { ServedLog } from './served-log.js';
@@ -61,6 +62,14 @@ export class CarriedLog extends ServedLog {
 
   override get endOffset(): number {
     return this.#successor?.endOffset ?? super.endOffset;
+  }
+
+  override get stableEndOffset(): number {
+    return this.#successor?.stableEndOffset ?? super.stableEndOffset;
+  }
+
+  override get openTransactions(): readonly OpenTransaction[] {
+    return this.#successor?.openTransactions ?? super.openTransactions;
   }
 
   /** @internal */

@@ -26,6 +26,7 @@ import type { ReadOptions } from '../read/read.js';
 import type { Reader } from '../read/reader.js';
 import type { LogState } from '../state/log-state.js';
 import type { TimeRange } from '../state/time-ranges.js';
+import { type Marker, type OpenTransaction, requireMarker, transactionOf } from '../transactions/marker.js';
 import type { Administration, LogDescription, TrimOptions } from './administration.js';
 
 /** The Raft member, without the operations that only the log itself may use. */
@@ -36,8 +37,9 @@ export type Member = Pick<
 
 export interface AppendOptions {
   /**
-   * The offset that the first record must get. If the log ends elsewhere, nothing is appended. A
-   * retry of a batch that is in the log is answered regardless of this option.
+   * The offset that the first record must get. If the log ends elsewhere, nothing is appended,
+   * unless all records from this offset on are aborted. A retry of a batch that is in the log is
+   * answered regardless of this option.
    */
   readonly expectedOffset?: number | undefined;
   /**
@@ -62,6 +64,12 @@ export interface AppendOptions {
    * Default: false.
    */
   readonly beginsAnywhere?: boolean | undefined;
+  /**
+   * With `registersProducer`: the batch belongs to its producer's open transaction. It is refused
+   * with `fenced` if there is none with its epoch and subject. While there is one, so are other
+   * batches of that producer. Default: false.
+   */
+  readonly isTransactional?: boolean | undefined;
   /** The batch is refused with `not-applied` if an earlier append of this chain was refused. */
   readonly chain?: AppendChain | undefined;
   /** @internal Replaces the 31 above, so that a simulation reaches the end of the sequences. */
@@ -179,6 +187,19 @@ export class ServedLog {
   /** The offset after the last record that this member knows to be committed. */
   get endOffset(): number {
     return this.#with.state.applied.nextOffset;
+  }
+
+  /**
+   * The offset at which reads stop: that of the first record of an open transaction, or the end.
+   */
+  get stableEndOffset(): number {
+    return this.#with.state.stableEnd.nextOffset;
+  }
+
+  /** As far as this member knows them. The one that holds the stable end comes first. */
+  get openTransactions(): readonly OpenTransaction[] {
+    const open = this.#with.state.transactions?.open ?? [];
+    return open.map((begun) => ({ ...transactionOf(begun), firstOffset: begun.before?.nextOffset }));
   }
 
   /**
@@ -323,7 +344,8 @@ export class ServedLog {
   async #appendTimeAt(from: ReadOptions['from']): Promise<number | undefined> {
     const { state } = this.#with;
     try {
-      for await (const { bytes } of this.read({ from, maxBytes: 1 })) if (bytes.length > 0) return appendTimeOf(bytes);
+      for await (const { bytes } of this.read({ from, maxBytes: 1, uncommitted: true }))
+        if (bytes.length > 0) return appendTimeOf(bytes);
     } catch (error) {
       // The batch is being fetched, or it has just been trimmed.
       const passing = ['damaged', 'out-of-range', ...(state.history || state.archive ? ['unconfirmed'] : [])];
@@ -359,11 +381,11 @@ export class ServedLog {
    * Moves the log's logical start. No member serves earlier records any more. Works only on the
    * leader.
    *
-   * @param beforeOffset the new start, at most the log's end. If it is before the present start,
+   * @param beforeOffset the new start, at most the stable end. If it is before the present start,
    * nothing changes
    * @returns the resulting start. Without `isExact`, that is the first record of the batch that
    * contains `beforeOffset`
-   * @throws ReplicatedLogError as `append` does; `out-of-range` after the end, `damaged`, `invalid`
+   * @throws ReplicatedLogError as `append` does; `out-of-range` after that end, `damaged`, `invalid`
    */
   trim(beforeOffset: number, options?: TrimOptions): Promise<number> {
     return this.#with.administration.trim(beforeOffset, options);
@@ -403,7 +425,7 @@ export class ServedLog {
     if (expectedOffset !== undefined) requireInteger('expectedOffset', expectedOffset);
     const sequenceBits = options.registersProducer ? (options.sequenceBits ?? sequenceBitsDefault) : undefined;
     if (sequenceBits !== undefined) requireShort('subject', subject);
-    const { beginsAnywhere, refusalIfNew, chain } = options;
+    const { beginsAnywhere, isTransactional, refusalIfNew, chain } = options;
     const data: DataToAppend = {
       kind: 'data',
       batch,
@@ -412,12 +434,26 @@ export class ServedLog {
       expectedMetadata,
       sequenceBits,
       beginsAnywhere,
+      isTransactional,
       refusalIfNew,
       link: chain?.add(),
     };
     const appended = await this.#with.appender.append(data, signal);
     const { baseOffset, term, appendTime, isDuplicate } = appended;
     return { baseOffset, term, appendTime, isDuplicate, offset: baseOffset, time: appendTime };
+  }
+
+  /**
+   * Begins or ends a transaction in this log, and resolves when that is committed. A repeated or
+   * outdated marker changes nothing, and one with a higher number aborts an older transaction of
+   * its producer. A closed log and a full disk refuse only `begin`. Works only on the leader, and
+   * every member must run a release with this method.
+   *
+   * @throws ReplicatedLogError as `append` does
+   */
+  async mark(marker: Marker, { signal }: Pick<AppendOptions, 'signal'> = {}): Promise<void> {
+    requireMarker(marker);
+    await this.#with.appender.mark(marker, signal);
   }
 
   /**
@@ -499,8 +535,9 @@ export class ServedLog {
   }
 
   /**
-   * Reads committed batches from this member, as they are stored. A reader at the end is woken when
-   * a batch is committed. A slow reader holds two reads in memory.
+   * Reads committed batches from this member, up to the stable end. They are as they are stored,
+   * except that a blank replaces an aborted one. A reader at the end is woken when it moves. A slow
+   * reader holds two reads in memory.
    *
    * @throws ReplicatedLogError `out-of-range`, also when retention removes the reader's next
    * records; `unconfirmed`, `damaged`, `invalid`, `closed`, `failed`

@@ -2,6 +2,7 @@ import { Buffer } from 'node:buffer';
 import type { LogPosition } from '@commitlog/log';
 import type { Archive } from '../archive/archive-types.js';
 import type { SavedRequests } from '../producers/request-table.js';
+import type { SavedTransactions } from '../transactions/transaction-table.js';
 import { type Copies, type History, hasCompaction } from './history.js';
 import type { SavedTimes } from './time-index.js';
 
@@ -40,13 +41,15 @@ export interface DerivedState {
   readonly archive?: Archive | undefined;
   /** Only in a large log. Earlier releases ignore it. */
   readonly times?: SavedTimes | undefined;
+  /** Only in a log that has recently had a transaction, or still has aborted records. */
+  readonly transactions?: SavedTransactions | undefined;
 }
 
 /** As the index of `derived`, it marks the placeholder for the state of an unfinished copy. */
 export const unfinishedIndex: number = Number.MAX_SAFE_INTEGER;
 
 /** A state has the lowest version that fits it. Releases refuse those that they would misread. */
-const versions = { plain: 1, compacted: 2, cut: 3, archived: 4 } as const;
+const versions = { plain: 1, compacted: 2, cut: 3, archived: 4, transactional: 5 } as const;
 const points = ['start', 'applied', 'derived'] as const;
 const fields = ['index', 'term', 'nextOffset', 'appendTime'] as const;
 
@@ -59,6 +62,7 @@ export function encodeState({ producers, carried, ...state }: DerivedState): Buf
 }
 
 function versionOf(state: Omit<DerivedState, 'producers'>): number {
+  if (state.transactions !== undefined) return versions.transactional;
   if (state.archive !== undefined) return versions.archived;
   if (state.cutOffset !== undefined) return versions.cut;
   return hasCompaction(state) ? versions.compacted : versions.plain;
@@ -73,7 +77,7 @@ export function stateFrom(start: LogPosition): DerivedState {
 export function decodeState(bytes: Buffer): DerivedState {
   const { state, rest } = parsed(bytes);
   if (!Object.values<unknown>(versions).includes(state.version)) {
-    throw new TypeError(`expected the derived state of a log in version 1 to 4, found ${String(state.version)}`);
+    throw new TypeError(`expected the derived state of a log in version 1 to 5, found ${String(state.version)}`);
   }
   for (const point of points) {
     for (const field of fields) {
@@ -86,7 +90,8 @@ export function decodeState(bytes: Buffer): DerivedState {
     throw new TypeError(`metadata of a log's derived state must be text, found ${String(state.metadata)}`);
   }
   const saved = state as unknown as DerivedState;
-  const { start, cutOffset, applied, derived, metadata, requests, history, copies, archive, times } = saved;
+  const { start, cutOffset, applied, derived, metadata, requests, history, copies, archive, times, transactions } =
+    saved;
   const { carriedBytes = 0 } = state as { readonly carriedBytes?: number };
   const producersEnd = rest.length - carriedBytes;
   return {
@@ -97,6 +102,7 @@ export function decodeState(bytes: Buffer): DerivedState {
     ...(copies && { copies }),
     ...(archive && { archive }),
     ...(times && { times }),
+    ...(transactions && { transactions }),
     ...(carriedBytes > 0 && { carried: rest.subarray(producersEnd) }),
   };
 }

@@ -1,6 +1,6 @@
 import type { Buffer } from 'node:buffer';
 import { type LogPosition, origin, positionAfter } from '@commitlog/log';
-import { baseSequenceOf, countOf, hasRequest, producerEpochOf, producerIdOf } from '@commitlog/record';
+import { baseSequenceOf, countOf, hasRequest, isBlank, producerEpochOf, producerIdOf } from '@commitlog/record';
 import { bufferOf } from '@commitlog/runtime';
 import { archiveBytesMax, archiveFrom } from '../archive/archive-changes.js';
 import type { Archive } from '../archive/archive-types.js';
@@ -12,6 +12,7 @@ import type { Expiry, ProducerSummary } from '../producers/expiry.js';
 import { changeOf } from '../producers/log-request.js';
 import type { ProducerTable } from '../producers/producer-table.js';
 import type { RequestTable } from '../producers/request-table.js';
+import { TransactionTable } from '../transactions/transaction-table.js';
 import { type DerivedState, decodeState, encodeState } from './derived-state.js';
 import {
   type Copies,
@@ -46,8 +47,8 @@ export interface CarriedState {
 
 /**
  * The state derived from the committed batches of a log: the producers, the HTTP requests, the
- * metadata, the logical start, the history or the archive, and the applied position. It is kept
- * in memory, and saved when a segment is full and with each snapshot.
+ * transactions, the metadata, the logical start, the history or the archive, and the applied
+ * position. It is kept in memory, and saved when a segment is full and with each snapshot.
  */
 export class LogState {
   readonly #producersMax: number | undefined;
@@ -63,6 +64,7 @@ export class LogState {
   #history: History | undefined;
   #copies: Copies | undefined;
   #archive: Archive | undefined;
+  #transactions: TransactionTable | undefined;
 
   /** @param carried by default, batches of carried logs are ignored */
   constructor(producersMax?: number, carried?: CarriedState) {
@@ -128,9 +130,23 @@ export class LogState {
     return this.#history?.unfinishedSince ?? this.#start.index;
   }
 
-  /** The point after the last applied batch, up to which records are served. */
+  /** The point after the last applied batch. */
   get applied(): LogPosition {
     return this.#applied;
+  }
+
+  /** The point up to which records are served: before the first batch of an open transaction. */
+  get stableEnd(): LogPosition {
+    if (this.#transactions === undefined) return this.#applied;
+    const { aborted, beforeOpen = this.#applied } = this.#transactions;
+    // A snapshot may tell of a page that has not arrived, or of a trim before a transaction's end.
+    if (aborted.lastPageIndex > this.#applied.index || beforeOpen.index < this.#start.index) return this.#start;
+    return beforeOpen.index < this.#applied.index ? beforeOpen : this.#applied;
+  }
+
+  /** @internal As of the same point as `producers`. Absent in most logs. */
+  get transactions(): TransactionTable | undefined {
+    return this.#transactions;
   }
 
   /**
@@ -158,7 +174,10 @@ export class LogState {
 
   /** @internal Visits every producer. The result is small, and can be kept without this state. */
   get producerSummary(): ProducerSummary {
-    return this.#tables.producerSummary;
+    const summary = this.#tables.producerSummary;
+    const endedMs = this.#transactions?.oldestEndedMs;
+    if (endedMs === undefined) return summary;
+    return { ...summary, kafkaSeenMs: Math.min(summary.kafkaSeenMs ?? endedMs, endedMs) };
   }
 
   /** See `ServedLog.timeRangeAt`. As of the same point as `producers`. */
@@ -187,9 +206,11 @@ export class LogState {
     // The snapshot at the start of the log belongs to a later point, so the state already contains
     // this batch.
     if (this.#applied.index <= this.#derived.index) return;
+    const previous = this.#derived;
     this.#derived = this.#applied;
     const record = controlRecordOf(batch);
-    if (record === undefined) this.#applyData(batch);
+    if (record === undefined) this.#applyData(batch, previous);
+    else if (record.kind === 'marker') this.#transactionsAfter(previous).marked(record.marker, after);
     else if (record.kind === 'registration') this.#producers.opened(record.registration, after.index, after.appendTime);
     else if (record.kind === 'expiry') this.#applyExpiry(record.expiry);
     else if (record.kind === 'metadata') this.#metadata = record.metadata;
@@ -204,6 +225,8 @@ export class LogState {
   expire(expiry: Expiry): void {
     this.#producers.expire(expiry);
     this.#requests.forgetOldest(Math.floor(this.#requests.size * (expiry.httpShare ?? 0)));
+    this.#transactions?.expire(expiry.seenBeforeMs.kafka ?? 0);
+    if (!this.#transactions?.isNeededAt(this.#derived.nextOffset)) this.#transactions = undefined;
   }
 
   /**
@@ -231,7 +254,7 @@ export class LogState {
   /** Upper bound for the size of what `encode` returns. It visits no producer, so it is cheap. */
   get encodedBytesMax(): number {
     const earlierBytes = historyBytesMax(this.#switched) + archiveBytesMax(this.#archive);
-    const listBytes = (this.#carried?.encodedBytesMax ?? 0) + earlierBytes;
+    const listBytes = (this.#carried?.encodedBytesMax ?? 0) + (this.#transactions?.encodedBytesMax ?? 0) + earlierBytes;
     return fixedBytesMax + jsonBytesOf(this.#metadata) + this.#tables.encodedBytesMax + listBytes;
   }
 
@@ -250,6 +273,7 @@ export class LogState {
       copies: this.#copies,
       archive: this.#archive,
       times,
+      transactions: this.#transactions?.saved,
     });
   }
 
@@ -275,6 +299,7 @@ export class LogState {
   resume(saved: DerivedState): void {
     this.#cutOffset = saved.cutOffset;
     this.#tables = new LiveTables(this.#producersMax, saved);
+    this.#transactions = saved.transactions && new TransactionTable(saved.transactions, this.#producersMax);
     this.#moveTo(saved);
     this.#applied = saved.applied;
     this.#derived = saved.derived;
@@ -325,6 +350,13 @@ export class LogState {
     this.#archive = archive && archiveFrom(cutOffset, archive);
     this.#copies = copies;
     this.#times.dropBefore(history?.firstOffset ?? start.nextOffset);
+    // Histories and archives have blanks.
+    this.#transactions?.aborted.dropBefore(start.nextOffset);
+  }
+
+  #transactionsAfter({ nextOffset }: LogPosition): TransactionTable {
+    this.#transactions ??= TransactionTable.after(nextOffset, this.#producersMax);
+    return this.#transactions;
   }
 
   #applyExpiry(expiry: Expiry): void {
@@ -344,7 +376,10 @@ export class LogState {
     this.#moveTo(afterSwitch(this.#switched, fields, { ...this.#applied, bytes }));
   }
 
-  #applyData(batch: Buffer): void {
+  #applyData(batch: Buffer, previous: LogPosition): void {
+    // A restored log may end with blanks, which `expectedOffset` passes.
+    const transactions = isBlank(batch) ? this.#transactionsAfter(previous) : this.#transactions;
+    transactions?.appended(batch, previous, this.#applied);
     this.#times.add(batch, this.#applied);
     if (hasRequest(batch)) {
       const change = changeOf(batch);

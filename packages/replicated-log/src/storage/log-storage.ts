@@ -30,7 +30,6 @@ import { stateFrom } from '../state/derived-state.js';
 import { awaitedHistory } from '../state/history.js';
 import { LogState } from '../state/log-state.js';
 import { Appends } from './appends.js';
-import { ArchiveMark } from './archive-mark.js';
 import { beginAfter } from './beginning.js';
 import { carrierIndex, carrierSegmentBytes, cleaningReserveBytes, sparseCheckpoints } from './carrier-files.js';
 import { Configurations } from './configurations.js';
@@ -47,6 +46,7 @@ import {
   type SnapshotsSettings,
 } from './snapshots.js';
 import { StagedSnapshot } from './staged-snapshot.js';
+import { StateMarks } from './state-marks.js';
 import { termRuns, termStamps } from './term-runs.js';
 
 type Persist = Extract<StorageOperation, { kind: 'persist' }>;
@@ -258,9 +258,9 @@ export class LogStorage implements RaftStorage {
       const snapshot = await SnapshotFile.open(dir, files);
       await SnapshotFile.removeUnfinished(dir, files);
       const configurations = await Configurations.open(dir, files, log);
-      const mark = new ArchiveMark(dir, files);
+      const marks = new StateMarks(dir, files);
       const { newest } = snapshot;
-      if (newest !== null) await reserve.spend(() => completeInstallation(newest, { log, configurations, mark }));
+      if (newest !== null) await reserve.spend(() => completeInstallation(newest, { log, configurations, marks }));
       const repairs = await Repairs.open(dir, files, log, await termRuns(log));
       const staged = new StagedSnapshot(dir, files, reserve);
       await staged.clear();
@@ -273,7 +273,7 @@ export class LogStorage implements RaftStorage {
       );
       const storage = new LogStorage(
         { segmentBytes, isDerivable: isSnapshotDerivable, carriesLogs, isCompacted },
-        { log, format, state, carried, clock, configurations, file: snapshot, mark, repairs, reserve, staged },
+        { log, format, state, carried, clock, configurations, file: snapshot, marks, repairs, reserve, staged },
       );
       storage.#snapshotProblem = await storage.#snapshots.rederive();
       state.resume(await newestState(log, snapshot.newest?.data));

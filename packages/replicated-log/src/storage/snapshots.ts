@@ -2,13 +2,13 @@ import { isNoSpace, type Log, LogError, type LogPosition } from '@commitlog/log'
 import { type Index, RaftError, type SnapshotMeta } from '@commitlog/raft';
 import { type DerivedState, decodeState, encodeState, stateFrom } from '../state/derived-state.js';
 import type { LogState } from '../state/log-state.js';
-import type { ArchiveMark } from './archive-mark.js';
 import type { Configurations } from './configurations.js';
 import type { Repairs } from './repairs.js';
 import { pieceBytes, type Reserve } from './reserve.js';
 import { hasKeptEntries, isStateSaved, stateAtStart } from './saved-state.js';
 import type { Snapshot, SnapshotFile } from './snapshot-file.js';
 import type { StagedSnapshot } from './staged-snapshot.js';
+import { marksOf, type StateMarks } from './state-marks.js';
 import { mayContain, termRuns } from './term-runs.js';
 
 /** See `isSnapshotDerivable`, `carriesLogs` and `isCompacted` in `LogStorageSettings`. */
@@ -22,7 +22,7 @@ export interface SnapshotsComponents {
   readonly log: Log;
   readonly state: LogState;
   readonly file: SnapshotFile;
-  readonly mark: ArchiveMark;
+  readonly marks: StateMarks;
   readonly staged: StagedSnapshot;
   readonly configurations: Configurations;
   readonly repairs: Repairs;
@@ -39,7 +39,7 @@ export class Snapshots {
   readonly #log: Log;
   readonly #state: LogState;
   readonly #file: SnapshotFile;
-  readonly #mark: ArchiveMark;
+  readonly #marks: StateMarks;
   readonly #staged: StagedSnapshot;
   readonly #configurations: Configurations;
   readonly #repairs: Repairs;
@@ -51,7 +51,7 @@ export class Snapshots {
     this.#log = components.log;
     this.#state = components.state;
     this.#file = components.file;
-    this.#mark = components.mark;
+    this.#marks = components.marks;
     this.#staged = components.staged;
     this.#configurations = components.configurations;
     this.#repairs = components.repairs;
@@ -86,7 +86,7 @@ export class Snapshots {
     const snapshot = { meta, data: await this.#staged.take(meta.id) };
     const state = stateIn(snapshot);
     if (meta.index >= this.newestIndex) await this.#store(snapshot, { isUrgent: true });
-    if (state.archive !== undefined) await this.#markArchived();
+    await this.#mark(state);
     if (isReplaced) await this.#reserve.spend(() => replaceBy(snapshot, this.#log, this.#configurations));
     this.#state.installed(state);
     if (isReplaced) await this.#repairs.truncate(0);
@@ -98,7 +98,8 @@ export class Snapshots {
    * only when a file has the state that was derived from them, also on a full disk.
    */
   async save(snapshot: Snapshot, logStart: Index): Promise<void> {
-    const { start: position, archive } = stateIn(snapshot);
+    const state = stateIn(snapshot);
+    const position = state.start;
     if (position.index < this.newestIndex) return;
     if (logStart <= this.#log.start.index) return await this.#store(snapshot);
     const start = logStart === position.index ? position : await this.#readablePosition(logStart);
@@ -109,10 +110,11 @@ export class Snapshots {
       await (isWorthReserve ? this.#store(snapshot) : this.#reserve.protectFrom(() => this.#file.save(snapshot)));
     } catch (error) {
       if (!isNoSpace(error) || !isWorthReserve || !(await this.#mayTrimFirst(logStart))) throw error;
+      await this.#mark(state);
       await this.#trim(start, true);
       return await this.#storeOrHold(snapshot);
     }
-    if (archive !== undefined) await this.#markArchived();
+    await this.#mark(state);
     await this.#trim(start, this.#isFull() || !this.#reserve.isWhole);
     // Before another program takes the space.
     await this.#reserve.fill();
@@ -135,7 +137,7 @@ export class Snapshots {
       throw new RaftError('ERR_RAFT_STORAGE', message);
     }
     if (await hasKeptEntries(this.#log)) this.enableCompaction();
-    const isBound = this.#settings.isCompacted || (await this.#mark.isSet());
+    const isBound = this.#settings.isCompacted || (await this.#marks.has('ARCHIVED'));
     const state = await stateAtStart(this.#log, this.newest?.data, isBound);
     if (state === undefined) await this.#requireForgettable();
     const { index, term } = start;
@@ -166,9 +168,14 @@ export class Snapshots {
       const message = `${path} cannot be read, and locates the compacted records of the log. ${remedy}. ${lastResort}`;
       throw new RaftError('ERR_RAFT_STORAGE', message);
     }
-    if (await this.#mark.isSet()) {
+    if (await this.#marks.has('ARCHIVED')) {
       const lastResort = 'If it is the last replica, restore the log from a backup';
       const message = `${path} cannot be read, and locates the archived records of the log. ${remedy}. ${lastResort}`;
+      throw new RaftError('ERR_RAFT_STORAGE', message);
+    }
+    if (await this.#marks.has('TRANSACTIONS')) {
+      const lastResort = 'If it is the last replica, restore the log from a backup';
+      const message = `${path} cannot be read, and says which records of the log are aborted. ${remedy}. ${lastResort}`;
       throw new RaftError('ERR_RAFT_STORAGE', message);
     }
     if (await this.#file.isDamaged()) {
@@ -210,8 +217,8 @@ export class Snapshots {
     }
   }
 
-  #markArchived(): Promise<void> {
-    return this.#reserve.spend(() => this.#mark.set());
+  async #mark(state: DerivedState): Promise<void> {
+    for (const mark of marksOf(state)) await this.#reserve.spend(() => this.#marks.set(mark));
   }
 
   async #readablePosition(index: Index): Promise<LogPosition | undefined> {
@@ -258,12 +265,12 @@ async function replaceBy(snapshot: Snapshot, log: Log, configurations: Configura
  */
 export async function completeInstallation(
   snapshot: Snapshot,
-  { log, configurations, mark }: Pick<SnapshotsComponents, 'log' | 'configurations' | 'mark'>,
+  { log, configurations, marks }: Pick<SnapshotsComponents, 'log' | 'configurations' | 'marks'>,
 ): Promise<void> {
   const { meta } = snapshot;
   if (meta.index <= log.start.index) return;
-  const { start, archive } = stateIn(snapshot);
-  if (archive !== undefined) await mark.set();
+  const state = stateIn(snapshot);
+  for (const mark of marksOf(state)) await marks.set(mark);
   if (!(await mayContain(log, meta))) return await replaceBy(snapshot, log, configurations);
   try {
     await termRuns(log);
@@ -271,7 +278,7 @@ export async function completeInstallation(
     if (!(error instanceof RaftError)) throw error;
     // The snapshot contains the state up to its index, so only the later terms are needed.
     await termRuns(log, meta);
-    await log.trimBefore(meta.index + 1, start);
+    await log.trimBefore(meta.index + 1, state.start);
   }
 }
 

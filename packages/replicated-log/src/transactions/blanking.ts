@@ -1,0 +1,111 @@
+import { Buffer } from 'node:buffer';
+import { type Log, LogError } from '@commitlog/log';
+import type { Index } from '@commitlog/raft';
+import {
+  baseOffsetOf,
+  batchBytesMaxLargest,
+  batches,
+  batchTypes,
+  blankOf,
+  producerIdOf,
+  typeOf,
+} from '@commitlog/record';
+import { endOffsetOf } from '../read/data-slices.js';
+import type { LogState } from '../state/log-state.js';
+import { overlapping } from './aborted-ranges.js';
+import { type AbortedRange, decodeMarker } from './marker.js';
+
+export interface BlankingComponents {
+  readonly log: Pick<Log, 'read'>;
+  readonly state: Pick<LogState, 'transactions'>;
+}
+
+/** A slice usually needs one page, and more only near a long transaction. */
+const cachedPagesMax = 4;
+
+/** Replaces the aborted batches in what was read from Raft's log by blanks. */
+export class Blanking {
+  readonly #with: BlankingComponents;
+  /** By index, the last used one last. Most logs never have one. */
+  #pages: Map<Index, readonly AbortedRange[]> | undefined;
+
+  constructor(components: BlankingComponents) {
+    this.#with = components;
+  }
+
+  /**
+   * Call this in the same step that checks the batches against Raft's start, because the state
+   * forgets the ranges before it. The result is a promise only if a page is needed.
+   *
+   * @param bytes stamped batches before the stable end; not changed
+   * @throws LogError if a page cannot be read
+   */
+  blank(bytes: Buffer): Buffer | Promise<Buffer> {
+    const { transactions } = this.#with.state;
+    if (transactions === undefined || bytes.length === 0) return bytes;
+    const offsets = { firstOffset: baseOffsetOf(bytes), endOffset: endOffsetOf(bytes) };
+    const { ranges, pages } = transactions.aborted.within(offsets);
+    if (pages.length === 0) return withBlanks(bytes, ranges);
+    return Promise.all(pages.map(({ index }) => this.#page(index))).then((paged) =>
+      withBlanks(bytes, [...ranges, ...overlapping(paged.flat(), offsets)]),
+    );
+  }
+
+  async #page(index: Index): Promise<readonly AbortedRange[]> {
+    const ranges = this.#pages?.get(index) ?? (await readPage(this.#with.log, index));
+    this.#pages ??= new Map();
+    this.#pages.delete(index);
+    const [oldest] = this.#pages.set(index, ranges).keys();
+    if (this.#pages.size > cachedPagesMax) this.#pages.delete(oldest!);
+    return ranges;
+  }
+}
+
+/** @throws LogError if the batch cannot be read, or has no page */
+export async function readPage(log: Pick<Log, 'read'>, index: Index): Promise<readonly AbortedRange[]> {
+  const { bytes } = await log.read({ from: { index }, maxBytes: 1, throughIndex: index });
+  return pageIn(bytes.length > 0 ? bytes : undefined, index);
+}
+
+/** @throws LogError `damaged` if the batch is missing, or has no page */
+export function pageIn(batch: Buffer | undefined, index: Index): readonly AbortedRange[] {
+  const page = batch && typeOf(batch) === batchTypes.marker ? decodeMarker(batch).page : undefined;
+  if (page !== undefined) return page;
+  throw new LogError('damaged', `expected the ranges of aborted records in batch ${index}, found none`);
+}
+
+/**
+ * Replaces the batches that some ranges cover by blanks.
+ *
+ * @param bytes stamped batches; not changed
+ * @returns the same bytes if there are no ranges
+ */
+function withBlanks(bytes: Buffer, ranges: readonly AbortedRange[]): Buffer {
+  if (ranges.length === 0) return bytes;
+  const isAborted = (batch: Buffer): boolean => {
+    const [id, offset] = [producerIdOf(batch), baseOffsetOf(batch)];
+    return ranges.some((range) => range.producerId === id && range.firstOffset <= offset && offset < range.endOffset);
+  };
+  const all = batches(bytes, { isChecked: true, batchBytesMax: batchBytesMaxLargest });
+  return Buffer.concat(Array.from(all, (batch) => (isAborted(batch) ? blankOf(batch) : batch)));
+}
+
+/**
+ * Replaces the batches that some ranges cover by blanks, in one pass over a log with any number of
+ * ranges.
+ *
+ * @param all stamped data batches, in their order
+ */
+export async function* blankedBatches(
+  all: AsyncIterable<Buffer> | Iterable<Buffer>,
+  ranges: readonly AbortedRange[],
+): AsyncGenerator<Buffer, void, undefined> {
+  const later = ranges.toSorted((one, other) => other.firstOffset - one.firstOffset);
+  let present: AbortedRange[] = [];
+  for await (const batch of all) {
+    const offset = baseOffsetOf(batch);
+    while (later.length > 0 && later.at(-1)!.firstOffset <= offset) present.push(later.pop()!);
+    present = present.filter(({ endOffset }) => endOffset > offset);
+    yield withBlanks(batch, present);
+  }
+}

@@ -1,0 +1,154 @@
+import { memberId, RaftHost } from '@commitlog/raft';
+import { batchBytesMaxLargest, batches, batchTypes, recordsFrom, typeOf } from '@commitlog/record';
+import { expect, test } from 'vitest';
+import { openStoredLog } from '../../src/copies/stored-log.js';
+import { decodeState, moveLog, ReplicatedLog, SnapshotFile, StoredCarrier, storedExtent } from '../../src/index.js';
+import { ArchivedLogs } from '../archiving/archived-logs.js';
+import { KeyedLogs } from '../compaction/keyed-logs.js';
+import { Logs } from '../logs.js';
+import { served, Transactional, writePlain } from './transactional.js';
+
+/* Everything that copies records out of Raft's log must leave the uncommitted ones behind. */
+
+async function valuesOf(all: AsyncIterable<Buffer>): Promise<string> {
+  const found: string[] = [];
+  for await (const batch of all)
+    for (const { offset, value } of recordsFrom(batch, 0)) found.push(`${offset}:${value}`);
+  return found.join(' ');
+}
+
+test('a compaction lets neither aborted nor open records replace a value', async () => {
+  const logs = await new KeyedLogs('compacted', { pageRanges: 1 }).startAll();
+  const log = await logs.leading();
+  const a = new Transactional(logs, log, 'a');
+  await logs.write('k=1 k=2');
+  for (const text of ['k=3', 'k']) await a.run('abort', text);
+  await logs.write('m=1');
+  await a.begin('m=2');
+  const { since } = await logs.settled(log.compact());
+  await logs.pass(500);
+  expect(await logs.settled(log.compact(since))).toMatchObject({ isDone: false });
+  expect(logs.runs).toEqual([]);
+  await a.mark('abort');
+  expect(await logs.compact()).toMatchObject({ isDone: true });
+  expect(await logs.served({ uncommitted: true })).toBe('1:k=2 4:m=1');
+  await logs.finish();
+});
+
+test('a compaction by itself ends before an open transaction', async () => {
+  const logs = await new KeyedLogs('open', { compaction: { newBytesMin: 1 }, retention: { checkMs: 50 } }).startAll();
+  logs.policy = undefined;
+  const a = new Transactional(logs, await logs.leading(), 'a');
+  await logs.write('k=1 k=2');
+  await a.begin('k=3');
+  logs.policy = { minAgeMs: 0, tombstoneMs: 60_000 };
+  await logs.until('a run has ended', () => logs.runs.length > 0);
+  await a.mark('abort');
+  expect(await logs.served()).toBe('1:k=2');
+  await logs.finish();
+});
+
+test('the archive gets blanks, and ends before an open transaction', async () => {
+  const logs = await new ArchivedLogs('archived', { pageRanges: 1 }).startAll();
+  const log = await logs.leading();
+  const a = new Transactional(logs, log, 'a');
+  for (const outcome of ['abort', 'commit', 'abort'] as const) await a.run(outcome, `a=${outcome}`);
+  await a.begin('a=open');
+  logs.policy = { afterMs: 1 };
+  await logs.until('the decided records are archived', () => log.firstLocalOffset >= 3);
+  await logs.pass(1000);
+  expect([log.firstLocalOffset, await served(logs, log, { uncommitted: true })]).toEqual([3, '1:a=commit 3:a=open']);
+  await logs.stop();
+});
+
+test('a log that moves keeps its pages and its open transaction', async () => {
+  const logs = await new Logs('moved', { pageRanges: 2 }).startAll();
+  const tea = (await logs.leading()).carried('tea');
+  let log: ReplicatedLog | undefined;
+  const a = new Transactional(logs, () => log ?? tea, 'a');
+  for (const outcome of ['abort', 'abort', 'abort', 'commit'] as const) await a.run(outcome, `a=${outcome}`);
+  await a.begin();
+  await writePlain(logs, tea, 'p=1');
+  await a.write('a=open');
+  const prepared = await logs.settled(tea.prepareMove(new AbortController().signal));
+  await logs.settled(tea.freeze());
+  const { clock, random } = logs;
+  const host = new RaftHost({}, { clock, transport: logs.network.transport('d') });
+  const components = { files: logs.disks[3]!.files, clock, random, host };
+  const place = { dir: '/moved', storageId: '1'.repeat(32) };
+  const voters = [memberId('d', place.storageId)];
+  await logs.settled(moveLog({ ...place, voters, source: prepared.frozen() }, components));
+  log = await logs.settled(ReplicatedLog.open({ ...place, id: 'tea', node: 'd' }, components));
+  host.start();
+  await logs.until('it leads', () => log.member.isLeader);
+  expect(await served(logs, log)).toBe('3:a=commit 4:p=1');
+  await a.write('a=moved');
+  await a.mark('commit');
+  expect(await served(logs, log)).toBe('3:a=commit 4:p=1 5:a=open 6:a=moved');
+  await log.close();
+  await logs.stop();
+});
+
+test.each(['own', 'carried'])('the stored copy of an %s log has only committed records', async (kind) => {
+  const logs = await new Logs('stored', { pageRanges: 2 }).startAll();
+  const at = await logs.leader();
+  const log = kind === 'own' ? logs.logs[at]! : logs.logs[at]!.carried('tea');
+  const [a, b] = [new Transactional(logs, log, 'a'), new Transactional(logs, log, 'b')];
+  for (const outcome of ['abort', 'abort', 'abort', 'commit'] as const) await a.run(outcome, `a=${outcome}`);
+  await a.begin('a=open');
+  await b.begin('b=decided');
+  await logs.stop();
+  const components = { files: logs.disks[at]!.files, clock: logs.clock };
+  const member = { dir: '/member', isCommitted: ({ id }: { readonly id: string }) => id === 'b' };
+  async function* stored(): AsyncGenerator<Buffer> {
+    if (kind === 'carried') return yield* (await StoredCarrier.read(member, components)).batchesOf('tea');
+    const { withBlanks } = await storedExtent(member, components);
+    const { bytes } = await (await openStoredLog(member, components)).read({ from: 'start' });
+    const all = [...batches(bytes, { batchBytesMax: batchBytesMaxLargest })];
+    yield* withBlanks!(ReadableStream.from(all.filter((batch) => typeOf(batch) === batchTypes.data)));
+  }
+  expect(await logs.settled(valuesOf(stored()))).toBe('3:commit 5:decided');
+});
+
+test('a member does not start without the snapshot that knows its transactions', async () => {
+  const logs = await new Logs('lost').startAll();
+  const log = await logs.leading();
+  const a = new Transactional(logs, log, 'a');
+  await a.begin('a=1', 'a=2');
+  await a.mark('abort');
+  await logs.settled(log.trim(1));
+  await logs.settle();
+  await logs.pass(500);
+  await logs.cutPower(0, 'kept');
+  const { files } = logs.disks[0]!;
+  const { newest } = await logs.settled(SnapshotFile.open('/member', files));
+  expect(decodeState(newest!.data).transactions).toMatchObject({ ranges: [{ firstOffset: 0, endOffset: 2 }] });
+  await files.remove('/member/SNAPSHOT');
+  await expect(logs.start(0)).rejects.toThrow(/which records of the log are aborted/);
+  await expect(storedExtent({ dir: '/member' }, { files, clock: logs.clock })).rejects.toMatchObject({
+    code: 'damaged',
+  });
+  await logs.stop();
+});
+
+test('full disks refuse the beginning of a transaction, but not its end', async () => {
+  const logs = await new Logs('full').startAll();
+  const log = await logs.leading();
+  const [a, b] = [new Transactional(logs, log, 'a'), new Transactional(logs, log, 'b')];
+  await a.begin('a=1');
+  for (const disk of logs.disks) disk.capacityBytes = disk.usedBytes;
+  const isFull = (): Promise<boolean> =>
+    writePlain(logs, logs.logs.find((each) => each!.member.isLeader) ?? log, `p=${'.'.repeat(4000)}`).then(
+      () => false,
+      ({ code }) => code === 'no-space',
+    );
+  for (let tries = 0; !(await isFull()); tries += 1) {
+    expect(tries).toBeLessThan(100);
+    await logs.pass(50);
+  }
+  const leader = await logs.leading();
+  await expect(logs.settled(leader.mark(b.marker('begin', 1)))).rejects.toMatchObject({ code: 'no-space' });
+  await logs.settled(leader.mark(a.marker('commit')));
+  expect(await served(logs, leader)).toMatch(/^0:a=1/);
+  await logs.stop();
+});
