@@ -3,6 +3,7 @@
  *
  * @packageDocumentation
  */
+export type { BackedUpLog } from './backup-contents.js';
 export { deleteCopies, returnTo } from './backup-edits.js';
 export type { BackupPlace } from './backup-place.js';
 export { BucketPlace, type BucketPlaceSettings } from './bucket/bucket-place.js';

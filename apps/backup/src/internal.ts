@@ -4,7 +4,6 @@
  * @internal
  */
 
-export type { BackedUpLog } from './backup-contents.js';
 export { decodeList, encodeList } from './bucket/bucket-list.js';
 export { listKeys } from './bucket/keys.js';
 export { isCompactedBackup } from './compacted-copy.js';

@@ -39,6 +39,7 @@ export type {
   WantedTime,
 } from './calls/read-types.js';
 export type { LogAdministration } from './log-administration.js';
+export type { ThrottleObserver } from './quotas/rates.js';
 export { MissingStream, type Streams } from './requests/streams.js';
 export { withAddress } from './routing/errors.js';
 export type { NamedLogs, NameResolver } from './routing/name-resolver.js';

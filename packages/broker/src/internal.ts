@@ -19,7 +19,6 @@ export { traitsOf } from './calls/log-traits.js';
 export { anyAction, groupActions, groupPermissionsText, partitionPermissionsText } from './calls/permissions.js';
 export { isSourceDenied } from './calls/source-denials.js';
 export { localSession, type RecordSession } from './local-session.js';
-export type { ThrottleObserver } from './quotas/rates.js';
 export type { Throttle, Traffic } from './quotas/throttle.js';
 export { StallWatch } from './reads/stall-watch.js';
 export { batchOf } from './requests/replica-appends.js';

@@ -11,7 +11,7 @@ export interface KafkaNode {
   readonly broker: Broker;
   readonly logs: Pick<NodeLogs, 'replicas'>;
   readonly system: Pick<SystemGroup, 'store' | 'opened'>;
-  /** Only that of the system group's leader is used. */
+  /** Only that of the system group's leader is used. @internal */
   readonly groups: KafkaCoordinator;
   readonly forwarding: Forwarding;
   readonly view: Pick<ClusterView, 'nodes'>;
@@ -19,7 +19,9 @@ export interface KafkaNode {
   readonly removed: ReadonlySet<string>;
   /** The zones of the nodes that have one. */
   readonly zones: ReadonlyMap<string, string>;
+  /** @internal */
   readonly followers: Pick<Followers, 'unreachable'>;
+  /** @internal */
   readonly inSync: Pick<InSyncReplicas, 'recent'>;
   /** The size of the largest batch that the cluster accepts now. */
   readonly batchBytesMax: () => number;

@@ -1,5 +1,7 @@
+import type { Caller } from '@commitlog/broker';
 import type { Handlers } from '@commitlog/kafka';
-import { type Clock, type Logger, type Random, TaskLimit } from '@commitlog/runtime';
+import { type Clock, type DiskSpace, type Logger, type Random, TaskLimit } from '@commitlog/runtime';
+import type { Brokers } from './brokers.js';
 import type { KafkaClient } from './client.js';
 import { consumerGroupHandlers } from './consumer-groups.js';
 import { EndWatches } from './end-watches.js';
@@ -14,10 +16,10 @@ import { listOffsetsHandlers } from './list-offsets.js';
 import type { MatchedTopicsComponents } from './matched-topics.js';
 import { type MetadataComponents, metadataHandlers } from './metadata.js';
 import { type MonitoringComponents, monitoringHandlers } from './monitoring.js';
-import { type ProduceComponents, produceHandlers } from './produce.js';
+import { type AppendObserver, type ProduceComponents, produceHandlers } from './produce.js';
 import { ReadMemory } from './read-memory.js';
 import { ReadReplicas } from './read-replicas.js';
-import { ReplicaIds, type ReplicaIdsComponents } from './replica-ids.js';
+import { ReplicaIds } from './replica-ids.js';
 import { throttledHandlers } from './throttling.js';
 import { topicAdministrationHandlers } from './topic-administration.js';
 import { topicConfigsHandlers } from './topic-configs.js';
@@ -29,19 +31,29 @@ export interface KafkaRequestsSettings {
   readonly creation: TopicCreation;
 }
 
-export interface KafkaRequestsComponents
-  extends Pick<MetadataComponents, 'untilInformed'>,
-    Pick<MonitoringComponents, 'disk'>,
-    Pick<ProduceComponents, 'observeAppend'>,
-    Pick<ReplicaIdsComponents, 'brokerIdOf'> {
+export interface KafkaRequestsComponents {
   readonly node: KafkaNode;
+  /** Waits briefly. @throws KafkaError if this node should not tell clients about the cluster */
+  readonly untilInformed: (signal: AbortSignal) => Promise<void>;
+  /** Returns the broker id of a node, and chooses it at the first call. */
+  readonly brokerIdOf: (node: string, signal: AbortSignal) => Promise<number>;
+  readonly disk: { lookAhead(): Promise<DiskSpace | undefined> };
+  readonly observeAppend: AppendObserver;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
 }
 
 /** What a listener knows of one connection. */
-export type ConnectedClient = Pick<KafkaClient, 'caller' | 'host' | 'brokers'> & Pick<FetchComponents, 'onDefect'>;
+export interface ConnectedClient {
+  /** Its signal ends with the connection. */
+  readonly caller: Caller;
+  /** The client's IP address. */
+  readonly host: string;
+  readonly brokers: Brokers;
+  /** Ends the connection. */
+  readonly onDefect: (error: unknown) => void;
+}
 
 interface HandlersComponents
   extends MetadataComponents,

@@ -1,8 +1,7 @@
 import type { CallObserver } from '@commitlog/api';
 import { replicationAlarms } from '@commitlog/api';
 import type { AuditTrail, ServerTls } from '@commitlog/auth/server';
-import type { WaitObserver } from '@commitlog/broker';
-import type { ThrottleObserver } from '@commitlog/broker/internal';
+import type { ThrottleObserver, WaitObserver } from '@commitlog/broker';
 import type { Alarm } from '@commitlog/cluster/internal';
 import type { GroupLag, PendingLetters } from '@commitlog/groups/internal';
 import type { EndedRequest } from '@commitlog/http';

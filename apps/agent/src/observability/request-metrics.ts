@@ -1,6 +1,5 @@
 import { type CallContext, type CallObserver, fromStatus, type manyLogsV1 } from '@commitlog/api';
-import type { WaitObserver, WaitReason } from '@commitlog/broker';
-import type { ThrottleObserver } from '@commitlog/broker/internal';
+import type { ThrottleObserver, WaitObserver, WaitReason } from '@commitlog/broker';
 import type { EndedRequest } from '@commitlog/http';
 import type { Clock } from '@commitlog/runtime';
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';

@@ -1,8 +1,8 @@
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Agent, createAgent, createTestCluster, type TestCluster } from '@commitlog/agent';
+import type { BackedUpLog } from '@commitlog/backup';
 import { BackupError } from '@commitlog/backup';
-import type { BackedUpLog } from '@commitlog/backup/internal';
 import { BackupLog } from '@commitlog/backup/internal';
 import { type Commitlog, connect, text } from '@commitlog/client';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';

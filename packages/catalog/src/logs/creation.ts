@@ -100,7 +100,7 @@ export class Creation {
    */
   async plan(wanted: readonly WantedLog[], options: OpenOptions): Promise<Required<Plan<readonly CatalogEntry[]>>> {
     if (wanted.some(({ settings }) => startsArchiving(settings))) await this.#with.requireBucket?.();
-    await this.#with.count.requireRoom(wanted.map(({ name }) => name));
+    await this.#with.count.requireRoom(...wanted.map(({ name }) => name));
     const logs = wanted.map((each) => this.newLog(each));
     const parts = await Promise.all(logs.map((log) => this.#writing(log, options)));
     return {

@@ -91,7 +91,7 @@ export class DeadLetterLogs {
       }
       await firstOf(unused, source, async (name) => {
         if ((await names.ownerOf(name, { isCurrent: true })) !== undefined) return undefined;
-        await count.requireRoomAgain([name]);
+        await count.requireRoomAgain(name);
         const naming = await names.naming({ id: log.id, name });
         const put = putLog({ ...log, name, state: isPlaced(log) ? 'active' : 'created' });
         conditions.push(...naming.conditions);

@@ -25,7 +25,7 @@ export interface LogCountComponents {
   readonly clock: Clock;
   /** Whether all nodes can keep more logs than earlier releases. Default: true. */
   readonly hasMoreLogs?: () => boolean;
-  /** Default: no quotas. */
+  /** Default: no quotas. @internal */
   readonly quotas?: LogQuotas;
 }
 
@@ -78,7 +78,12 @@ export class LogCount {
    *
    * @throws CatalogError `too-many-logs`; errors of the store
    */
-  async requireRoom(
+  requireRoom(...names: readonly string[]): Promise<void> {
+    return this.requireRoomFor(names);
+  }
+
+  /** The same, but a dry run claims no part of a quota. @internal */
+  async requireRoomFor(
     names: readonly string[],
     { isDryRun = false }: { readonly isDryRun?: boolean | undefined } = {},
   ): Promise<void> {
@@ -90,7 +95,7 @@ export class LogCount {
   }
 
   /** The same for logs that are undeleted. They have their space in the catalog already. */
-  async requireRoomAgain(names: readonly string[]): Promise<void> {
+  async requireRoomAgain(...names: readonly string[]): Promise<void> {
     await this.load();
     await this.#with.quotas?.claim(names);
     this.#admit(names, 0);
@@ -108,7 +113,7 @@ export class LogCount {
     return this.#loaded;
   }
 
-  /** The first call begins the count, and so reports too little. */
+  /** The first call begins the count, and so reports too little. @internal */
   limitUses(): LimitUse[] {
     // The next call counts again after a failure.
     this.load().catch(() => {});

@@ -36,7 +36,7 @@ export async function undeletion(
     throw new CatalogError('exists', `there is another log "${name}" now: undelete this one under another name`);
   }
   requireRestorable(old, clock.wallMs());
-  if (!isForksOnly(old)) await count.requireRoomAgain([name]);
+  if (!isForksOnly(old)) await count.requireRoomAgain(name);
   const { isDeletedWithSource: _, ...log } = undeleted(await renamed(store, old, name));
   const naming = hasName ? await unreserved(store, log) : await names.naming(log, options);
   const parts = [naming, rewriting(stored, log), await deadLetterLogs.undeletion(log)];

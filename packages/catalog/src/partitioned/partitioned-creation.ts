@@ -143,7 +143,7 @@ export class PartitionedCreation {
       requireWanted(name, { count: log.count }, this.#with);
       const task = { kind: 'undelete', formerName: log.name, isForced: options.isForced === true } as const;
       const naming = await this.#naming(stored, { ...log, name }, task);
-      await count.requireRoomAgain(partitionNames(name, log.count));
+      await count.requireRoomAgain(...partitionNames(name, log.count));
       return naming;
     });
   }
@@ -206,7 +206,7 @@ export class PartitionedCreation {
       kind: 'create',
       isForced: options.isForced === true,
     });
-    await this.#with.count.requireRoom(partitionNames(name, count));
+    await this.#with.count.requireRoom(...partitionNames(name, count));
     return naming;
   }
 

@@ -162,7 +162,7 @@ export class PartitionedLogs implements PartitionedCatalog {
       if (wanted.count === log.count) return { log };
       requireGrowable(log, wanted);
       requireName(added.at(-1)!, this.#with);
-      await this.#with.count.requireRoom(added, wanted);
+      await this.#with.count.requireRoomFor(added, wanted);
       return wanted.isDryRun ? { log } : { log, task: { kind: 'grow', count: wanted.count } };
     });
   }

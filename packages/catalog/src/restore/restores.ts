@@ -131,7 +131,7 @@ export class Restores implements RestoreCatalog {
     if (stored !== undefined && hidden.length + missing.length !== stored.log.restore!.logCount) {
       throw otherRestore(stored.log);
     }
-    await count.requireRoom(missing.map((log) => nameOf(log, wanted)));
+    await count.requireRoom(...missing.map((log) => nameOf(log, wanted)));
     const all = stored?.log ?? this.#newPartitioned(wanted);
     const parts: Part[] = [
       {
