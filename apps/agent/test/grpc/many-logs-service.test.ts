@@ -258,7 +258,7 @@ it('holds many reads to one quota, and keeps telling those that wait', async () 
   const call = new AbortController();
   const context = { ...contextOf(call.signal), deadlineMs: Number.POSITIVE_INFINITY };
   const done = service.readMany(client.requests, context, client.responses);
-  const value = { log: 'a', acceptsPauses: true };
+  const value = { log: 'a', acceptsPauses: true, acceptsBlanks: true };
   for (let number = 1n; number <= 40n; number += 1n) {
     await client.send(ReadManyRequest.fromPartial({ number, action: { $case: 'read', value } }));
   }
