@@ -5,6 +5,9 @@
  * @packageDocumentation
  */
 export { ChannelCredentials, connectivityState, experimental, Metadata } from '@grpc/grpc-js';
+export type { BlockingTransaction } from './blocking-transaction.js';
+/** @internal */
+export { decodeBlocking, readBlocked } from './blocking-transaction.js';
 export { Bundler } from './bundler.js';
 export type { ApiErrorCode } from './error-table.js';
 export { ApiError } from './errors.js';

@@ -17,6 +17,9 @@
 export { ChannelCredentials, connectivityState, experimental, Metadata, ServerCredentials } from '@grpc/grpc-js';
 /** @internal */
 export { archiveAfterMsMin, archiveAgeSyntax, parseArchiveAge, sumArchives } from './archives.js';
+export type { BlockingTransaction } from './blocking-transaction.js';
+/** @internal */
+export { blockingText, decodeBlocking, encodeBlocking, readBlocked, trimBlocked } from './blocking-transaction.js';
 export { Bundler, bundledMax } from './bundler.js';
 export { fileDescriptors } from './descriptors.js';
 export { type ApiErrorCode, type ErrorKind, errorTable, isApiErrorCode } from './error-table.js';

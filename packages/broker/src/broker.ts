@@ -1,7 +1,8 @@
 import type { Features } from '@commitlog/api/peer';
+import type { Marker } from '@commitlog/replicated-log';
 import type { Logger, Random } from '@commitlog/runtime';
 import { AppendScheduler } from './append/scheduler.js';
-import type { WaitObserver } from './calls/append-types.js';
+import type { MarkedLog, WaitObserver } from './calls/append-types.js';
 import type { Caller } from './calls/call.js';
 import type { SessionOptions } from './calls/permissions.js';
 import { Rates, type RatesComponents } from './quotas/rates.js';
@@ -11,6 +12,7 @@ import { LogReader, type LogReaderComponents } from './reads/log-reader.js';
 import { StrayKeys } from './reads/stray-keys.js';
 import { TimeSearches } from './reads/time-searches.js';
 import { Admission } from './requests/admission.js';
+import { LogMarkers } from './requests/log-markers.js';
 import { LogRequests } from './requests/log-requests.js';
 import { OpenAttempts } from './requests/open-attempts.js';
 import { StreamUses, type StreamUsesComponents } from './requests/stream-uses.js';
@@ -42,6 +44,7 @@ export class Broker {
   readonly rates: Rates;
   readonly #parts: SessionComponents;
   readonly #uses: StreamUses;
+  readonly #markers: LogMarkers;
 
   constructor(components: BrokerComponents) {
     this.rates = new Rates(components);
@@ -50,6 +53,7 @@ export class Broker {
     const admission = new Admission({ ...routed, uses: this.#uses });
     const scheduler = new AppendScheduler(routed);
     const reader = new LogReader(routed);
+    this.#markers = new LogMarkers({ ...routed, admission, scheduler });
     this.#parts = {
       ...routed,
       admission,
@@ -69,6 +73,19 @@ export class Broker {
   /** Opens a session for a connection, a stream or a single request. That needs no I/O. */
   session(caller: Caller, options?: SessionOptions): Session {
     return new Session(caller, options, this.#parts);
+  }
+
+  /**
+   * Appends a marker of a transaction, and resolves when it is committed. Repeating it is harmless.
+   * `begin` has the nodes of a new log chosen. A final marker also reaches a deleted log, and
+   * resolves if the log no longer exists. No permission is checked, so only a node may call this.
+   *
+   * @param timesForwarded how often other nodes have passed the marker on
+   * @throws ApiError `FAILED_PRECONDITION` until all nodes know transactions; for `begin`,
+   *   `LOG_NOT_FOUND` and `LOG_CLOSED`. After any other, try again. The signal's reason
+   */
+  mark(log: MarkedLog, marker: Marker, signal: AbortSignal, timesForwarded = 0): Promise<void> {
+    return this.#markers.mark(log, marker, { signal, timesForwarded });
   }
 
   /** Opens a throttle, through which a front end passes the records of a client. @internal */

@@ -14,11 +14,13 @@ export type {
   PartitionedLog,
 } from '@commitlog/catalog';
 export { NodeLogs, type StreamCatalog } from '@commitlog/catalog';
+export type { Marker, OpenTransaction, Transaction } from '@commitlog/replicated-log';
 export { Broker, type BrokerComponents } from './broker.js';
 export type {
   AppendCall,
   Appended,
   AppendOptions,
+  MarkedLog,
   ProducerAnswer,
   ProducerRequest,
   WaitObserver,
@@ -36,6 +38,7 @@ export type {
   ReadOptions,
   Slice,
   TimedOffset,
+  TimeSearchOptions,
   WantedTime,
 } from './calls/read-types.js';
 export type { LogAdministration } from './log-administration.js';

@@ -20,6 +20,7 @@ export { anyAction, groupActions, groupPermissionsText, partitionPermissionsText
 export { isSourceDenied } from './calls/source-denials.js';
 export { localSession, type RecordSession } from './local-session.js';
 export type { Throttle, Traffic } from './quotas/throttle.js';
+export { isBlocked, stableEndOf } from './reads/stable-end.js';
 export { StallWatch } from './reads/stall-watch.js';
 export { batchOf } from './requests/replica-appends.js';
 export { gapsRefused, needsUpgrade, toApiError } from './routing/errors.js';

@@ -35,8 +35,8 @@ export function localSession(caller: Caller, components: LocalSessionComponents)
   const memory = new ClientMemory();
   return {
     readyForAppends: () => memory.ready(),
-    append: async (call, batch, { group, expectedOffset, registersProducer } = {}) => {
-      const options = { subject: ownerOf(principal, group), expectedOffset, registersProducer };
+    append: async (call, batch, { group, expectedOffset, registersProducer, isTransactional } = {}) => {
+      const options = { subject: ownerOf(principal, group), expectedOffset, registersProducer, isTransactional };
       const appended = appendToReplica(replicaOf(call), batch, options, components);
       memory.add(batch.length);
       return await appended.finally(() => memory.add(-batch.length));

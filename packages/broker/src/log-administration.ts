@@ -1,4 +1,4 @@
-import { ApiError, type logsV1, offsetOutOfRange, requireLogName } from '@commitlog/api';
+import { ApiError, type logsV1, offsetOutOfRange, requireLogName, trimBlocked } from '@commitlog/api';
 import type { Features } from '@commitlog/api/peer';
 import {
   type Catalog,
@@ -12,7 +12,7 @@ import {
 } from '@commitlog/catalog';
 import { startOf } from '@commitlog/catalog/internal';
 import type { ArchiveStatus, ServedLog, TrimOptions } from '@commitlog/replicated-log';
-import type { Clock } from '@commitlog/runtime';
+import { type Clock, hasErrorCode } from '@commitlog/runtime';
 import { type AdministrationContext, createdAgain, pageLogs, pageOf, requireRenaming } from './administration-steps.js';
 import type {
   Condition,
@@ -31,6 +31,7 @@ import type { Permissions } from './calls/permissions.js';
 import type { Compacting, CompactOptions, LogInfo } from './calls/read-types.js';
 import { partitionedAdministration } from './partitioned-administration.js';
 import type { LogReader } from './reads/log-reader.js';
+import { blockingOf } from './reads/stable-end.js';
 import { needsUpgrade, withApiErrors } from './routing/errors.js';
 import type { LogRouter } from './routing/log-router.js';
 import { missingLog } from './routing/missing-log.js';
@@ -174,6 +175,7 @@ export class LogAdministration {
         lastAppendTimeMs: (await withApiErrors(replica.lastAppendTimeMs())) ?? replica.describe().lastAppendTimeMs,
         startOffset: replica.firstOffset,
         endOffset: replica.endOffset,
+        blockedBy: blockingOf(replica),
       }),
       there: (peer) => peer.info(name),
       empty: (log) => ({
@@ -196,7 +198,8 @@ export class LogAdministration {
    * @param to offset of the first record to keep, or the present end
    * @param options `isExact` is ignored until all nodes know it
    * @returns offset of the first record that is left
-   * @throws ApiError `OFFSET_OUT_OF_RANGE` if the log ends before this offset; `LOG_NOT_FOUND`
+   * @throws ApiError `OFFSET_OUT_OF_RANGE` if the log ends before this offset, or an open
+   *   transaction begins before it; `LOG_NOT_FOUND`
    */
   async trim(call: Omit<Call, 'entry'>, to: number | 'end', options: TrimOptions = {}): Promise<number> {
     const log = this.#permissions.require('admin', call.log);
@@ -206,7 +209,7 @@ export class LogAdministration {
       ...call,
       here: (replica) => {
         this.#caller.signal.throwIfAborted();
-        return withApiErrors(replica.trim(before, { isExact }));
+        return trimReplica(replica, before, { isExact });
       },
       there: (peer) => peer.trim({ ...call, log }, before, { isExact }),
       empty: (found) => {
@@ -236,7 +239,8 @@ export class LogAdministration {
         if (replica.compactionStatus === undefined) {
           throw new ApiError('NO_LEADER', `the replicas of "${log}" still prepare for compaction: try again`);
         }
-        return { ...(await withApiErrors(replica.compact(since))), logId };
+        const run = await withApiErrors(replica.compact(since));
+        return { ...run, logId, blockedBy: run.isDone ? undefined : blockingOf(replica) };
       },
       there: (peer) => peer.compact({ ...call, log }, options),
       empty: (found) => ({ logId: compactedId(found), since: 0, isDone: true }),
@@ -340,6 +344,16 @@ export class LogAdministration {
         throw isMissing ? await missingLog(name, this.#caller, catalog) : error;
       }
     });
+  }
+}
+
+async function trimReplica(replica: ServedLog, before: number, options: TrimOptions): Promise<number> {
+  try {
+    return await withApiErrors(replica.trim(before, options));
+  } catch (error) {
+    const isInLog = hasErrorCode(error, 'OFFSET_OUT_OF_RANGE') && before <= replica.endOffset;
+    const blocking = isInLog ? blockingOf(replica) : undefined;
+    throw blocking === undefined ? error : trimBlocked(before, replica.firstOffset, blocking);
   }
 }
 

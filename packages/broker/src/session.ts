@@ -1,5 +1,4 @@
 import { type ApiError, defaultLog, requireLogName } from '@commitlog/api';
-import { appendTimeOf, baseOffsetOf } from '@commitlog/record';
 import type { RequestResult } from '@commitlog/replicated-log';
 import type { AppendCall, Appended, AppendOptions, ProducerAnswer, ProducerRequest } from './calls/append-types.js';
 import type { Call, Caller } from './calls/call.js';
@@ -22,11 +21,13 @@ import type {
   Slice,
   StrayKeySearch,
   TimedOffset,
+  TimeSearchOptions,
   WantedTime,
 } from './calls/read-types.js';
 import { follow } from './feeds/feed.js';
 import { LogAdministration } from './log-administration.js';
 import { LogRestores } from './log-restores.js';
+import { findBatch } from './reads/batch-search.js';
 import { PartitionedLookup } from './reads/partitioned-lookup.js';
 import { SessionAppends, type SessionAppendsComponents } from './requests/session-appends.js';
 import { Streams, type StreamsComponents } from './requests/streams.js';
@@ -42,7 +43,9 @@ export type SessionComponents = SessionAppendsComponents &
     readonly followed: { partitions: number };
     readonly keys: { find(logs: readonly string[], lookup: KeyLookup, caller: Caller): Promise<FoundKey | undefined> };
     readonly strayKeys: { find(log: string, search: StrayKeySearch, caller: Caller): Promise<FoundStrayKeys> };
-    readonly times: { find(call: Call, time: WantedTime, caller: Caller): Promise<TimedOffset | undefined> };
+    readonly times: {
+      find(call: Call, time: WantedTime, caller: Caller, options?: TimeSearchOptions): Promise<TimedOffset | undefined>;
+    };
   };
 
 /**
@@ -181,7 +184,8 @@ export class Session {
    * begins. Leave the loop to end the read.
    *
    * @throws ApiError `OFFSET_OUT_OF_RANGE`; `LOG_NOT_FOUND`, also if the log is deleted meanwhile;
-   *   `FAILED_PRECONDITION` for a compacted log without `acceptsGaps`
+   *   `FAILED_PRECONDITION` for a compacted log without `acceptsGaps`; `DEADLINE_EXCEEDED` if it
+   *   has no `follow`, and waits for a transaction until the caller's deadline
    */
   read(call: Call, options: ReadOptions): AsyncIterable<Slice> {
     const log = this.permissions.require('consume', call.log);
@@ -200,23 +204,30 @@ export class Session {
   }
 
   /**
-   * Finds the first record whose own time is not earlier, among all acknowledged ones that the log
-   * stores itself. A batch without times counts with its append time. A node's first search of a
-   * large log is slow. If the caller gives up, the node continues it, so that a later call is fast.
+   * Finds the first record whose own time is not earlier, among the acknowledged ones that the log
+   * stores itself before its stable end. A batch without times counts with its append time. A
+   * node's first search of a large log is slow. If the caller gives up, the node continues it, so
+   * that a later call is fast.
    */
-  async findTime(call: Call, time: WantedTime): Promise<TimedOffset | undefined> {
+  async findTime(call: Call, time: WantedTime, options?: TimeSearchOptions): Promise<TimedOffset | undefined> {
     const log = this.permissions.requireOffsets(call.log);
-    return await this.#with.times.find({ ...call, log }, time, this.#caller);
+    return await this.#with.times.find({ ...call, log }, time, this.#caller, options);
   }
 
-  /** The offset and the append time of the first stored batch that a read would return. */
-  async findBatch(call: Call, from: ReadOptions['from']): Promise<TimedOffset | undefined> {
+  /**
+   * The offset and the append time of the first stored batch with records that a read would return
+   * without waiting. If the `last` records were all aborted, it is the newest batch before them.
+   */
+  async findBatch(
+    call: Call,
+    from: ReadOptions['from'],
+    { uncommitted }: TimeSearchOptions = {},
+  ): Promise<TimedOffset | undefined> {
     const log = this.permissions.requireOffsets(call.log);
-    const options: ReadOptions = { from, linearizable: true, scope: 'stored', maxBytes: 1 };
-    for await (const { bytes } of this.#with.reader.read({ ...call, log }, options, this.#caller)) {
-      if (bytes.length > 0) return { offset: baseOffsetOf(bytes), time: appendTimeOf(bytes) };
-    }
-    return undefined;
+    const options = { linearizable: true, uncommitted, scope: 'stored', maxBytes: 1 } as const;
+    return await findBatch(from, (each) =>
+      this.#with.reader.read({ ...call, log }, { ...options, from: each }, this.#caller),
+    );
   }
 
   /**

@@ -57,6 +57,8 @@ export class Tails {
   readonly #bytesMax: number;
   /** By {@link keyOf}. */
   readonly #tails = new Map<string, Tail>();
+  /** Also those that take no more readers. */
+  readonly #running = new Set<Tail>();
 
   constructor(bytesMax: number, components: TailsComponents) {
     this.#bytesMax = bytesMax;
@@ -70,20 +72,25 @@ export class Tails {
    * @returns a function that removes the reader, or undefined if the stream has already grown
    */
   join(start: TailStart, reader: TailReader): (() => void) | undefined {
-    const tail = this.#tails.get(keyOf(start)) ?? this.#open(start);
+    const shared = this.#tails.get(keyOf(start));
+    // A tail may wait at an offset that an open transaction holds back, after the end for readers.
+    const mayBeAhead = shared !== undefined && !shared.hasPages && shared.position > start.from;
+    const tail = shared === undefined || mayBeAhead ? this.#open(start) : shared;
     return tail.position > start.from ? undefined : tail.join(reader);
   }
 
   #open(start: TailStart): Tail {
     const tail: Tail = new Tail(start, this.#bytesMax, this.#with, () => {
+      this.#running.delete(tail);
       if (this.#tails.get(keyOf(start)) === tail) this.#tails.delete(keyOf(start));
     });
     this.#tails.set(keyOf(start), tail);
+    this.#running.add(tail);
     return tail;
   }
 
   stop(): void {
-    for (const tail of this.#tails.values()) tail.stop();
+    for (const tail of this.#running) tail.stop();
   }
 }
 
@@ -95,6 +102,8 @@ function keyOf({ id, isPrivate, caller }: TailStart): string {
 class Tail {
   /** The offset of the next page. */
   position: number;
+  /** Whether the stream is known to have reached `position`. */
+  hasPages = false;
   readonly #readers = new Set<TailReader>();
   readonly #stopping = new AbortController();
   readonly #clock: Clock;
@@ -139,6 +148,7 @@ class Tail {
         // For offset 0, a store begins with the first record that is left.
         const tailPage = new TailPage(firstOffsetOf(page), page, cursor);
         this.position = page.next;
+        this.hasPages = true;
         for (const reader of this.#readers) reader.onPage(tailPage);
         if (page.isClosed) return;
       }

@@ -1,4 +1,5 @@
 import type { Call, ReadOptions, Session } from '@commitlog/broker';
+import { isBlocked, stableEndOf } from '@commitlog/broker/internal';
 import { type RecordView, recordsFrom } from '@commitlog/record';
 
 export interface ReadLimits {
@@ -13,7 +14,7 @@ export interface SomeRecords {
   readonly records: readonly RecordView[];
   /** Offset of the record after these. */
   readonly next: number;
-  /** Offset of the next record that is appended. */
+  /** The stable end of the log. */
   readonly end: number;
   /** Trims or retention have removed the records before this offset. 0 if that is unknown. */
   readonly trimmedOffset: number;
@@ -25,7 +26,7 @@ export interface SomeRecords {
   readonly lineage: string | undefined;
 }
 
-/** Reads records up to a limit or the end of the log. @throws ApiError */
+/** Reads records up to a limit or the stable end, without waiting. @throws ApiError */
 export async function readSome(
   session: Pick<Session, 'read'>,
   call: Call,
@@ -53,8 +54,8 @@ export async function readSome(
     bytes += slice.bytes.length;
     const isFull = records.length === recordsMax;
     next = isFull ? records.at(-1)!.offset + 1 : slice.nextOffset;
-    end = slice.endOffset;
-    if (isFull || bytes >= bytesMax || next >= before) break;
+    end = stableEndOf(slice);
+    if (isFull || bytes >= bytesMax || next >= before || isBlocked(slice)) break;
   }
   return { records, next, end, trimmedOffset, bytes, lineage, ...(logId !== undefined && { logId }) };
 }

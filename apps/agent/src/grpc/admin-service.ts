@@ -3,6 +3,7 @@ import {
   adminV1,
   type CallContext,
   type CompleteHandlers,
+  encodeBlocking,
   requireInteger,
   requireLogName,
 } from '@commitlog/api';
@@ -164,6 +165,7 @@ export class AdminService extends MemberService implements CompleteHandlers<Defi
       log,
       logId: info.logId,
       isCompacted: info.isCompacted,
+      blockedBy: info.blockedBy && encodeBlocking(info.blockedBy),
       startOffset: BigInt(info.startOffset),
       endOffset: BigInt(info.endOffset),
       startIndex: BigInt(firstIndex),

@@ -1,4 +1,12 @@
-import { ApiError, type CallContext, logV1, requireInteger, requireOffset, toStatus } from '@commitlog/api';
+import {
+  ApiError,
+  type CallContext,
+  encodeBlocking,
+  logV1,
+  requireInteger,
+  requireOffset,
+  toStatus,
+} from '@commitlog/api';
 import type { Features } from '@commitlog/api/peer';
 import { type Appended, type AppendOptions, type ReadOptions, type Slice, withAddress } from '@commitlog/broker';
 import type { RecordSession, Throttle } from '@commitlog/broker/internal';
@@ -51,11 +59,12 @@ export function appendOptionsOf({
   group,
   expectedOffset: offset,
   registersProducer,
+  isTransactional,
   needsPrevious,
   allowsMovedKeys,
 }: logV1.AppendRequest): AppendOptions {
   const expectedOffset = offset === undefined ? undefined : requireOffset(offset);
-  return { group, expectedOffset, registersProducer, needsPrevious, allowsMovedKeys };
+  return { group, expectedOffset, registersProducer, isTransactional, needsPrevious, allowsMovedKeys };
 }
 
 export function appendedOf({ baseOffset, term, appendTime, isDuplicate }: Appended): logV1.Appended {
@@ -109,6 +118,7 @@ export function readOptionsOf(
     hasForksOnly: forkSource,
     acceptsGaps: request.acceptsGaps ?? false,
     withStubs: request.withStubs,
+    uncommitted: request.uncommitted,
     // Backups and other nodes read each log by itself. A client may continue on any node, so all
     // must answer alike.
     scope: !forkSource && timesForwarded === 0 && features.has('forkReads') ? 'whole' : 'stored',
@@ -133,6 +143,8 @@ export function readResponseOf(slice: Slice): logV1.ReadResponse {
     compaction,
     lineage,
     trimmedOffset,
+    logEndOffset: slice.logEndOffset === undefined ? undefined : BigInt(slice.logEndOffset),
+    blockedBy: slice.blockedBy && encodeBlocking(slice.blockedBy),
   };
 }
 

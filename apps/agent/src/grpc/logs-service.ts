@@ -1,4 +1,11 @@
-import { ApiError, type CallContext, type CompleteHandlers, logsV1, requireInteger } from '@commitlog/api';
+import {
+  ApiError,
+  type CallContext,
+  type CompleteHandlers,
+  encodeBlocking,
+  logsV1,
+  requireInteger,
+} from '@commitlog/api';
 import type { Broker, CatalogLog, LogPurpose, LogSettings, PartitionedLog } from '@commitlog/broker';
 import { type LogAdministration, withAddress } from '@commitlog/broker';
 import { contentTypeOf, isForksOnly, partitionedNameOf } from '@commitlog/broker/internal';
@@ -99,7 +106,14 @@ export function logsService(components: LogsServiceComponents): CompleteHandlers
       const { log, logId, onlyStatus } = request;
       const since = request.since === undefined ? undefined : requireInteger('since', request.since);
       const answer = await logsOf(context).compact({ log, logId }, { since, onlyStatus }).catch(withLeader);
-      return { status: statusOf(answer), since: BigInt(answer.since), isDone: answer.isDone, logId: answer.logId };
+      const blockedBy = answer.blockedBy && encodeBlocking(answer.blockedBy);
+      return {
+        status: statusOf(answer),
+        since: BigInt(answer.since),
+        isDone: answer.isDone,
+        logId: answer.logId,
+        blockedBy,
+      };
     },
 
     async findStrayKeys(request, context) {

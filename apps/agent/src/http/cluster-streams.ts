@@ -135,7 +135,8 @@ export class ClusterStreams implements StreamStore {
       const pageOf = await pagesOf(known.log, session, this.#with);
       const lineage = this.#lineageIn(known.log, request);
       // Records that this node has never change, so no leader is asked for them.
-      const local = await streams.knownBounds(known);
+      const knownBounds = await streams.knownBounds(known);
+      const local = knownBounds && readable(knownBounds);
       const isOld = local !== undefined && from !== 'end' && from >= startOf(known.log) && from < local.endOffset;
       const old = isOld
         ? await readPage(session, known, { from, bytesMax, lineage }, { linearizable: false })
@@ -148,14 +149,17 @@ export class ClusterStreams implements StreamStore {
       const { log } = entry;
       // It was deleted and created again, or got its first record.
       if (log.id !== known.log.id || log.state !== known.log.state) return await this.read(name, request, caller);
-      const bounds = await askedBounds;
+      const confirmed = await askedBounds;
+      const bounds = readable(confirmed);
       const { endOffset: end } = bounds;
       if (from === 'end' || from >= end) {
         const offset = from === 'end' ? end : from;
-        const needsLineage = offset === end ? request.after !== undefined : lineage !== undefined;
+        // The response to an append may have named an offset after the stable end.
+        const isInLog = offset <= confirmed.endOffset;
+        const needsLineage = isInLog ? request.after !== undefined : lineage !== undefined;
         const current = needsLineage ? await lineageAt(session, entry, { offset, lineage }) : undefined;
-        if (offset === end) return pageOf({ values: [], next: end, lineage: current }, bounds);
-        throw new StreamError('invalid', `offset ${from} is after the end of the stream, ${end}`);
+        if (isInLog) return pageOf({ values: [], next: offset, lineage: current }, bounds);
+        throw new StreamError('invalid', `offset ${from} is after the end of the stream, ${confirmed.endOffset}`);
       }
       if (old?.next === end) return pageOf(old, bounds);
       // Another node may be behind the one that has confirmed the end.
@@ -198,6 +202,12 @@ function settingsOf(log: CatalogLog, clusterId: string): StreamSettings & { read
     contentType: contentTypeOf(log),
     ...lifetimeOf(log.stream),
   };
+}
+
+/** For readers, a stream ends before an open transaction, and is open until that has ended. */
+function readable(bounds: LogBounds): LogBounds {
+  const { startOffset, stableEndOffset } = bounds;
+  return stableEndOffset === undefined ? bounds : { startOffset, endOffset: stableEndOffset, isClosed: false };
 }
 
 function stateOf(log: CatalogLog, { endOffset, isClosed }: LogBounds, clusterId: string): StreamState {

@@ -84,12 +84,17 @@ async function divergence(
   session: Session,
 ): Promise<LogFork & { readonly copied: readonly Uint8Array[] }> {
   const source = entry.log;
-  const { endOffset: end } = await ofSource(session.streams.bounds(entry));
-  const offset = wanted ?? end;
+  const { endOffset: end, stableEndOffset: stableEnd = end } = await ofSource(session.streams.bounds(entry));
+  const offset = wanted ?? stableEnd;
   const fork = { source: source.id, asked: { offset, subOffset } };
   const countsRecords = isJson(contentTypeOf(source));
   const last = countsRecords ? offset + subOffset : offset;
   if (last > end) throw new StreamError('invalid', `the stream "${source.name}" ends at offset ${end}, before ${last}`);
+  const sharedEnd = countsRecords || subOffset === 0 ? last : Math.min(offset + 1, end);
+  if (sharedEnd > stableEnd) {
+    const message = `an open transaction holds back the records of "${source.name}" from offset ${stableEnd} on: try again when it has ended, or fork at that offset or an earlier one`;
+    throw new StreamError('unavailable', message);
+  }
   if (countsRecords || subOffset === 0) return { ...fork, offset: last, copied: [] };
   const slice =
     offset < end ? await readPage(session, entry, { from: offset, bytesMax: 1 }, { linearizable: true }) : undefined;

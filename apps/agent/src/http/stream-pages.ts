@@ -1,4 +1,5 @@
 import type { CatalogEntry, CatalogLog, ReadOptions, Session } from '@commitlog/broker';
+import { isBlocked, stableEndOf } from '@commitlog/broker/internal';
 import { type Page, StreamError } from '@commitlog/http';
 import { baseOffsetOf, batchBytesMaxLargest, batches, isBlank, nextOffsetOf, recordsFrom } from '@commitlog/record';
 
@@ -40,10 +41,12 @@ export async function readPage(
   const call = { log: entry.log.name, logId: entry.log.id, entry };
   const options = { from: positionOf(from, before), maxBytes: bytesMax, linearizable, failover };
   const page = new PageValues(from, bytesMax);
-  for await (const { bytes, nextOffset, endOffset, lineage } of session.read(call, options)) {
+  for await (const slice of session.read(call, options)) {
+    const { bytes, nextOffset, lineage } = slice;
     page.lineage = lineage;
     if (bytes.length === 0) page.next = Math.max(page.next, nextOffset);
-    else if (!page.add(bytes) || page.next >= endOffset) break;
+    else if (!page.add(bytes) || page.next >= stableEndOf(slice)) break;
+    if (isBlocked(slice)) break;
   }
   return page;
 }

@@ -314,9 +314,8 @@ async function deniedOf<T extends { readonly name: string }>(
 async function tryToRead({ name, id }: BackedUpLog, client: Commitlog): Promise<void> {
   const log = client.log(name);
   try {
-    await log.get(0, { logId: id, forkSource: true });
-  } catch (error) {
-    if ((error as CommitlogError).code !== 'OFFSET_OUT_OF_RANGE') throw error;
+    // The first record may be aborted, or wait for a transaction.
+    for await (const _ of log.read({ from: 'end', consistency: 'committed', logId: id, forkSource: true })) break;
   } finally {
     await log.close();
   }

@@ -1,3 +1,4 @@
+import { blockingText } from '@commitlog/api';
 import type { CompactedLog, CompactOptions, LogDescription, LogDetails } from '@commitlog/client';
 import { tombstoneMsDefault } from '@commitlog/record';
 import type { Command } from 'commander';
@@ -32,7 +33,7 @@ Example, which erases one customer:
       withClient(options, invocation, async ({ logs }, signal) => {
         const log = await awaitChange(logs.describe(name), signal, 'nothing was compacted');
         const progress = new Progress(world.err, world.clock);
-        const compacting = logs.compact(name, { signal, onProgress: showOn(progress, log) });
+        const compacting = logs.compact(name, { signal, onProgress: showOn(progress, log, invocation) });
         const outcome = `runs that have begun continue. To finish, run again: commitlog log compact ${name}`;
         const compacted = await awaitChange(compacting, signal, outcome).finally(() => progress.end());
         const gain = gainOf(compacted.flatMap(({ run }) => run ?? []));
@@ -42,9 +43,19 @@ Example, which erases one customer:
     );
 }
 
-function showOn(progress: Progress, { partitions }: LogDetails): NonNullable<CompactOptions['onProgress']> {
+function showOn(
+  progress: Progress,
+  { partitions }: LogDetails,
+  { world }: Invocation,
+): NonNullable<CompactOptions['onProgress']> {
   let done = 0;
-  return (log, { running, isDone }) => {
+  const blocked = new Set<string>();
+  return (log, { running, isDone, blockedBy }) => {
+    if (blockedBy !== undefined && !blocked.has(log) && (running?.phase ?? 'waiting') === 'waiting') {
+      blocked.add(log);
+      progress.end();
+      world.err.write(`commitlog: the compaction of "${log}" waits: ${blockingText(blockedBy)}\n`);
+    }
     if (isDone) done += 1;
     const share = partitions === undefined ? '' : ` (${count(done)} of ${some(partitions, 'partition')} done)`;
     progress.show(() => `compacting ${log}${running === undefined ? '' : `: ${runningText(running)}`}${share}`);

@@ -1,4 +1,4 @@
-import { type adminV1, offsetOutOfRange, sumArchives } from '@commitlog/api';
+import { type adminV1, blockingText, decodeBlocking, offsetOutOfRange, sumArchives, trimBlocked } from '@commitlog/api';
 import { mapAtOnce } from '@commitlog/runtime';
 import type { Command } from 'commander';
 import type { Admin } from '../cluster/admin.js';
@@ -64,6 +64,9 @@ function printInfo(info: Info, invocation: Invocation): void {
         ? `none; the next offset is ${count(end)}`
         : `${atMost(info)}${count(records)}, offsets ${range(start, end - 1)}`,
     ],
+    ...(info.blockedBy
+      ? [['stable end', `${count(info.blockedBy.firstOffset)}: ${blockingText(info.blockedBy)}`] as const]
+      : []),
     ['appended', appendedText(info)],
     ['batches', `committed up to index ${count(info.commitIndex)}, from ${count(info.startIndex)} on`],
     ['on disk', `${size(info.bytes)} in ${some(info.segments, 'segment')}`],
@@ -112,7 +115,8 @@ function printPartitions(log: string, partitions: readonly Info[], { print }: In
   const archived = archive ? ` and ${size(archive.bytes)} archived` : '';
   const failing = partitions.find((each) => each.archive?.problem !== undefined);
   const problem = failing ? `\nThe archive of ${failing.log} has a problem: ${failing.archive!.problem}` : '';
-  const text = `${sentence}${archived}${problem}\n\n${table(['partition', ...numbers, 'last append'], rows)}`;
+  const blocked = partitions.map((each) => (each.blockedBy ? `\nIn ${each.log}, ${blockingText(each.blockedBy)}` : ''));
+  const text = `${sentence}${archived}${problem}${blocked.join('')}\n\n${table(['partition', ...numbers, 'last append'], rows)}`;
   print({ json: { log, records, bytes, ...(archive && { archive }), partitions }, lines: partitions, text });
 }
 
@@ -133,7 +137,7 @@ async function trim(log: string, options: TrimOptions, invocation: Invocation): 
   const { world, print } = invocation;
   // Each call has the whole deadline, because the question between them may take long.
   const connection = { ...options, isForLog: true };
-  const { logId, startOffset, endOffset, isCompacted } = await withAdmin(connection, invocation, (admin) => {
+  const { logId, startOffset, endOffset, isCompacted, blockedBy } = await withAdmin(connection, invocation, (admin) => {
     const info = admin.leader((client, timeoutMs) => client.getLogInfo({ log }, { timeoutMs }));
     return awaitChange(info, world.interruption(), 'nothing was trimmed');
   });
@@ -152,8 +156,9 @@ async function trim(log: string, options: TrimOptions, invocation: Invocation): 
     print({ json: mayBeOutdated.length === 0 ? json : { ...json, mayBeOutdated }, text });
   };
   if (dryRun) {
-    // The same error as the leader returns.
+    // The same errors as the leader returns.
     if (before > endOffset) throw offsetOutOfRange(before, { start: startBefore, end: Number(endOffset) });
+    if (blockedBy && before > blockedBy.firstOffset) throw trimBlocked(before, startBefore, decodeBlocking(blockedBy));
     const gone = Math.max(before - startBefore, 0);
     const text =
       gone === 0
@@ -189,6 +194,7 @@ function shown(info: adminV1.GetLogInfoResponse) {
     log,
     start: Number(startOffset),
     end: Number(endOffset),
+    ...(info.blockedBy && { stableEnd: Number(info.blockedBy.firstOffset), blockedBy: decodeBlocking(info.blockedBy) }),
     records: Number(endOffset - startOffset),
     ...(info.isCompacted && { isCompacted: true }),
     startIndex: Number(startIndex),

@@ -1,4 +1,5 @@
 import { setMaxListeners } from 'node:events';
+import { blockingText } from '@commitlog/api';
 import type { Commitlog, CommitlogError, Consumer } from '@commitlog/client';
 import type { Clock } from '@commitlog/runtime';
 import { pause } from '../pause.js';
@@ -82,7 +83,7 @@ export class ConfirmedEnd {
       this.lastError = undefined;
     }
     const { CommitlogError } = await import('@commitlog/client');
-    throw new CommitlogError('UNAVAILABLE', this.#problem(), { retryable: true });
+    throw new CommitlogError('UNAVAILABLE', this.#problem() + (await this.#blocking(signal)), { retryable: true });
   }
 
   /** @returns whether an unfinished log has moved since the last call, or waits for the output */
@@ -166,6 +167,24 @@ export class ConfirmedEnd {
     const denied = await deniedLogs(client, this.#unowned, either).finally(() => timer.cancel());
     for (const log of denied) this.#denied.add(log);
     this.#unowned = this.#unowned.filter((log) => !this.#denied.has(log));
+  }
+
+  /** Names the transaction that holds back the first unfinished log, if the log answers soon. */
+  async #blocking(signal: AbortSignal): Promise<string> {
+    const { client, clock } = this.#with;
+    const [log] = this.#unfinished().sort();
+    if (log === undefined) return '';
+    const reading = client.log(log).read({ from: 'end', consistency: 'committed', signal });
+    const timer = clock.after(checkEveryMs, () => void reading.close());
+    // The error that this text completes is reported in any case.
+    await reading
+      .batches()
+      [Symbol.asyncIterator]()
+      .next()
+      .catch(() => {});
+    timer.cancel();
+    await reading.close();
+    return reading.blockedBy === undefined ? '' : `. In "${log}", ${blockingText(reading.blockedBy)}`;
   }
 
   #problem(): string {

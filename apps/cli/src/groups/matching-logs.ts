@@ -77,12 +77,13 @@ export async function deniedLogs(client: Commitlog, logs: readonly string[], sig
   const denied = new Set<string>();
   const check = async (log: string): Promise<void> => {
     try {
-      await client.log(log).get(0, { signal });
+      // A read of the first record could wait for a transaction.
+      for await (const _ of client.log(log).read({ from: 'end', consistency: 'committed', signal }).batches()) break;
     } catch (error) {
       const { code, retryable } = error as CommitlogError;
       if (code === 'PERMISSION_DENIED') denied.add(log);
       // After an outage, the result must not look complete.
-      else if (retryable && code !== 'OFFSET_OUT_OF_RANGE' && !signal.aborted) throw error;
+      else if (retryable && !signal.aborted) throw error;
     }
   };
   for (let at = 0; at < logs.length && !signal.aborted; at += checksMax) {

@@ -72,7 +72,9 @@ export async function askAnyServer<T, C extends object = Condition>(
       if (!(error instanceof ApiError)) throw error;
       if (scope.isClosed && error.code === 'CANCELLED') throw closed('the client');
       const delayMs = backoff.nextMs();
-      const isOver = clock.monotonicMs() + delayMs >= endMs;
+      // The server reports an open transaction shortly before the deadline of the attempt.
+      const isBlocked = error.metadata.problem === 'open-transaction' && attemptEndMs === endMs;
+      const isOver = isBlocked || clock.monotonicMs() + delayMs >= endMs;
       if (isOver || !mayRepeat(error, isRepeatable || condition === undefined))
         throw explained(error, feature, deadlineAdvice);
       if (error.code === 'ABORTED' && readCondition !== undefined) condition = undefined;
@@ -89,7 +91,8 @@ function mayRepeat(error: ApiError, isRepeatable: boolean): boolean {
 
 function explained(error: ApiError, feature: string, deadlineAdvice = majorityAdvice): CommitlogError {
   if (error.code === 'DEADLINE_EXCEEDED') {
-    const message = `${error.message}: ${deadlineAdvice}`;
+    const hasAdvice = error.metadata.problem === 'open-transaction';
+    const message = hasAdvice ? error.message : `${error.message}: ${deadlineAdvice}`;
     return new CommitlogError('DEADLINE_EXCEEDED', message, { retryable: isPassing(error), cause: error });
   }
   if (error.code === 'ABORTED') {

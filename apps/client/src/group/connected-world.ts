@@ -127,7 +127,8 @@ export class ConnectedWorld implements GroupWorld {
     const logId = id ?? (await this.#idOf(log));
     // Of a replaced result, compaction keeps the header in a stub.
     const how = { logId, signal, from: { offset }, follow: false, limit: 1, withStubs: true };
-    for await (const batch of this.#read(log, how)) {
+    // A result is in no transaction, so it cannot be aborted. But another writer's may hold it back.
+    for await (const batch of this.#read(log, { ...how, uncommitted: true })) {
       for (const view of wantedOf(batch)) if (view.offset === offset) return view;
     }
     throw new CommitlogError('OFFSET_OUT_OF_RANGE', `there is no record at offset ${offset} of ${log}`, { offset });
@@ -193,7 +194,7 @@ export class ConnectedWorld implements GroupWorld {
 
   #read(
     log: string,
-    how: Pick<BatchStreamInit, 'logId' | 'signal' | 'from' | 'follow' | 'limit' | 'withStubs'>,
+    how: Pick<BatchStreamInit, 'logId' | 'signal' | 'from' | 'follow' | 'limit' | 'withStubs' | 'uncommitted'>,
   ): BatchStream {
     const { readComponents, init } = this.#scope.of(log);
     return new BatchStream(

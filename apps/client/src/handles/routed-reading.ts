@@ -1,3 +1,4 @@
+import type { BlockingTransaction } from '@commitlog/api/client';
 import type { CompactionView } from '@commitlog/record';
 import { untilAborted } from '@commitlog/runtime';
 import type { LogScope } from '../connection/log-scope.js';
@@ -53,6 +54,10 @@ export class RoutedReading<T> implements Reading<T> {
 
   get compaction(): CompactionView | undefined {
     return this.#only?.compaction;
+  }
+
+  get blockedBy(): BlockingTransaction | undefined {
+    return this.#only?.blockedBy;
   }
 
   get lag(): number | undefined {

@@ -1,4 +1,5 @@
 import { inspect } from 'node:util';
+import { decodeBlocking } from '@commitlog/api/client';
 import { Backoff, sleep, untilAborted } from '@commitlog/runtime';
 import { askAnyServer } from '../connection/any-server.js';
 import type { LogScope } from '../connection/log-scope.js';
@@ -73,9 +74,9 @@ async function compactLog(
       feature: 'compact logs',
     });
     signal.throwIfAborted();
-    const { isDone } = response;
+    const { isDone, blockedBy } = response;
     const status = compactionStatusOf(response.status);
-    onProgress?.(log, { ...status, isDone });
+    onProgress?.(log, { ...status, isDone, ...(blockedBy && { blockedBy: decodeBlocking(blockedBy) }) });
     // Only an empty log is done at once. Its last run is from before this call.
     if (isDone) return { log, ...(since !== undefined && status.last && { run: status.last }) };
     if (status.problem !== undefined && status.running === undefined) {

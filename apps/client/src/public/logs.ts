@@ -1,3 +1,4 @@
+import type { BlockingTransaction } from '@commitlog/api/client';
 import type { Duration } from './duration.js';
 import type { RestoreCalls } from './restore-calls.js';
 import type { Token, TokenSettings } from './tokens.js';
@@ -72,8 +73,14 @@ export interface CompactionStatus {
 export interface CompactOptions {
   /** Ends the wait with `ABORTED`. Runs that have begun continue. */
   readonly signal?: AbortSignal | undefined;
-  /** Called with each answer about the log or a partition. In its last one, `isDone` is true. */
-  readonly onProgress?: (log: string, status: CompactionStatus & { readonly isDone: boolean }) => void;
+  /**
+   * Called with each answer about the log or a partition. In its last one, `isDone` is true. A run
+   * waits for `blockedBy` if that transaction was open at the call.
+   */
+  readonly onProgress?: (
+    log: string,
+    status: CompactionStatus & { readonly isDone: boolean; readonly blockedBy?: BlockingTransaction },
+  ) => void;
 }
 
 /** A log or a partition that was just compacted. */

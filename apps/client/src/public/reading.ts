@@ -1,3 +1,4 @@
+import type { BlockingTransaction } from '@commitlog/api/client';
 import type { CompactionView } from '@commitlog/record';
 import type { CommitlogError } from '../errors.js';
 import type { LogRecord, Position, RecordBatch } from './record.js';
@@ -48,9 +49,12 @@ export interface ReadOptions {
    * - `committed`: the records that the server knows to be committed. Other servers may have more;
    *   a read without `follow` ends at this server's end.
    * - `linearizable`: includes all records that were committed when the read began, on any server.
-   *   Needs a leader to begin.
+   *   Needs a leader to begin. Waits for the transactions that are open then.
    * - Default: starts as `committed`. Without `follow`, the leader confirms the end before the read
-   *   ends; `UNAVAILABLE` if no leader does within `deadlineMs`.
+   *   ends, as for `linearizable`; `UNAVAILABLE` if no leader does within `deadlineMs`.
+   *
+   * Without `follow`, a read that has waited `deadlineMs` for an open transaction fails with
+   * `DEADLINE_EXCEEDED`, which names the transaction.
    */
   readonly consistency?: 'committed' | 'linearizable';
   /**
@@ -125,6 +129,12 @@ export interface Reading<T> extends AsyncIterable<LogRecord<T>> {
    * fails if the log has lost any of them. Opaque, and absent from servers of earlier releases.
    */
   readonly lineage?: string | undefined;
+
+  /**
+   * The open transaction that holds back records of the log, by the server's last response. Absent
+   * if there is none, with a cursor, and in a log with several partitions.
+   */
+  readonly blockedBy?: BlockingTransaction | undefined;
 
   /** Only for a compacted log: its state by the response with the batch that was returned last. */
   readonly compaction?: CompactionView | undefined;

@@ -1,3 +1,4 @@
+import type { BlockingTransaction } from '@commitlog/api/client';
 import { type CompactionView, isCompressed } from '@commitlog/record';
 import { plainOf, RecordView, RecordWalk } from '@commitlog/record/format';
 import { CommitlogError } from '../errors.js';
@@ -75,6 +76,10 @@ export class LogReading<T> implements Reading<T> {
 
   get compaction(): CompactionView | undefined {
     return this.#stream.compaction;
+  }
+
+  get blockedBy(): BlockingTransaction | undefined {
+    return this.#stream.blockedBy;
   }
 
   get logClosed(): boolean {

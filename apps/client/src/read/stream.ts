@@ -1,4 +1,11 @@
-import { ApiError, logV1, requireOffset } from '@commitlog/api/client';
+import {
+  ApiError,
+  type BlockingTransaction,
+  decodeBlocking,
+  logV1,
+  readBlocked,
+  requireOffset,
+} from '@commitlog/api/client';
 import {
   appendTimeOf,
   BatchError,
@@ -30,6 +37,8 @@ export interface BatchStreamInit {
   readonly isForkSource?: boolean;
   /** Whether a compacted log also returns its stubs. Default: false. */
   readonly withStubs?: boolean;
+  /** Whether it also returns open and aborted records. Default: false. */
+  readonly uncommitted?: boolean;
   readonly from: ReadFrom;
   readonly follow: boolean;
   /** Whether the read ends at the end of a closed log, also with `follow`. Default: false. */
@@ -96,7 +105,7 @@ const moving = new ApiError('CANCELLED', 'the read moves to another server');
  * For a blank, it returns a batch without bytes that has the blank's offsets.
  */
 export class BatchStream {
-  /** The end of the log by the servers' responses: one above the newest committed offset. */
+  /** The end of the log by the servers' responses: one above the newest readable offset. */
   endOffset: number | undefined;
   /** Offset after the last batch received. */
   nextOffset: number | undefined;
@@ -112,6 +121,8 @@ export class BatchStream {
   trimmedOffset = 0;
   /** The state of a compacted log by the last response. */
   compaction: CompactionView | undefined;
+  /** The open transaction that holds back records of the log, by the last response. */
+  blockedBy: BlockingTransaction | undefined;
   readonly #init: BatchStreamInit;
   readonly #with: ReadComponents;
   readonly #backoff: Backoff;
@@ -169,6 +180,7 @@ export class BatchStream {
         if (this.#inZone?.mustMove) attempt.abort(moving);
       });
       let failure: ApiError | undefined;
+      let isWaiting = false;
       const beganMs = this.#with.clock.monotonicMs();
       try {
         const request = this.#request(isFirst);
@@ -190,6 +202,8 @@ export class BatchStream {
             if (this.#left === 0) return;
           }
           if (response.isClosed && this.#init.endsIfClosed) return;
+          isWaiting = !follow && isBlocked(response);
+          if (isWaiting) this.#trouble = readBlocked(this.blockedBy!);
           if (this.#isOwing(response)) timer = this.#with.clock.after(this.#patienceMs(), abort);
           else if (term !== undefined) this.#movingTo = this.#preference?.caughtUp(term);
           if (this.#movingTo !== undefined) break;
@@ -206,7 +220,10 @@ export class BatchStream {
         failure = new ApiError('UNAVAILABLE', 'the server ended the stream');
       } catch (error) {
         if (attempt.signal.reason === moving && error instanceof ApiError) continue;
-        failure = attempt.signal.aborted && !signal.aborted ? unanswered() : failureOf(error);
+        const isSilent = attempt.signal.aborted && !signal.aborted;
+        // Behind a transaction, silence is no failure. A new request shows that the server is alive.
+        if (isSilent && isWaiting && this.#leftMs() > 0) continue;
+        failure = isSilent ? unanswered() : failureOf(error);
       } finally {
         timer.cancel();
         signal.removeEventListener('abort', abort);
@@ -238,6 +255,7 @@ export class BatchStream {
       acceptsBlanks: true,
       acceptsPauses: true,
       ...(withStubs && { withStubs }),
+      ...(this.#init.uncommitted && { uncommitted: true }),
       responseBytesMax: limit === 1 ? 1 : responseBytes,
     };
   }
@@ -285,6 +303,7 @@ export class BatchStream {
     if (response.isClosed) this.isLogClosed = true;
     this.compaction = response.compaction && compactionViewOf(response.compaction);
     this.lineage = response.lineage;
+    this.blockedBy = response.blockedBy && decodeBlocking(response.blockedBy);
     // Servers of earlier releases report a trim only for a compacted log.
     this.trimmedOffset = Number(response.trimmedOffset ?? this.compaction?.firstOffset ?? 0);
     const { from } = this.#init;
@@ -325,8 +344,8 @@ export class BatchStream {
    * Whether the server has more to send. If so, silence means a problem, for example a disk that
    * hangs.
    */
-  #isOwing({ nextOffset, endOffset }: logV1.ReadResponse): boolean {
-    return !this.#init.follow || nextOffset < endOffset;
+  #isOwing(response: logV1.ReadResponse): boolean {
+    return !this.#init.follow || (response.nextOffset < response.endOffset && !isBlocked(response));
   }
 
   /**
@@ -362,8 +381,9 @@ export class BatchStream {
     const trouble = this.#trouble ?? failure;
     const leftMs = this.#leftMs();
     const archive = archiveProblemOf(trouble);
+    const hasOwnCause = archive !== undefined || trouble.metadata.problem === 'open-transaction';
     // All servers read the same object, so another attempt cannot help against damage.
-    if (archive?.problem === 'damaged' || (archive !== undefined && leftMs <= 0)) {
+    if (archive?.problem === 'damaged' || (hasOwnCause && leftMs <= 0)) {
       throw toCommitlogError(trouble, { retryable: true, offset: nextOffset });
     }
     if (leftMs <= 0) {
@@ -388,6 +408,11 @@ export class BatchStream {
     void directory.refresh();
     await sleep(delayMs, clock, this.#init.signal);
   }
+}
+
+/** Whether the next records come only after a transaction has ended. */
+function isBlocked({ blockedBy, nextOffset }: logV1.ReadResponse): boolean {
+  return blockedBy !== undefined && nextOffset >= blockedBy.firstOffset;
 }
 
 function compactionViewOf({ generation, firstOffset, historyEnd, purgedOffset }: logV1.CompactionView): CompactionView {

@@ -15,7 +15,7 @@ export interface AppendPolicy {
   readonly waitingBytesMax?: number;
 }
 
-type AppendKind = 'sdkBatch' | 'batch' | 'value' | 'request' | 'forwardedRequest' | 'opening';
+type AppendKind = 'sdkBatch' | 'batch' | 'value' | 'request' | 'forwardedRequest' | 'opening' | 'marker';
 
 export const policies: Readonly<Record<AppendKind, AppendPolicy>> = {
   // The SDK sends refused batches again in order, and learns of a new leader from a refusal.
@@ -25,8 +25,11 @@ export const policies: Readonly<Record<AppendKind, AppendPolicy>> = {
   value: { isOrdered: false, waitsFor: 'leader' },
   // An HTTP request has a producer: the client's, or one of this node.
   request: { isOrdered: false, waitsFor: 'recovery' },
-  // The first node repeats it, and only that node knows whether the client still waits.
+  // The first node repeats it, and only that node knows whether the client still waits. A marker
+  // that was passed on has this policy, too.
   forwardedRequest: { isOrdered: false, waitsFor: 'nothing' },
   // The SDK repeats the opening of a producer, and learns of a new leader from a refusal.
   opening: { isOrdered: false, waitsFor: 'nothing' },
+  // The log ignores a marker that a later one has overtaken. After a fault, its sender repeats it.
+  marker: { isOrdered: false, waitsFor: 'leader' },
 };

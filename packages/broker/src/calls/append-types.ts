@@ -7,6 +7,13 @@ import type { Call } from './call.js';
  */
 export type AppendCall = Pick<Call, 'log' | 'logId' | 'elsewhere'>;
 
+/** The log of a marker. The id decides, because a deleted log may have lost or changed its name. */
+export interface MarkedLog {
+  readonly name: string;
+  /** `default` for the log with that name. */
+  readonly id: string;
+}
+
 export interface AppendOptions {
   /** The offset that the first record must get. If the log ends elsewhere, nothing is appended. */
   readonly expectedOffset?: number | undefined;
@@ -18,6 +25,11 @@ export interface AppendOptions {
    * a gap first waits for the earlier ones.
    */
   readonly registersProducer?: boolean | undefined;
+  /**
+   * With `registersProducer`: the batch belongs to its producer's open transaction. It is refused
+   * with `PRODUCER_FENCED` unless the log has that transaction's `begin`, for this caller.
+   */
+  readonly isTransactional?: boolean | undefined;
   /**
    * The batch is refused with `NO_LEADER` if the session's previous append to the log has failed.
    */

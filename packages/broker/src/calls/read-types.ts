@@ -1,3 +1,4 @@
+import type { BlockingTransaction } from '@commitlog/api';
 import type { CompactionView } from '@commitlog/record';
 import type { ArchiveStatus, CompactionStatus, LogDescription, ReadFrom } from '@commitlog/replicated-log';
 
@@ -8,8 +9,17 @@ export interface ReadOptions {
     | { readonly offset: number; readonly lineage?: string | undefined };
   /** Wait at the end for more records. Default: end there. */
   readonly follow?: boolean;
-  /** Include everything that was acknowledged before the call. Asks the leader. Default: false. */
+  /**
+   * Include everything that was acknowledged before the call. Asks the leader, and waits for the
+   * transactions that hold such records back. Default: false.
+   */
   readonly linearizable?: boolean;
+  /**
+   * Also return the records of open transactions, and the aborted ones that the log still stores.
+   * Default: stop at the stable end, before the first record of an open transaction. A read from
+   * a later record, or from that one, waits for it after its first slice, also without `follow`.
+   */
+  readonly uncommitted?: boolean | undefined;
   /** Maximum size of a slice in bytes. A single batch may be larger. Default: 1 MiB. */
   readonly maxBytes?: number;
   /** Whether compressed batches are returned decompressed. Default: false. */
@@ -50,8 +60,15 @@ export interface Slice {
   readonly bytes: Buffer;
   /** Offset after the last record. */
   readonly nextOffset: number;
-  /** The end of the log, as far as the replica knows it. */
+  /**
+   * The stable end, as far as the replica knows it, or the end of the log with `uncommitted`. In a
+   * linearizable read, it is at least the end that the leader has confirmed.
+   */
   readonly endOffset: number;
+  /** The end of the log, only while it is after the stable end. */
+  readonly logEndOffset?: number | undefined;
+  /** The transaction that begins at the stable end. Absent with `uncommitted`. */
+  readonly blockedBy?: BlockingTransaction | undefined;
   /** The first offset that the log stores itself. Absent if another node or log has answered. */
   readonly startOffset?: number;
   /** Trims or retention have removed the records before this offset. Absent if there were none. */
@@ -77,11 +94,18 @@ export interface LogBounds {
   readonly startOffset: number;
   /** Offset after the last record. */
   readonly endOffset: number;
+  /** Offset of the first record that an open transaction holds back. Absent if there is none. */
+  readonly stableEndOffset?: number | undefined;
   readonly isClosed: boolean;
 }
 
 /** A time in ms since 1970, or the highest time that a record of the log has. */
 export type WantedTime = number | 'highest';
+
+export interface TimeSearchOptions {
+  /** Whether it also finds the records that an open transaction holds back. Default: false. */
+  readonly uncommitted?: boolean | undefined;
+}
 
 /** A record's offset, and the time that its producer gave it, in ms since 1970. */
 export interface TimedOffset {
@@ -153,16 +177,20 @@ export interface Compacting extends CompactionStatus {
   readonly since: number;
   /** Whether a run has compacted all records that the log had at the first call. */
   readonly isDone: boolean;
+  /** Only without `isDone`. A run waits for this transaction if it was open at the first call. */
+  readonly blockedBy?: BlockingTransaction | undefined;
 }
 
 /** One replica of a log in numbers. */
 export interface LogInfo
-  extends Omit<LogBounds, 'isClosed'>,
+  extends Pick<LogBounds, 'startOffset' | 'endOffset'>,
     Pick<LogDescription, 'firstIndex' | 'commitIndex' | 'lastIndex' | 'bytes' | 'segments' | 'producers'> {
   /** Absent for `default`. */
   readonly logId: string | undefined;
   /** Whether it may have fewer records than offsets. Default: false. */
   readonly isCompacted?: boolean | undefined;
+  /** Only while an open transaction holds records back. */
+  readonly blockedBy?: BlockingTransaction | undefined;
   /** Only for a log with an archive. The other sizes are those on the disk. */
   readonly archive?: ArchiveStatus | undefined;
   readonly firstAppendTimeMs?: number | undefined;

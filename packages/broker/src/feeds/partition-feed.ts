@@ -12,6 +12,7 @@ import { type Clock, sleep, type TaskLimit } from '@commitlog/runtime';
 import type { Caller } from '../calls/call.js';
 import type { Slice } from '../calls/read-types.js';
 import type { LogReader } from '../reads/log-reader.js';
+import { isBlocked } from '../reads/stable-end.js';
 import type { Place } from './feed-position.js';
 import type { PageBuffer } from './page-buffer.js';
 
@@ -103,7 +104,8 @@ export class PartitionFeed {
       readBytes += slice.bytes.length;
       if (slice.bytes.length > 0) this.#toldProblem = undefined;
       if (hasTurn && readBytes >= turnBytes) return;
-      if (slice.nextOffset < slice.endOffset) continue;
+      // A read that waits for a transaction must not keep the other partitions from their turns.
+      if (slice.nextOffset < slice.endOffset && !isBlocked(slice)) continue;
       if (slice.bytes.length > idleBytesMax) return;
       hasTurn = false;
       endTurn();

@@ -59,15 +59,17 @@ export class ForkRead {
     const { from, linearizable: isConfirmed = false } = this.#options;
     if (from === 'end' || (from !== 'start' && 'offset' in from && from.offset >= fork.offset)) return from;
     const own = await this.#boundsOf(this.#log, isConfirmed);
-    if (firstOffsetOf(from, { start: 0, end: own.end }) >= fork.offset) return from;
+    const { blockedBy, logEndOffset } = own;
+    const stableEnd = blockedBy?.firstOffset ?? own.end;
+    if (firstOffsetOf(from, { start: 0, end: stableEnd }) >= fork.offset) return from;
     // A fork whose own first records were trimmed begins after them, as other logs do.
     const parts = own.start > fork.offset ? [] : await this.#inheritedBy(fork, fork.offset);
     const whole = { start: parts[0]?.start ?? own.start, end: own.end };
-    const first = firstOffsetOf(from, whole);
+    const first = firstOffsetOf(from, { ...whole, end: stableEnd });
     if (first >= fork.offset) return from;
     /** A read from a time has no offset until it finds a record. */
     let hasOffset = from === 'start' || !('time' in from);
-    const ofFork = { endOffset: whole.end, logId: this.#log.id };
+    const ofFork = { endOffset: whole.end, logId: this.#log.id, ...(logEndOffset && { logEndOffset, blockedBy }) };
     /** That of the source with the record before the read's position. */
     let lineage = from !== 'start' && 'offset' in from ? from.lineage : undefined;
     if (hasOffset) yield { bytes: Buffer.alloc(0), nextOffset: first, lineage, ...ofFork };
@@ -114,16 +116,21 @@ export class ForkRead {
   }
 
   /** The records that a log stores itself. The first slice of a read names them. */
-  async #boundsOf(log: CatalogLog, linearizable: boolean): Promise<Bounds> {
+  async #boundsOf(log: CatalogLog, linearizable: boolean): Promise<Bounds & Pick<Slice, 'logEndOffset' | 'blockedBy'>> {
     // The first batch may be in a bucket. All nodes that know archives also send `trimmedOffset`.
     const from = log.settings.archive === undefined ? 'start' : 'end';
     try {
       for await (const slice of this.#read(log, { from, linearizable, maxBytes: 1 })) {
-        const { bytes, nextOffset, endOffset, trimmedOffset = 0 } = slice;
+        const { bytes, nextOffset, endOffset, trimmedOffset = 0, logEndOffset, blockedBy } = slice;
         const first = bytes.length > 0 ? baseOffsetOf(bytes) : nextOffset;
         const start = from === 'end' ? trimmedOffset : first;
         // A replica that has just been created does not know where a fork begins.
-        return { start: Math.max(start, startOf(log)), end: Math.max(endOffset, startOf(log)) };
+        return {
+          start: Math.max(start, startOf(log)),
+          end: Math.max(endOffset, startOf(log)),
+          logEndOffset,
+          blockedBy,
+        };
       }
     } catch (error) {
       // A trim has interrupted the read. A client would take the offsets of a source for its own.

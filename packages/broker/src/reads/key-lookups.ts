@@ -6,13 +6,14 @@ import { batchWithin, RecordWalk } from '@commitlog/record/format';
 import type { ServedLog } from '@commitlog/replicated-log';
 import { hasErrorCode, sleep } from '@commitlog/runtime';
 import type { Call, Caller } from '../calls/call.js';
-import type { FoundKey, KeyLookup, ReadOptions } from '../calls/read-types.js';
+import type { FoundKey, KeyLookup, ReadOptions, Slice } from '../calls/read-types.js';
 import type { LogRouter } from '../routing/log-router.js';
 import type { NamedLogs } from '../routing/name-resolver.js';
 import { type RepeatComponents, repeatUntilDeadline } from '../routing/repeat.js';
 import { scanWhileLocal } from './local-scan.js';
 import type { LogReader } from './log-reader.js';
 import { ScanTurns } from './scan-turns.js';
+import { stableEndOf } from './stable-end.js';
 
 export interface KeyLookupsComponents extends RepeatComponents {
   readonly router: Pick<LogRouter, 'read' | 'expectsLeader'>;
@@ -102,19 +103,29 @@ export class KeyLookups {
   }
 
   async #search(given: Search): Promise<Buffer | undefined> {
-    const { call, caller } = given;
-    let [search, end] = [given, 0];
-    const confirmed = { ...readOptions, from: 'end', linearizable: true } as const;
-    for await (const { endOffset, logId } of this.#with.reader.read(call, confirmed, caller)) {
-      [search, end] = [{ ...given, call: { ...call, logId } }, endOffset];
-      break;
-    }
+    const { logId, endOffset } = await this.#confirmedEnd(given);
+    const search = { ...given, call: { ...given.call, logId } };
+    let end = endOffset;
     let found: Buffer | undefined;
     // Meanwhile, compaction may remove the key's record in favour of one after the end.
     for (let start = 0; start < end; [start, end] = [end, search.historyEnd]) {
       found = (await this.#backwards(search, start, end)) ?? found;
     }
     return found;
+  }
+
+  /** Waits until no open transaction holds back an acknowledged record. That takes no turn. */
+  async #confirmedEnd({ call, caller }: Search): Promise<Pick<Slice, 'logId' | 'endOffset'>> {
+    let first: Slice | undefined;
+    for await (const slice of this.#with.reader.read(
+      call,
+      { ...readOptions, from: 'end', linearizable: true },
+      caller,
+    )) {
+      first ??= slice;
+      if (stableEndOf(slice) >= first.endOffset) break;
+    }
+    return first ?? { endOffset: 0 };
   }
 
   async #backwards(search: Search, start: number, end: number): Promise<Buffer | undefined> {

@@ -150,9 +150,10 @@ export class LogReader {
     }
   }
 
-  #here(replica: ServedLog, log: CatalogLog, options: ReadOptions, { signal }: Caller): Slices {
+  #here(replica: ServedLog, log: CatalogLog, options: ReadOptions, { signal, deadlineMs }: Caller): Slices {
     const named = traitsOf(log.name).fixed ? undefined : { log, names: this.#with.router.names };
-    return readReplica(replica, options, { signal, stalls: this.#stalls, named });
+    const deadline = { deadlineMs, clock: this.#with.clock };
+    return readReplica(replica, options, { signal, stalls: this.#stalls, deadline, named });
   }
 
   /** @param others the read leaves a silent node if one of these responds */

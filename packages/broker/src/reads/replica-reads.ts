@@ -3,17 +3,21 @@ import type { CatalogLog } from '@commitlog/catalog';
 import { startOf } from '@commitlog/catalog/internal';
 import { batchBytesMaxDefault } from '@commitlog/record';
 import type { ServedLog } from '@commitlog/replicated-log';
+import type { Clock } from '@commitlog/runtime';
 import { ReadScope } from '../calls/read-scope.js';
 import type { LogBounds, ReadOptions, Slices } from '../calls/read-types.js';
 import { toApiError, withApiErrors } from '../routing/errors.js';
 import type { NameWatch } from '../routing/name-watch.js';
 import { plainSlices } from './plain-slices.js';
+import { BlockedReadTimeout, blockingOf, boundsOf } from './stable-end.js';
 import type { StallWatch } from './stall-watch.js';
 
 export interface ReplicaReadComponents {
   readonly signal: AbortSignal;
   /** Without it, `stallTimeoutMs` is ignored. */
   readonly stalls: StallWatch | undefined;
+  /** That of the caller. Without it, a read waits for open transactions until the signal. */
+  readonly deadline?: { readonly deadlineMs: number; readonly clock: Clock };
   /** Present for a log that can lose its name. `log` is from this node's copy of the catalog. */
   readonly named?: { readonly log: CatalogLog; readonly names: NameWatch } | undefined;
 }
@@ -28,12 +32,15 @@ export async function* readReplica(
   components: ReplicaReadComponents,
 ): Slices {
   const { from, follow = false, linearizable = false, maxBytes = batchBytesMaxDefault, hasForksOnly = false } = options;
-  const { withStubs = false } = options;
-  const { stalls, named } = components;
+  const { withStubs = false, uncommitted = false } = options;
+  const { stalls, named, deadline } = components;
+  const mayTimeOut = !follow && deadline !== undefined && Number.isFinite(deadline.deadlineMs);
+  const timeout = mayTimeOut ? new BlockedReadTimeout(replica, deadline) : undefined;
   const scope = new ReadScope(
     components.signal,
     named?.names.watch(named.log, hasForksOnly),
     follow ? stalls?.watch(() => replica.readMember, options.stallTimeoutMs) : undefined,
+    timeout?.watch,
   );
   const { signal } = scope;
   const logId = named?.log.id;
@@ -49,16 +56,22 @@ export async function* readReplica(
     if (typeof from === 'object' && 'offset' in from && from.lineage !== undefined) {
       if (await replica.hasLost(from.offset, from.lineage, signal)) throw wentBack(from.offset, replica);
     }
-    for await (const slice of replica.read({ from, follow, linearizable, maxBytes, withStubs, signal, ...tells })) {
+    const wanted = { from, follow, linearizable, uncommitted, maxBytes, withStubs, signal, ...tells };
+    for await (const slice of replica.read(wanted)) {
       const { lineage } = replica;
       if (mustConfirm) await confirmName();
-      const { compaction } = slice;
+      const { compaction, confirmedEnd = 0 } = slice;
+      if (confirmedEnd > 0) timeout?.start(confirmedEnd);
       for (const { bytes, nextOffset, isClosed } of options.decompresses ? plainSlices(slice, maxBytes) : [slice]) {
         signal.throwIfAborted();
-        const endOffset = Math.max(nextOffset, replica.endOffset);
+        const blocking = blockingOf(replica);
+        const readableEnd = blocking === undefined || uncommitted ? replica.endOffset : blocking.firstOffset;
+        const endOffset = Math.max(nextOffset, readableEnd, linearizable ? confirmedEnd : 0);
         const startOffset = replica.firstOffset;
         const trimmedOffset = startOffset > untrimmedStart ? startOffset : undefined;
-        yield { bytes, nextOffset, endOffset, startOffset, trimmedOffset, lineage, isClosed, logId, compaction };
+        const part = { bytes, nextOffset, endOffset, startOffset, trimmedOffset, lineage, isClosed, logId, compaction };
+        if (blocking === undefined) yield part;
+        else yield { ...part, logEndOffset: replica.endOffset, blockedBy: uncommitted ? undefined : blocking };
       }
     }
     if (scope.interruption !== undefined) signal.throwIfAborted();
@@ -74,8 +87,7 @@ export async function* readReplica(
 /** The bounds of a replica, once it has everything that was committed before the call. */
 export async function confirmedBounds(replica: ServedLog): Promise<LogBounds> {
   await withApiErrors(replica.confirm());
-  const { firstOffset: startOffset, endOffset, isClosed } = replica;
-  return { startOffset, endOffset, isClosed };
+  return boundsOf(replica);
 }
 
 function wentBack(offset: number, { firstOffset: start, endOffset: end }: ServedLog): ApiError {

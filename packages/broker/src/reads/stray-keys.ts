@@ -3,7 +3,7 @@ import type { Features } from '@commitlog/api/peer';
 import type { CatalogLog } from '@commitlog/catalog';
 import { isTombstone, recordsFrom } from '@commitlog/record';
 import type { ServedLog } from '@commitlog/replicated-log';
-import { bufferOf, hasErrorCode } from '@commitlog/runtime';
+import { bufferOf, type Clock, hasErrorCode } from '@commitlog/runtime';
 import type { Caller } from '../calls/call.js';
 import type { FoundStrayKeys, StrayKeySearch } from '../calls/read-types.js';
 import { needsUpgrade } from '../routing/errors.js';
@@ -13,6 +13,7 @@ import { readReplica } from './replica-reads.js';
 export interface StrayKeysComponents {
   readonly router: Pick<LogRouter, 'lead'>;
   readonly features: Features;
+  readonly clock: Clock;
 }
 
 const keysMax = 10_000;
@@ -50,7 +51,7 @@ export class StrayKeys {
     replica: ServedLog,
     isStray: (key: Buffer) => boolean,
     { keys, fromOffset }: StrayKeySearch,
-    { signal }: Caller,
+    { signal, deadlineMs }: Caller,
   ): Promise<FoundStrayKeys> {
     const positions = new Map(keys.map((key, at) => [bufferOf(key).toString('latin1'), at]));
     const hasValue = new Map<number, boolean>();
@@ -69,7 +70,7 @@ export class StrayKeys {
       for await (const slice of readReplica(
         replica,
         { ...readOptions, from: { offset } },
-        { signal, stalls: undefined },
+        { signal, stalls: undefined, deadline: { deadlineMs, clock: this.#with.clock } },
       )) {
         for (const record of recordsFrom(slice.bytes, offset)) {
           if (record.key === undefined || !isStray(record.key)) continue;

@@ -4,7 +4,7 @@ import { defaultTimeOf, plainOf, RecordWalk } from '@commitlog/record/format';
 import { type ServedLog, type TimeRange, TimeRanges } from '@commitlog/replicated-log';
 import { type Clock, hasErrorCode, sleep, untilAborted } from '@commitlog/runtime';
 import type { Call, Caller } from '../calls/call.js';
-import type { Slice, TimedOffset, WantedTime } from '../calls/read-types.js';
+import type { Slice, TimedOffset, TimeSearchOptions, WantedTime } from '../calls/read-types.js';
 import { withApiErrors } from '../routing/errors.js';
 import type { LogRouter } from '../routing/log-router.js';
 import { scanWhileLocal } from './local-scan.js';
@@ -41,7 +41,7 @@ interface Scanned extends TimeRange {
   readonly highest: TimedOffset | undefined;
 }
 
-interface Search {
+interface Search extends TimeSearchOptions {
   readonly log: string;
   readonly replica: ServedLog;
   readonly time: WantedTime;
@@ -54,7 +54,7 @@ interface Search {
  */
 export class TimeSearches {
   readonly #with: TimeSearchesComponents;
-  /** Committed records never change. A recovered log has a new replica. */
+  /** Records before the stable end never change. A recovered log has a new replica. */
   readonly #ranges = new WeakMap<ServedLog, TimeRanges>();
   /** The replicas of which one search continues without its caller. */
   readonly #continued = new Set<ServedLog>();
@@ -67,7 +67,12 @@ export class TimeSearches {
     this.#with = components;
   }
 
-  async find(call: Call, time: WantedTime, caller: Caller): Promise<TimedOffset | undefined> {
+  async find(
+    call: Call,
+    time: WantedTime,
+    caller: Caller,
+    options: TimeSearchOptions = {},
+  ): Promise<TimedOffset | undefined> {
     const { router, reader, features } = this.#with;
     let { logId } = call;
     // The reader decides whether the caller may see this log.
@@ -80,12 +85,12 @@ export class TimeSearches {
       logId,
       here: (replica) =>
         untilAborted(
-          withApiErrors(this.#search({ log: call.log, replica, time, signal: caller.signal })),
+          withApiErrors(this.#search({ ...options, log: call.log, replica, time, signal: caller.signal })),
           caller.signal,
         ),
       there: (peer) =>
         features.has('timeSearches')
-          ? peer.findTime(found, time)
+          ? peer.findTime(found, time, options)
           : this.#searchAll(peer.read(found, { from: 'start', linearizable: true, acceptsGaps: true }), time),
       empty: () => undefined,
     });
@@ -99,10 +104,23 @@ export class TimeSearches {
     return highestTime >= wanted ? highest : undefined;
   }
 
-  /** The archive comes second, so it includes the records that have left the disk meanwhile. */
+  /** The records after the stable end may still be aborted, so no range remembers them. */
   async #search(search: Search): Promise<TimedOffset | undefined> {
-    const { replica } = search;
+    const { replica, time, uncommitted, signal } = search;
     await replica.confirm();
+    const { stableEndOffset, endOffset: nextOffset } = replica;
+    const stable = await this.#searchStable(search);
+    const firstOffset = Math.max(stableEndOffset, replica.firstOffset);
+    if (!uncommitted || firstOffset >= nextOffset || (stable !== undefined && time !== 'highest')) return stable;
+    const slices = replica.read({ from: { offset: firstOffset }, uncommitted, maxBytes: sliceBytes, signal });
+    const { highest } = await this.#scan(slices, { firstOffset, nextOffset, ...(time !== 'highest' && { time }) });
+    const isBetter = highest !== undefined && (time === 'highest' ? isHigher(highest, stable) : highest.time >= time);
+    return isBetter ? highest : stable;
+  }
+
+  /** The archive comes second, so it includes the records that have left the disk meanwhile. */
+  async #searchStable(search: Search): Promise<TimedOffset | undefined> {
+    const { replica } = search;
     for (;;) {
       const local = await this.#searchLocal(search);
       if (replica.lastArchived === undefined) return local;
@@ -145,7 +163,7 @@ export class TimeSearches {
   }
 
   async #searchLocal({ log, replica, time, signal }: Search): Promise<TimedOffset | undefined> {
-    const { endOffset } = replica;
+    const { stableEndOffset: endOffset } = replica;
     let isContinued = false;
     try {
       for (;;) {

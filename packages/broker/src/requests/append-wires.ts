@@ -1,21 +1,25 @@
 import { logV1, manyLogsV1, type rpc } from '@commitlog/api';
 import { requestsV1 } from '@commitlog/api/peer';
 import type { ForwardedCall } from '@commitlog/cluster';
-import type { RequestResult } from '@commitlog/replicated-log';
+import type { Marker, RequestResult } from '@commitlog/replicated-log';
 import type { Appended, AppendOptions } from '../calls/append-types.js';
 
-/* The three RPCs by which released nodes accept appends. They differ only in their encoding. */
+/* The RPCs by which other nodes accept appends. They differ only in their encoding. */
 
 export interface ForwardedAppend {
   readonly log: string;
   readonly logId: string | undefined;
-  readonly batch: Buffer;
   /** Whether it takes effect once even if it is also sent to another node. */
   readonly isRepeatable: boolean;
 }
 
-export type ForwardedBatch = ForwardedAppend & { readonly options?: AppendOptions };
-export type ForwardedRequest = ForwardedAppend & { readonly timesForwarded: number };
+export type ForwardedBatch = ForwardedAppend & { readonly batch: Buffer; readonly options?: AppendOptions };
+export type ForwardedRequest = ForwardedAppend & { readonly batch: Buffer; readonly timesForwarded: number };
+export type ForwardedMarker = ForwardedAppend & {
+  readonly logId: string;
+  readonly marker: Marker;
+  readonly timesForwarded: number;
+};
 
 interface Outcome<Answer> {
   readonly answer?: Answer;
@@ -80,10 +84,34 @@ export function requestWire({
   };
 }
 
+/** Markers are answered in any order. Only nodes may open this stream. */
+export function markerWire({ channel, settings, release }: ForwardedCall): AppendWire<ForwardedMarker, 'marked'> {
+  const stream = channel.client(requestsV1.RequestServiceDefinition).mark(settings);
+  return {
+    stream,
+    release,
+    write: (number, { log, logId, marker, timesForwarded }) =>
+      stream.write({ number, log, logId, marker, timesForwarded }),
+    async receive(onOutcome) {
+      for await (const { number, error } of stream) onOutcome(number, error ? { error } : { answer: 'marked' });
+    },
+  };
+}
+
 function requestOf({ log, logId, batch, options = {} }: ForwardedBatch): logV1.AppendRequest {
-  const { group, registersProducer, needsPrevious, allowsMovedKeys } = options;
+  const { group, registersProducer, isTransactional, needsPrevious, allowsMovedKeys } = options;
   const expectedOffset = options.expectedOffset === undefined ? undefined : BigInt(options.expectedOffset);
-  return { log, logId, batch, group, registersProducer, needsPrevious, allowsMovedKeys, expectedOffset };
+  return {
+    log,
+    logId,
+    batch,
+    group,
+    registersProducer,
+    isTransactional,
+    needsPrevious,
+    allowsMovedKeys,
+    expectedOffset,
+  };
 }
 
 function outcomeOf(result: manyLogsV1.AppendManyResponse['result']): Outcome<Appended> {

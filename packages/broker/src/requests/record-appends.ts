@@ -74,7 +74,7 @@ abstract class RecordAppend<Result> extends RoutedAppend<Result> {
   protected appendHere(
     appender: LocalAppender,
     batch: Buffer,
-    { group, expectedOffset, registersProducer, allowsMovedKeys }: AppendOptions,
+    { group, expectedOffset, registersProducer, isTransactional, allowsMovedKeys }: AppendOptions,
     { signal, chain, beginsAnywhere }: Pick<ReplicaOptions, 'signal' | 'chain' | 'beginsAnywhere'>,
   ): Promise<Appended> {
     const { replica, expectedMetadata } = appender;
@@ -86,6 +86,7 @@ abstract class RecordAppend<Result> extends RoutedAppend<Result> {
       expectedMetadata,
       refusalIfNew,
       registersProducer,
+      isTransactional,
       beginsAnywhere,
       chain,
       signal,

@@ -92,9 +92,10 @@ export class SessionAppends {
    * Refuses an append until all nodes know its kind. The error is retryable, because the
    * client may have learned of the upgrade from another node a moment earlier than this one.
    */
-  #unknownKind(batch: Buffer, { registersProducer }: AppendOptions): ApiError | undefined {
+  #unknownKind(batch: Buffer, { registersProducer, isTransactional }: AppendOptions): ApiError | undefined {
     const { features } = this.#with;
     if (!features.has('compression') && isCompressed(batch)) return notYet('compressed batches');
+    if (isTransactional && !features.has('transactions')) return notYet('transactions');
     return registersProducer && !features.has('kafka') ? notYet("Kafka's producers") : undefined;
   }
 }

@@ -10,6 +10,7 @@ import { traitsOf } from '../calls/log-traits.js';
 import type { Permissions } from '../calls/permissions.js';
 import type { LogBounds } from '../calls/read-types.js';
 import type { LogReader, LogReaderComponents } from '../reads/log-reader.js';
+import { boundsOf } from '../reads/stable-end.js';
 import { needsUpgrade } from '../routing/errors.js';
 import type { LogRouter } from '../routing/log-router.js';
 import { isPartitioned, NameResolver } from '../routing/name-resolver.js';
@@ -110,7 +111,7 @@ export class Streams {
   /** The bounds of this node's replica, which may be behind. `undefined` if it serves none. */
   async knownBounds(entry: CatalogEntry): Promise<LogBounds | undefined> {
     const { replica } = await this.#with.router.locate(entry.log.name, this.#caller, { entry });
-    return replica && { startOffset: replica.firstOffset, endOffset: replica.endOffset, isClosed: replica.isClosed };
+    return replica && boundsOf(replica);
   }
 
   /**
@@ -236,7 +237,7 @@ export class Streams {
     const { reader, features } = this.#with;
     if (!features.has('seals')) return false;
     const call = { log: entry.log.name, logId: entry.log.id, entry };
-    const options = { from: 'end', linearizable: true, scope: 'stored' } as const;
+    const options = { from: 'end', linearizable: true, uncommitted: true, scope: 'stored' } as const;
     try {
       for await (const _ of reader.read(call, options, this.#caller)) return true;
     } catch (error) {

@@ -1,4 +1,4 @@
-import { adminV1, logsV1, logV1, type ServiceClient } from '@commitlog/api';
+import { adminV1, decodeBlocking, logsV1, logV1, type ServiceClient } from '@commitlog/api';
 import { requestsV1 } from '@commitlog/api/peer';
 import type { ForwardedCall } from '@commitlog/cluster';
 import type { CompactionStatus, ReadFrom, TrimOptions } from '@commitlog/replicated-log';
@@ -18,6 +18,7 @@ import type {
   Slices,
   StrayKeySearch,
   TimedOffset,
+  TimeSearchOptions,
   WantedTime,
 } from '../calls/read-types.js';
 
@@ -70,6 +71,7 @@ export class LogPeer {
       acceptsGaps: options.acceptsGaps,
       acceptsBlanks: true,
       withStubs: options.withStubs,
+      uncommitted: options.uncommitted,
       lineage: typeof from === 'object' && 'offset' in from ? from.lineage : undefined,
     };
     this.#isReading = true;
@@ -78,6 +80,8 @@ export class LogPeer {
         bytes: bufferOf(response.batches),
         nextOffset: Number(response.nextOffset),
         endOffset: Number(response.endOffset),
+        ...(response.logEndOffset !== undefined && { logEndOffset: Number(response.logEndOffset) }),
+        ...(response.blockedBy && { blockedBy: decodeBlocking(response.blockedBy) }),
         trimmedOffset: response.trimmedOffset === undefined ? undefined : Number(response.trimmedOffset),
         lineage: response.lineage,
         isClosed: response.isClosed,
@@ -92,8 +96,12 @@ export class LogPeer {
     return this.#channel.client(requestsV1.RequestServiceDefinition).getBounds({ log, logId }, this.#settings);
   }
 
-  async findTime({ log, logId }: Call, time: WantedTime): Promise<TimedOffset | undefined> {
-    const request = { log, logId, time: time === 'highest' ? undefined : time };
+  async findTime(
+    { log, logId }: Call,
+    time: WantedTime,
+    { uncommitted }: TimeSearchOptions,
+  ): Promise<TimedOffset | undefined> {
+    const request = { log, logId, time: time === 'highest' ? undefined : time, uncommitted };
     return (await this.#channel.client(requestsV1.RequestServiceDefinition).findTime(request, this.#settings)).found;
   }
 
@@ -109,6 +117,7 @@ export class LogPeer {
     return {
       ...{ logId, segments, producers, bytes: Number(info.bytes) },
       ...(info.isCompacted && { isCompacted: true }),
+      ...(info.blockedBy && { blockedBy: decodeBlocking(info.blockedBy) }),
       startOffset: Number(info.startOffset),
       endOffset: Number(info.endOffset),
       firstIndex: Number(info.startIndex),
@@ -136,7 +145,9 @@ export class LogPeer {
   async compact({ log, logId }: Call, { since, onlyStatus }: CompactOptions): Promise<Compacting> {
     const request = { log, logId, since: toBigInt(since), onlyStatus };
     const answer = await this.#channel.client(logsV1.LogsDefinition).compactLog(request, this.#settings);
-    return { ...decodedStatus(answer.status), logId: answer.logId, since: Number(answer.since), isDone: answer.isDone };
+    const blocked = answer.blockedBy && { blockedBy: decodeBlocking(answer.blockedBy) };
+    const run = { logId: answer.logId, since: Number(answer.since), isDone: answer.isDone };
+    return { ...decodedStatus(answer.status), ...run, ...blocked };
   }
 
   /** @returns the offset after the last restored record; `undefined` if the log is complete */

@@ -1,6 +1,6 @@
 import { ApiError } from '@commitlog/api';
-import type { CatalogEntry, CatalogReplica } from '@commitlog/catalog';
-import { memberOf } from '@commitlog/catalog/internal';
+import type { CatalogEntry, CatalogLog, CatalogReplica } from '@commitlog/catalog';
+import { isPlaced, mayLackSeal, memberOf } from '@commitlog/catalog/internal';
 import type { Forwarding } from '@commitlog/cluster';
 import { isReplaced, PendingAnswers } from '@commitlog/cluster/internal';
 import { membersOf, nodeOf } from '@commitlog/raft';
@@ -107,6 +107,29 @@ export class LogRouter {
     if (entry === undefined || !isEnough(entry, logId)) return undefined;
     const replica = logs.replicas.openReplicaOf(entry.log);
     return replica && this.#locatedWith(entry, replica);
+  }
+
+  /**
+   * Finds the stored records of a log under any name, also after its deletion.
+   *
+   * @throws ApiError `LOG_NOT_FOUND` if the current catalog confirms that no node serves any
+   */
+  async locateStored(id: string): Promise<LocatedLog> {
+    const logs = this.#with.logs()!;
+    const find = async (): Promise<LocatedLog | undefined> => {
+      const entry = await logs.catalog.findById(id);
+      return entry !== undefined && isStored(entry.log) ? await this.#located(entry, logs) : undefined;
+    };
+    return await withCatalog(async () => {
+      const known = await find();
+      // A carrier that has forgotten a purged log would take it for a new one.
+      if (known !== undefined && !(known.replica && mayLackSeal(known.log, known.replica))) return known;
+      // This makes this node's copy current.
+      await logs.catalog.revision();
+      const current = await find();
+      if (current === undefined) throw new ApiError('LOG_NOT_FOUND', `no node stores a log with the id "${id}"`);
+      return current;
+    });
   }
 
   /** As {@link locate}. Another node may read the source of a fork here. */
@@ -357,6 +380,11 @@ function isMeant({ log }: CatalogEntry, logId: string | undefined): boolean {
 /** Only the current catalog can tell that a log does not exist, or that it is still empty. */
 function isEnough(known: CatalogEntry | undefined, logId: string | undefined): boolean {
   return known?.log.state === 'active' && isMeant(known, logId);
+}
+
+/** A log that is being restored takes nothing but its backup. */
+function isStored(log: CatalogLog): boolean {
+  return isPlaced(log) && log.state !== 'purged' && log.restore === undefined;
 }
 
 function isKept(state: CatalogReplica['state']): boolean {

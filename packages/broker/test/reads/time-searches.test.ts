@@ -47,6 +47,9 @@ function logOf(
     get endOffset() {
       return times.length;
     },
+    get stableEndOffset() {
+      return times.length;
+    },
     confirm: async () => {},
     timeRangeAt(offset: number) {
       const firstOffset = offset - (offset % 4);

@@ -160,8 +160,8 @@ async function checksumsOf(
 ): Promise<Pick<inspectionV1.GetChecksumsResponse, 'batches' | 'bytes' | 'generation'>> {
   const maxBytes = Math.max(1, Math.min(bytesMax, checksumBytesMax));
   const read = { batches: [] as inspectionV1.BatchChecksum[], bytes: 0, generation: 0 };
-  // Another replica may not have applied a trim yet.
-  const options = { from: { offset: startOffset }, maxBytes, withStubs: true, isUncut: true };
+  // Another replica may not have applied a trim or the end of a transaction yet.
+  const options = { from: { offset: startOffset }, maxBytes, withStubs: true, isUncut: true, uncommitted: true };
   try {
     for await (const { bytes, compaction } of replica.read(options)) {
       if (bytes.length === 0) continue;

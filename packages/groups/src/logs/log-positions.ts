@@ -102,8 +102,8 @@ export class RoutedPositions implements LogPositions {
     const late = new ApiError('UNAVAILABLE', `log "${name}" did not answer within ${timeoutMs} ms`);
     const timer = this.#with.clock.after(timeoutMs, () => abort.abort(late));
     try {
-      // A group reads only the records that a fork stores itself.
-      const options = { from, linearizable: true, maxBytes: 1, scope: 'stored' } as const;
+      // A group reads only the records that a fork stores itself. Its lag includes open records.
+      const options = { from, linearizable: true, uncommitted: true, maxBytes: 1, scope: 'stored' } as const;
       for await (const slice of this.#session(abort.signal).read({ log: name, logId }, options)) {
         if (accept(slice)) return slice;
       }

@@ -9,7 +9,10 @@ import { Status } from "../../google/rpc/status.js";
 export enum Consistency {
   /** UNSPECIFIED - Reads the records that this server knows to be committed. The newest ones may be missing. */
   UNSPECIFIED = 0,
-  /** LINEARIZABLE - Reads all records that were committed when the call began. The server asks the leader first. */
+  /**
+   * LINEARIZABLE - Reads all records that were committed when the call began. The server asks the leader first,
+   * and waits for the transactions that are open then.
+   */
   LINEARIZABLE = 1,
   UNRECOGNIZED = -1,
 }
@@ -160,7 +163,14 @@ export interface AppendRequest {
    * Also append keys that have moved to another partition because the log has grown. They lose
    * their order. Absent: such a batch gets LOG_NOT_FOUND, with `problem: key-moved`.
    */
-  allowsMovedKeys?: boolean | undefined;
+  allowsMovedKeys?:
+    | boolean
+    | undefined;
+  /**
+   * With `registers_producer`: the batch belongs to its producer's open transaction. Returns
+   * PRODUCER_FENCED unless the coordinator has added this log to it. Needs protocol number 17.
+   */
+  isTransactional?: boolean | undefined;
 }
 
 export interface AppendResponse {
@@ -192,7 +202,7 @@ export interface ReadRequest {
     | //
     /**
      * This offset, from 0 to 2^53−1. Returns OUT_OF_RANGE, with the readable offsets, below the
-     * start and above the end of the log.
+     * start and above the end of the log. Waits if an open transaction holds the record back.
      */
     { $case: "offset"; value: bigint }
     | //
@@ -205,7 +215,7 @@ export interface ReadRequest {
     /** The oldest record. Must be true. */
     { $case: "start"; value: boolean }
     | //
-    /** After the newest committed record. Must be true. */
+    /** After the newest readable record, at the stable end. Must be true. */
     { $case: "end"; value: boolean }
     | //
     /** This number of records before the end, or the start if there are fewer. */
@@ -279,7 +289,14 @@ export interface ReadRequest {
    * Absent: with `accepts_gaps`, a blank becomes a gap. Without it, with `fork_source`, or with
    * `with_stubs` below `history_end`, the read ends at a blank with FAILED_PRECONDITION.
    */
-  acceptsBlanks?: boolean | undefined;
+  acceptsBlanks?:
+    | boolean
+    | undefined;
+  /**
+   * Also read the records of open transactions, and those of aborted ones that the log still
+   * stores. Absent: the read stops at the stable end, before the oldest open transaction.
+   */
+  uncommitted?: boolean | undefined;
 }
 
 export interface ReadResponse {
@@ -292,8 +309,8 @@ export interface ReadResponse {
   /** Offset of the record after these. */
   nextOffset: bigint;
   /**
-   * One above the newest offset that this server knows to be committed. `end_offset − next_offset`
-   * records remain.
+   * One above the newest offset that this server knows to be readable. A linearizable read also
+   * counts the records that it waits for. `end_offset − next_offset` records remain.
    */
   endOffset: bigint;
   /**
@@ -326,7 +343,28 @@ export interface ReadResponse {
    * A quota holds the records back, and the next response comes within this number of milliseconds.
    * Such a notice has no other field, and needs no `more` in ReadMany. Only with `accepts_pauses`.
    */
-  pauseMs?: number | undefined;
+  pauseMs?:
+    | number
+    | undefined;
+  /** One above the newest committed offset. Only while an open transaction holds records back. */
+  logEndOffset?:
+    | bigint
+    | undefined;
+  /** That transaction. Absent with `uncommitted`. */
+  blockedBy?: BlockingTransaction | undefined;
+}
+
+/**
+ * The open transaction with the earliest record in a log. Readers get neither that record nor a
+ * later one until the transaction ends.
+ */
+export interface BlockingTransaction {
+  /** Its transactional id. */
+  id: string;
+  /** Offset of its first record: the stable end of the log. */
+  firstOffset: bigint;
+  /** When it times out, in milliseconds since 1970-01-01T00:00:00Z. */
+  deadlineMs: bigint;
 }
 
 /** What compaction had done to a log when a response was read from it. */
@@ -1090,6 +1128,7 @@ function createBaseAppendRequest(): AppendRequest {
     registersProducer: undefined,
     needsPrevious: undefined,
     allowsMovedKeys: undefined,
+    isTransactional: undefined,
   };
 }
 
@@ -1121,6 +1160,9 @@ export const AppendRequest: MessageFns<AppendRequest> = {
     }
     if (message.allowsMovedKeys !== undefined) {
       writer.uint32(136).bool(message.allowsMovedKeys);
+    }
+    if (message.isTransactional !== undefined) {
+      writer.uint32(144).bool(message.isTransactional);
     }
     return writer;
   },
@@ -1202,6 +1244,14 @@ export const AppendRequest: MessageFns<AppendRequest> = {
             message.allowsMovedKeys = reader.bool();
             continue;
           }
+          case 18: {
+            if (tag !== 144) {
+              break;
+            }
+
+            message.isTransactional = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1229,6 +1279,7 @@ export const AppendRequest: MessageFns<AppendRequest> = {
     message.registersProducer = object.registersProducer ?? undefined;
     message.needsPrevious = object.needsPrevious ?? undefined;
     message.allowsMovedKeys = object.allowsMovedKeys ?? undefined;
+    message.isTransactional = object.isTransactional ?? undefined;
     return message;
   },
 };
@@ -1434,6 +1485,7 @@ function createBaseReadRequest(): ReadRequest {
     lineage: undefined,
     acceptsPauses: undefined,
     acceptsBlanks: undefined,
+    uncommitted: undefined,
   };
 }
 
@@ -1503,6 +1555,9 @@ export const ReadRequest: MessageFns<ReadRequest> = {
     }
     if (message.acceptsBlanks !== undefined) {
       writer.uint32(216).bool(message.acceptsBlanks);
+    }
+    if (message.uncommitted !== undefined) {
+      writer.uint32(224).bool(message.uncommitted);
     }
     return writer;
   },
@@ -1664,6 +1719,14 @@ export const ReadRequest: MessageFns<ReadRequest> = {
             message.acceptsBlanks = reader.bool();
             continue;
           }
+          case 28: {
+            if (tag !== 224) {
+              break;
+            }
+
+            message.uncommitted = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1726,6 +1789,7 @@ export const ReadRequest: MessageFns<ReadRequest> = {
     message.lineage = object.lineage ?? undefined;
     message.acceptsPauses = object.acceptsPauses ?? undefined;
     message.acceptsBlanks = object.acceptsBlanks ?? undefined;
+    message.uncommitted = object.uncommitted ?? undefined;
     return message;
   },
 };
@@ -1741,6 +1805,8 @@ function createBaseReadResponse(): ReadResponse {
     lineage: undefined,
     trimmedOffset: undefined,
     pauseMs: undefined,
+    logEndOffset: undefined,
+    blockedBy: undefined,
   };
 }
 
@@ -1781,6 +1847,15 @@ export const ReadResponse: MessageFns<ReadResponse> = {
     }
     if (message.pauseMs !== undefined) {
       writer.uint32(144).uint32(message.pauseMs);
+    }
+    if (message.logEndOffset !== undefined) {
+      if (BigInt.asUintN(64, message.logEndOffset) !== message.logEndOffset) {
+        throw new globalThis.Error("value provided for field message.logEndOffset of type uint64 too large");
+      }
+      writer.uint32(152).uint64(message.logEndOffset);
+    }
+    if (message.blockedBy !== undefined) {
+      BlockingTransaction.encode(message.blockedBy, writer.uint32(162).fork()).join();
     }
     return writer;
   },
@@ -1870,6 +1945,22 @@ export const ReadResponse: MessageFns<ReadResponse> = {
             message.pauseMs = reader.uint32();
             continue;
           }
+          case 19: {
+            if (tag !== 152) {
+              break;
+            }
+
+            message.logEndOffset = reader.uint64() as bigint;
+            continue;
+          }
+          case 20: {
+            if (tag !== 162) {
+              break;
+            }
+
+            message.blockedBy = BlockingTransaction.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1902,6 +1993,101 @@ export const ReadResponse: MessageFns<ReadResponse> = {
       ? BigInt(object.trimmedOffset)
       : undefined;
     message.pauseMs = object.pauseMs ?? undefined;
+    message.logEndOffset = (object.logEndOffset !== undefined && object.logEndOffset !== null)
+      ? BigInt(object.logEndOffset)
+      : undefined;
+    message.blockedBy = (object.blockedBy !== undefined && object.blockedBy !== null)
+      ? BlockingTransaction.fromPartial(object.blockedBy)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseBlockingTransaction(): BlockingTransaction {
+  return { id: "", firstOffset: 0n, deadlineMs: 0n };
+}
+
+export const BlockingTransaction: MessageFns<BlockingTransaction> = {
+  encode(message: BlockingTransaction, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.id !== "") {
+      writer.uint32(82).string(message.id);
+    }
+    if (message.firstOffset !== 0n) {
+      if (BigInt.asUintN(64, message.firstOffset) !== message.firstOffset) {
+        throw new globalThis.Error("value provided for field message.firstOffset of type uint64 too large");
+      }
+      writer.uint32(88).uint64(message.firstOffset);
+    }
+    if (message.deadlineMs !== 0n) {
+      if (BigInt.asIntN(64, message.deadlineMs) !== message.deadlineMs) {
+        throw new globalThis.Error("value provided for field message.deadlineMs of type int64 too large");
+      }
+      writer.uint32(96).int64(message.deadlineMs);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): BlockingTransaction {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseBlockingTransaction();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.id = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.firstOffset = reader.uint64() as bigint;
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.deadlineMs = reader.int64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<BlockingTransaction>, I>>(base?: I): BlockingTransaction {
+    return BlockingTransaction.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<BlockingTransaction>, I>>(object: I): BlockingTransaction {
+    const message = createBaseBlockingTransaction();
+    message.id = object.id ?? "";
+    message.firstOffset = (object.firstOffset !== undefined && object.firstOffset !== null)
+      ? BigInt(object.firstOffset)
+      : 0n;
+    message.deadlineMs = (object.deadlineMs !== undefined && object.deadlineMs !== null)
+      ? BigInt(object.deadlineMs)
+      : 0n;
     return message;
   },
 };
@@ -2491,7 +2677,7 @@ export const LogDefinition = {
     },
     /**
      * Reads the record at an offset. Returns OUT_OF_RANGE, with the readable offsets, if there is
-     * none, and RECORD_ABORTED for an offset in a blank.
+     * none, and RECORD_ABORTED for an offset in a blank. Waits while a transaction holds it back.
      */
     consume: {
       name: "Consume",

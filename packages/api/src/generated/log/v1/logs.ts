@@ -3,7 +3,7 @@
 
 /* eslint-disable */
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
-import { Growth } from "./log.js";
+import { BlockingTransaction, Growth } from "./log.js";
 
 /** State of a log. */
 export enum LogState {
@@ -532,6 +532,8 @@ export interface CompactLogResponse {
   /** A run has compacted all records that the log had at the first call, or the log is empty. */
   isDone: boolean;
   logId: string;
+  /** Only without `is_done`. A run waits for this transaction if it was open at the first call. */
+  blockedBy?: BlockingTransaction | undefined;
 }
 
 export interface OpenPartitionsRequest {
@@ -4456,7 +4458,7 @@ export const CompactLogRequest: MessageFns<CompactLogRequest> = {
 };
 
 function createBaseCompactLogResponse(): CompactLogResponse {
-  return { status: undefined, since: 0n, isDone: false, logId: "" };
+  return { status: undefined, since: 0n, isDone: false, logId: "", blockedBy: undefined };
 }
 
 export const CompactLogResponse: MessageFns<CompactLogResponse> = {
@@ -4475,6 +4477,9 @@ export const CompactLogResponse: MessageFns<CompactLogResponse> = {
     }
     if (message.logId !== "") {
       writer.uint32(106).string(message.logId);
+    }
+    if (message.blockedBy !== undefined) {
+      BlockingTransaction.encode(message.blockedBy, writer.uint32(114).fork()).join();
     }
     return writer;
   },
@@ -4524,6 +4529,14 @@ export const CompactLogResponse: MessageFns<CompactLogResponse> = {
             message.logId = reader.string();
             continue;
           }
+          case 14: {
+            if (tag !== 114) {
+              break;
+            }
+
+            message.blockedBy = BlockingTransaction.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4547,6 +4560,9 @@ export const CompactLogResponse: MessageFns<CompactLogResponse> = {
     message.since = (object.since !== undefined && object.since !== null) ? BigInt(object.since) : 0n;
     message.isDone = object.isDone ?? false;
     message.logId = object.logId ?? "";
+    message.blockedBy = (object.blockedBy !== undefined && object.blockedBy !== null)
+      ? BlockingTransaction.fromPartial(object.blockedBy)
+      : undefined;
     return message;
   },
 };

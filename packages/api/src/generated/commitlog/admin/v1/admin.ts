@@ -3,6 +3,7 @@
 
 /* eslint-disable */
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
+import { BlockingTransaction } from "../../../log/v1/log.js";
 
 /** Role of a node in the configuration. */
 export enum Role {
@@ -423,7 +424,11 @@ export interface GetLogInfoResponse {
     | bigint
     | undefined;
   /** Why the last attempt to archive records has failed. */
-  archiveProblem?: string | undefined;
+  archiveProblem?:
+    | string
+    | undefined;
+  /** Only while an open transaction holds records back. */
+  blockedBy?: BlockingTransaction | undefined;
 }
 
 export interface TrimLogRequest {
@@ -2687,6 +2692,7 @@ function createBaseGetLogInfoResponse(): GetLogInfoResponse {
     archiveBacklogBytes: undefined,
     localStartOffset: undefined,
     archiveProblem: undefined,
+    blockedBy: undefined,
   };
 }
 
@@ -2775,6 +2781,9 @@ export const GetLogInfoResponse: MessageFns<GetLogInfoResponse> = {
     }
     if (message.archiveProblem !== undefined) {
       writer.uint32(138).string(message.archiveProblem);
+    }
+    if (message.blockedBy !== undefined) {
+      BlockingTransaction.encode(message.blockedBy, writer.uint32(146).fork()).join();
     }
     return writer;
   },
@@ -2928,6 +2937,14 @@ export const GetLogInfoResponse: MessageFns<GetLogInfoResponse> = {
             message.archiveProblem = reader.string();
             continue;
           }
+          case 18: {
+            if (tag !== 146) {
+              break;
+            }
+
+            message.blockedBy = BlockingTransaction.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2978,6 +2995,9 @@ export const GetLogInfoResponse: MessageFns<GetLogInfoResponse> = {
       ? BigInt(object.localStartOffset)
       : undefined;
     message.archiveProblem = object.archiveProblem ?? undefined;
+    message.blockedBy = (object.blockedBy !== undefined && object.blockedBy !== null)
+      ? BlockingTransaction.fromPartial(object.blockedBy)
+      : undefined;
     return message;
   },
 };

@@ -50,6 +50,8 @@ export interface GetBoundsResponse {
   /** Offset after the last record. */
   endOffset: number;
   isClosed: boolean;
+  /** Offset of the first record of an open transaction. Absent if there is none. */
+  stableEndOffset?: number | undefined;
 }
 
 export interface FindTimeRequest {
@@ -59,7 +61,11 @@ export interface FindTimeRequest {
     | string
     | undefined;
   /** In ms since 1970. Absent: the highest time in the log. */
-  time?: number | undefined;
+  time?:
+    | number
+    | undefined;
+  /** Also search the records that an open transaction holds back. */
+  uncommitted?: boolean | undefined;
 }
 
 export interface FindTimeResponse {
@@ -91,6 +97,36 @@ export interface SealRequest {
 export interface SealResponse {
   /** False if the leader was not reached, or has no quorum. The request can be repeated. */
   isSealed: boolean;
+}
+
+export interface MarkRequest {
+  /** Chosen by the caller, for the response. */
+  number: number;
+  log: string;
+  logId: string;
+  marker:
+    | Marker
+    | undefined;
+  /** How often the marker was passed on. */
+  timesForwarded: number;
+}
+
+/** `Marker` of the replicated log. */
+export interface Marker {
+  /** `begin`, `commit` or `abort`. */
+  kind: string;
+  id: string;
+  producerId: number;
+  epoch: number;
+  number: number;
+  subject: string;
+  deadlineMs: number;
+}
+
+export interface MarkResponse {
+  number: number;
+  /** Absent if the marker is committed. */
+  error?: Status | undefined;
 }
 
 function createBaseAppendRequest(): AppendRequest {
@@ -492,7 +528,7 @@ export const GetBoundsRequest: MessageFns<GetBoundsRequest> = {
 };
 
 function createBaseGetBoundsResponse(): GetBoundsResponse {
-  return { startOffset: 0, endOffset: 0, isClosed: false };
+  return { startOffset: 0, endOffset: 0, isClosed: false, stableEndOffset: undefined };
 }
 
 export const GetBoundsResponse: MessageFns<GetBoundsResponse> = {
@@ -505,6 +541,9 @@ export const GetBoundsResponse: MessageFns<GetBoundsResponse> = {
     }
     if (message.isClosed !== false) {
       writer.uint32(24).bool(message.isClosed);
+    }
+    if (message.stableEndOffset !== undefined) {
+      writer.uint32(32).uint64(message.stableEndOffset);
     }
     return writer;
   },
@@ -546,6 +585,14 @@ export const GetBoundsResponse: MessageFns<GetBoundsResponse> = {
             message.isClosed = reader.bool();
             continue;
           }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.stableEndOffset = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -566,12 +613,13 @@ export const GetBoundsResponse: MessageFns<GetBoundsResponse> = {
     message.startOffset = object.startOffset ?? 0;
     message.endOffset = object.endOffset ?? 0;
     message.isClosed = object.isClosed ?? false;
+    message.stableEndOffset = object.stableEndOffset ?? undefined;
     return message;
   },
 };
 
 function createBaseFindTimeRequest(): FindTimeRequest {
-  return { log: "", logId: undefined, time: undefined };
+  return { log: "", logId: undefined, time: undefined, uncommitted: undefined };
 }
 
 export const FindTimeRequest: MessageFns<FindTimeRequest> = {
@@ -584,6 +632,9 @@ export const FindTimeRequest: MessageFns<FindTimeRequest> = {
     }
     if (message.time !== undefined) {
       writer.uint32(24).int64(message.time);
+    }
+    if (message.uncommitted !== undefined) {
+      writer.uint32(32).bool(message.uncommitted);
     }
     return writer;
   },
@@ -625,6 +676,14 @@ export const FindTimeRequest: MessageFns<FindTimeRequest> = {
             message.time = longToNumber(reader.int64());
             continue;
           }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.uncommitted = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -645,6 +704,7 @@ export const FindTimeRequest: MessageFns<FindTimeRequest> = {
     message.log = object.log ?? "";
     message.logId = object.logId ?? undefined;
     message.time = object.time ?? undefined;
+    message.uncommitted = object.uncommitted ?? undefined;
     return message;
   },
 };
@@ -943,6 +1003,307 @@ export const SealResponse: MessageFns<SealResponse> = {
   },
 };
 
+function createBaseMarkRequest(): MarkRequest {
+  return { number: 0, log: "", logId: "", marker: undefined, timesForwarded: 0 };
+}
+
+export const MarkRequest: MessageFns<MarkRequest> = {
+  encode(message: MarkRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.number !== 0) {
+      writer.uint32(8).uint64(message.number);
+    }
+    if (message.log !== "") {
+      writer.uint32(18).string(message.log);
+    }
+    if (message.logId !== "") {
+      writer.uint32(26).string(message.logId);
+    }
+    if (message.marker !== undefined) {
+      Marker.encode(message.marker, writer.uint32(34).fork()).join();
+    }
+    if (message.timesForwarded !== 0) {
+      writer.uint32(40).uint32(message.timesForwarded);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): MarkRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseMarkRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.number = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.log = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.logId = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.marker = Marker.decode(reader, reader.uint32());
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.timesForwarded = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<MarkRequest>, I>>(base?: I): MarkRequest {
+    return MarkRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<MarkRequest>, I>>(object: I): MarkRequest {
+    const message = createBaseMarkRequest();
+    message.number = object.number ?? 0;
+    message.log = object.log ?? "";
+    message.logId = object.logId ?? "";
+    message.marker = (object.marker !== undefined && object.marker !== null)
+      ? Marker.fromPartial(object.marker)
+      : undefined;
+    message.timesForwarded = object.timesForwarded ?? 0;
+    return message;
+  },
+};
+
+function createBaseMarker(): Marker {
+  return { kind: "", id: "", producerId: 0, epoch: 0, number: 0, subject: "", deadlineMs: 0 };
+}
+
+export const Marker: MessageFns<Marker> = {
+  encode(message: Marker, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.kind !== "") {
+      writer.uint32(10).string(message.kind);
+    }
+    if (message.id !== "") {
+      writer.uint32(18).string(message.id);
+    }
+    if (message.producerId !== 0) {
+      writer.uint32(24).uint64(message.producerId);
+    }
+    if (message.epoch !== 0) {
+      writer.uint32(32).uint32(message.epoch);
+    }
+    if (message.number !== 0) {
+      writer.uint32(40).uint64(message.number);
+    }
+    if (message.subject !== "") {
+      writer.uint32(50).string(message.subject);
+    }
+    if (message.deadlineMs !== 0) {
+      writer.uint32(56).int64(message.deadlineMs);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Marker {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseMarker();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.kind = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.id = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.producerId = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.epoch = reader.uint32();
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.number = longToNumber(reader.uint64());
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.subject = reader.string();
+            continue;
+          }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.deadlineMs = longToNumber(reader.int64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<Marker>, I>>(base?: I): Marker {
+    return Marker.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<Marker>, I>>(object: I): Marker {
+    const message = createBaseMarker();
+    message.kind = object.kind ?? "";
+    message.id = object.id ?? "";
+    message.producerId = object.producerId ?? 0;
+    message.epoch = object.epoch ?? 0;
+    message.number = object.number ?? 0;
+    message.subject = object.subject ?? "";
+    message.deadlineMs = object.deadlineMs ?? 0;
+    return message;
+  },
+};
+
+function createBaseMarkResponse(): MarkResponse {
+  return { number: 0, error: undefined };
+}
+
+export const MarkResponse: MessageFns<MarkResponse> = {
+  encode(message: MarkResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.number !== 0) {
+      writer.uint32(8).uint64(message.number);
+    }
+    if (message.error !== undefined) {
+      Status.encode(message.error, writer.uint32(18).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): MarkResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseMarkResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.number = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.error = Status.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<MarkResponse>, I>>(base?: I): MarkResponse {
+    return MarkResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<MarkResponse>, I>>(object: I): MarkResponse {
+    const message = createBaseMarkResponse();
+    message.number = object.number ?? 0;
+    message.error = (object.error !== undefined && object.error !== null)
+      ? Status.fromPartial(object.error)
+      : undefined;
+    return message;
+  },
+};
+
 export type RequestServiceDefinition = typeof RequestServiceDefinition;
 export const RequestServiceDefinition = {
   name: "RequestService",
@@ -987,6 +1348,16 @@ export const RequestServiceDefinition = {
       requestStream: false,
       responseType: SealResponse as typeof SealResponse,
       responseStream: false,
+      options: { _unknownFields: { 407290: [new Uint8Array([4, 110, 111, 100, 101]) as Uint8Array] } },
+    },
+    /** Appends markers of transactions. The responses come in any order. Needs protocol number 17. */
+    mark: {
+      isAddedLater: true,
+      name: "Mark",
+      requestType: MarkRequest as typeof MarkRequest,
+      requestStream: true,
+      responseType: MarkResponse as typeof MarkResponse,
+      responseStream: true,
       options: { _unknownFields: { 407290: [new Uint8Array([4, 110, 111, 100, 101]) as Uint8Array] } },
     },
   },
