@@ -13,12 +13,12 @@ import type { LogMoves } from './serving/carried-replica.js';
 import type { DiskBudget } from './space/disk-budget.js';
 import type { LogStorage, LogStorageComponents, LogStorageSettings } from './storage/log-storage.js';
 import type { ScrubProblem, ScrubSettings } from './storage/scrub.js';
+import type { Transaction } from './transactions/marker.js';
 
 /**
  * Settings of a member of a replicated log. They should be the same on each member, except `dir`,
  * `node`, `storageId`, `retention`, `compaction`, `scrub` and `pendingBytesMax`.
- */ import type { Transaction } from './transactions/marker.js';
-
+ */
 export interface ReplicatedLogSettings extends Omit<LogStorageSettings, 'isSnapshotDerivable'> {
   /** The Raft group's id, which identifies the log on a host. */
   readonly id: string;

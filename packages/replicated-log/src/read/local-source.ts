@@ -6,7 +6,7 @@ import { ReplicatedLogError } from '../errors.js';
 import type { LogState } from '../state/log-state.js';
 import type { NewestBatches } from '../state/newest-batches.js';
 import { Blanking } from '../transactions/blanking.js';
-import { type DataSlice, dataSlices, endOffsetOf } from './data-slices.js';
+import { type DataSlice, dataSlices, endOffsetOf, type Unwanted } from './data-slices.js';
 import { viewOf } from './history-reader.js';
 import { type Cursor, endFor, placeOf, type Read, type Source, type SourceSlices } from './read.js';
 import type { ReadChecks } from './read-checks.js';
@@ -60,12 +60,14 @@ export class LocalSource implements Source {
           ? [inMemory]
           : log.slices({ from: read.cursor, throughIndex, ...read.limits });
         for await (const { bytes: found, next } of slices) {
-          this.#requireServed(indexOf(found), read);
-          const blanked = uncommitted ? found : this.#blanking.blank(found);
+          const unwanted = this.#unwantedFrom(indexOf(found), read);
+          // A snapshot may name a page that has not arrived.
+          if (endFor(read.options, state).index < throughIndex) return undefined;
+          const blanked = uncommitted ? found : this.#blanking.blank(found, signal);
           const bytes = blanked instanceof Promise ? await blanked : blanked;
           const wantedBefore = read.wanted;
           const compaction = isCompacted?.() ? viewOf(state) : undefined;
-          for (const stored of dataSlices(bytes, read.unwanted)) {
+          for (const stored of dataSlices(bytes, unwanted)) {
             // The caller may have paused after the previous slice.
             if (read.wanted > wantedBefore) this.#checks.requireUntrimmed(read);
             const slice = this.#checks.served(stored, read);
@@ -106,10 +108,17 @@ export class LocalSource implements Source {
     return bytes.length > 0 ? { index: indexOf(bytes) } : cursor;
   }
 
-  /** Batches before Raft's start are not served, even if they are still on disk. */
-  #requireServed(index: Index, read: Read): void {
+  /**
+   * The batches to skip in a slice that begins at an index. Those before Raft's start may still be
+   * on disk, but the state no longer knows which of them are aborted.
+   *
+   * @throws ReplicatedLogError `out-of-range` if the read wants one of them
+   */
+  #unwantedFrom(index: Index, read: Read): Unwanted {
     const { start } = this.#with.state;
-    if (index <= start.index && this.#checks.mayHaveMissed(read)) throw this.#checks.outOfRange(read.wanted);
+    if (index > start.index) return read.unwanted;
+    if (this.#checks.mayHaveMissed(read)) throw this.#checks.outOfRange(read.wanted);
+    return { ...read.unwanted, beforeOffset: read.wanted };
   }
 
   /**

@@ -40,19 +40,19 @@ export class Blanking {
    * @param bytes stamped batches before the stable end; not changed
    * @throws LogError if a page cannot be read
    */
-  blank(bytes: Buffer): Buffer | Promise<Buffer> {
+  blank(bytes: Buffer, signal?: AbortSignal): Buffer | Promise<Buffer> {
     const { transactions } = this.#with.state;
     if (transactions === undefined || bytes.length === 0) return bytes;
     const offsets = { firstOffset: baseOffsetOf(bytes), endOffset: endOffsetOf(bytes) };
     const { ranges, pages } = transactions.aborted.within(offsets);
     if (pages.length === 0) return withBlanks(bytes, ranges);
-    return Promise.all(pages.map(({ index }) => this.#page(index))).then((paged) =>
+    return Promise.all(pages.map(({ index }) => this.#page(index, signal))).then((paged) =>
       withBlanks(bytes, [...ranges, ...overlapping(paged.flat(), offsets)]),
     );
   }
 
-  async #page(index: Index): Promise<readonly AbortedRange[]> {
-    const ranges = this.#pages?.get(index) ?? (await readPage(this.#with.log, index));
+  async #page(index: Index, signal: AbortSignal | undefined): Promise<readonly AbortedRange[]> {
+    const ranges = this.#pages?.get(index) ?? (await readPage(this.#with.log, index, signal));
     this.#pages ??= new Map();
     this.#pages.delete(index);
     const [oldest] = this.#pages.set(index, ranges).keys();
@@ -62,8 +62,13 @@ export class Blanking {
 }
 
 /** @throws LogError if the batch cannot be read, or has no page */
-export async function readPage(log: Pick<Log, 'read'>, index: Index): Promise<readonly AbortedRange[]> {
-  const { bytes } = await log.read({ from: { index }, maxBytes: 1, throughIndex: index });
+export async function readPage(
+  log: Pick<Log, 'read'>,
+  index: Index,
+  signal?: AbortSignal,
+): Promise<readonly AbortedRange[]> {
+  // A carried log waits for entries that a snapshot has announced.
+  const { bytes } = await log.read({ from: { index }, maxBytes: 1, throughIndex: index, ...(signal && { signal }) });
   return pageIn(bytes.length > 0 ? bytes : undefined, index);
 }
 
