@@ -190,7 +190,7 @@ export class Compactor implements Reliever {
     const { last } = state.history ?? {};
     const { run, totalBytes = 0 } = this.#attempt ?? {};
     const doneBytes = Math.min(run?.doneBytes ?? 0, totalBytes);
-    const isAwaited = group.isLeader && this.#isRequested;
+    const isAwaited = group.isLeader && !this.#isCompactedThrough(this.#requested);
     const problem = isAwaited && node?.policy() === undefined ? noPolicy : this.#job.failure?.message;
     const isUnderWay = this.#job.isActive || (isAwaited && problem === undefined);
     return {

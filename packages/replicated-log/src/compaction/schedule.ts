@@ -42,8 +42,10 @@ export class Schedule {
   readonly #settings: ScheduleSettings;
   readonly #with: ScheduleComponents;
   readonly #newBytes: NewBytes;
-  /** Upper bound for the size of the records that no run of this member has scanned. */
+  /** About the size of the records that no run of this member has scanned. */
   #unseenBytes = Number.POSITIVE_INFINITY;
+  /** The stable end at the last scan, if records followed it. */
+  #stoppedAt: number | undefined;
   /** When the records that the last scan has held back reach their minimum age. */
   #ripeMs = Number.POSITIVE_INFINITY;
   /** No run is due for its age before this time, because the last one found nothing to do. */
@@ -61,12 +63,15 @@ export class Schedule {
   urgent(): Occasion | undefined {
     const { state, disks, clock, reclaimableEnd } = this.#with;
     const isRipe = clock.monotonicMs() >= this.#ripeMs;
-    if (this.#unseenBytes === 0 && !isRipe) return undefined;
+    const isStopped = state.stableEnd.nextOffset === this.#stoppedAt;
+    if ((this.#unseenBytes === 0 || isStopped) && !isRipe) return undefined;
     const { uncompactedBytes } = disks.usage();
     const newBytes = Math.min(this.#unseenBytes, uncompactedBytes);
     if (!disks.isShortOf(isRipe ? uncompactedBytes + servedBytes(state.history) : newBytes)) return undefined;
     const boundary = reclaimableEnd('replace');
-    return boundary && { reason: 'shortage', boundary, gainBytesMin: Math.max(1, gainShareMin * newBytes) };
+    // An open transaction may have begun before the copies of the last run.
+    if (boundary === undefined || !this.isPossible(boundary)) return undefined;
+    return { reason: 'shortage', boundary, gainBytesMin: Math.max(1, gainShareMin * newBytes) };
   }
 
   /** The run for a request. */
@@ -113,14 +118,19 @@ export class Schedule {
     this.#unseenBytes += bytes;
   }
 
-  /** A run scans all records, or has failed. A shortage starts the next only for new records. */
+  /** A run scans up to the stable end, or has failed. Only later records call for the next. */
   seen(): void {
-    this.#unseenBytes = 0;
+    const { state, disks } = this.#with;
+    const { start, stableEnd, applied } = state;
+    const laterShare = (applied.nextOffset - stableEnd.nextOffset) / Math.max(1, applied.nextOffset - start.nextOffset);
+    this.#stoppedAt = laterShare > 0 ? stableEnd.nextOffset : undefined;
+    this.#unseenBytes = laterShare * disks.usage().uncompactedBytes;
     this.#ripeMs = Number.POSITIVE_INFINITY;
   }
 
   /** A run was interrupted, or the pause after its failure is over. */
   forget(): void {
+    this.#stoppedAt = undefined;
     this.#unseenBytes = Number.POSITIVE_INFINITY;
   }
 

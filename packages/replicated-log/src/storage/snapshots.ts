@@ -101,7 +101,11 @@ export class Snapshots {
     const state = stateIn(snapshot);
     const position = state.start;
     if (position.index < this.newestIndex) return;
-    if (logStart <= this.#log.start.index) return await this.#store(snapshot);
+    if (logStart <= this.#log.start.index) {
+      // A log that has moved here never had the batches before its start.
+      await this.#mark(state);
+      return await this.#store(snapshot);
+    }
     const start = logStart === position.index ? position : await this.#readablePosition(logStart);
     // The log keeps its start if damage hides the new one. The next snapshot trims it.
     if (start === undefined) return await this.#store(snapshot);

@@ -1,6 +1,6 @@
 import { memberId, RaftHost } from '@commitlog/raft';
 import { batchBytesMaxLargest, batches, batchTypes, recordsFrom, typeOf } from '@commitlog/record';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { openStoredLog } from '../../src/copies/stored-log.js';
 import { decodeState, moveLog, ReplicatedLog, SnapshotFile, StoredCarrier, storedExtent } from '../../src/index.js';
 import { ArchivedLogs } from '../archiving/archived-logs.js';
@@ -27,7 +27,7 @@ test('a compaction lets neither aborted nor open records replace a value', async
   await a.begin('m=2');
   const { since } = await logs.settled(log.compact());
   await logs.pass(500);
-  expect(await logs.settled(log.compact(since))).toMatchObject({ isDone: false });
+  expect(await logs.settled(log.compact(since))).toMatchObject({ isDone: false, running: { phase: 'waiting' } });
   expect(logs.runs).toEqual([]);
   await a.mark('abort');
   expect(await logs.compact()).toMatchObject({ isDone: true });
@@ -45,6 +45,24 @@ test('a compaction by itself ends before an open transaction', async () => {
   await logs.until('a run has ended', () => logs.runs.length > 0);
   await a.mark('abort');
   expect(await logs.served()).toBe('1:k=2');
+  await logs.finish();
+});
+
+test('a shortage of space waits for an open transaction, and then compacts its records', async () => {
+  const logs = new KeyedLogs('short', { retention: { checkMs: 100 } });
+  const isCurrent = vi.spyOn(logs, 'isCurrent');
+  logs.compaction = { ...logs.compaction!, hasSteps: () => true };
+  const a = new Transactional(logs, await (await logs.startAll()).leading(), 'a');
+  await logs.write('m=1');
+  await a.begin(...Array.from({ length: 20 }, () => `k=${'.'.repeat(4000)}`));
+  for (const disk of logs.disks) disk.capacityBytes = disk.usedBytes + 60_000;
+  await logs.until('a run has begun', () => isCurrent.mock.calls.length > 0);
+  await a.write(`k=${'.'.repeat(30_000)}`);
+  await logs.pass(2000);
+  expect(isCurrent).toHaveBeenCalledOnce();
+  await a.mark('commit');
+  await logs.until('a run has ended', () => logs.runs.length > 0);
+  expect(await logs.served()).toMatch(/^0:m=1 21:k=\.+$/);
   await logs.finish();
 });
 
@@ -86,6 +104,7 @@ test('a log that moves keeps its pages and its open transaction', async () => {
   await a.mark('commit');
   expect(await served(logs, log)).toBe('3:a=commit 4:p=1 5:a=open 6:a=moved');
   await log.close();
+  expect(logs.disks[3]!.paths()).toContain('/moved/TRANSACTIONS');
   await logs.stop();
 });
 
