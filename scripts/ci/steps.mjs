@@ -84,7 +84,7 @@ const everyMutantWasCaught = ({ mutants }) =>
 /** Enough seeds to reach every rare state. */
 const swarmSeeds = 150;
 const journalSeeds = 40;
-const logSeeds = 100;
+const logSeeds = 120;
 const kvSeeds = 50;
 const driverSeeds = 300;
 const groupSeeds = 100;

@@ -2,6 +2,7 @@ import { SeededRandom } from '@commitlog/simulation';
 import type { ClusterPlan } from '@commitlog/simulation/cluster';
 import { type ArchivePlan, drawArchive } from './archive/plan.js';
 import { type CompactionPlan, drawCompaction } from './compaction/plan.js';
+import { drawTransactions, type TransactionPlan } from './transactions/plan.js';
 
 /**
  * The random choices of one seed: the members' settings, their callers, and the delays and faults.
@@ -48,6 +49,8 @@ export interface Plan extends ClusterPlan {
   readonly compaction?: CompactionPlan;
   /** Set if old records move to a bucket. Such a run has further callers and invariants. */
   readonly archive?: ArchivePlan;
+  /** Set if the log has transactions. Such a run has its own callers and invariants. */
+  readonly transactions?: TransactionPlan;
 }
 
 /** The generator of a seed, from which those of each purpose are forked. */
@@ -57,6 +60,9 @@ export function randomOf(seed: string): SeededRandom {
 
 export function drawPlan(seed: string): Plan {
   const plan = drawUncompacted(seed);
+  const ofTransactions = randomOf(seed).fork('transactions');
+  const hasTransactions = ofTransactions.chance(1 / 6);
+  if (hasTransactions) return withTransactions(plan, drawTransactions(ofTransactions));
   const random = randomOf(seed).fork('compaction');
   const isCompacted = !plan.isCarried && random.chance(1 / 3);
   if (!isCompacted) return withArchive(plan, randomOf(seed).fork('archive'));
@@ -73,6 +79,11 @@ export function drawPlan(seed: string): Plan {
     rounds: 130,
     compaction: drawCompaction(random),
   };
+}
+
+function withTransactions(plan: Plan, transactions: TransactionPlan): Plan {
+  // The log must forget no producer, because a late copy of its first batch would be stored again.
+  return { ...plan, isCarried: transactions.kind === 'carried', hasExpiry: false, producersMax: 1000, transactions };
 }
 
 function withArchive(plan: Plan, random: SeededRandom): Plan {

@@ -25,6 +25,7 @@ import { Neighbour } from './neighbour.js';
 import { drawPlan, type Plan, randomOf } from './plan.js';
 import { ReturningProducer } from './returning-producer.js';
 import { states } from './states.js';
+import { TransactionRun } from './transactions/run.js';
 import { Trimmer } from './trimmer.js';
 
 export interface RunResult extends SeedResult {
@@ -36,8 +37,7 @@ export interface RunResult extends SeedResult {
 export async function runSeed(seed: string, components: RunComponents): Promise<RunResult> {
   const { run, ...result } = await runWorld((others) => {
     const world = new World(drawPlan(seed), { random: randomOf(seed).fork('world'), ...others });
-    const { compaction } = world.plan;
-    return { world, run: compaction === undefined ? new LogRun(world) : new CompactedRun(compaction, world) };
+    return { world, run: runOf(world) };
   }, components);
   const { acknowledgedCount: acknowledged } = run;
   return {
@@ -45,6 +45,12 @@ export async function runSeed(seed: string, components: RunComponents): Promise<
     vacuous: acknowledged < acknowledgedMin ? `only ${acknowledged} batches were acknowledged` : null,
     sometimes: run.sometimes.counts(),
   };
+}
+
+function runOf(world: World<Plan>): LogRun | CompactedRun | TransactionRun {
+  const { compaction, transactions } = world.plan;
+  if (transactions !== undefined) return new TransactionRun(transactions, world);
+  return compaction === undefined ? new LogRun(world) : new CompactedRun(compaction, world);
 }
 
 /** The members, their callers, and the checks at the end. */

@@ -67,4 +67,11 @@ export const states: readonly string[] = [
   'archive: an object was deleted',
   'archive: an error named a damaged object',
   'archive: records left full disks',
+  'transactions: a late batch was refused',
+  'transactions: an open one delayed a read',
+  'transactions: an open one refused a trim',
+  'transactions: a trim overtook a read',
+  'transactions: a condition passed aborted records',
+  'transactions: ranges were in a page',
+  'transactions: a member did not start without its snapshot',
 ];

@@ -4,6 +4,7 @@ import { archiveReadMutants } from './archive-read-mutants.js';
 import { compactionMutants } from './compaction-mutants.js';
 import { expiryMutants } from './expiry-mutants.js';
 import { kafkaMutants } from './kafka-mutants.js';
+import { transactionMutants } from './transaction-mutants.js';
 
 const uncompactedMutants: readonly Mutant[] = [
   {
@@ -179,7 +180,7 @@ const uncompactedMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'replicated-log/src/reclaimable.ts',
-        find: 'Math.min(firstCarried - 1, state.applied.index)',
+        find: 'Math.min(firstCarried - 1, state.stableEnd.index)',
         replace: 'state.applied.index',
       },
     ],
@@ -294,7 +295,7 @@ const uncompactedMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'replicated-log/src/append/leader-state.ts',
-        find: 'expectedOffset === this.#nextOffset)',
+        find: 'this.#endsAt(expectedOffset))',
         replace: 'expectedOffset !== -1)',
       },
     ],
@@ -317,8 +318,13 @@ const uncompactedMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'replicated-log/src/read/local-source.ts',
-        find: 'const { index: throughIndex, nextOffset: endOffset } = state.applied;',
+        find: 'const { index: throughIndex, nextOffset: endOffset } = endFor(read.options, state);',
         replace: 'const { nextOffset: endOffset } = state.applied; const throughIndex = log.durable.index;',
+      },
+      {
+        file: 'replicated-log/src/read/local-source.ts',
+        find: 'if (endFor(read.options, state).index < throughIndex)',
+        replace: 'if (false)',
       },
     ],
   },
@@ -418,9 +424,10 @@ const uncompactedMutants: readonly Mutant[] = [
 ];
 
 /** Gives every seed the kind of log that can show a bug, so that no time is spent on others. */
-function withLogs(kind: 'plain' | 'compacted' | 'archived', bugs: readonly Mutant[]): Mutant[] {
+function withLogs(kind: 'plain' | 'compacted' | 'archived' | 'transactional', bugs: readonly Mutant[]): Mutant[] {
   const file = 'replicated-log/sim/plan.ts';
   const patches = [
+    { file, find: 'if (hasTransactions)', replace: `if (${kind === 'transactional'})` },
     { file, find: 'if (!isCompacted)', replace: `if (${kind !== 'compacted'})` },
     { file, find: 'return isArchived', replace: `return ${kind === 'archived'}` },
   ];
@@ -432,4 +439,5 @@ export const mutants: readonly Mutant[] = [
   ...withLogs('plain', uncompactedMutants),
   ...withLogs('compacted', compactionMutants),
   ...withLogs('archived', [...archiveMutants, ...archiveReadMutants]),
+  ...withLogs('transactional', transactionMutants),
 ];

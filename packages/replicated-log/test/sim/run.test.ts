@@ -10,17 +10,20 @@ import { states } from '../../sim/states.js';
 
 const drain = (): Promise<void> => nextTurn();
 
-test('two runs with the same seed produce identical traces, with compaction or an archive', async () => {
-  const trace = async (seed: string): Promise<string> => {
+test.each([
+  ['compaction', '0x21'],
+  ['archive', '0x2b'],
+  ['transactions', '0x2c'],
+])('two runs with the same seed produce identical traces, with %s', async (kind, seed) => {
+  const trace = async (): Promise<unknown> => {
     const { traceHash, violation } = await runSeed(seed, { drain, onTrace: () => {} });
     expect(violation).toBeNull();
-    return traceHash!;
+    return traceHash;
   };
-  const [compacted, archived] = ['0x21', '0x5eed'];
-  expect(['compaction' in drawPlan(compacted), 'archive' in drawPlan(archived)]).toEqual([true, true]);
-  const first = [await trace(compacted), await trace(archived)];
-  expect([await trace(compacted), await trace(archived)]).toEqual(first);
-  expect(first[0]).not.toBe(first[1]);
+  expect(drawPlan(seed)).toHaveProperty(kind);
+  const first = await trace();
+  expect(first).toBeTypeOf('string');
+  expect(await trace()).toBe(first);
 });
 
 test('restarts a member whose failed sync shows only when all disks are filled', async () => {
