@@ -1,6 +1,6 @@
 /**
- * Simulates a group of Kafka clients, one cluster per seed: the real coordinators on virtual time,
- * with models of the clients and of the key-value store. Processes, leaders and the network fail.
+ * Simulates transactions and a group of Kafka clients: the real coordinators on virtual time, with
+ * models of the clients, the logs and the key-value store. Processes, leaders and the network fail.
  *
  *     pnpm sim kafka-groups [--seeds N | --seed 0x… [--trace FILE]] [--mutant NAME] [--cores N] [--json]
  *     pnpm sim kafka-groups mutants [--only NAME] [--quick] [--cores N] [--json]

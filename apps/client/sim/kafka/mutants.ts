@@ -1,5 +1,6 @@
 import type { Mutant } from '@commitlog/simulation/mutants';
 import { assignedMutants } from './assigned-mutants.js';
+import { transactionMutants } from './transactions/mutants.js';
 
 /** A planted bug for each rule. The patches name files of `packages/groups/src`. */
 export const mutants: readonly Mutant[] = [
@@ -247,4 +248,5 @@ export const mutants: readonly Mutant[] = [
     patches: [{ file: 'state/group.ts', find: '    this.#keep();\n    const member', replace: '    const member' }],
   },
   ...assignedMutants,
+  ...transactionMutants,
 ];

@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { groupKeys } from '@commitlog/agent/components';
 import { Sometimes } from '@commitlog/simulation';
 import { type RunComponents, runWorld, World } from '@commitlog/simulation/cluster';
@@ -20,6 +21,7 @@ import {
   states,
 } from './plan.js';
 import { Servers } from './servers.js';
+import { committedMin, TransactionRun } from './transactions/run.js';
 
 const faultRounds = 150;
 /** A run with fewer acknowledged commits proves nothing. */
@@ -32,8 +34,37 @@ const dayMs = 86_400_000;
 /** Time within which the coordinator looks for unused groups. */
 const expiryCheckMs = 610_000;
 
-/** One run of a group. `seed` determines everything that happens in it. */
+/** A run of transactions, and then one of a group. `seed` determines everything that happens. */
 export async function runSeed(seed: string, components: RunComponents): Promise<RunResult> {
+  const first = await runTransactions(seed, components);
+  if (first.violation !== null) return first;
+  const second = await runGroup(seed, components);
+  return {
+    ...second,
+    processed: first.processed + second.processed,
+    simulatedMs: first.simulatedMs + second.simulatedMs,
+    traceHash: second.traceHash
+      ? createHash('sha256').update(`${first.traceHash}${second.traceHash}`).digest('hex')
+      : null,
+    vacuous: first.vacuous ?? second.vacuous,
+    sometimes: { ...first.sometimes, ...second.sometimes },
+  };
+}
+
+async function runTransactions(seed: string, components: RunComponents): Promise<RunResult> {
+  const { run, ...result } = await runWorld((others) => {
+    const world = new World(drawPlan(seed), { random: randomOf(seed).fork('transactions'), ...others });
+    return { world, run: new TransactionRun(world) };
+  }, components);
+  const { committed } = run.history;
+  return {
+    ...{ seed, ...result, processed: committed, handovers: 0 },
+    vacuous: committed < committedMin ? `only ${committed} transactions were committed` : null,
+    sometimes: run.sometimes.counts(),
+  };
+}
+
+async function runGroup(seed: string, components: RunComponents): Promise<RunResult> {
   const { run, ...result } = await runWorld((others) => {
     const world = new World(drawPlan(seed), { random: randomOf(seed).fork('world'), ...others });
     return { world, run: new KafkaRun(world) };

@@ -1,4 +1,4 @@
-import { GroupCoordinator } from '@commitlog/agent/components';
+import { GroupCoordinator, type GroupCoordinatorComponents } from '@commitlog/agent/components';
 import { KvError } from '@commitlog/kv';
 import type { Sometimes } from '@commitlog/simulation';
 import { describe, type World } from '@commitlog/simulation/cluster';
@@ -7,7 +7,13 @@ import { type StoreModel, StoreView } from '../store-model.js';
 import type { Plan } from './plan.js';
 
 /** An answer, the code of a refusal, or `unknown` if the call may or may not have taken effect. */
-export type Outcome<Answer> = { readonly answer: Answer } | { readonly error: string };
+export type Outcome<Answer> = { readonly answer: Answer } | Failure;
+
+interface Failure {
+  readonly error: string;
+  /** The number of the latest transaction, if the call has named another. */
+  readonly number?: number | undefined;
+}
 
 interface Server {
   readonly name: string;
@@ -20,6 +26,8 @@ export interface ServersComponents {
   readonly world: World<Plan>;
   readonly store: StoreModel;
   readonly sometimes: Sometimes;
+  /** Further components of the coordinator in a process. */
+  readonly componentsOf?: (process: SimulatedProcess) => Partial<GroupCoordinatorComponents>;
 }
 
 /** Maximum time for which a replaced leader believes that it leads, in ms. */
@@ -39,6 +47,7 @@ export class Servers {
   constructor(components: ServersComponents) {
     this.#with = components;
     this.#servers = [0, 1, 2].map((at) => this.#start(at));
+    this.#tellLeader();
   }
 
   get leaderName(): string {
@@ -70,6 +79,7 @@ export class Servers {
       this.#servers[this.#former] = this.#start(this.#former);
       this.#formerUntilMs = 0;
     }
+    this.#tellLeader();
   }
 
   /** A client asks the former leader, which knows that it is replaced. */
@@ -105,11 +115,17 @@ export class Servers {
     });
   }
 
-  #failureOf(error: unknown): { readonly error: string } {
+  #tellLeader(): void {
+    const { process, coordinator } = this.#servers[this.#leader]!;
+    process.run(() => coordinator.leadershipChanged());
+  }
+
+  #failureOf(error: unknown): Failure {
     if (error instanceof KvError) return unknown;
-    const { name, code } = error as { name: string; code: string };
-    if (name !== 'GroupRefusal') this.#with.world.violated('typed errors', describe(error));
-    return { error: code };
+    const { name, code, number } = error as { name: string; code: string; number?: number };
+    if (name !== 'GroupRefusal' && name !== 'TransactionError')
+      this.#with.world.violated('typed errors', describe(error));
+    return { error: code, number };
   }
 
   #start(at: number): Server {
@@ -128,6 +144,7 @@ export class Servers {
         appendTimeAt: async () => 0,
       },
       logger: { debug() {}, info() {}, warn: (_, message) => world.trace('warning', { name, message }), error() {} },
+      ...this.#with.componentsOf?.(process),
     });
     return { name, process, view, coordinator };
   }
