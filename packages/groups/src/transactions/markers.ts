@@ -1,17 +1,8 @@
 import { ApiError } from '@commitlog/api';
+import type { Marker } from '@commitlog/replicated-log';
 import { backoffMs, type Clock, type Logger, sleep } from '@commitlog/runtime';
 import type { AddedLogs, TransactionLog } from './transaction-calls.js';
 import type { StoredId } from './transaction-records.js';
-
-export interface Marker {
-  readonly kind: 'begin' | 'commit' | 'abort';
-  readonly id: string;
-  readonly producerId: number;
-  readonly epoch: number;
-  readonly number: number;
-  readonly subject: string;
-  readonly deadlineMs: number;
-}
 
 /** Appends markers to logs on any node: see `Broker.mark`. */
 export interface Markers {

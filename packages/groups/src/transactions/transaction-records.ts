@@ -1,5 +1,6 @@
 import type { SystemStore } from '@commitlog/cluster';
 import type { KeyValue } from '@commitlog/kv';
+import type { Transaction } from '@commitlog/replicated-log';
 import * as z from 'zod';
 import type { Commit } from '../state/kafka-protocol.js';
 import type { Outcome, ProducerEpoch, TransactionLog } from './transaction-calls.js';
@@ -43,7 +44,8 @@ export interface GroupOffsets {
   readonly commits: readonly Commit[];
 }
 
-const producer = z.object({ producerId: z.number(), epoch: z.number() });
+/** Fields of later releases are kept. */
+const producer = z.looseObject({ producerId: z.number(), epoch: z.number() });
 const outcome = z.enum(['commit', 'abort']).optional();
 const commit = z.object({ log: z.string(), offset: z.number(), metadata: z.string() });
 const idRecord: z.ZodType<StoredId> = producer.extend({
@@ -81,7 +83,7 @@ export function decodeId({ value }: Pick<KeyValue, 'value'>): StoredId {
  * @throws KvError
  */
 export async function isTransactionKnown(
-  { id, producerId, number }: { readonly id: string; readonly producerId: number; readonly number: number },
+  { id, producerId, number }: Pick<Transaction, 'id' | 'producerId' | 'number'>,
   store: Pick<SystemStore, 'get'>,
 ): Promise<boolean> {
   const found = await store.get(transactionKeys.id(id));

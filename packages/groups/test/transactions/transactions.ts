@@ -1,7 +1,7 @@
 import type { SystemStore } from '@commitlog/cluster';
 import type { Transaction } from '@commitlog/kv';
+import type { Marker } from '@commitlog/replicated-log';
 import { GroupCoordinator, type GroupCoordinatorComponents } from '../../src/coordinator.js';
-import type { Marker } from '../../src/transactions/markers.js';
 import type {
   InitRequest,
   Outcome,
