@@ -61,3 +61,4 @@ export {
   type TransactionStatus,
   transactionLimits,
 } from './transactions/transaction-calls.js';
+export { isTransactionKnown, transactionKeys } from './transactions/transaction-records.js';

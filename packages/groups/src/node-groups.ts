@@ -19,9 +19,10 @@ export interface NodeGroupsInit {
   /** This node. */
   readonly principal: Extract<Principal, { kind: 'node' }>;
   readonly memberTimeoutMs: number;
+  readonly transactionTimeoutMsMax: number;
 }
 
-export interface NodeGroupsComponents extends Pick<NodeParts, 'log' | 'system' | 'features'> {
+export interface NodeGroupsComponents extends Pick<NodeParts, 'log' | 'system' | 'features' | 'wakeup'> {
   readonly logs: Pick<NodeLogs, 'catalog' | 'replicas'>;
   readonly broker: Broker;
   readonly security: Security;
@@ -30,7 +31,10 @@ export interface NodeGroupsComponents extends Pick<NodeParts, 'log' | 'system' |
   readonly logger: Logger;
 }
 
-/** The consumer groups on one node. It reports on the logs that it leads. */
+/** A change of the leader rings the wakeup, so this limit is never needed. */
+const wakeupMsMax = 3_600_000;
+
+/** The consumer groups and transactions on one node. It reports on the logs that it leads. */
 export class NodeGroups {
   readonly coordinator: GroupCoordinator;
   readonly deadLetters: DeadLetters;
@@ -38,8 +42,12 @@ export class NodeGroups {
   /** For other nodes. */
   readonly service: Handlers<typeof coordinatorV1.CoordinatorServiceDefinition>;
   readonly #with: NodeGroupsComponents;
+  readonly #closed = new AbortController();
 
-  constructor({ principal, memberTimeoutMs }: NodeGroupsInit, components: NodeGroupsComponents) {
+  constructor(
+    { principal, memberTimeoutMs, transactionTimeoutMsMax }: NodeGroupsInit,
+    components: NodeGroupsComponents,
+  ) {
     const { system, logs, features, broker, security, clock, random, logger } = components;
     const { store } = system;
     this.#with = components;
@@ -53,6 +61,12 @@ export class NodeGroups {
       hasShares,
       isLeading: () => system.opened?.member.isLeader === true,
       positions: new RoutedPositions({ broker, principal, clock }),
+      transactions: {
+        markers: broker,
+        random,
+        timeoutMsMax: transactionTimeoutMsMax,
+        isUpgraded: () => features.has('transactions'),
+      },
     });
     this.deadLetters = new DeadLetters({
       ...{ coordinator: this.coordinator, store, catalog: logs.catalog, broker, principal, clock, random },
@@ -61,6 +75,12 @@ export class NodeGroups {
     });
     this.jobs = new JobAdministration({ ...this.coordinator.parts, broker, principal, clock, hasShares });
     this.service = coordinatorService(this.coordinator, system);
+    void this.#followLeadership();
+  }
+
+  close(): void {
+    this.#closed.abort();
+    this.coordinator.close();
   }
 
   async lags(): Promise<readonly GroupLag[]> {
@@ -83,6 +103,16 @@ export class NodeGroups {
       const [led, described] = [this.#ledLog(id), logs.replicas.describedOf(id)];
       return led && { name: led.name, isUnlinked: described !== undefined && described.deadLetterLogs === undefined };
     });
+  }
+
+  async #followLeadership(): Promise<void> {
+    const { system, wakeup } = this.#with;
+    const { signal } = this.#closed;
+    for (let isLeader = false; !signal.aborted; await wakeup.next(wakeupMsMax, signal)) {
+      if (isLeader === system.isLeader) continue;
+      isLeader = system.isLeader;
+      this.coordinator.leadershipChanged();
+    }
   }
 
   *#ledLogs(): Generator<LocalLog, void, undefined> {

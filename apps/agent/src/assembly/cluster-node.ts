@@ -36,7 +36,14 @@ import {
   type NodeParts,
 } from '@commitlog/cluster/internal';
 import type { GroupCoordinator } from '@commitlog/groups';
-import { beginEpoch, cursorsAhead, type GroupLag, NodeGroups, type PendingLetters } from '@commitlog/groups/internal';
+import {
+  beginEpoch,
+  cursorsAhead,
+  type GroupLag,
+  isTransactionKnown,
+  NodeGroups,
+  type PendingLetters,
+} from '@commitlog/groups/internal';
 import type { DiskBudget, ReplicatedLog } from '@commitlog/replicated-log';
 import type { Configuration } from '../configuration/settings.js';
 import { type ClientServices, clientServices } from '../grpc/client-services.js';
@@ -121,8 +128,12 @@ export class ClusterNode implements ClientServices {
     this.broker = broker;
     const principal = { kind: 'node', cluster: clusterName, nodeId } as const;
     this.#nodeGroups = new NodeGroups(
-      { principal, memberTimeoutMs: configuration['group-member-timeout'] },
-      { log, system, logs, features, broker, security, clock, random, logger },
+      {
+        principal,
+        memberTimeoutMs: configuration['group-member-timeout'],
+        transactionTimeoutMsMax: configuration['transactions.max-timeout'],
+      },
+      { log, system, logs, features, wakeup, broker, security, clock, random, logger },
     );
     this.groups = this.#nodeGroups.coordinator;
     this.batchBytesMax = () => batchBytesMaxUnder(log.metadata, founding);
@@ -207,6 +218,7 @@ export class ClusterNode implements ClientServices {
     const dir = components.directory.logPath(defaultLog);
     const local = await LocalNode.open((identity) => nodeSettings(configuration, identity, dir), {
       ...components,
+      hasTransaction: isTransactionKnown,
       newLogs: (parts) => namedLogsOf(configuration, parts, components),
       toCallError: (error, view) => withAddress(toApiError(error), (node) => view.addressOf(node)),
     });
@@ -393,7 +405,7 @@ export class ClusterNode implements ClientServices {
 
   /** Resolves when everything is synced. */
   async close(): Promise<void> {
-    this.groups.close();
+    this.#nodeGroups.close();
     this.broker.stop();
     await this.#local.close();
   }

@@ -3,7 +3,7 @@ import type { LogSettings } from '@commitlog/catalog';
 import { partitionedPrefixes, prefixes, type SharedLogSettings } from '@commitlog/catalog/internal';
 import type { Identity, ReconcilerInit, SystemGroupInit } from '@commitlog/cluster';
 import { decodeClusterState, type NodeSettings, storageIdIn } from '@commitlog/cluster/internal';
-import { groupKeys } from '@commitlog/groups/internal';
+import { groupKeys, transactionKeys } from '@commitlog/groups/internal';
 import { memberId } from '@commitlog/raft';
 import { batchBytesMaxFor, batchBytesMaxLargest, recordBytesMaxLargest } from '@commitlog/record';
 import type { ReplicatedLogSettings } from '@commitlog/replicated-log';
@@ -138,8 +138,8 @@ function systemSettings(configuration: Configuration, identity: Identity): Syste
     raft: raftSettings(configuration),
     reconciler: reconcilerInit(configuration, identity),
     prefixes: {
-      // Cursors change every second, and would displace the changes of the catalog.
-      unwatchedPrefixes: [groupKeys.prefix],
+      // Cursors and transactions change every second, and would displace the changes of the catalog.
+      unwatchedPrefixes: [groupKeys.prefix, transactionKeys.prefix],
       // Deleting, undeleting and purging a log change these keys.
       essentialPrefixes: [prefixes.deleted, prefixes.seals],
       // For a log with many partitions, they begin with this key, and take several steps.

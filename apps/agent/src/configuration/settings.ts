@@ -111,6 +111,7 @@ interface Settings {
   readonly 'http.max-open-requests': Defaulted<number>;
   readonly 'http.long-poll-timeout': Defaulted<number>;
   readonly 'group-member-timeout': Defaulted<number>;
+  readonly 'transactions.max-timeout': Defaulted<number>;
   readonly 'log-level': Defaulted<'debug' | 'info' | 'warn' | 'error'>;
   readonly 'leave-on-stop': Defaulted<boolean>;
   readonly 'legacy-clients': Defaulted<boolean>;
@@ -424,6 +425,11 @@ export const settings: Settings = {
     kind: duration(3000, 600_000),
     what: 'how long a silent member of a consumer group keeps its logs while its connection is open, as when a handler blocks its process',
     default: '15 s',
+  },
+  'transactions.max-timeout': {
+    kind: duration(1000, 604_800_000),
+    what: "longest timeout that a producer may choose for its transactions; an open one delays its logs' readers for up to this long",
+    default: '1 h',
   },
   'log-level': {
     kind: choice(['debug', 'info', 'warn', 'error']),

@@ -48,6 +48,7 @@ export interface ReplicasComponents
       | 'freeBytesOn'
       | 'isClockTrusted'
       | 'canExpireProducers'
+      | 'isTransactionKnown'
     >,
     Required<Pick<ReplicatedLogComponents, 'onProblem'>> {
   readonly quarantine: ReplicaQuarantine;
@@ -124,6 +125,7 @@ export class Replicas {
       reserve: new Reserve(`${init.dir}/${components.defaultLog.id}`, files, sharedReserve),
       journal: components.journal,
       canExpireProducers: components.canExpireProducers,
+      isTransactionKnown: components.isTransactionKnown,
       moves: {
         hasMoved: async (id) => (await this.#read(id, true))?.log.carrier === undefined,
         successorOf: (id) => this.#successorOf(id),

@@ -7,6 +7,7 @@ import {
   ReplicatedLog,
   type ReplicatedLogSettings,
   type ScrubProblem,
+  type Transaction,
 } from '@commitlog/replicated-log';
 import { type Clock, type Datagrams, type Files, type Logger, type Random, Wakeup } from '@commitlog/runtime';
 import { AgentError } from '../errors.js';
@@ -28,6 +29,7 @@ import { CopyCheck } from '../quarantine/copy-check.js';
 import type { Quarantine } from '../quarantine/quarantine.js';
 import { GrpcSystemPeers } from '../system/grpc-system-peers.js';
 import { SystemGroup, type SystemGroupInit } from '../system/system-group.js';
+import type { SystemStore } from '../system/system-store.js';
 import { grpcNetwork, type Network, type NodeTransport } from './network.js';
 import { claimSender } from './space-claims.js';
 
@@ -59,6 +61,8 @@ export interface NodeComponents {
   readonly peers: PeerCredentials;
   readonly keyring: KeyringFile | undefined;
   readonly metrics: { problem(kind: string): void };
+  /** Whether the store has an unfinished transaction. Without this, logs never abort one. */
+  readonly hasTransaction?: (transaction: Transaction, store: SystemStore) => Promise<boolean>;
   /** Called when the disk or the protocol has failed permanently. */
   readonly onFailed: (error: unknown) => void;
 }
@@ -86,6 +90,8 @@ export interface NodeParts {
   readonly housekeeper: Housekeeper;
   readonly diskBudget: DiskBudget;
   readonly onProblem: (problem: Problem | ScrubProblem) => void;
+  /** For the leaders of all logs, which abort overdue transactions without a coordinator. */
+  readonly isTransactionKnown: (transaction: Transaction) => Promise<boolean>;
   /** Whether gossip sees a node alive, or only suspects it. */
   readonly mayAnswer: (node: string) => boolean;
   /** Whether a node has announced a full disk. */
@@ -198,6 +204,10 @@ export async function openParts(
     place: { dir: directory.path, files: components.files },
     ask: claimSender(identity.nodeId, { forwarding, features, isUp: mayAnswer }),
   });
+  let store: SystemStore | undefined;
+  // Only the store can show that a transaction is unknown, and it is opened after the log.
+  const isTransactionKnown = async (transaction: Transaction): Promise<boolean> =>
+    store === undefined || ((await components.hasTransaction?.(transaction, store)) ?? true);
   const log = await ReplicatedLog.open(settings.log, {
     ...components,
     host,
@@ -205,6 +215,7 @@ export async function openParts(
     diskBudget,
     nameOf: () => 'default',
     isClockTrusted,
+    isTransactionKnown,
     canExpireProducers: () => features.has('producerExpiry'),
     onRole: (role, term, leader, cause) => {
       logger.info({ role, term, leader }, `raft: ${role} in term ${term} (${cause})`);
@@ -240,6 +251,7 @@ export async function openParts(
   })
     .catch(blame('system'))
     .catch(closeAndThrow);
+  store = system.store;
   return {
     identity,
     self,
@@ -258,6 +270,7 @@ export async function openParts(
     housekeeper,
     diskBudget,
     onProblem,
+    isTransactionKnown,
     mayAnswer,
     isFull: (node) => isDiskFull(gossip.member(node)),
     prove,
