@@ -46,7 +46,8 @@ import { Takeover } from './rounds/takeover.js';
 import type { Group, WantedStart } from './state/group.js';
 import { leaseMs, type MemberConnection } from './state/lease.js';
 import type { MemberReport, Selection } from './state/member.js';
-import { TransactionCoordinator, type TransactionSupport } from './transactions/transaction-coordinator.js';
+import { TransactionCoordinator, type TransactionSupport } from './transaction-coordinator.js';
+import type { TransactionCalls } from './transactions/transaction-calls.js';
 import { type TableLimits, TransactionTable } from './transactions/transaction-table.js';
 
 export interface GroupCoordinatorComponents {
@@ -103,7 +104,8 @@ export class GroupCoordinator {
   /** Serves the members that are Kafka clients. */
   readonly kafka: KafkaGroups;
   /** Serves transactional producers. */
-  readonly transactions: TransactionCoordinator;
+  readonly transactions: TransactionCalls;
+  readonly #transactions: TransactionCoordinator;
   readonly #takeover: Takeover | undefined;
   readonly #progressRoom: ProgressRoom;
   readonly #expiry: ExpiryScan;
@@ -143,11 +145,11 @@ export class GroupCoordinator {
           this.#warnOfUnassigned(group);
         }
         this.kafka.settled(groups);
-        this.transactions.settled(ids);
+        this.#transactions.settled(ids);
       },
       onLeft: () => {
         this.kafka.abandon();
-        this.transactions.abandon();
+        this.#transactions.abandon();
         this.#takeover?.check();
       },
       onSweep: () => {
@@ -161,7 +163,8 @@ export class GroupCoordinator {
     this.#progressRoom = new ProgressRoom(shared);
     this.#replays = new ReplayMembers({ index, rounds: this.#rounds, room: this.#progressRoom });
     this.kafka = new KafkaGroups(shared);
-    this.transactions = new TransactionCoordinator({ ...shared, table });
+    this.#transactions = new TransactionCoordinator({ ...shared, table });
+    this.transactions = this.#transactions;
     this.#takeover = components.transactions && new Takeover(shared);
     this.#expiry = new ExpiryScan(
       [(entries) => expireKafkaGroups(entries, shared), (entries) => expirePurgedCursors(entries, shared)],
@@ -185,7 +188,7 @@ export class GroupCoordinator {
 
   close(): void {
     this.#takeover?.close();
-    this.transactions.close();
+    this.#transactions.close();
     this.#unwatchPolicy();
     this.#index.close();
     this.#expiry.close();

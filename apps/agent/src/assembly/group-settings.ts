@@ -138,7 +138,7 @@ function systemSettings(configuration: Configuration, identity: Identity): Syste
     raft: raftSettings(configuration),
     reconciler: reconcilerInit(configuration, identity),
     prefixes: {
-      // Cursors and transactions change every second, and would displace the changes of the catalog.
+      // Cursors and transactions change often, and would displace the changes of the catalog.
       unwatchedPrefixes: [groupKeys.prefix, transactionKeys.prefix],
       // Deleting, undeleting and purging a log change these keys.
       essentialPrefixes: [prefixes.deleted, prefixes.seals],

@@ -105,9 +105,9 @@ interface Waiting extends Step<unknown> {
 }
 
 /**
- * Runs requests on groups and transactions in rounds. Requests that arrive shortly after each other share a round,
- * and its changes are written together. A round without changes confirms that this node still
- * coordinates the groups. So no answer comes from a node that was replaced before the request.
+ * Runs requests on groups and transactions in rounds. Requests that arrive shortly after each other
+ * share a round, and its changes are written together. A round without changes confirms that this
+ * node still coordinates. So no answer comes from a node that was replaced before the request.
  */
 export class Rounds {
   readonly #with: RoundsComponents;
@@ -147,7 +147,7 @@ export class Rounds {
     });
   }
 
-  /** The revision of the key `coordinator` that this node has written; 0 if it must write it again. */
+  /** The revision of this node's key `coordinator`; 0 if it must write that again. */
   get fenceRevision(): number {
     return this.#fence.revision;
   }

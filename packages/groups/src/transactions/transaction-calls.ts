@@ -34,7 +34,7 @@ export type TransactionErrorCode =
   | 'invalid-state'
   /** `end` names another transaction than the latest, whose number is in the error. */
   | 'other-transaction'
-  /** The transaction would exceed {@link transactionLimits}. It stays open, without the addition. */
+  /** The transaction would exceed {@link transactionLimits}. It stays as it was. */
   | 'too-large'
   /** The store has no room, because too many transactions are open. */
   | 'no-room'
@@ -138,15 +138,15 @@ export interface TransactionCalls {
   /** Opens a transaction if none is open, and allows {@link addOffsets} for a group. */
   addGroup(claim: ProducerClaim, group: string): Promise<Added>;
   /**
-   * Stores offsets that become the group's cursors if the transaction commits: all of them, or none.
+   * Stores offsets that become the group's cursors if the transaction commits, all or none.
    * Until then, `KafkaGroups.committed` with `requiresStable` reports them as `isPending`.
    *
    * @throws also GroupRefusal and ApiError, as `KafkaGroups.commit` does
    */
   addOffsets(claim: ProducerClaim, offsets: PendingOffsets): Promise<void>;
   /**
-   * Decides the open transaction. Resolves when its markers are committed, or 5 s after the call if
-   * the decision is stored by then. Repeating it with the same outcome succeeds.
+   * Decides the open transaction. Resolves when its markers are committed, but waits at most 5 s
+   * for them once the decision is stored. Repeating it with the same outcome succeeds.
    *
    * @param number from the last addition on this connection, or from `other-transaction`, so that a
    *   late request cannot end the next transaction (KAFKA-17754). Without it, the latest one ends

@@ -1,7 +1,7 @@
 import type { SystemStore } from '@commitlog/cluster';
 import { budgets, pagesOf } from '@commitlog/cluster/internal';
 import type { Operation } from '@commitlog/kv';
-import type { Clock } from '@commitlog/runtime';
+import { type Clock, visitInTurns } from '@commitlog/runtime';
 import { jsonBytesOf } from '../state/kafka-protocol.js';
 import { TransactionError, transactionLimits } from './transaction-calls.js';
 import { decodeId, encodeId, type GroupOffsets, type StoredId, transactionKeys } from './transaction-records.js';
@@ -69,7 +69,8 @@ export class TransactionTable {
       for (const entry of entries) found.push([entry.key.slice(prefix.length), decodeId(entry)]);
     }
     this.clear();
-    for (const [id, stored] of found.sort(([, one], [, other]) => one.usedMs - other.usedMs)) this.#add(id, stored);
+    found.sort(([, one], [, other]) => one.usedMs - other.usedMs);
+    await visitInTurns(found, components.clock, ([id, stored]) => this.#add(id, stored));
     this.#changed.clear();
   }
 

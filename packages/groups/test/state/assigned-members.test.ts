@@ -135,7 +135,6 @@ it('refuses the partitions of other members in requireCommitter', () => {
   group.beat('a', owning(0, 1));
   group.beat('b');
   const claim = { memberId: 'a', generation: group.epochOf('a') };
-  // oxlint-disable-next-line typescript/no-deprecated -- released programs call it
   const commit = (...logs: string[]): void => group.clients.requireCommitter(claim, 0, logs);
   expect(() => commit('o/0')).not.toThrow();
   expect(() => commit('o/0', 'o/3')).toThrow(expect.objectContaining({ code: 'UNKNOWN_MEMBER_ID', logs: ['o/3'] }));

@@ -29,7 +29,7 @@ export const transactionMutants: readonly Mutant[] = [
     trap: 'a new producer starts while logs still have the transaction of the former one',
     patches: [
       {
-        file: 'transactions/transaction-coordinator.ts',
+        file: 'transaction-coordinator.ts',
         find: 'if (!(await this.#finished(id, untilMs))) throw busy(id);',
         replace: '',
       },
@@ -96,7 +96,7 @@ export const transactionMutants: readonly Mutant[] = [
     trap: 'the next `begin` aborts a committed transaction in a slow log',
     patches: [
       {
-        file: 'transactions/transaction-coordinator.ts',
+        file: 'transaction-coordinator.ts',
         find: 'if (isFinishing(stored)) return undefined;',
         replace: '',
       },
@@ -206,7 +206,7 @@ export const transactionMutants: readonly Mutant[] = [
     trap: 'the transaction of a dead producer blocks readers',
     patches: [
       {
-        file: 'transactions/transaction-coordinator.ts',
+        file: 'transaction-coordinator.ts',
         find: '      this.#watchDeadline(id, stored);\n',
         replace: '',
       },

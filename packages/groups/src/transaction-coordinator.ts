@@ -3,11 +3,11 @@ import { upgradeAdvice } from '@commitlog/api/peer';
 import { KvError } from '@commitlog/kv';
 import { randomProducerId } from '@commitlog/replicated-log';
 import type { Clock, Logger, Random, Timer } from '@commitlog/runtime';
-import { noteUse } from '../kafka/kafka-expiry.js';
-import { acceptPending, commitGrowth } from '../kafka/kafka-groups.js';
-import type { LogIndex } from '../logs/log-index.js';
-import type { Rounds, Step } from '../rounds/rounds.js';
-import { type Markers, MarkerWriter, markerOf } from './markers.js';
+import { noteUse } from './kafka/kafka-expiry.js';
+import { acceptPending, commitGrowth } from './kafka/kafka-groups.js';
+import type { LogIndex } from './logs/log-index.js';
+import type { Rounds, Step } from './rounds/rounds.js';
+import { type Markers, MarkerWriter, markerOf } from './transactions/markers.js';
 import {
   type Added,
   type AddedLogs,
@@ -22,8 +22,8 @@ import {
   type TransactionState,
   type TransactionStatus,
   transactionLimits,
-} from './transaction-calls.js';
-import type { StoredId } from './transaction-records.js';
+} from './transactions/transaction-calls.js';
+import type { StoredId } from './transactions/transaction-records.js';
 import {
   ended,
   initialized,
@@ -37,8 +37,8 @@ import {
   withGroup,
   withLogs,
   withOffsets,
-} from './transaction-rules.js';
-import type { TransactionTable } from './transaction-table.js';
+} from './transactions/transaction-rules.js';
+import type { TransactionTable } from './transactions/transaction-table.js';
 
 /** What a coordinator of groups needs in addition, to coordinate transactions. */
 export interface TransactionSupport {
@@ -71,7 +71,7 @@ interface Finish {
 
 /**
  * Runs the calls about transactions in the rounds of the groups, so they share writes, and every
- * answer is stored or confirmed first. Markers are written between the rounds, and delay none.
+ * answer is stored or confirmed first. Markers are written outside the rounds.
  */
 export class TransactionCoordinator implements TransactionCalls {
   readonly #with: TransactionCoordinatorComponents;
@@ -176,7 +176,7 @@ export class TransactionCoordinator implements TransactionCalls {
     return (await this.#finished(id, untilMs)) ? { ...status, state: 'aborted' } : status;
   }
 
-  /** @internal Continues the transactions of these ids, whose states in the table are stored. */
+  /** Continues the transactions of these ids, whose states in the table are stored. */
   settled(ids: readonly string[]): void {
     if (this.#isClosed) return;
     for (const id of ids) {
@@ -186,7 +186,7 @@ export class TransactionCoordinator implements TransactionCalls {
     }
   }
 
-  /** @internal The table no longer counts. A successor repeats the unfinished work. */
+  /** The table no longer counts. A successor repeats the unfinished work. */
   abandon(): void {
     for (const { timer } of this.#timeouts.values()) timer.cancel();
     this.#timeouts.clear();
@@ -194,7 +194,6 @@ export class TransactionCoordinator implements TransactionCalls {
     this.#finishes.clear();
   }
 
-  /** @internal */
   close(): void {
     this.#isClosed = true;
     this.abandon();
@@ -295,8 +294,11 @@ export class TransactionCoordinator implements TransactionCalls {
     change: () => Answer,
   ): Promise<Answer | undefined> {
     const { rounds, isLeading } = this.#with;
-    if (!isLeading()) return void rounds.resign();
-    // After a failed round, `takeover.ts` reads the transactions again.
+    if (!isLeading()) {
+      rounds.resign();
+      return undefined;
+    }
+    // After a failed round, `rounds/takeover.ts` reads the transactions again.
     return await rounds.run({ ...stepOf(change), isUrgent }).catch(() => undefined);
   }
 

@@ -2,9 +2,9 @@ import { ApiError } from '@commitlog/api';
 import { KvError } from '@commitlog/kv';
 import { sleep } from '@commitlog/runtime';
 import { describe, expect, it, vi } from 'vitest';
-import { answerKafkaCall, remoteKafkaCoordinator } from '../../src/kafka/kafka-calls.js';
-import { isTransactionKnown } from '../../src/transactions/transaction-records.js';
-import { outsider, TestTransactions } from './transactions.js';
+import { answerKafkaCall, remoteKafkaCoordinator } from '../src/kafka/kafka-calls.js';
+import { isTransactionKnown } from '../src/transactions/transaction-records.js';
+import { outsider, TestTransactions } from './transactions/transactions.js';
 
 describe('init', () => {
   it('gives a new id epoch 0, and fences its former producer', async () => {
