@@ -53,6 +53,13 @@ it('restores all partitions of a log that was deleted during a run', async () =>
   expect((await restoreLog(place, client, { name: 'orders' })).logs).toHaveLength(20);
 });
 
+const denied = {
+  read() {
+    throw new CommitlogError('PERMISSION_DENIED', 'no rule');
+  },
+  close() {},
+};
+
 it('keeps the cursors in a log that the client may no longer read', async () => {
   const { place, client, processed, erase, cursorIn } = await started();
   await processed('orders');
@@ -60,7 +67,6 @@ it('keeps the cursors in a log that the client may no longer read', async () => 
   await erase('orders');
 
   const log = client.log.bind(client);
-  const denied = { get: () => Promise.reject(new CommitlogError('PERMISSION_DENIED', 'no rule')), close() {} };
   const spy = vi.spyOn(client, 'log').mockImplementation((name) => (name === 'orders' ? denied : log(name)) as never);
   for (const _ of [1, 2]) expect(await backUp(place, client)).toMatchObject({ failures: [{ name: 'orders' }] });
   spy.mockRestore();
@@ -75,13 +81,7 @@ it('holds a cursor back only in a restore that includes the log that failed', as
   await backUp(place, client);
   const id = await processed('orders');
   const log = client.log.bind(client);
-  const failing = {
-    read() {
-      throw new CommitlogError('PERMISSION_DENIED', 'no rule');
-    },
-    close() {},
-  };
-  const spy = vi.spyOn(client, 'log').mockImplementation((name) => (name === 'results' ? failing : log(name)) as never);
+  const spy = vi.spyOn(client, 'log').mockImplementation((name) => (name === 'results' ? denied : log(name)) as never);
   expect(await backUp(place, client)).toMatchObject({ failures: [{ name: 'results' }] });
   spy.mockRestore();
 

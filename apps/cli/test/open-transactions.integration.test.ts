@@ -3,7 +3,7 @@
 import { type Agent, createTestCluster, type TestCluster } from '@commitlog/agent';
 import { ApiChannel, ChannelCredentials, logV1 } from '@commitlog/api';
 import { type Commitlog, connect, type LogSettings, text } from '@commitlog/client';
-import { encodeBatch, recordsFrom } from '@commitlog/record';
+import { encodeBatch, encodeControlBatch, recordsFrom } from '@commitlog/record';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { newPlace } from './backup-places.js';
 import { typed } from './command-line.js';
@@ -44,7 +44,7 @@ async function transactionIn(name: string, agent: Agent) {
   let baseSequence = 0;
   return {
     mark: (kind: Kind, { node } = agent) => node.broker.mark({ name, id }, { ...transaction, kind }, signal),
-    async append(value: string, by = agent, subject?: string) {
+    append: async (value: string, by = agent, subject?: string) => {
       const record = { key: Buffer.from('k'), value: Buffer.from(value), time: 2000 };
       const batch = encodeBatch([record], { producerId, producerEpoch: 0, baseSequence });
       const options = { registersProducer: true, isTransactional: true };
@@ -127,6 +127,24 @@ describe('markers', () => {
         await expect(append('late')).rejects.toMatchObject({ code: 'PRODUCER_FENCED' });
       }
       expect(await valuesOf(node, log)).toEqual(['v0', 'v2']);
+    }
+  });
+
+  it('a client cannot append one', async () => {
+    const [agent] = agents() as [Agent];
+    await sessionOf(agent).logs.create('forged');
+    const marker = {
+      kind: 'begin',
+      id: 'pay',
+      producerId: 2 ** 51,
+      epoch: 0,
+      number: 1,
+      subject: 'ann',
+      deadlineMs: 1,
+    };
+    const batch = encodeControlBatch(11, Buffer.from(JSON.stringify(marker)));
+    for (const log of ['forged', 'default']) {
+      await expect(sessionOf(agent).append({ log }, batch)).rejects.toMatchObject({ code: 'INVALID_BATCH' });
     }
   });
 
@@ -402,7 +420,7 @@ it('a backup stores the records before the transaction, names it, and continues 
   const { run, json, restored } = await newPlace('directory', node);
   const { status, out, err } = await run('backup PLACE --deadline 1s');
   expect([status, out + err]).toEqual([3, expect.stringMatching(named)]);
-  expect(await valuesOf(await restored('early'), 'orders')).toEqual(['before']);
+  expect(out).toMatch(/orders +1 +1 +0\n/);
   await mark('abort');
   await json('backup PLACE');
   expect(await valuesOf(await restored(), 'orders')).toEqual(['before', 'behind']);

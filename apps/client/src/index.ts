@@ -11,6 +11,7 @@
  *
  * @packageDocumentation
  */
+export type { BlockingTransaction } from '@commitlog/api/client';
 export type { Cluster, ClusterServer } from './cluster/directory.js';
 export {
   type AppendOutcome,

@@ -127,7 +127,7 @@ export class ConnectedWorld implements GroupWorld {
     const logId = id ?? (await this.#idOf(log));
     // Of a replaced result, compaction keeps the header in a stub.
     const how = { logId, signal, from: { offset }, follow: false, limit: 1, withStubs: true };
-    // A result is in no transaction, so it cannot be aborted. But another writer's may hold it back.
+    // No result is aborted, but the transaction of another writer may hold one back.
     for await (const batch of this.#read(log, { ...how, uncommitted: true })) {
       for (const view of wantedOf(batch)) if (view.offset === offset) return view;
     }

@@ -221,7 +221,7 @@ export class BatchStream {
       } catch (error) {
         if (attempt.signal.reason === moving && error instanceof ApiError) continue;
         const isSilent = attempt.signal.aborted && !signal.aborted;
-        // Behind a transaction, silence is no failure. A new request shows that the server is alive.
+        // Behind a transaction, silence is no failure. Another request checks the server.
         if (isSilent && isWaiting && this.#leftMs() > 0) continue;
         failure = isSilent ? unanswered() : failureOf(error);
       } finally {

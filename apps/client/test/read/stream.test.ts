@@ -71,3 +71,39 @@ test('waits beyond its deadline while the server announces pauses, and not after
   await clock.pass(5000);
   expect(await first).toMatchObject([{ reason: { code: 'UNAVAILABLE' } }]);
 });
+
+test.each([
+  { follow: false, requests: 3, outcome: { code: 'DEADLINE_EXCEEDED', message: expect.stringContaining('"pay"') } },
+  { follow: true, requests: 1, outcome: undefined },
+])('does not take an open transaction for a silent server, with follow: $follow', async ({ follow, ...expected }) => {
+  const clock = new VirtualClock();
+  const found = { requests: 0, failures: 0, outcome: undefined as unknown };
+  const stream = new BatchStream(
+    {
+      ...{ log: 'orders', from: 'start', follow, limit: 1 },
+      ...{ deadlineMs: 900, isLinearizable: true, confirmsEnd: false, signal: new AbortController().signal },
+    },
+    {
+      client: {
+        async *read(_, { signal }) {
+          found.requests += 1;
+          const blockedBy = { id: 'pay', firstOffset: 0n, deadlineMs: 0n };
+          yield { batches: Buffer.alloc(0), nextOffset: 0n, endOffset: 2n, blockedBy };
+          await sleep(60_000, clock, signal);
+          throw new ApiError('CANCELLED', 'the read was cancelled');
+        },
+      },
+      directory: { refresh() {} } as unknown as Directory,
+      ...{ random: new SeededRandom(1), clock, isConnected: () => true, prefersLeader: () => false },
+      observer: { resuming: () => void found.failures++ },
+    },
+  );
+  const readAll = async (): Promise<void> => {
+    for await (const _ of stream);
+  };
+  readAll().catch((error: unknown) => {
+    found.outcome = error;
+  });
+  await clock.pass(5000);
+  expect(found).toMatchObject({ ...expected, failures: 0 });
+});

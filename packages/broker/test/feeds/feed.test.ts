@@ -100,3 +100,27 @@ it('refuses a reader when the node follows too many partitions', async () => {
   await expect(open().next()).rejects.toMatchObject({ code: 'OVERLOADED' });
   expect(log.followed.partitions).toBe(19_999);
 });
+
+it('partitions that wait for a transaction leave their turns to the others', async () => {
+  const logs = Array.from({ length: 20 }, (_, at) => `state/${at}`);
+  const opened: string[] = [];
+  async function* read({ log }: Call, _: ReadOptions, { signal }: Caller) {
+    opened.push(log);
+    yield { bytes: Buffer.alloc(0), nextOffset: 0, endOffset: 3, blockedBy: { firstOffset: 0 } };
+    await once(signal, 'abort');
+  }
+  const names = {
+    find: async (name: string) => ({ name, count: logs.length, logs }),
+    entryOf: async (name: string) => ({ log: { name, id: name } }),
+  };
+  const ended = new AbortController();
+  const components = {
+    ...{ caller: { ...caller, signal: ended.signal }, names, permissions: new Permissions(caller), reader: { read } },
+    ...{ followed: { partitions: 0 }, clock: new SimulatedClock(), logs() {}, uses: { hold() {} } },
+  } as unknown as FeedComponents;
+  const ready = untilReady(follow('state', { from: 'start' }, components));
+  await settle();
+  expect(opened).toEqual(logs);
+  ended.abort(new Error('the reader has left'));
+  await expect(ready).rejects.toThrow('the reader has left');
+});
