@@ -19,6 +19,8 @@ export interface LogEnd {
   readonly log: string;
   readonly logId: string | undefined;
   readonly offset: number;
+  /** Whether this is the true end. Otherwise it is the stable end, which open transactions hold. */
+  readonly uncommitted: boolean;
 }
 
 /** @param error why the watch has failed, possibly for another caller; absent if the log has grown */
@@ -30,8 +32,8 @@ interface Watch {
 }
 
 /**
- * Waits at the ends of quiet logs, with one read for all consumers of a log. It passes on no
- * records: each consumer reads them with its own permissions.
+ * Waits at the ends of quiet logs, with one read for all consumers of a log that have the same
+ * isolation level. It passes on no records: each consumer reads them with its own permissions.
  */
 export class EndWatches {
   readonly #broker: Pick<Broker, 'session'>;
@@ -49,7 +51,7 @@ export class EndWatches {
    * @returns removes the listener
    */
   watch(end: LogEnd, caller: Caller, listener: Listener): () => void {
-    const key = `${end.log} ${end.logId} ${end.offset}`;
+    const key = `${end.log} ${end.logId} ${end.offset} ${end.uncommitted}`;
     const watch = this.#watches.get(key) ?? this.#open(key, end, caller);
     watch.listeners.add(listener);
     return () => {
@@ -70,8 +72,8 @@ export class EndWatches {
     return watch;
   }
 
-  async #untilGrown({ log, logId, offset }: LogEnd, caller: Caller): Promise<void> {
-    const options = { ...readOptions, from: { offset }, maxBytes: openReadBytes };
+  async #untilGrown({ log, logId, offset, uncommitted }: LogEnd, caller: Caller): Promise<void> {
+    const options = { ...readOptions, from: { offset }, maxBytes: openReadBytes, uncommitted };
     for await (const { endOffset } of this.#broker.session(caller).read({ log, logId }, options)) {
       if (endOffset > offset) return;
     }

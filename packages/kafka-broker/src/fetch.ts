@@ -11,6 +11,7 @@ import type { Clock, Timer } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
 import type { EndWatches } from './end-watches.js';
 import { readErrorOf } from './errors.js';
+import { isUncommitted } from './isolation.js';
 import { PartitionReader } from './partition-reader.js';
 import { ReadAhead } from './read-ahead.js';
 import type { ReadMemory } from './read-memory.js';
@@ -50,6 +51,8 @@ interface Known {
   /** A new topic may have an old name, and a topic's settings may change. */
   readonly topicId: string;
   readonly usesLogAppendTime: boolean;
+  /** Each request has its own isolation level. */
+  readonly uncommitted: boolean;
   /** The number of the last request that has used it. */
   lastRequest: number;
   /** The number of the last request whose answer was filled from it first. */
@@ -111,8 +114,9 @@ class Fetcher {
     const found = await topics.findEach(names, { areIds: hasIds });
     context.signal.throwIfAborted();
     this.#requests += 1;
+    const uncommitted = isUncommitted(request);
     const byTopic = request.topics.map(({ partitions }, at) =>
-      partitions.map((each) => this.#wanted(found.get(names[at]!)!, each)),
+      partitions.map((each) => this.#wanted(found.get(names[at]!)!, each, uncommitted)),
     );
     const all = byTopic.length === 1 ? byTopic[0]! : byTopic.flat();
     if (request.rackId) await this.#redirect(all.filter(isReadable), request.rackId, 'forWanted');
@@ -136,7 +140,7 @@ class Fetcher {
     return { responses };
   }
 
-  #wanted(topic: Topic | KafkaError, request: PartitionRequest): Wanted {
+  #wanted(topic: Topic | KafkaError, request: PartitionRequest, uncommitted: boolean): Wanted {
     const { partition, partitionMaxBytes, fetchOffset: offset } = request;
     try {
       if (topic instanceof KafkaError) throw topic;
@@ -149,15 +153,19 @@ class Fetcher {
       const { usesLogAppendTime } = recordRulesOf(topic.settings);
       let known = this.#readers.get(log);
       if (known?.lastRequest === this.#requests) throw new KafkaError('INVALID_REQUEST', `"${log}" is named twice`);
-      const isSame = known?.topicId === topic.id && known.usesLogAppendTime === usesLogAppendTime;
+      const isSame =
+        known?.topicId === topic.id &&
+        known.usesLogAppendTime === usesLogAppendTime &&
+        known.uncommitted === uncommitted;
       if (!isSame || known?.reader.offset !== offset) {
         const { broker, watches, memory } = this.#with;
         if (known === undefined) memory.addFixed(readerBytes);
         known?.reader.close();
         const heldBytesMax = Math.max(partitionMaxBytes, 1);
         const components = { broker, watches, caller: this.#client.caller, owner: this.#readAhead };
-        const reader = new PartitionReader({ log, offset, heldBytesMax, usesLogAppendTime }, components);
-        known = { reader, topicId: topic.id, usesLogAppendTime, lastRequest: 0, lastFirst: known?.lastFirst ?? 0 };
+        const reader = new PartitionReader({ log, offset, heldBytesMax, usesLogAppendTime, uncommitted }, components);
+        const lastFirst = known?.lastFirst ?? 0;
+        known = { reader, topicId: topic.id, usesLogAppendTime, uncommitted, lastRequest: 0, lastFirst };
         this.#readers.set(log, known);
       }
       known.lastRequest = this.#requests;
@@ -271,7 +279,7 @@ function hasFailedHere({ log, source }: Wanted): boolean {
 function answerOf({ partition: partitionIndex, source, records = [], preferredReadReplica }: Wanted): PartitionAnswer {
   if (preferredReadReplica !== undefined) return { partitionIndex, preferredReadReplica, records };
   if (source instanceof KafkaError) return { partitionIndex, errorCode: errorCodes[source.code], records };
-  const { startOffset: logStartOffset, endOffset } = source.reader;
-  // There are no open transactions. With another last stable offset, `read_committed` would wait.
-  return { partitionIndex, logStartOffset, highWatermark: endOffset, lastStableOffset: endOffset, records };
+  const { startOffset: logStartOffset, stableEndOffset: lastStableOffset, endOffset: highWatermark } = source.reader;
+  // No aborted transactions are listed: `read_committed` gets gap markers for their batches.
+  return { partitionIndex, logStartOffset, highWatermark, lastStableOffset, records };
 }

@@ -31,14 +31,9 @@ export function groupAdministrationHandlers(client: KafkaClient, components: Gro
   return {
     async ListGroups({ statesFilter, typesFilter }) {
       try {
-        if (!calls.listsGroups) {
-          // Without a coordinator, an empty list would be wrong.
-          calls.findCoordinator();
-          return { groups: [] };
-        }
-        const rosters = await calls
-          .coordinator()
-          .administration.rosters((name) => permissions.mayUseGroup('describe', name));
+        const coordinator = calls.listingCoordinator();
+        if (coordinator === undefined) return { groups: [] };
+        const rosters = await coordinator.administration.rosters((name) => permissions.mayUseGroup('describe', name));
         const groups = Array.from(rosters, ([groupId, roster]) => ({
           ...{ groupId, protocolType: roster.protocolType, groupState: stateOf(roster) },
           groupType: roster.assignor === undefined ? 'classic' : 'consumer',

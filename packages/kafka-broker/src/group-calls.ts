@@ -1,6 +1,13 @@
 import { ApiError, anyGroupNameProblem, isAnyGroupName } from '@commitlog/api';
 import type { GroupNeed } from '@commitlog/broker';
-import { GroupRefusal, type KafkaCoordinator, remoteKafkaCoordinator } from '@commitlog/groups/internal';
+import {
+  GroupRefusal,
+  type KafkaCoordinator,
+  remoteKafkaCoordinator,
+  type TransactionCalls,
+  TransactionError,
+  type TransactionErrorCode,
+} from '@commitlog/groups/internal';
 import { KafkaError, type KafkaErrorCode } from '@commitlog/kafka';
 import { KvError } from '@commitlog/kv';
 import { nodeOf } from '@commitlog/raft';
@@ -11,12 +18,38 @@ import { kafkaErrorOf } from './errors.js';
 import { EarlierCoordinator, senderTo } from './group-forwarding.js';
 import type { KafkaNode } from './kafka-node.js';
 import { Pace } from './pace.js';
+import { requireTransactionalId, requireTransactions } from './transaction-access.js';
 
 export interface GroupComponents {
   readonly node: KafkaNode;
   readonly clock: Clock;
   readonly logger: Logger;
 }
+
+/** What a request is about, for the node's log. */
+interface RequestNames {
+  readonly group?: string;
+  readonly transactionalId?: string;
+}
+
+/** The fields of a response, or its error. */
+type Answered<Fields> = Partial<Fields> & { readonly errorCode?: number; readonly errorMessage?: string };
+
+const transactionCodes: Readonly<Record<TransactionErrorCode, KafkaErrorCode>> = {
+  'not-upgraded': 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED',
+  'invalid-id': 'INVALID_REQUEST',
+  'invalid-timeout': 'INVALID_TRANSACTION_TIMEOUT',
+  'unknown-id': 'INVALID_PRODUCER_ID_MAPPING',
+  // Not all clients know PRODUCER_FENCED.
+  fenced: 'INVALID_PRODUCER_EPOCH',
+  'invalid-state': 'INVALID_TXN_STATE',
+  'other-transaction': 'CONCURRENT_TRANSACTIONS',
+  'too-large': 'POLICY_VIOLATION',
+  'no-room': 'COORDINATOR_NOT_AVAILABLE',
+  busy: 'CONCURRENT_TRANSACTIONS',
+  // After REQUEST_TIMED_OUT, librdkafka would tell its program to abort.
+  'not-coordinator': 'NOT_COORDINATOR',
+};
 
 /** Most responses about groups have no message, and these codes alone explain too little. */
 const loggedCodes: ReadonlySet<KafkaErrorCode> = new Set([
@@ -25,7 +58,9 @@ const loggedCodes: ReadonlySet<KafkaErrorCode> = new Set([
   'INVALID_GROUP_ID',
   'INVALID_REGULAR_EXPRESSION',
   'INVALID_SESSION_TIMEOUT',
+  'INVALID_TRANSACTION_TIMEOUT',
   'POLICY_VIOLATION',
+  'TRANSACTIONAL_ID_AUTHORIZATION_FAILED',
   'UNKNOWN_SERVER_ERROR',
   'UNSUPPORTED_VERSION',
 ]);
@@ -33,7 +68,10 @@ const warnEveryMs = 5000;
 /** When each node has last logged an error of each kind. Clients repeat requests quickly. */
 const warnedMs = new WeakMap<KafkaNode, Map<KafkaErrorCode, number>>();
 
-/** What all requests of one client about groups share: permissions, the coordinator, and errors. */
+/**
+ * What all requests of one client about groups and transactions share: permissions, the
+ * coordinator, and errors.
+ */
 export class GroupCalls {
   readonly #client: KafkaClient;
   readonly #with: GroupComponents;
@@ -51,15 +89,18 @@ export class GroupCalls {
   }
 
   /**
-   * Whether this node is the one broker that names groups, because clients join the lists of all.
-   * That is the coordinator, or the first broker if the coordinator is none.
+   * Only one broker lists groups and transactions, because clients join the lists of all. That is
+   * the coordinator, or the first broker if the coordinator is none.
+   *
+   * @returns `undefined` on the other brokers
+   * @throws KafkaError while there is no coordinator, because an empty list would be wrong
    */
-  get listsGroups(): boolean {
+  listingCoordinator(): KafkaCoordinator | undefined {
     const { brokers } = this.#client;
-    const leader = this.#leader();
-    if (leader === undefined) return false;
+    this.findCoordinator();
+    const leader = this.#leader()!;
     const [first] = brokers.of(leader) === undefined ? brokers.all().keys() : [leader];
-    return first === this.#with.node.identity.nodeId;
+    return first === this.#with.node.identity.nodeId ? this.coordinator() : undefined;
   }
 
   /**
@@ -67,19 +108,34 @@ export class GroupCalls {
    *
    * @returns the fields of the response: those of `call`, or the error
    */
-  async run<Fields>(
+  run<Fields>(
     group: string,
     need: GroupNeed,
     call: (coordinator: KafkaCoordinator) => Promise<Fields>,
-  ): Promise<Partial<Fields> & { readonly errorCode?: number; readonly errorMessage?: string }> {
+  ): Promise<Answered<Fields>> {
+    return this.#answer({ group }, () => {
+      this.requireAccess(group, need);
+      return call(this.coordinator());
+    });
+  }
+
+  /** As {@link run}, for a request with a transactional id. */
+  runForTransaction<Fields>(
+    transactionalId: string,
+    need: 'join' | 'describe',
+    call: (transactions: TransactionCalls) => Promise<Fields>,
+  ): Promise<Answered<Fields>> {
+    return this.#answer({ transactionalId }, () => {
+      this.requireTransactionAccess(transactionalId, need);
+      return call(this.coordinator().transactions);
+    });
+  }
+
+  async #answer<Fields>(names: RequestNames, call: () => Promise<Fields>): Promise<Answered<Fields>> {
     try {
-      const fields = await this.#pace.run(() => {
-        this.requireAccess(group, need);
-        return call(this.coordinator());
-      });
-      return fields as Partial<Fields> & object;
+      return (await this.#pace.run(call)) as Partial<Fields> & object;
     } catch (error) {
-      return this.errorOf(error, group).fields as Partial<Fields> & KafkaError['fields'];
+      return this.errorOf(error, names).fields as Partial<Fields> & KafkaError['fields'];
     }
   }
 
@@ -87,6 +143,12 @@ export class GroupCalls {
   requireAccess(group: string, need: GroupNeed): void {
     if (!isAnyGroupName(group)) throw new KafkaError('INVALID_GROUP_ID', anyGroupNameProblem(group));
     this.#client.session.permissions.requireGroup(need, group);
+  }
+
+  /** As {@link requireAccess}, for a transactional id. */
+  requireTransactionAccess(id: string, need: 'join' | 'describe'): void {
+    requireTransactions(this.#with.node.features);
+    requireTransactionalId(id, need, this.#client);
   }
 
   /**
@@ -117,9 +179,11 @@ export class GroupCalls {
   }
 
   /** @throws the error itself if it is a defect */
-  errorOf(error: unknown, group?: string): KafkaError {
+  errorOf(error: unknown, names: RequestNames = {}): KafkaError {
     const converted = groupErrorOf(error);
-    if (loggedCodes.has(converted.code) || error instanceof EarlierCoordinator) this.#warn(converted, group);
+    const isLasting =
+      error instanceof EarlierCoordinator || (error instanceof TransactionError && error.code === 'no-room');
+    if (loggedCodes.has(converted.code) || isLasting) this.#warn(converted, names);
     return converted;
   }
 
@@ -129,18 +193,20 @@ export class GroupCalls {
     return member === null ? undefined : nodeOf(member);
   }
 
-  #warn({ code, message }: KafkaError, group?: string): void {
+  #warn({ code, message }: KafkaError, { group, transactionalId }: RequestNames): void {
     const { node, clock, logger } = this.#with;
     const times = warnedMs.get(node) ?? new Map<KafkaErrorCode, number>();
     if (clock.monotonicMs() - (times.get(code) ?? Number.NEGATIVE_INFINITY) < warnEveryMs) return;
     warnedMs.set(node, times.set(code, clock.monotonicMs()));
-    logger.warn({ client: this.#client.host, group: group?.slice(0, 255) }, `refused a Kafka client: ${message}`);
+    const names = { group: group?.slice(0, 255), transactionalId: transactionalId?.slice(0, 255) };
+    logger.warn({ client: this.#client.host, ...names }, `refused a Kafka client: ${message}`);
   }
 }
 
 function groupErrorOf(error: unknown): KafkaError {
   if (error instanceof KafkaError) return error;
   if (error instanceof GroupRefusal) return new KafkaError(error.code, error.message);
+  if (error instanceof TransactionError) return new KafkaError(transactionCodes[error.code], error.message);
   // Every client looks for the coordinator again after this code, and all requests can be repeated.
   if (error instanceof KvError) return new KafkaError('NOT_COORDINATOR', error.message);
   if (error instanceof ApiError && error.code === 'GROUP_NOT_FOUND') {

@@ -6,6 +6,7 @@ import {
   encodeAssignment,
   errorCodes,
   type Handlers,
+  keyTypes,
   type RequestOf,
   type Subscription,
 } from '@commitlog/kafka';
@@ -25,13 +26,16 @@ export function groupMemberHandlers(
 ): Handlers {
   const calls = new GroupCalls(client, components);
   return {
-    FindCoordinator: ({ coordinatorKeys }) => ({
+    FindCoordinator: ({ keyType, coordinatorKeys }) => ({
       coordinators: [...new Set(coordinatorKeys)].map((key) => {
+        const isGroup = keyType === keyTypes.group;
         try {
-          calls.requireAccess(key, 'describe');
+          if (isGroup) calls.requireAccess(key, 'describe');
+          else calls.requireTransactionAccess(key, 'describe');
           return { key, ...calls.findCoordinator() };
         } catch (error) {
-          return { key, nodeId: -1, port: -1, ...calls.errorOf(error, key).fields };
+          const { fields } = calls.errorOf(error, isGroup ? { group: key } : { transactionalId: key });
+          return { key, nodeId: -1, port: -1, ...fields };
         }
       }),
     }),

@@ -1,60 +1,67 @@
 import { type Commit, type Committed, kafkaLimits } from '@commitlog/groups/internal';
-import { errorCodes, type Handlers, KafkaError, type KafkaErrorCode, type RequestOf } from '@commitlog/kafka';
+import { errorCodes, type Handlers, type KafkaErrorCode, type RequestOf } from '@commitlog/kafka';
 import type { KafkaClient } from './client.js';
-import { throwDenial } from './errors.js';
 import { GroupCalls, type GroupComponents } from './group-calls.js';
 import { Pace } from './pace.js';
-import { logOf, type Topic } from './topics.js';
+import {
+  byTopic,
+  failedTopics,
+  type Indexed,
+  type Located,
+  locatePartitions,
+  type NamedPartitions,
+  type Need,
+  partitionOfLog,
+} from './partition-logs.js';
+import { claimOf } from './transaction-access.js';
 
-/** A partition that a request names, with its fields there. */
-type Located<Partition> = Partition & {
-  readonly topic: string;
-  /** The id of its log. Empty if there is an error. */
-  readonly log: string;
-  readonly error?: KafkaErrorCode | undefined;
-};
+type CommitPartition = RequestOf<'TxnOffsetCommit'>['topics'][number]['partitions'][number];
 
-/** Only a consumer of a log changes a cursor in it. A monitor may look at it. */
-type Need = 'consume' | 'describe';
-
-interface Indexed {
-  readonly partitionIndex: number;
-}
-
-type CommitPartition = RequestOf<'OffsetCommit'>['topics'][number]['partitions'][number];
-
-/** Commits, fetches and deletes offsets. They are the cursors of the group. */
+/** Commits, fetches and deletes offsets, also in transactions. They are the group's cursors. */
 export function groupOffsetHandlers(client: KafkaClient, components: GroupComponents): Handlers {
   const calls = new GroupCalls(client, components);
   const pace = new Pace({ clock: components.clock, signal: client.caller.signal });
-  const locate = <Partition extends Indexed>(
-    topics: readonly { name: string; partitions: readonly Partition[] }[],
-    need: Need,
-  ) => locatePartitions(topics, client, { need, pace, isCurrent: !calls.isCoordinator });
+  const locate = <Partition extends Indexed>(topics: readonly NamedPartitions<Partition>[], need: Need) =>
+    locatePartitions(topics, client, { need, pace, isCurrent: !calls.isCoordinator });
+  /** Passes on the offsets that the client may commit. @returns the topics of the response */
+  const commitEach = async (
+    topics: readonly NamedPartitions<CommitPartition>[],
+    commit: (commits: readonly Commit[]) => Promise<void>,
+  ) => {
+    const located = (await locate(topics, 'consume')).map((each) => ({
+      ...each,
+      error: each.error ?? problemOf(each),
+    }));
+    const commits = located.filter(({ error }) => error === undefined).map(commitOf);
+    if (commits.length > 0) await commit(commits);
+    return { topics: byTopic(located, () => ({})) };
+  };
   return {
     async OffsetCommit({ groupId, generationIdOrMemberEpoch: generation, memberId, groupInstanceId, topics }) {
+      const member = { memberId, instanceId: groupInstanceId || undefined, generation };
       // Kafka's tools reset a group by commits without a generation.
-      const result = await calls.run(groupId, generation < 0 ? 'any' : 'join', async ({ kafka }) => {
-        const located = (await locate(topics, 'consume')).map((each) => ({
-          ...each,
-          error: each.error ?? problemOf(each),
-        }));
-        const claim = { memberId, instanceId: groupInstanceId || undefined, generation };
-        const commits = located.filter(({ error }) => error === undefined).map(commitOf);
-        if (commits.length > 0) await kafka.commit(groupId, claim, commits);
-        return { topics: byTopic(located, () => ({})) };
-      });
-      const { errorCode } = result;
-      if (errorCode === undefined) return result;
-      return {
-        topics: topics.map(({ name, partitions }) => ({
-          name,
-          partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })),
-        })),
-      };
+      const result = await calls.run(groupId, generation < 0 ? 'any' : 'join', ({ kafka }) =>
+        commitEach(topics, (commits) => kafka.commit(groupId, member, commits)),
+      );
+      return result.errorCode === undefined ? result : { topics: failedTopics(topics, result.errorCode) };
     },
 
-    async OffsetFetch({ groups }) {
+    async TxnOffsetCommit(request) {
+      const { transactionalId, groupId: group, generationId: generation, memberId, groupInstanceId, topics } = request;
+      const member = { memberId, instanceId: groupInstanceId || undefined, generation };
+      const result = await calls.runForTransaction(transactionalId, 'join', (transactions) => {
+        calls.requireAccess(group, 'join');
+        return commitEach(topics, (commits) =>
+          transactions.addOffsets(claimOf(request, client), { group, member, commits }),
+        );
+      });
+      if (result.errorCode === undefined) return result;
+      // Clients do not repeat this request after CONCURRENT_TRANSACTIONS.
+      const isBusy = result.errorCode === errorCodes.CONCURRENT_TRANSACTIONS;
+      return { topics: failedTopics(topics, isBusy ? errorCodes.COORDINATOR_LOAD_IN_PROGRESS : result.errorCode) };
+    },
+
+    async OffsetFetch({ groups, requireStable }) {
       const answers = Array.from(
         new Map(groups.map((group) => [group.groupId, group])).values(),
         async ({ groupId, topics, memberId, memberEpoch: generation }) => {
@@ -67,11 +74,12 @@ export function groupOffsetHandlers(client: KafkaClient, components: GroupCompon
             const committed = await kafka.committed(
               groupId,
               memberId && generation >= 0 ? { memberId, generation } : undefined,
+              requireStable,
             );
-            // As in Kafka, a partition that does not exist has no offset.
-            const located = (named ?? partitionsIn(committed, client)).map((each) =>
-              each.error === 'TOPIC_AUTHORIZATION_FAILED' ? each : { ...each, error: undefined },
-            );
+            const located = (named ?? partitionsIn(committed, client)).map((each) => ({
+              ...each,
+              error: fetchErrorOf(each, committed.get(each.log)),
+            }));
             return {
               topics: byTopic(located, ({ log }) => {
                 const { offset = -1, metadata = '' } = committed.get(log) ?? {};
@@ -100,40 +108,6 @@ export function groupOffsetHandlers(client: KafkaClient, components: GroupCompon
   };
 }
 
-/**
- * Finds the logs of partitions for which the client has the permission.
- *
- * @param options `isCurrent` is for a node that does not lead the catalog. Otherwise it could find
- *   the offsets of a deleted topic under the name of a new one
- * @throws ApiError if the catalog cannot answer
- */
-async function locatePartitions<Partition extends Indexed>(
-  wanted: readonly { readonly name: string; readonly partitions: readonly Partition[] }[],
-  { session, topics }: KafkaClient,
-  { need, pace, isCurrent }: { readonly need: Need; readonly pace: Pace; readonly isCurrent: boolean },
-): Promise<readonly Located<Partition>[]> {
-  const found = new Map<string, Promise<Topic>>();
-  const idOf = async (topic: string, partition: number): Promise<string> => {
-    if (!found.has(topic)) found.set(topic, topics.find(topic, { isCurrent }));
-    const name = logOf(await found.get(topic)!, partition);
-    const lookup = need === 'consume' ? session.names.readableIdOf(name) : session.names.describableIdOf(name);
-    const id = await lookup.catch(throwDenial);
-    if (id === undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `there is no log "${name}"`);
-    return id;
-  };
-  const located = wanted.flatMap(({ name: topic, partitions }) =>
-    partitions.map(async (partition): Promise<Located<Partition>> => {
-      try {
-        return { ...partition, topic, log: await pace.run(() => idOf(topic, partition.partitionIndex)) };
-      } catch (error) {
-        if (error instanceof KafkaError) return { ...partition, topic, log: '', error: error.code };
-        throw error;
-      }
-    }),
-  );
-  return await Promise.all(located);
-}
-
 /** The logs with a cursor that are partitions of topics, and whose offsets the client may see. */
 function partitionsIn(
   committed: ReadonlyMap<string, Committed>,
@@ -141,11 +115,15 @@ function partitionsIn(
 ): readonly Located<Indexed>[] {
   return [...committed.values()].flatMap(({ log, indexed }) => {
     if (indexed === undefined || !session.permissions.maySeeOffsets(indexed.name)) return [];
-    const { name, partitioned } = indexed;
-    const topic = partitioned ?? name;
-    const partitionIndex = partitioned === undefined ? 0 : Number(name.slice(partitioned.length + 1));
-    return topic.includes('/') ? [] : { topic, partitionIndex, log };
+    const partition = partitionOfLog(indexed.name, indexed.partitioned);
+    return partition === undefined ? [] : { ...partition, log, logName: indexed.name };
   });
+}
+
+/** As in Kafka, a partition that does not exist has no error, but no offset either. */
+function fetchErrorOf({ error }: Located<Indexed>, committed: Committed | undefined): KafkaErrorCode | undefined {
+  if (error === 'TOPIC_AUTHORIZATION_FAILED') return error;
+  return committed?.isPending ? 'UNSTABLE_OFFSET_COMMIT' : undefined;
 }
 
 function problemOf({ committedOffset, committedMetadata }: CommitPartition): KafkaErrorCode | undefined {
@@ -157,20 +135,4 @@ function problemOf({ committedOffset, committedMetadata }: CommitPartition): Kaf
 
 function commitOf({ log, committedOffset, committedMetadata }: Located<CommitPartition>): Commit {
   return { log, offset: committedOffset, metadata: committedMetadata ?? '' };
-}
-
-/** The topics of a response. Each partition appears once, however often the request names it. */
-function byTopic<Fields>(
-  located: readonly Located<Indexed>[],
-  fieldsOf: (partition: Located<Indexed>) => Fields,
-): { name: string; partitions: (Fields & Indexed & { errorCode: number })[] }[] {
-  const topics = new Map<string, Map<number, Located<Indexed>>>();
-  for (const each of located)
-    topics.set(each.topic, (topics.get(each.topic) ?? new Map()).set(each.partitionIndex, each));
-  return Array.from(topics, ([name, partitions]) => ({
-    name,
-    partitions: Array.from(partitions, ([partitionIndex, each]) => {
-      return { ...fieldsOf(each), partitionIndex, errorCode: errorCodes[each.error ?? 'NONE'] };
-    }),
-  }));
 }

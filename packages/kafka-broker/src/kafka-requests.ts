@@ -24,6 +24,8 @@ import { throttledHandlers } from './throttling.js';
 import { topicAdministrationHandlers } from './topic-administration.js';
 import { topicConfigsHandlers } from './topic-configs.js';
 import { Topics } from './topics.js';
+import { transactionAdministrationHandlers } from './transaction-administration.js';
+import { transactionHandlers } from './transactions.js';
 
 export interface KafkaRequestsSettings {
   /** Tools show it as the node's log directory. */
@@ -62,6 +64,7 @@ interface HandlersComponents
     ProduceComponents,
     Omit<FetchComponents, 'replicas'> {
   readonly node: KafkaNode;
+  readonly random: Random;
   readonly logger: Logger;
   readonly creation: TopicCreation;
 }
@@ -115,6 +118,8 @@ function handlersOf(client: KafkaClient, components: HandlersComponents): Handle
     ...consumerGroupHandlers(client, components),
     ...groupOffsetHandlers(client, components),
     ...groupAdministrationHandlers(client, components),
+    ...transactionHandlers(client, components),
+    ...transactionAdministrationHandlers(client, components),
     ...topicAdministrationHandlers(client, components),
     ...topicConfigsHandlers(client, components),
   };

@@ -3,11 +3,19 @@ import type { Session } from '@commitlog/broker';
 import { errorCodes, type Handlers, KafkaError } from '@commitlog/kafka';
 import type { KafkaClient } from './client.js';
 import { readErrorOf } from './errors.js';
+import { isUncommitted } from './isolation.js';
 import { type EpochComponents, leaderEpochOf } from './leader-epochs.js';
 import { Pace } from './pace.js';
 import { type TopicRequestComponents, withDeadline } from './topic-requests.js';
 import { recordRulesOf } from './topic-settings.js';
 import { logOf, type Topic } from './topics.js';
+
+interface Search {
+  readonly index: number;
+  readonly time: number;
+  /** Whether the latest offset is after the records of open transactions. */
+  readonly uncommitted: boolean;
+}
 
 /** Empty if no record is that new. */
 interface Position {
@@ -32,8 +40,9 @@ export function listOffsetsHandlers(
   components: TopicRequestComponents & EpochComponents,
 ): Handlers {
   return {
-    ListOffsets: ({ topics: wanted }) =>
+    ListOffsets: ({ topics: wanted, isolationLevel }) =>
       withDeadline(client, waitMsMax, components, async (session, signal) => {
+        const uncommitted = isUncommitted({ isolationLevel });
         const names = wanted.map(({ name }) => name);
         const topics = await client.topics.findEach(names, { isCurrent: true });
         const leaderEpoch = await leaderEpochOf(components);
@@ -41,7 +50,8 @@ export function listOffsetsHandlers(
         const answers = wanted.map(async ({ name, partitions }) => {
           const positions = partitions.map(async ({ partitionIndex, timestamp }) => {
             try {
-              const search = () => positionOf(topics.get(name)!, partitionIndex, timestamp, session);
+              const search = () =>
+                positionOf(topics.get(name)!, { index: partitionIndex, time: timestamp, uncommitted }, session);
               return { partitionIndex, leaderEpoch, ...(await pace.run(search)) };
             } catch (error) {
               return { partitionIndex, errorCode: errorCodes[readErrorOf(error).code] };
@@ -54,12 +64,17 @@ export function listOffsetsHandlers(
   };
 }
 
-async function positionOf(topic: Topic | KafkaError, index: number, time: number, session: Session): Promise<Position> {
+async function positionOf(
+  topic: Topic | KafkaError,
+  { index, time, uncommitted }: Search,
+  session: Session,
+): Promise<Position> {
   if (topic instanceof KafkaError) throw topic;
   const log = logOf(topic, index);
   if (time === latest || time === earliest) {
-    const { startOffset, endOffset } = await session.bounds({ log });
-    return { offset: time === latest ? endOffset : startOffset };
+    const { startOffset, endOffset, stableEndOffset = endOffset } = await session.bounds({ log });
+    if (time === earliest) return { offset: startOffset };
+    return { offset: uncommitted ? endOffset : stableEndOffset };
   }
   // No record has such a time.
   if (time > Number.MAX_SAFE_INTEGER) return {};

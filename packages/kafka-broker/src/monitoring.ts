@@ -1,6 +1,7 @@
 import type { NameResolver } from '@commitlog/broker';
 import { errorCodes, type Handlers, KafkaError, type ResponseOf } from '@commitlog/kafka';
 import { nodeOf } from '@commitlog/raft';
+import type { ServedLog } from '@commitlog/replicated-log';
 import type { Clock, DiskSpace } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
 import { readErrorOf } from './errors.js';
@@ -22,8 +23,10 @@ type Wanted = readonly { readonly name: string; readonly partitionIndexes: reado
 /** A log with its replicas. */
 type Entry = NonNullable<Awaited<ReturnType<NameResolver['entryOf']>>>;
 type Quorum = NonNullable<NonNullable<ResponseOf<'DescribeQuorum'>['topics']>[number]['partitions']>[number];
+type ProducersTopic = NonNullable<ResponseOf<'DescribeProducers'>['topics']>[number];
+type ActiveProducer = NonNullable<NonNullable<ProducersTopic['partitions']>[number]['activeProducers']>[number];
 
-/** Maximum number of producers that an answer names for a partition. A log remembers 100,000. */
+/** Maximum number of recent producers, and of open transactions, in a partition's answer. */
 const producersMax = 100;
 /** Number of partitions whose producers are listed in one turn of the event loop. */
 const listsPerTurn = 8;
@@ -140,14 +143,22 @@ async function producersOf(
   if (entry?.log.state === 'created') return { activeProducers: [] };
   const replica = entry && node.logs.replicas.openReplicaOf(entry.log);
   if (replica === undefined) throw new KafkaError('NOT_LEADER_OR_FOLLOWER', `this node does not store "${log}"`);
-  const activeProducers = replica.recentProducers(producersMax).map((producer) => ({
-    producerId: producer.id,
-    producerEpoch: producer.epoch,
-    lastSequence: (producer.lastSequence ?? unknown) % 2 ** 31,
-    lastTimestamp: producer.lastAppendTimeMs,
-    coordinatorEpoch: unknown,
-  }));
-  return { activeProducers };
+  return { activeProducers: activeProducersOf(replica) };
+}
+
+/** The recent producers, and the oldest open transactions, because tools look for hanging ones. */
+function activeProducersOf(replica: ServedLog): readonly ActiveProducer[] {
+  const producers = new Map<number, ActiveProducer>();
+  for (const { id: producerId, epoch, lastSequence, lastAppendTimeMs } of replica.recentProducers(producersMax)) {
+    const last = { lastSequence: (lastSequence ?? unknown) % 2 ** 31, lastTimestamp: lastAppendTimeMs };
+    producers.set(producerId, { producerId, producerEpoch: epoch, ...last });
+  }
+  const open = replica.openTransactions.filter(({ firstOffset }) => firstOffset !== undefined);
+  for (const { producerId, epoch, firstOffset } of open.slice(0, producersMax)) {
+    const known = producers.get(producerId) ?? { producerId, producerEpoch: epoch };
+    producers.set(producerId, { ...known, currentTxnStartOffset: firstOffset });
+  }
+  return Array.from(producers.values(), (producer) => ({ ...producer, coordinatorEpoch: unknown }));
 }
 
 /** The group `system` holds the catalog, as Kafka's quorum holds its metadata. */

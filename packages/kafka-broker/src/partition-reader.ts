@@ -1,5 +1,6 @@
 import { ApiError } from '@commitlog/api';
 import type { Broker, Call, Caller, Slice } from '@commitlog/broker';
+import { stableEndOf } from '@commitlog/broker/internal';
 import { gapMarkerAt, type KafkaError, toKafkaBatches } from '@commitlog/kafka';
 import { type EndWatches, openReadBytes, readClosed, readOptions } from './end-watches.js';
 import { readErrorOf } from './errors.js';
@@ -24,6 +25,8 @@ export interface PartitionReaderSettings {
   /** The reader waits when it holds this much. */
   readonly heldBytesMax: number;
   readonly usesLogAppendTime: boolean;
+  /** Whether it also reads the records of open and aborted transactions. */
+  readonly uncommitted: boolean;
 }
 
 export interface PartitionReaderComponents {
@@ -57,6 +60,8 @@ export class PartitionReader {
   /** The bounds of the log, once they are known. */
   startOffset: number | undefined;
   endOffset: number | undefined;
+  /** With `uncommitted`, this is unknown while a transaction is open. */
+  stableEndOffset: number | undefined;
   /** The log whose dead letters the held records are. */
   deadLetterSource: string | undefined;
   heldBytes = 0;
@@ -160,7 +165,13 @@ export class PartitionReader {
   closeRead(): void {
     this.#stop();
     if (!this.#isAtEnd) return;
-    const end = { log: this.#settings.log, logId: this.#logId, offset: this.endOffset! };
+    const { log, uncommitted } = this.#settings;
+    const end = {
+      log,
+      logId: this.#logId,
+      offset: (uncommitted ? this.endOffset : this.stableEndOffset)!,
+      uncommitted,
+    };
     this.#cancel = this.#with.watches.watch(end, this.#with.caller, (error) => this.#onWatchEnded(error));
     this.#enter('watching');
   }
@@ -204,7 +215,8 @@ export class PartitionReader {
   async #follow(signal: AbortSignal, linearizable: boolean): Promise<void> {
     const { broker, caller, owner } = this.#with;
     const options = { ...readOptions, from: { offset: this.#nextOffset }, maxBytes: this.#sliceBytes, linearizable };
-    for await (const slice of broker.session({ ...caller, signal }).read(this.call, options)) {
+    const { uncommitted } = this.#settings;
+    for await (const slice of broker.session({ ...caller, signal }).read(this.call, { ...options, uncommitted })) {
       if (signal.aborted) return;
       this.#accept(slice);
       owner.onNews(this);
@@ -217,13 +229,17 @@ export class PartitionReader {
     }
   }
 
-  #accept({ bytes, logId, startOffset, nextOffset, endOffset, deadLetterSource }: Slice): void {
+  #accept(slice: Slice): void {
+    const { bytes, logId, startOffset, nextOffset, endOffset, logEndOffset, deadLetterSource } = slice;
     const { owner } = this.#with;
     this.#logId ??= logId;
     this.deadLetterSource = deadLetterSource;
     this.startOffset = startOffset ?? this.startOffset;
-    this.endOffset = endOffset;
-    this.#isAtEnd = nextOffset >= endOffset;
+    const readableEnd = stableEndOf(slice);
+    this.endOffset = logEndOffset ?? endOffset;
+    this.stableEndOffset = this.#settings.uncommitted && logEndOffset !== undefined ? undefined : readableEnd;
+    // A reader may begin after the stable end, inside an open transaction.
+    this.#isAtEnd = nextOffset >= readableEnd;
     if (bytes.length > 0) {
       this.#isBusy = true;
       this.#isStreaming = true;

@@ -1,27 +1,30 @@
+import type { Features } from '@commitlog/api/peer';
 import {
+  type FromKafkaOptions,
   fromKafkaBatch,
   type Handlers,
+  isTransactional,
   KafkaError,
   type RequestContext,
   type RequestOf,
   type ResponseOf,
   sequenceNumberOf,
 } from '@commitlog/kafka';
-import { randomProducerId } from '@commitlog/replicated-log';
-import type { Clock, Random } from '@commitlog/runtime';
+import type { Clock } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
 import { kafkaErrorOf, recordErrorsOf } from './errors.js';
 import { type Admitted, FailedBatches } from './failed-batches.js';
 import { Pace } from './pace.js';
 import { recordRulesOf } from './topic-settings.js';
 import { logOf, type Topic } from './topics.js';
+import { requireTransactions } from './transaction-access.js';
 
 /** Call this when a batch arrives, and the returned function with its error, if it has one. */
 export type AppendObserver = () => (error?: KafkaError) => void;
 
 export interface ProduceComponents {
   readonly clock: Clock;
-  readonly random: Random;
+  readonly node: { readonly features: Features };
   /** The size of the largest batch that the cluster accepts now. */
   readonly batchBytesMax: () => number;
   readonly observeAppend: AppendObserver;
@@ -56,11 +59,7 @@ const timedOut = new KafkaError('REQUEST_TIMED_OUT', 'no quorum has answered in 
 /** Appends the batches of one connection. Every value of `acks` waits for the sync of a quorum. */
 export function produceHandlers(client: KafkaClient, components: ProduceComponents): Handlers {
   const requests = new ProduceRequests(client, components);
-  return {
-    Produce: (request, context) => requests.produce(request, context),
-    // Nothing is stored: the leader of each log registers the id at its first batch.
-    InitProducerId: () => ({ producerId: randomProducerId(components.random), producerEpoch: 0 }),
-  };
+  return { Produce: (request, context) => requests.produce(request, context) };
 }
 
 class ProduceRequests {
@@ -113,7 +112,8 @@ class ProduceRequests {
   }
 
   /** The batches reach the session in one synchronous loop, so that it can send them together. */
-  async #queue({ topicData }: RequestOf<'Produce'>, context: RequestContext): Promise<Queued> {
+  async #queue({ topicData, transactionalId }: RequestOf<'Produce'>, context: RequestContext): Promise<Queued> {
+    const conversion = { quota: context.quota, allowsTransactional: Boolean(transactionalId) };
     const found = await this.#client.topics.findEach(topicData.map(({ name }) => name));
     const pace = new Pace({ clock: this.#with.clock, signal: this.#client.caller.signal });
     const appends = new RunningAppends();
@@ -130,7 +130,7 @@ class ProduceRequests {
           // A new string would be hashed again for each batch.
           const partition = logs.length > 1 && index in logs ? logs[index]! : `${name}/${index}`;
           const batch: QueuedBatch = { index, partition, log: undefined, admitted: undefined, answer: undefined };
-          appends.add(this.#append(batch, topic, records, context));
+          appends.add(this.#append(batch, topic, records, conversion));
           batches.push(batch);
         }
         topics.push({ name, batches });
@@ -146,7 +146,7 @@ class ProduceRequests {
     queued: QueuedBatch,
     topic: Topic | KafkaError,
     records: PartitionRequest['records'],
-    { quota }: RequestContext,
+    { quota, allowsTransactional }: Pick<FromKafkaOptions, 'quota' | 'allowsTransactional'>,
   ): Promise<void> {
     const { session } = this.#client;
     const { index } = queued;
@@ -155,6 +155,7 @@ class ProduceRequests {
     let batch: Buffer | undefined;
     try {
       queued.admitted = this.#failures.admit(queued.partition, number);
+      if (allowsTransactional) requireTransactions(this.#with.node.features);
       if (topic instanceof KafkaError) throw topic;
       const log = logOf(topic, index);
       // Before the conversion, which may decompress.
@@ -164,9 +165,13 @@ class ProduceRequests {
         const message = `expected a batch of at most ${batchBytesMax} bytes, found ${records.length}: raise max.message.bytes of "${topic.name}"`;
         throw new KafkaError('MESSAGE_TOO_LARGE', message);
       }
-      batch = fromKafkaBatch(records, { batchBytesMax: this.#with.batchBytesMax(), quota });
+      batch = fromKafkaBatch(records, { batchBytesMax: this.#with.batchBytesMax(), quota, allowsTransactional });
       queued.log = log;
-      const options = number && { registersProducer: true, needsPrevious: queued.admitted.needsPrevious };
+      const options = number && {
+        registersProducer: true,
+        needsPrevious: queued.admitted.needsPrevious,
+        isTransactional: isTransactional(records!),
+      };
       // Kafka's clients never choose another partition for a batch.
       const { baseOffset, appendTime } = await session.append({ log }, batch, { ...options, allowsMovedKeys: true });
       observe();

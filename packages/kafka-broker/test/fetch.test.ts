@@ -22,6 +22,12 @@ class Log {
   deadLetterSource: string | undefined;
   openReads = 0;
   start = 0;
+  /** The first offset of an open transaction. */
+  openAt: number | undefined;
+  /** Whether a read finds its offset only after it has asked the leader. */
+  isBehind = false;
+  /** Number of reads that have begun. */
+  reads = 0;
   /** Whether only other nodes store it. */
   isRemote = false;
   /** Whether reads never answer. */
@@ -44,19 +50,30 @@ class Log {
     for (const wake of this.#waiting.splice(0)) wake();
   }
 
-  async *read({ from, maxBytes = 0 }: ReadOptions, signal: AbortSignal): AsyncGenerator<Slice> {
+  async *read(
+    { from, maxBytes = 0, uncommitted, linearizable }: ReadOptions,
+    signal: AbortSignal,
+  ): AsyncGenerator<Slice> {
     let offset = from === 'end' ? this.batches.length : (from as { offset: number }).offset;
-    if (offset < this.start) throw offsetOutOfRange(offset, { start: this.start, end: this.batches.length });
+    if (offset < this.start || (this.isBehind && !linearizable)) {
+      throw offsetOutOfRange(offset, { start: this.start, end: this.batches.length });
+    }
+    const endOf = (): number => (uncommitted ? undefined : this.openAt) ?? this.batches.length;
+    let toldEnd = endOf();
     const sliceOf = (parts: Buffer[]): Slice => {
       offset += parts.length;
+      toldEnd = endOf();
       return {
         bytes: Buffer.concat(parts),
         nextOffset: offset,
-        endOffset: this.batches.length,
+        endOffset: linearizable ? this.batches.length : toldEnd,
+        blockedBy: toldEnd < this.batches.length ? { id: 'open', firstOffset: toldEnd, deadlineMs: 0 } : undefined,
+        ...(this.openAt !== undefined && { logEndOffset: this.batches.length }),
         trimmedOffset: this.start,
         deadLetterSource: this.deadLetterSource,
       };
     };
+    this.reads += 1;
     this.openReads += 1;
     try {
       if (this.hangs) await untilAborted(new Promise<void>(() => {}), signal);
@@ -65,8 +82,9 @@ class Log {
       for (;;) {
         while (this.isSlow()) await settle();
         if (this.failure !== undefined) throw this.failure;
-        const next = this.batches[offset];
-        if (next) yield sliceOf(this.batches.slice(offset, offset + Math.max(Math.floor(maxBytes / next.length), 1)));
+        const count = Math.max(Math.floor(maxBytes / (this.batches[offset]?.length ?? 1)), 1);
+        const parts = this.batches.slice(offset, Math.min(offset + count, endOf()));
+        if (parts.length > 0 || endOf() > toldEnd) yield sliceOf(parts);
         else await untilAborted(new Promise<void>((resolve) => this.#waiting.push(resolve)), signal);
       }
     } finally {
@@ -112,19 +130,23 @@ function nodeWith(partitions: number, memoryBytes = 2 ** 27) {
     const components = { broker, clock, memory, watches, replicas, onDefect: (error: unknown) => defects.push(error) };
     const { Fetch } = fetchHandlers(client as unknown as KafkaClient, components);
     const offsets = logs.map(() => 0);
+    const ends = logs.map(() => ({}));
     /** Checks that no record is skipped or repeated. @returns the error code of each partition */
     async function fetch({
       order = range(partitions),
       maxBytes = 2 ** 26,
       partitionMaxBytes = 2 ** 20,
       minBytes = 1,
+      isolationLevel = 1,
     } = {}) {
       const asked = order.map((partition) => ({ partition, fetchOffset: offsets[partition], partitionMaxBytes }));
-      const request = { sessionId: 0, minBytes, maxWaitMs: 500, maxBytes, topics: [{ topic: 't', partitions: asked }] };
+      const limits = { minBytes, maxWaitMs: 500, maxBytes };
+      const request = { sessionId: 0, isolationLevel, ...limits, topics: [{ topic: 't', partitions: asked }] };
       const context = { version: 12, signal, answerBytesMax: () => 2 ** 24 };
       const { responses } = await Fetch!(request as unknown as RequestOf<'Fetch'>, context as RequestContext);
       const answers = responses![0]!.partitions!;
-      for (const { partitionIndex: at, records } of answers) {
+      for (const { partitionIndex: at, records, lastStableOffset, highWatermark } of answers) {
+        ends[at!] = { lastStableOffset, highWatermark };
         const bases = (records as Buffer[]).map((batch) => Number(batch.readBigInt64BE(0)));
         if (bases.length > 0) expect(bases).toEqual(bases.map((_, count) => offsets[at!]! + count));
         offsets[at!]! += bases.length;
@@ -132,7 +154,7 @@ function nodeWith(partitions: number, memoryBytes = 2 ** 27) {
       await settle();
       return answers.map(({ errorCode = 0 }) => errorCode);
     }
-    return { offsets, fetch, close: () => connection.abort() };
+    return { offsets, ends, fetch, close: () => connection.abort() };
   }
   return { logs, clock, memory, denied, openReads, consumer };
 }
@@ -319,6 +341,74 @@ describe('idle consumers', () => {
     logs[1]!.failure = new ApiError(code, 'planted');
     logs[1]!.wake();
     expect(await answered).toEqual(range(2).map(() => [0, errorCode]));
+  });
+});
+
+describe('an open transaction', () => {
+  /** Offsets 0 and 1 are stable, and a transaction is open from 2 to 5. */
+  function nodeWithOpen() {
+    const node = nodeWith(1);
+    const log = node.logs[0]!;
+    log.append(6, 10);
+    const moveTo = async (openAt: number | undefined): Promise<void> => {
+      log.openAt = openAt;
+      log.wake();
+      await settle();
+    };
+    log.openAt = 2;
+    return { ...node, log, moveTo };
+  }
+
+  it.each([false, true])('stops read_committed until it has ended (on a late follower: %s)', async (isBehind) => {
+    const { log, consumer, moveTo } = nodeWithOpen();
+    log.isBehind = isBehind;
+    const { offsets, ends, fetch } = consumer();
+    await fetch();
+    expect([offsets, ends]).toEqual([[2], [{ lastStableOffset: 2, highWatermark: 6 }]]);
+    await Promise.all([fetch(), moveTo(undefined)]);
+    expect([offsets, ends]).toEqual([[6], [{ lastStableOffset: 6, highWatermark: 6 }]]);
+  });
+
+  it('is hidden from a connection that has read ahead with read_uncommitted', async () => {
+    const { consumer } = nodeWithOpen();
+    const { offsets, ends, fetch } = consumer();
+    await fetch({ isolationLevel: 0, maxBytes: 1 });
+    expect([offsets, ends]).toEqual([[1], [{ lastStableOffset: undefined, highWatermark: 6 }]]);
+    await fetch();
+    expect(offsets).toEqual([2]);
+  });
+
+  it('lets a Fetch between both ends wait, without more reads', async () => {
+    const { log, clock, consumer, moveTo } = nodeWithOpen();
+    const { offsets, ends, fetch } = consumer();
+    offsets[0] = 4;
+    for (const _ of range(3)) {
+      const answered = fetch();
+      await settle();
+      clock.advance(500);
+      expect(await answered).toEqual([0]);
+    }
+    expect([log.reads, ends]).toEqual([2, [{ lastStableOffset: 2, highWatermark: 6 }]]);
+    const answered = fetch();
+    await moveTo(3);
+    expect([log.reads, offsets]).toEqual([3, [4]]);
+    await Promise.all([answered, moveTo(5)]);
+    expect(offsets).toEqual([5]);
+  });
+
+  it('wakes only the idle consumers with read_uncommitted', async () => {
+    const { logs, consumer } = nodeWith(1);
+    const [committed, uncommitted] = [consumer(), consumer()];
+    const answers = [committed.fetch(), uncommitted.fetch({ isolationLevel: 0 })];
+    await settle();
+    logs[0]!.openAt = 0;
+    logs[0]!.append(1, 10);
+    await answers[1];
+    expect([committed.offsets, uncommitted.offsets]).toEqual([[0], [1]]);
+    logs[0]!.openAt = undefined;
+    logs[0]!.wake();
+    await answers[0];
+    expect(committed.offsets).toEqual([1]);
   });
 });
 

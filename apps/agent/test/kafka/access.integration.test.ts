@@ -33,6 +33,8 @@ p, ops, orders/0, consume, allow
 p, ops, secret*, consume, allow
 p, ops, secret, consume, deny
 p, monitor, *, describe, allow
+p, teller, orders/0, produce, allow
+p, teller, group:teller-*, join, allow
 `;
 const denied = { errorCode: errorCodes.TOPIC_AUTHORIZATION_FAILED };
 const audited: object[] = [];
@@ -102,6 +104,24 @@ it('applies the policy to each partition, and audits denials', async () => {
     expect(await wire.produce('orders', partition, ['x'])).toMatchObject({ errorCode: 0 });
   expect(await wire.fetch('orders', [0, 0])).toMatchObject([{ errorCode: 0 }, { ...denied, values: [] }]);
   expect(audited).toContainEqual(expect.objectContaining({ subject: 'shop', action: 'consume', log: 'orders/1' }));
+});
+
+it('commits nothing of a transaction that lacks the permission for its id or one log', async () => {
+  await createLogs();
+  const kafka = kafkajs([agent.kafkaAddress!], { ssl: (await certificateOf('teller')).tls });
+  const foreign = await connected(kafka.producer({ transactionalId: 'shop-1' }));
+  await expect(foreign.transaction()).rejects.toThrow(/transactional id|coordinator/i);
+  expect(audited).toContainEqual(expect.objectContaining({ subject: 'teller', action: 'join' }));
+
+  const transaction = await (await connected(kafka.producer({ transactionalId: 'teller-1' }))).transaction();
+  const send = (partition: number) => transaction.send({ topic: 'orders', messages: [{ partition, value: 'torn' }] });
+  const offset = Number((await send(0))[0]!.baseOffset);
+  await expect(send(1)).rejects.toThrow(/not authorized/i);
+  await transaction.abort();
+  const wire = await wireTo(agent.kafkaAddress!, await certificateOf('root'));
+  const [read] = await wire.fetch('orders', [offset]);
+  expect(read!.stable).toBe(offset + 1);
+  expect(read!.values).not.toContain('torn');
 });
 
 it('does not tell a client without a permission whether a topic exists', async () => {

@@ -166,12 +166,6 @@ it('shows the compressed records of both clients over HTTP and in the console', 
   });
 });
 
-it('refuses a transactional producer at once', async () => {
-  const producer = kafkajs(cluster.kafkaBrokers).producer({ transactionalId: 'tx' });
-  onTestFinished(() => producer.disconnect());
-  await expect(producer.connect().then(() => producer.transaction())).rejects.toThrow(/transactional id|coordinator/i);
-});
-
 it('closes a connection that announces a huge request, and serves the others', async () => {
   const [address] = cluster.kafkaBrokers;
   const wire = await wireTo(address!);

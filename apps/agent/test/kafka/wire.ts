@@ -46,7 +46,14 @@ export async function wireTo(address: string, options: ConnectionOptions = {}) {
     async fetch(
       topic: string,
       offsets: number[],
-      { waitMs = 30_000, minBytes = 1, maxBytes = 2 ** 26, epoch = -1 as number | number[], rack = '' } = {},
+      {
+        waitMs = 30_000,
+        minBytes = 1,
+        maxBytes = 2 ** 26,
+        epoch = -1 as number | number[],
+        rack = '',
+        isolation = 1,
+      } = {},
     ) {
       const partitions = offsets.map((offset, partition) => ({
         ...{
@@ -59,7 +66,7 @@ export async function wireTo(address: string, options: ConnectionOptions = {}) {
       }));
       const topics = [{ topicId: topic, partitions }];
       const { responses } = await answer(
-        fetchV12.api.async(connection, waitMs, minBytes, maxBytes, 1, 0, -1, topics, [], rack),
+        fetchV12.api.async(connection, waitMs, minBytes, maxBytes, isolation, 0, -1, topics, [], rack),
       );
       return responses[0]!.partitions.map(
         ({ errorCode, highWatermark, lastStableOffset, records, preferredReadReplica }) => ({
@@ -70,9 +77,9 @@ export async function wireTo(address: string, options: ConnectionOptions = {}) {
         }),
       );
     },
-    async offsetAt(name: string, time: number) {
+    async offsetAt(name: string, time: number, isolation = 0) {
       const partitions = [{ partitionIndex: 0, currentLeaderEpoch: -1, timestamp: BigInt(time) }];
-      const { topics } = await answer(listOffsetsV7.api.async(connection, -1, 0, [{ name, partitions }]));
+      const { topics } = await answer(listOffsetsV7.api.async(connection, -1, isolation, [{ name, partitions }]));
       const { errorCode, offset, timestamp } = topics[0]!.partitions[0]!;
       return { errorCode, offset: Number(offset), ...(timestamp >= 0n && { time: Number(timestamp) }) };
     },

@@ -1,0 +1,137 @@
+import { errorCodes } from '@commitlog/kafka';
+import { describeProducersV0, describeTransactionsV0, listTransactionsV0, offsetFetchV8 } from '@platformatic/kafka';
+import type { Kafka, Producer, ProducerConfig } from 'kafkajs';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { createTestCluster, type TestCluster } from '../../src/index.js';
+import { connected, kafkajs, sessionOn } from './clients.js';
+import { wireTo } from './wire.js';
+
+const [uncommitted, committed] = [0, 1];
+const patience = { timeout: 30_000 };
+let cluster: TestCluster;
+let kafka: Kafka;
+
+beforeAll(async () => {
+  cluster = await createTestCluster({ kafka: true });
+  kafka = kafkajs(cluster.kafkaBrokers);
+});
+afterAll(() => cluster.stop());
+
+const producerOf = (transactionalId: string, config?: ProducerConfig): Promise<Producer> =>
+  connected(kafka.producer({ transactionalId, ...config }));
+
+const send = (sender: Pick<Producer, 'send'>, topic: string, value: string) =>
+  sender.send({ topic, messages: [{ partition: 0, value }] });
+
+/** The records of a topic that a node has now. Each offset has one, or a gap marker of zeros. */
+async function valuesAt(address: string, topic: string, isolation = committed): Promise<string[]> {
+  const wire = await wireTo(address);
+  const values: string[] = [];
+  for (;;) {
+    const [read] = await wire.fetch(topic, [values.length], { waitMs: 0, isolation });
+    if (read!.values.length === 0) return values.filter((value) => !value.startsWith('\0'));
+    values.push(...read!.values);
+  }
+}
+
+async function expectOnAllNodes(topic: string, values: string[], isolation = committed): Promise<void> {
+  for (const address of cluster.kafkaBrokers) {
+    await expect.poll(() => valuesAt(address, topic, isolation), patience).toEqual(values);
+  }
+}
+
+function coordinatorWire() {
+  const agents = [...cluster.agents.values()];
+  return wireTo(agents.find(({ node }) => node.system.isLeader)!.kafkaAddress!);
+}
+
+it('shows the records of all topics after a commit, and none after an abort', async () => {
+  // Two of the nodes read this one from the third.
+  await sessionOn([...cluster.agents.values()][0]!).logs.create('audit', { replicas: 1 });
+  const producer = await producerOf('shop');
+  for (const [value, outcome] of [
+    ['a', 'commit'],
+    ['b', 'abort'],
+    ['c', 'commit'],
+    ['d', 'abort'],
+  ] as const) {
+    const transaction = await producer.transaction();
+    for (const topic of ['orders', 'audit']) await send(transaction, topic, value);
+    await transaction[outcome]();
+  }
+  for (const topic of ['orders', 'audit']) {
+    await expectOnAllNodes(topic, ['a', 'c']);
+    await expectOnAllNodes(topic, ['a', 'b', 'c', 'd'], uncommitted);
+  }
+});
+
+it('holds read_committed before an open transaction, and tells tools about it', async () => {
+  const plain = await connected(kafka.producer());
+  await send(plain, 'held', 'before');
+  const transaction = await (await producerOf('slow')).transaction();
+  await send(transaction, 'held', 'open');
+  await send(plain, 'held', 'behind');
+  await expectOnAllNodes('held', ['before', 'open', 'behind'], uncommitted);
+  const waiting = [];
+  for (const address of cluster.kafkaBrokers) {
+    const wire = await wireTo(address);
+    expect(await wire.fetch('held', [0])).toEqual([{ errorCode: 0, stable: 1, end: 3, values: ['before'] }]);
+    expect(await wire.offsetAt('held', -1, committed)).toMatchObject({ offset: 1 });
+    expect(await wire.offsetAt('held', -1, uncommitted)).toMatchObject({ offset: 3 });
+    waiting.push(wire.fetch('held', [2]));
+  }
+
+  const { connection } = await coordinatorWire();
+  const listed = await listTransactionsV0.api.async(connection, [], [], -1n, null);
+  expect(listed.transactionStates).toContainEqual(
+    expect.objectContaining({ transactionalId: 'slow', transactionState: 'Ongoing' }),
+  );
+  const [described] = (await describeTransactionsV0.api.async(connection, ['slow'])).transactionStates;
+  expect(described).toMatchObject({ transactionState: 'Ongoing', topics: [{ topic: 'held', partitions: [0] }] });
+  const { topics } = await describeProducersV0.api.async(connection, [{ name: 'held', partitionIndexes: [0] }]);
+  expect(topics[0]!.partitions[0]!.activeProducers).toContainEqual(
+    expect.objectContaining({ producerId: described!.producerId, currentTxnStartOffset: 1n }),
+  );
+
+  await transaction.commit();
+  for (const [read] of await Promise.all(waiting)) expect(read).toMatchObject({ stable: 3, values: ['behind'] });
+});
+
+it('moves the offsets of a group only with a commit, and calls them unstable before', async () => {
+  await send(await connected(kafka.producer()), 'input', 'x');
+  const { connection } = await coordinatorWire();
+  const fetchOffset = async (requireStable: boolean) => {
+    const groups = [{ groupId: 'billing', memberEpoch: -1, topics: [{ name: 'input', partitionIndexes: [0] }] }];
+    const response = await offsetFetchV8.api.async(connection, groups, requireStable).catch((error) => error.response);
+    const { errorCode, committedOffset } = response.groups[0].topics[0].partitions[0];
+    return errorCode === errorCodes.UNSTABLE_OFFSET_COMMIT ? 'unstable' : Number(committedOffset);
+  };
+  const producer = await producerOf('worker');
+  for (const [offset, outcome, before] of [
+    ['1', 'commit', -1],
+    ['0', 'abort', 1],
+  ] as const) {
+    const transaction = await producer.transaction();
+    const topics = [{ topic: 'input', partitions: [{ partition: 0, offset }] }];
+    await transaction.sendOffsets({ consumerGroupId: 'billing', topics });
+    expect([await fetchOffset(false), await fetchOffset(true)]).toEqual([before, 'unstable']);
+    await transaction[outcome]();
+    expect(await fetchOffset(true)).toBe(1);
+  }
+});
+
+it('aborts the transaction of a replaced producer, and refuses its batches and its commit', async () => {
+  const zombie = await (await producerOf('single')).transaction();
+  await send(zombie, 'fenced', 'old');
+  const successor = await (await producerOf('single')).transaction();
+  await send(successor, 'fenced', 'new');
+  await expect(send(zombie, 'fenced', 'late')).rejects.toMatchObject({ type: 'INVALID_PRODUCER_EPOCH' });
+  await expect(zombie.commit()).rejects.toMatchObject({ type: 'INVALID_PRODUCER_EPOCH' });
+  await successor.commit();
+  await expectOnAllNodes('fenced', ['new']);
+});
+
+it('refuses a timeout above the limit', async () => {
+  const producer = await producerOf('endless', { transactionTimeout: 3_600_001 });
+  await expect(producer.transaction()).rejects.toMatchObject({ type: 'INVALID_TRANSACTION_TIMEOUT' });
+});

@@ -1,0 +1,137 @@
+import { subjectOf } from '@commitlog/auth/server';
+import { type AddedLogs, type TransactionCalls, TransactionError } from '@commitlog/groups/internal';
+import { errorCodes, type Handlers, type KafkaErrorCode, type RequestOf, type ResponseOf } from '@commitlog/kafka';
+import { randomProducerId } from '@commitlog/replicated-log';
+import type { Random } from '@commitlog/runtime';
+import type { KafkaClient } from './client.js';
+import { GroupCalls, type GroupComponents } from './group-calls.js';
+import { Pace } from './pace.js';
+import { byTopic, failedTopics, type Indexed, type Located, locatePartitions } from './partition-logs.js';
+import { claimOf } from './transaction-access.js';
+
+export interface TransactionComponents extends GroupComponents {
+  readonly random: Random;
+}
+
+const refusals: Readonly<Record<AddedLogs['refused'][number]['code'], KafkaErrorCode>> = {
+  LOG_NOT_FOUND: 'UNKNOWN_TOPIC_OR_PARTITION',
+  LOG_CLOSED: 'POLICY_VIOLATION',
+};
+/** No transaction has this number. */
+const unknownNumber = 0;
+/** A connection usually has one producer. A forgotten one has to repeat its EndTxn. */
+const producersMax = 256;
+
+/**
+ * The requests with which producers get their ids, and begin and end transactions. The batches of a
+ * transaction arrive in Produce, and its offsets in TxnOffsetCommit.
+ */
+export function transactionHandlers(client: KafkaClient, components: TransactionComponents): Handlers {
+  const requests = new TransactionRequests(client, components);
+  return {
+    InitProducerId: (request) => requests.init(request),
+    AddPartitionsToTxn: (request) => requests.addPartitions(request),
+    AddOffsetsToTxn: (request) => requests.addGroup(request),
+    EndTxn: (request) => requests.end(request),
+  };
+}
+
+class TransactionRequests {
+  readonly #client: KafkaClient;
+  readonly #random: Random;
+  readonly #calls: GroupCalls;
+  readonly #pace: Pace;
+  /**
+   * By producer id, the number of the last transaction that this connection has known. EndTxn does
+   * not name its transaction, so one that a client has given up could end the next (KAFKA-17754).
+   */
+  readonly #numbers = new Map<number, number>();
+
+  constructor(client: KafkaClient, components: TransactionComponents) {
+    this.#client = client;
+    this.#random = components.random;
+    this.#calls = new GroupCalls(client, components);
+    this.#pace = new Pace({ clock: components.clock, signal: client.caller.signal });
+  }
+
+  async init(request: RequestOf<'InitProducerId'>): Promise<ResponseOf<'InitProducerId'>> {
+    const { transactionalId: id, transactionTimeoutMs: timeoutMs, producerId, producerEpoch: epoch } = request;
+    // Nothing is stored: the leader of each log registers the id at its first batch.
+    if (!id) return { producerId: randomProducerId(this.#random), producerEpoch: 0 };
+    const subject = subjectOf(this.#client.caller.principal);
+    const current = producerId < 0 ? undefined : { producerId, epoch };
+    const response = await this.#calls.runForTransaction(id, 'join', async (transactions) => {
+      const granted = await transactions.init({ id, subject, timeoutMs, current });
+      return { producerId: granted.producerId, producerEpoch: granted.epoch };
+    });
+    return { producerEpoch: -1, ...response };
+  }
+
+  async addPartitions(request: RequestOf<'AddPartitionsToTxn'>): Promise<ResponseOf<'AddPartitionsToTxn'>> {
+    const wanted = request.topics.map(({ name, partitions }) => ({
+      name,
+      partitions: partitions.map((partitionIndex) => ({ partitionIndex })),
+    }));
+    const result = await this.#calls.runForTransaction(request.transactionalId, 'join', async (transactions) => {
+      const options = { need: 'produce', pace: this.#pace, isCurrent: !this.#calls.isCoordinator } as const;
+      const located = await locatePartitions(wanted, this.#client, options);
+      return { topics: byTopic(await this.#addLogs(request, located, transactions), () => ({})) };
+    });
+    const topics = result.topics ?? failedTopics(wanted, result.errorCode ?? errorCodes.NONE);
+    return {
+      resultsByTopic: topics.map(({ name, partitions }) => ({
+        name,
+        resultsByPartition: partitions.map(({ partitionIndex, errorCode: partitionErrorCode }) => ({
+          partitionIndex,
+          partitionErrorCode,
+        })),
+      })),
+    };
+  }
+
+  /** As in Kafka, one partition that is unknown or forbidden keeps the others out, too. */
+  async #addLogs(
+    request: RequestOf<'AddPartitionsToTxn'>,
+    located: readonly Located<Indexed>[],
+    transactions: TransactionCalls,
+  ): Promise<readonly Located<Indexed>[]> {
+    if (located.length === 0 || located.some(({ error }) => error !== undefined)) {
+      return located.map((each) => ({ ...each, error: each.error ?? 'OPERATION_NOT_ATTEMPTED' }));
+    }
+    const logs = new Map(located.map(({ log: id, logName: name }) => [id, { id, name }]));
+    const { number, refused } = await transactions.addLogs(claimOf(request, this.#client), [...logs.values()]);
+    this.#remember(request.producerId, number);
+    const errors = new Map(refused.map(({ id, code }) => [id, refusals[code]]));
+    return located.map((each) => ({ ...each, error: errors.get(each.log) }));
+  }
+
+  addGroup(request: RequestOf<'AddOffsetsToTxn'>): Promise<ResponseOf<'AddOffsetsToTxn'>> {
+    return this.#calls.runForTransaction(request.transactionalId, 'join', async (transactions) => {
+      this.#calls.requireAccess(request.groupId, 'join');
+      const { number } = await transactions.addGroup(claimOf(request, this.#client), request.groupId);
+      this.#remember(request.producerId, number);
+      return {};
+    });
+  }
+
+  /** A client that still waits repeats a refused request on this connection, and then succeeds. */
+  end(request: RequestOf<'EndTxn'>): Promise<ResponseOf<'EndTxn'>> {
+    const { transactionalId, producerId, committed } = request;
+    return this.#calls.runForTransaction(transactionalId, 'join', async (transactions) => {
+      const number = this.#numbers.get(producerId) ?? unknownNumber;
+      try {
+        await transactions.end(claimOf(request, this.#client), committed ? 'commit' : 'abort', number);
+        return {};
+      } catch (error) {
+        if (error instanceof TransactionError && error.number !== undefined) this.#remember(producerId, error.number);
+        throw error;
+      }
+    });
+  }
+
+  #remember(producerId: number, number: number): void {
+    this.#numbers.delete(producerId);
+    this.#numbers.set(producerId, number);
+    if (this.#numbers.size > producersMax) this.#numbers.delete(this.#numbers.keys().next().value!);
+  }
+}
