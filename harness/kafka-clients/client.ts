@@ -4,7 +4,8 @@
  *
  * - `version` prints the library's version.
  * - `produce TOPIC NAME=VALUE…` reads lines `CODEC KEY VALUE`. It sends them idempotently, with
- *   the header `codec` and partitioned by murmur2. For each it prints `ack PARTITION OFFSET`.
+ *   the header `codec` and partitioned by murmur2. For each it prints `ack PARTITION OFFSET`. With
+ *   `transactional.id`, it commits one transaction for each codec.
  * - `consume TOPIC NAME=VALUE…` is a member of a group until its input ends, and commits often. It
  *   prints `assigned PARTITION`, `revoked PARTITION` and
  *   `record PARTITION OFFSET KEY VALUE HEADERS`.
@@ -49,9 +50,8 @@ export async function checkClient(client: Client, trial: Trial): Promise<void> {
     );
   }
   if (!client.takesAnySetting) return;
-  const topic = await Topic.create(`${trial.name}-static`, client, trial);
-  await checkTransactionRefused(topic, access.certificate);
-  await checkStaticMembers(topic, access.certificate);
+  await checkTransactions(await Topic.create(`${trial.name}-transactions`, client, trial), access.token(token));
+  await checkStaticMembers(await Topic.create(`${trial.name}-static`, client, trial), access.certificate);
 }
 
 /** A second member joins, and the first leaves. */
@@ -126,10 +126,13 @@ async function checkStaticMembers(topic: Topic, certificate: Properties): Promis
   topic.verify();
 }
 
-/** A client that retried would end with a timeout instead of this error. */
-async function checkTransactionRefused(topic: Topic, certificate: Properties): Promise<void> {
-  const transactional = { ...certificate, 'transactional.id': 'refused' };
-  await assert.rejects(topic.produce(transactional), /Transactional ?Id ?Authorization/i);
+/** Successive producers with one transactional id commit, and a waiting consumer gets it all. */
+async function checkTransactions(topic: Topic, token: Properties): Promise<void> {
+  const member = topic.join({ ...token, 'isolation.level': 'read_committed' });
+  await topic.produce({ ...token, 'transactional.id': 'writer' });
+  await topic.consumedBy(member);
+  await member.finish();
+  topic.verify();
 }
 
 /** A topic with one group, and the records that were acknowledged. */

@@ -8,7 +8,6 @@ const knownFailures: Readonly<Record<string, string>> = {
   TestConsumeRegex: 'it needs the topic __consumer_offsets',
   TestIssue769: 'it sets a dialer, which franz-go refuses together with TLS',
   TestPooling: 'it needs compressed batches from Fetch',
-  TestTxnEtl: 'it needs transactions, and its consumers wait for the refused records',
 };
 
 const kgo = 'github.com/twmb/franz-go/pkg/kgo';

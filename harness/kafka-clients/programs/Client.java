@@ -39,7 +39,11 @@ public class Client {
     for (var codec : byCodec.keySet()) {
       settings.put("compression.type", codec);
       try (var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
-        if (settings.containsKey("transactional.id")) producer.initTransactions();
+        var isTransactional = settings.containsKey("transactional.id");
+        if (isTransactional) {
+          producer.initTransactions();
+          producer.beginTransaction();
+        }
         var acks = new ArrayList<Future<RecordMetadata>>();
         for (var fields : byCodec.get(codec)) {
           var record = new ProducerRecord<>(topic, fields[1], fields[2].equals("NULL") ? null : fields[2]);
@@ -47,6 +51,7 @@ public class Client {
           acks.add(producer.send(record));
         }
         for (var ack : acks) print("ack", ack.get().partition(), ack.get().offset());
+        if (isTransactional) producer.commitTransaction();
       }
     }
   }

@@ -24,10 +24,13 @@ def produce(topic, settings):
         )
         if "transactional.id" in settings:
             producer.init_transactions()
+            producer.begin_transaction()
         for _, key, value in records:
             value = None if value == "NULL" else value
             producer.produce(topic, key=key, value=value, headers={"codec": codec}, on_delivery=acknowledged)
         producer.flush()
+        if "transactional.id" in settings:
+            producer.commit_transaction()
 
 
 def count(topic, settings):
