@@ -16,6 +16,7 @@ export { cursorsAhead, rewindCursors } from './restore/cursor-rewind.js';
 export { beginEpoch, currentEpoch, endOfEpoch } from './restore/log-epochs.js';
 export type { GroupToRestore } from './restore/restored-cursors.js';
 export { groupsIn, RestoredGroups } from './restore/restored-groups.js';
+export { commitsIn, type StoredCommits } from './restore/stored-commits.js';
 export {
   decodeCursor,
   decodeGroup,

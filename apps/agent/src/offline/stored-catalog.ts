@@ -1,7 +1,7 @@
 import { logsIn } from '@commitlog/catalog/internal';
 import type { Identity } from '@commitlog/cluster';
 import { setAsidePath } from '@commitlog/cluster/internal';
-import { type GroupToRestore, groupsIn } from '@commitlog/groups/internal';
+import { commitsIn, type GroupToRestore, groupsIn, type StoredCommits } from '@commitlog/groups/internal';
 import { readStoredState, type StoredState } from '@commitlog/kv';
 import { LogError } from '@commitlog/log';
 import type { Clock, Files } from '@commitlog/runtime';
@@ -15,7 +15,8 @@ export interface StoredNode {
 }
 
 /** The store of the system group, as one node has it. */
-export type StoredCatalog = ReturnType<typeof logsIn> & { readonly groups: readonly GroupToRestore[] };
+export type StoredCatalog = ReturnType<typeof logsIn> &
+  Pick<StoredCommits, 'isCommitted'> & { readonly groups: readonly GroupToRestore[] };
 
 export interface StoredCatalogs {
   /** The newest first. */
@@ -45,7 +46,12 @@ export async function readCatalogs(
   const [newest] = states.sort((one, other) => compareEntries(other.applied, one.applied));
   const damage =
     newest === undefined ? unreadable[0] : states.find(({ last }) => compareEntries(last, newest.applied) > 0)?.damage;
-  return { catalogs: states.map(({ keys }) => ({ ...logsIn(keys), groups: groupsIn(keys) })), unreadable, damage };
+  return { catalogs: states.map(catalogOf), unreadable, damage };
+}
+
+function catalogOf({ keys }: StoredState): StoredCatalog {
+  const { isCommitted, pending } = commitsIn(keys);
+  return { ...logsIn(keys), isCommitted, groups: groupsIn(keys, pending) };
 }
 
 function storesOf(nodes: readonly StoredNode[]): readonly { dir: string; cluster: string }[] {

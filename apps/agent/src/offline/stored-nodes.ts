@@ -72,7 +72,8 @@ interface OpenedReplicas<T> {
 
 /**
  * Finds the copies of all logs in the data directories of nodes that are not running, also if their
- * cluster has lost its quorum. The newest catalog decides which logs exist.
+ * cluster has lost its quorum. The newest catalog decides which logs exist, and which of their open
+ * transactions are committed.
  *
  * @throws LogError if a directory is in use, or cannot be written
  */
@@ -87,17 +88,18 @@ export async function readStoredNodes(
   const setAside = [...replicas.values()].flat().filter(({ isSetAside }) => isSetAside);
   const preferred = new Set(setAside.filter(({ standing }) => standing === 'member').map(({ dir }) => `${dir}/log`));
   const salvage = skipsDamage ? { ids: all.filter(({ isCarrier }) => !isCarrier).map(({ id }) => id) } : undefined;
+  const isCommitted = catalogs[0]?.isCommitted;
   const carriers = new Map<string, OpenedReplicas<StoredCarrier>>();
   for (const { id } of all.filter(({ isCarrier }) => isCarrier)) {
     carriers.set(
       id,
-      await openEach(replicas.get(id), (member) => StoredCarrier.read({ ...member, salvage }, components)),
+      await openEach(replicas.get(id), (member) => StoredCarrier.read({ ...member, salvage, isCommitted }, components)),
     );
   }
   const copiesOf = async (log: SoughtLog): Promise<StoredCopies> => {
     const isCompacted = log.settings?.compaction !== undefined;
     const own = await openEach(replicas.get(log.id), (member) =>
-      storedExtent({ ...member, isCompacted, salvage: salvage && { ids: [] } }, components),
+      storedExtent({ ...member, isCompacted, isCommitted, salvage: salvage && { ids: [] } }, components),
     );
     const found = [
       ...own.opened.map(({ dir, standing, content }) => ({ ...content, dir: `${dir}/log`, standing })),

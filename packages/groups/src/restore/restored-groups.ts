@@ -8,6 +8,7 @@ import {
   isRepeating,
   parseGroupKey,
 } from '../state/group-records.js';
+import type { GroupOffsets } from '../transactions/transaction-records.js';
 import { restoredEpochContent } from './log-epochs.js';
 import { type GroupToRestore, type Input, RestoredCursors } from './restored-cursors.js';
 import { RestoredLetters } from './restored-letters.js';
@@ -49,8 +50,15 @@ export class RestoredGroups {
   }
 }
 
-/** The groups among the keys of a stopped node's store. */
-export function groupsIn(entries: readonly KeyValue[]): readonly GroupToRestore[] {
+/**
+ * The groups among the keys of a stopped node's store.
+ *
+ * @param pending the cursors of committed transactions, which replace the stored ones
+ */
+export function groupsIn(
+  entries: readonly KeyValue[],
+  pending: readonly GroupOffsets[] = [],
+): readonly GroupToRestore[] {
   type ByLog = Record<'cursors' | 'resetEpochs' | 'replayEnds', Map<string, number>> & {
     outputs: Map<string, string>;
     metadata: Map<string, string>;
@@ -90,6 +98,17 @@ export function groupsIn(entries: readonly KeyValue[]): readonly GroupToRestore[
     for (const [log, end] of Object.entries(found.stored.replayEnds ?? {})) groups.get(name)?.replayEnds.set(log, end);
     if (found.stored.restoredResults) groups.get(name)?.restoredResults.set(found.log, found.stored.restoredResults);
     if (found.stored.outputLog !== undefined) groups.get(name)?.outputs.set(found.log, found.stored.outputLog);
+  }
+  for (const { name, commits } of pending) {
+    const group = groups.get(name);
+    for (const { log, offset, metadata } of commits) {
+      group?.cursors.delete(log);
+      group?.metadata.delete(log);
+      // Kafka's clients commit -1 to remove a cursor.
+      if (offset < 0) continue;
+      group?.cursors.set(log, offset);
+      if (metadata !== '') group?.metadata.set(log, metadata);
+    }
   }
   return [...groups.values()];
 }
