@@ -354,6 +354,8 @@ export class Agent {
         lastRuns: () => this.#node?.lastRuns() ?? [],
         archives: () => this.#node?.logs,
         background: () => this.#node?.logs.replicas,
+        transactions: () =>
+          this.#node && { health: this.#node.groups.transactionHealth, isCoordinator: this.#node.system.isLeader },
         pendingLetters: async () => (await this.#node?.pendingLetters()) ?? [],
         groupLags: async () => (await this.#node?.groupLags()) ?? [],
       },

@@ -65,6 +65,7 @@ describe('a signal during a request that the server never answers', () => {
     'log describe orders',
     'group list',
     'group describe billing',
+    'transaction list',
     'group reset billing --to end --dry-run',
     'group replay billing',
     'group replay billing --log orders',

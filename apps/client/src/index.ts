@@ -116,4 +116,10 @@ export type {
 export type { Compression, ConnectSettings, TlsSettings } from './public/settings.js';
 export type { Table, TableChange, TableOptions } from './public/table.js';
 export type { Token, TokenAction, TokenSettings } from './public/tokens.js';
+export type {
+  TransactionListOptions,
+  TransactionState,
+  TransactionSummary,
+  Transactions,
+} from './public/transactions.js';
 export { giveUp, type RetryTime, retryLater } from './public/verdicts.js';

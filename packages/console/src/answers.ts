@@ -227,6 +227,29 @@ export interface ShownNode {
   readonly disk?: { readonly usedBytes: number; readonly freeBytes: number };
 }
 
+/** Response to `console/transactions`: one page of the unfinished ones that the visitor may see. */
+export interface TransactionsAnswer {
+  readonly transactions: readonly ShownTransaction[];
+  /** The next page begins after this id. Empty on the last page. */
+  readonly next: string;
+}
+
+export interface ShownTransaction {
+  /** The transactional id. */
+  readonly id: string;
+  readonly subject: string;
+  /** `open`, `committing` or `aborting`. */
+  readonly state: string;
+  readonly ageMs: number;
+  /** In ms since 1970. */
+  readonly deadlineMs: number;
+  /** The first of its logs that the visitor may see, and their total number. */
+  readonly logs: readonly string[];
+  readonly logCount: number;
+  /** Whether the visitor may abort it. */
+  readonly isAdmin: boolean;
+}
+
 /** Response to `console/groups`: one page of the consumer groups that the visitor may use. */
 export interface GroupsAnswer {
   readonly groups: readonly ShownGroup[];
@@ -339,6 +362,8 @@ export interface ActionResults {
   readonly 'reset-group': { readonly logs: readonly MovedCursor[] };
   readonly 'retry-job': object;
   readonly 'skip-job': object;
+  /** `isPending`: a log has yet to store the outcome. */
+  readonly 'abort-transaction': { readonly isPending: boolean };
   readonly 'replay-group': {
     /** Number of dead letters that this request has replayed. */
     readonly replayed: number;

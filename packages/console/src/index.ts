@@ -24,6 +24,8 @@ export type {
   ShownNode,
   ShownRecord,
   ShownSettings,
+  ShownTransaction,
+  TransactionsAnswer,
   ValuesAnswer,
 } from './answers.js';
 export { consolePage } from './console-page.js';

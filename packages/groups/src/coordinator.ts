@@ -48,6 +48,7 @@ import { leaseMs, type MemberConnection } from './state/lease.js';
 import type { MemberReport, Selection } from './state/member.js';
 import { TransactionCoordinator, type TransactionSupport } from './transaction-coordinator.js';
 import type { TransactionCalls } from './transactions/transaction-calls.js';
+import type { TransactionHealth } from './transactions/transaction-health.js';
 import { type TableLimits, TransactionTable } from './transactions/transaction-table.js';
 
 export interface GroupCoordinatorComponents {
@@ -105,6 +106,8 @@ export class GroupCoordinator {
   readonly kafka: KafkaGroups;
   /** Serves transactional producers. */
   readonly transactions: TransactionCalls;
+  /** Its transactions are current only while this node leads the system group. @internal */
+  readonly transactionHealth: TransactionHealth;
   readonly #transactions: TransactionCoordinator;
   readonly #takeover: Takeover | undefined;
   readonly #progressRoom: ProgressRoom;
@@ -165,6 +168,7 @@ export class GroupCoordinator {
     this.kafka = new KafkaGroups(shared);
     this.#transactions = new TransactionCoordinator({ ...shared, table });
     this.transactions = this.#transactions;
+    this.transactionHealth = this.#transactions.health;
     this.#takeover = components.transactions && new Takeover(shared);
     this.#expiry = new ExpiryScan(
       [(entries) => expireKafkaGroups(entries, shared), (entries) => expirePurgedCursors(entries, shared)],

@@ -8,10 +8,12 @@ export { cursorsIn, type GroupCursor } from './administration/group-cursors.js';
 export type { GroupLag } from './administration/group-lag.js';
 export type { JobAdministration } from './administration/job-administration.js';
 export { withoutErrorTexts } from './administration/log-statuses.js';
+export type { TransactionAdministration } from './administration/transaction-administration.js';
 export type { PendingLetters } from './dead-letters/dead-letters.js';
 export { type KafkaCoordinator, remoteKafkaCoordinator, type SendKafkaCall } from './kafka/kafka-calls.js';
 export type { Committed } from './kafka/kafka-groups.js';
 export { NodeGroups } from './node-groups.js';
+export { abortBeforeRecovery } from './recovery-aborts.js';
 export { cursorsAhead, rewindCursors } from './restore/cursor-rewind.js';
 export { beginEpoch, currentEpoch, endOfEpoch } from './restore/log-epochs.js';
 export type { GroupToRestore } from './restore/restored-cursors.js';
@@ -62,4 +64,5 @@ export {
   type TransactionStatus,
   transactionLimits,
 } from './transactions/transaction-calls.js';
+export type { TransactionHealth } from './transactions/transaction-health.js';
 export { isTransactionKnown, transactionKeys } from './transactions/transaction-records.js';

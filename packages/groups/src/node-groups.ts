@@ -7,6 +7,7 @@ import type { NodeParts } from '@commitlog/cluster/internal';
 import { type Clock, collectInTurns, type Logger, type Random } from '@commitlog/runtime';
 import { type GroupLag, type GroupLagComponents, groupLags } from './administration/group-lag.js';
 import { JobAdministration } from './administration/job-administration.js';
+import { TransactionAdministration } from './administration/transaction-administration.js';
 import type { LocalLog } from './administration/waiting-logs.js';
 import { GroupCoordinator } from './coordinator.js';
 import { DeadLetters, type PendingLetters } from './dead-letters/dead-letters.js';
@@ -39,6 +40,7 @@ export class NodeGroups {
   readonly coordinator: GroupCoordinator;
   readonly deadLetters: DeadLetters;
   readonly jobs: JobAdministration;
+  readonly transactions: TransactionAdministration;
   /** For other nodes. */
   readonly service: Handlers<typeof coordinatorV1.CoordinatorServiceDefinition>;
   readonly #with: NodeGroupsComponents;
@@ -74,6 +76,8 @@ export class NodeGroups {
       hasSingleLetters: () => features.has('singleLetters'),
     });
     this.jobs = new JobAdministration({ ...this.coordinator.parts, broker, principal, clock, hasShares });
+    const { parts, transactions } = this.coordinator;
+    this.transactions = new TransactionAdministration({ ...parts, transactions, clock });
     this.service = coordinatorService(this.coordinator, system);
     void this.#followLeadership();
   }

@@ -23,6 +23,7 @@ import {
   type TransactionStatus,
   transactionLimits,
 } from './transactions/transaction-calls.js';
+import { TransactionHealth } from './transactions/transaction-health.js';
 import type { StoredId } from './transactions/transaction-records.js';
 import {
   ended,
@@ -74,6 +75,7 @@ interface Finish {
  * answer is stored or confirmed first. Markers are written outside the rounds.
  */
 export class TransactionCoordinator implements TransactionCalls {
+  readonly health: TransactionHealth;
   readonly #with: TransactionCoordinatorComponents;
   readonly #writer: MarkerWriter;
   /** The timeouts of open transactions, by id. */
@@ -83,6 +85,7 @@ export class TransactionCoordinator implements TransactionCalls {
 
   constructor(components: TransactionCoordinatorComponents) {
     this.#with = components;
+    this.health = new TransactionHealth(components);
     const markers: Markers = { mark: (...call) => this.#support.markers.mark(...call) };
     this.#writer = new MarkerWriter({ ...components, markers });
   }
@@ -176,6 +179,19 @@ export class TransactionCoordinator implements TransactionCalls {
     return (await this.#finished(id, untilMs)) ? { ...status, state: 'aborted' } : status;
   }
 
+  abortIn(logIds: readonly string[]): Promise<readonly string[]> {
+    const { table } = this.#with;
+    const wanted = new Set(logIds);
+    return this.#run(() => {
+      const affected = table.unfinished.filter((id) => {
+        const stored = table.all.get(id);
+        return isOpen(stored) && stored.unfinished.logs.some((log) => wanted.has(log.id));
+      });
+      for (const id of affected) this.#timeOut(id, table.all.get(id)!);
+      return affected;
+    });
+  }
+
   /** Continues the transactions of these ids, whose states in the table are stored. */
   settled(ids: readonly string[]): void {
     if (this.#isClosed) return;
@@ -248,7 +264,8 @@ export class TransactionCoordinator implements TransactionCalls {
     const { table, logger } = this.#with;
     const aborted = await this.#runOwn({ isUrgent: true }, () => {
       const stored = table.all.get(id);
-      return isOpen(stored) && stored.number === number ? this.#timeOut(id, stored) : undefined;
+      if (!isOpen(stored) || stored.number !== number) return undefined;
+      return this.#timeOut(id, { ...stored, unfinished: { ...stored.unfinished, isTimedOut: true } });
     });
     if (aborted === undefined) return;
     const { subject, timeoutMs } = aborted;
@@ -266,6 +283,7 @@ export class TransactionCoordinator implements TransactionCalls {
     if (!isCurrent()) return;
     if (written === undefined) return rounds.resign();
     this.#finishes.delete(id);
+    this.health.finished(stored.unfinished!);
     // No answer waits until this is stored: a successor would only repeat the markers.
     table.set(id, { ...table.all.get(id)!, unfinished: undefined });
     for (const tell of finish.waiting) tell(true);

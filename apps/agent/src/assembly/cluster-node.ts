@@ -37,6 +37,7 @@ import {
 } from '@commitlog/cluster/internal';
 import type { GroupCoordinator } from '@commitlog/groups';
 import {
+  abortBeforeRecovery,
   beginEpoch,
   cursorsAhead,
   type GroupLag,
@@ -44,6 +45,7 @@ import {
   NodeGroups,
   type PendingLetters,
 } from '@commitlog/groups/internal';
+import { nodeOf } from '@commitlog/raft';
 import type { DiskBudget, ReplicatedLog } from '@commitlog/replicated-log';
 import type { Configuration } from '../configuration/settings.js';
 import { type ClientServices, clientServices } from '../grpc/client-services.js';
@@ -136,6 +138,7 @@ export class ClusterNode implements ClientServices {
       { log, system, logs, features, wakeup, broker, security, clock, random, logger },
     );
     this.groups = this.#nodeGroups.coordinator;
+    local.alarms.watch(() => (system.isLeader ? this.groups.transactionHealth.alarms() : []));
     this.batchBytesMax = () => batchBytesMaxUnder(log.metadata, founding);
     this.disk = parts.diskBudget;
     const peers = (): string[] => this.view.nodes().filter((node) => node !== nodeId && parts.mayAnswer(node));
@@ -158,6 +161,7 @@ export class ClusterNode implements ClientServices {
       groups: {
         ...{ self: nodeId, coordinator: this.groups, deadLetters: this.#nodeGroups.deadLetters, forwarding },
         jobs: this.#nodeGroups.jobs,
+        transactions: this.#nodeGroups.transactions,
         system: () => system.opened,
         logs: () => (features.has('requests') ? logs : undefined),
       },
@@ -186,6 +190,10 @@ export class ClusterNode implements ClientServices {
     this.systemService = system.service;
     this.requestService = requestService(broker, logs.seals);
     this.coordinatorService = this.#nodeGroups.service;
+    const leadingNode = (): string | undefined => {
+      const leader = system.opened?.member.leader ?? null;
+      return leader === null ? undefined : nodeOf(leader);
+    };
     const { inspector, replicasService } = recoveryServices({
       ...{ self: nodeId, forwarding, clock, random, logger, withCatalog },
       ...{ store: system.store, catalog: logs.catalog, replicas: logs.replicas },
@@ -193,6 +201,13 @@ export class ClusterNode implements ClientServices {
         if (!features.has('logRecovery')) throw needsUpgrade('the comparison and recovery of replicas');
       },
       cursorsAhead: (ends) => cursorsAhead(ends, { store: system.store, clock }),
+      abortTransactions: (logIds, context) =>
+        abortBeforeRecovery(logIds, context, {
+          system,
+          leadingNode,
+          forwarding,
+          transactions: this.groups.transactions,
+        }),
       isUp: (node) => node === nodeId || parts.mayAnswer(node),
     });
     this.replicasService = {
@@ -238,7 +253,8 @@ export class ClusterNode implements ClientServices {
   /** The limits of the whole cluster. Only the leader of the catalog reports them. @internal */
   limitUses(): LimitUse[] {
     if (!this.system.isLeader) return [];
-    return [...this.logs.limitUses(), this.groups.parts.rounds.limitUse, this.#local.removals.limitUse];
+    const ofCoordinator = [this.groups.parts.rounds.limitUse, this.groups.transactionHealth.limitUse];
+    return [...this.logs.limitUses(), ...ofCoordinator, this.#local.removals.limitUse];
   }
 
   /** @internal */

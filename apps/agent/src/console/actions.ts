@@ -10,6 +10,7 @@ import { namedLog } from './named-log.js';
 import { invalid, isSet, type Parameters, wholeNumber } from './parameters.js';
 import { replayGroup } from './replay.js';
 import type { ConsoleRequest } from './request.js';
+import { abortTransaction } from './transactions.js';
 
 type Actions = {
   readonly [Name in keyof ActionResults]: (request: ConsoleRequest) => Promise<ActionResults[Name]>;
@@ -56,6 +57,7 @@ export const actions: Actions = {
   'replay-group': replayGroup,
   'retry-job': retryJob,
   'skip-job': skipJob,
+  'abort-transaction': abortTransaction,
 };
 
 async function createPartitioned(request: ConsoleRequest): Promise<ActionResults['create-log']> {

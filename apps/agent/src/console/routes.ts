@@ -14,6 +14,7 @@ import { parametersIn } from './parameters.js';
 import { recordsOf } from './records.js';
 import type { Answer, ConsoleRequest } from './request.js';
 import { downloadOf, searchOf } from './search.js';
+import { transactionsOf } from './transactions.js';
 import { valuesOf } from './values.js';
 
 export interface ConsoleComponents
@@ -33,6 +34,7 @@ const queries: Readonly<Record<string, Answer>> = {
   values: valuesOf,
   groups: groupsOf,
   group: groupOf,
+  transactions: transactionsOf,
   nodes: nodesOf,
 };
 

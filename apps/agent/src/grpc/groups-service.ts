@@ -12,7 +12,7 @@ import { needsUpgrade, toStoreError } from '@commitlog/broker/internal';
 import type { Forwarding } from '@commitlog/cluster';
 import type { Group } from '@commitlog/cluster/internal';
 import type { DeadLetters, GroupCoordinator } from '@commitlog/groups';
-import type { JobAdministration } from '@commitlog/groups/internal';
+import type { JobAdministration, TransactionAdministration } from '@commitlog/groups/internal';
 import { nodeOf } from '@commitlog/raft';
 import type { AddressOf } from './listener.js';
 
@@ -29,6 +29,7 @@ export interface GroupsServiceComponents {
   readonly coordinator: GroupCoordinator;
   readonly deadLetters: DeadLetters;
   readonly jobs: JobAdministration;
+  readonly transactions: TransactionAdministration;
   readonly forwarding: Pick<Forwarding, 'open'>;
   readonly addressOf: AddressOf;
 }
@@ -40,7 +41,8 @@ const retryAfterMs = 100;
  * store is there. The other nodes pass calls on to it. It also checks the permissions.
  */
 export function groupsService(components: GroupsServiceComponents): CompleteHandlers<Definition> {
-  const { self, system, logs, broker, coordinator, deadLetters, jobs, forwarding, addressOf } = components;
+  const { self, system, logs, broker, coordinator, deadLetters, jobs, transactions, forwarding, addressOf } =
+    components;
 
   /** The node that leads the system group, if known. @throws ApiError `FAILED_PRECONDITION` */
   function leadingNode(): string | undefined {
@@ -185,6 +187,18 @@ export function groupsService(components: GroupsServiceComponents): CompleteHand
       atLeader(context, {
         here: () => jobs.skip(request, context),
         there: (client, settings) => client.skipJob(request, settings),
+      }),
+
+    listTransactions: (request, context) =>
+      atLeader(context, {
+        here: () => transactions.list(request, context.principal),
+        there: (client, settings) => client.listTransactions(request, settings),
+      }),
+
+    abortTransaction: (request, context) =>
+      atLeader(context, {
+        here: () => transactions.abort(request, context.principal),
+        there: (client, settings) => client.abortTransaction(request, settings),
       }),
   };
 }

@@ -27,6 +27,7 @@ import {
   registerWaitMetrics,
 } from './request-metrics.js';
 import { type Samples, ScrapedMetrics } from './scraped-metrics.js';
+import { type NodeTransactions, registerTransactionMetrics } from './transaction-metrics.js';
 
 /**
  * Sources of the metrics, read on each scrape. Log and gossip do not exist yet while the node
@@ -64,6 +65,8 @@ export interface MetricsComponents {
   readonly background?: () => BackgroundWork | undefined;
   /** @internal */
   readonly archives?: () => Archives | undefined;
+  /** @internal */
+  readonly transactions?: () => NodeTransactions | undefined;
   /** How far consumer groups are behind in the logs that this node leads. */
   readonly groupLags: () => Promise<readonly GroupLag[]>;
   /** The dead letters from the logs that this node leads. */
@@ -111,6 +114,7 @@ export class Metrics {
     this.observeCompaction = registerCompactionMetrics(this.registry, components.lastRuns);
     registerBackgroundMetrics(this.registry, () => components.background?.());
     registerArchiveMetrics(this.registry, () => components.archives?.());
+    registerTransactionMetrics(this.registry, () => components.transactions?.());
     this.observeHttp = registerHttpMetrics(this.registry);
     this.observeSync = registerSyncMetrics(this.registry);
     registerDiskSpaceMetrics(this.registry, () => components.disk?.());

@@ -235,6 +235,10 @@ it('a token for one log shows and changes nothing else, although its creator may
       listGroups: async ({ after }: { after: string }) =>
         after === '' ? { groups: [{ group: 'billing' }], next: 'billing' } : { groups: [{ group: 'chat' }], next: '' },
       describeGroup: async () => ({ logs: [], members: [], next: '' }),
+      listTransactions: async ({ after }: { after: string }) => ({
+        transactions: [{ id: after === '' ? 'billing' : 'chat', logs: ['chat', 'orders'] }],
+        next: after === '' ? 'billing' : '',
+      }),
     };
     const components = {
       access: { authorize: () => visitor },
@@ -249,6 +253,8 @@ it('a token for one log shows and changes nothing else, although its creator may
   const isChat = (name: string): boolean => name === 'chat';
   expect(await answerTo('/console/groups', {}, isChat)).toEqual({ groups: [{ name: 'chat' }], next: '' });
   expect(await answerTo('/console/groups', {}, () => false)).toEqual({ groups: [], next: '' });
+  const transactions = [{ id: 'chat', logs: ['chat'], logCount: 1 }];
+  expect(await answerTo('/console/transactions', {}, isChat)).toMatchObject({ transactions, next: '' });
   const refused = { statusCode: 401, message: '"root" may not admin on log "orders"' };
   for (const action of ['create-log', 'change-log', 'compact-log', 'trim-log', 'delete-log']) {
     await expect(answerTo(`/console/${action}`, { log: 'orders', before: 1 }, isChat)).rejects.toMatchObject(refused);
@@ -258,8 +264,8 @@ it('a token for one log shows and changes nothing else, although its creator may
     await expect(answerTo(`/console/${what}`, { log: 'orders' }, isChat)).rejects.toMatchObject({ message });
   }
   await expect(answerTo('/console/create-log', { log: 'chat', partitions: 2 }, isChat)).rejects.toThrow('"chat/*"');
-  for (const action of ['delete-group', 'reset-group', 'replay-group', 'retry-job', 'skip-job']) {
-    const request = answerTo(`/console/${action}`, { group: 'orders' }, isChat);
+  for (const action of ['delete-group', 'reset-group', 'replay-group', 'retry-job', 'skip-job', 'abort-transaction']) {
+    const request = answerTo(`/console/${action}`, { group: 'orders', transaction: 'orders' }, isChat);
     const message = expect.stringMatching(/^"root" may not admin the consumer group "orders": .*"group:orders"/);
     await expect(request).rejects.toMatchObject({ ...refused, message });
   }

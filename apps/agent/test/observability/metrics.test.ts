@@ -71,6 +71,13 @@ it('counts the warnings about zones separately', async () => {
   expect(values.get('commitlog_zone_warnings')).toBe(1);
 });
 
+it.each([true, false])('reports the age of transactions only on their coordinator (%s)', async (isCoordinator) => {
+  const health = { endings: { committed: 3, aborted: 2, timed_out: 1 }, oldestAgeMs: 1500 };
+  const values = await scraped({ transactions: () => ({ health, isCoordinator }) });
+  expect(values.get('commitlog_transactions_total{outcome="timed_out"}')).toBe(1);
+  expect(values.get('commitlog_oldest_transaction_age_seconds')).toBe(isCoordinator ? 1.5 : undefined);
+});
+
 function replicaOf({ leader = 'n1@a' as string | null, unreadable = 0, bytes = 0 }) {
   const status = { unreadable, configuration: { configuration: { voters: [] } } };
   const replica = { member: { leader, status }, producerCount: 2, scrubbed: { bytes, rounds: 0, damagedBatches: 0 } };

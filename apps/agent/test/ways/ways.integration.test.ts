@@ -364,6 +364,7 @@ describe('a client with only describe', () => {
         () => groups.deleteGroup({ group }),
         () => groups.retryJob({ group, log, offset: 0n }),
         () => groups.skipJob({ group, log, offset: 0n }),
+        () => groups.abortTransaction({ id: group }),
         () => accepted(monitor.http(agent, 'DELETE', `/streams/${log}`)),
         ...['search', 'download', 'values'].map((what) => () => shown(agent, `${what}?log=compacted`)),
         ...['reset-group', 'delete-group', 'replay-group', 'delete-log'].map(

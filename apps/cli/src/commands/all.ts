@@ -34,6 +34,7 @@ import { quotaCommands } from './quota.js';
 import { restoreCommand } from './restore.js';
 import { timelineCommand } from './timeline.js';
 import { tokenCommands } from './token.js';
+import { transactionCommands } from './transaction.js';
 import { verifyCommand } from './verify.js';
 
 /** Adds every command, in the order of the help. */
@@ -56,6 +57,7 @@ export function addCommands(program: Command, invocation: Invocation): void {
   clusterClaimArchiveCommand(cluster, invocation);
   clusterFinalizeCommand(cluster, invocation);
   groupCommands(program, invocation);
+  transactionCommands(program, invocation);
   contextCommands(program, invocation);
   const log = program
     .command('log')

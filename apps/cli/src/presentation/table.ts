@@ -25,7 +25,8 @@ export function table(
     options.rowsMax ?? Number.POSITIVE_INFINITY,
   );
   const cells = [headings, ...shown.filter((row) => typeof row !== 'string')];
-  const widths = columns.map((_, at) => Math.max(...cells.map((row) => row[at]!.length)));
+  // Spreading 100,000 rows into `Math.max` could overflow the stack.
+  const widths = columns.map((_, at) => cells.reduce((width, row) => Math.max(width, row[at]!.length), 0));
   const padded = (cell: string, at: number): string =>
     typeof columns[at] === 'string' ? cell.padEnd(widths[at]!) : cell.padStart(widths[at]!);
   const lines = [headings, ...shown].map((row) => (typeof row === 'string' ? row : row.map(padded).join('  ')));

@@ -4,6 +4,7 @@ import { createTestCluster, type TestCluster } from '@commitlog/agent';
 import { type CommitlogError, connect, text } from '@commitlog/client';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { lastLine, scratch, type TypedOptions, typed } from '../command-line.js';
+import { openTransaction } from '../open-transaction.js';
 
 let cluster: TestCluster;
 
@@ -65,6 +66,8 @@ it('an operator verifies a cluster, loses two of five nodes, and recovers a log'
   await records.next();
   const bystander = [...cluster.agents.keys()].find((node) => ![survivor, ...lost].includes(node))!;
   const eventId = /^id:(.*)/m.exec(await firstEvent(bystander))![1]!;
+  await expect.poll(() => [...cluster.agents.values()].some(({ node }) => node.system.isLeader), patiently).toBe(true);
+  await openTransaction(cluster.agents.values(), 'torn', ['orders']);
   for (const node of lost) await cluster.stopNode(node);
   await cluster.startNode(survivor!);
   await expect
@@ -80,8 +83,9 @@ it('an operator verifies a cluster, loses two of five nodes, and recovers a log'
   expect(await run('log recover orders')).toMatchObject({ status: 2, err: expect.stringContaining('--yes') });
   expect(await run('log recover orders', answering('orders'))).toMatchObject({
     status: 0,
-    err: expect.stringMatching(/are lost, even if they were acknowledged.*transform.*group reset/s),
+    err: expect.stringMatching(/are lost, even if they were acknowledged.*transform.*group reset.*can be torn/s),
   });
+  await expect.poll(async () => (await run('transaction list --all')).out, patiently).toMatch(/torn +shop +aborted/);
   const appendMilk = () => client.log('orders').append('milk', { key: 'new' });
   // If leader changes interrupted both this append and the lost one, its outcome is unknown.
   await appendMilk().catch((error: CommitlogError) => {
@@ -101,5 +105,6 @@ it('an operator verifies a cluster, loses two of five nodes, and recovers a log'
   for (const name of added) await rm(join(dir, 'logs', name), { recursive: true });
   const restored = await typed(['restore', dir, `${dir}-new`, '--node-id', 'n1', '--json']);
   expect(restored.err).toContain('only an outdated replica has the log "orders"');
-  expect(lastLine(restored.out)).toMatchObject({ logs: [{ log: 'default' }, { log: 'orders', records: 2 }] });
+  // The aborted record still has its offset.
+  expect(lastLine(restored.out)).toMatchObject({ logs: [{ log: 'default' }, { log: 'orders', records: 3 }] });
 });

@@ -11,6 +11,7 @@ import { closed, invalidCall, namesPartitions, rejected, writesFailed } from '..
 import { consumersOf } from '../group/consumers.js';
 import { GroupsClient } from '../group/groups-client.js';
 import { requireGroupName, wireFrom } from '../group/settings.js';
+import { TransactionsClient } from '../group/transactions-client.js';
 import { named } from '../logs/log-messages.js';
 import { LogsClient } from '../logs/logs-client.js';
 import { withNullWarning } from '../logs/null-values.js';
@@ -45,6 +46,7 @@ import {
   tombstoneOf,
 } from '../public/record.js';
 import type { Table, TableOptions } from '../public/table.js';
+import type { Transactions } from '../public/transactions.js';
 import { LogReading } from '../read/log-reading.js';
 import { ConnectedLogs } from '../table/connected-logs.js';
 import { LogTable } from '../table/log-table.js';
@@ -347,6 +349,10 @@ export class LogHandle<T> implements Commitlog<T> {
 
   get quotas(): Quotas {
     return new QuotasClient(this.#scope);
+  }
+
+  get transactions(): Transactions {
+    return new TransactionsClient(this.#scope);
   }
 
   get groups(): Groups {

@@ -19,6 +19,7 @@ import type {
   Tombstone,
 } from './record.js';
 import type { Table, TableOptions } from './table.js';
+import type { Transactions } from './transactions.js';
 
 /** Options of {@link Commitlog.get}. */
 export interface GetOptions {
@@ -208,6 +209,9 @@ export interface Commitlog<T = Uint8Array> {
 
   /** Sets, lists and deletes the quotas of the cluster. */
   readonly quotas: Quotas;
+
+  /** Lists and aborts the transactions of the cluster. */
+  readonly transactions: Transactions;
 
   /**
    * Finishes an upgrade of a cluster with `upgrade.finalize: manual`, as `commitlog cluster

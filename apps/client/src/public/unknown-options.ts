@@ -18,6 +18,7 @@ import type { AppendBatchOptions, AppendOptions, RecordOptions } from './record.
 import type { ConnectSettings } from './settings.js';
 import type { Table, TableOptions } from './table.js';
 import type { TokenSettings } from './tokens.js';
+import type { TransactionListOptions } from './transactions.js';
 
 interface OptionsOf {
   readonly connect: ConnectSettings;
@@ -50,6 +51,7 @@ interface OptionsOf {
   readonly 'groups.jobs': JobsOptions;
   readonly 'groups.reset': ResetOptions;
   readonly 'groups.replay': ReplayOptions;
+  readonly 'transactions.list': TransactionListOptions;
   readonly retention: LogSettings['retention'];
   readonly concurrency: Extract<WorkerSettings<unknown>['concurrency'], object>;
   readonly retryMs: ConsumerSettings<unknown>['retryMs'];
@@ -166,6 +168,7 @@ const known: { readonly [Call in keyof OptionsOf]: Record<keyof NonNullable<Opti
   'groups.jobs': { logs: true },
   'groups.reset': { to: true, logs: true, dryRun: true },
   'groups.replay': { logs: true, toSource: true, onWaiting: true },
+  'transactions.list': { log: true, all: true },
   retention: { maxAge: true, maxAgeMs: true, maxBytes: true },
   concurrency: { by: true, running: true, unfinished: true, shared: true },
   retryMs: { first: true, max: true },

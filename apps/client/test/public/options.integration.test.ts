@@ -36,6 +36,7 @@ const calls = {
   'groups.list': (log, options) => first(log.groups.list(options)),
   'groups.describe': (log, options) => log.groups.describe('a', options),
   'groups.reset': (log, options) => log.groups.reset('a', { to: 'start', ...(options as object) }),
+  'transactions.list': (log, options) => first(log.transactions.list(options)),
 } satisfies Record<string, (log: Commitlog, options: never) => unknown>;
 
 type Call = keyof typeof calls;
@@ -96,6 +97,7 @@ test.each<Call>([
   'logs.list',
   'logs.undelete',
   'groups.list',
+  'transactions.list',
 ])('%s refuses null as its options', async (name) => {
   const message = expect.stringContaining('got null');
   await expect(call(name, null)).rejects.toMatchObject({ code: 'INVALID_ARGUMENT', message });

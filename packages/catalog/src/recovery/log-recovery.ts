@@ -28,6 +28,8 @@ export interface LogRecoveryComponents {
   readonly cursorsAhead: (
     ends: ReadonlyMap<string, number>,
   ) => Promise<readonly { readonly log: string; readonly group: string }[]>;
+  /** Aborts the open transactions of the logs with these ids. @returns their transactional ids */
+  readonly abortTransactions: (logIds: readonly string[]) => Promise<readonly string[]>;
   /** Whether gossip sees a node alive. */
   readonly isUp: (node: string) => boolean;
   readonly clock: Clock;
@@ -102,9 +104,12 @@ export class LogRecovery {
       if (owner.log.recovery === planId) return { result: undefined };
       // A person may have taken hours to confirm.
       const survey = await this.#survey(owner);
-      if (survey.planId === planId) return { result: survey, transaction: await this.#fencing(owner, survey) };
-      const message = `the replicas of "${this.#name}" have changed since the plan was made, so nothing was done: run the command again`;
-      throw new ApiError('ABORTED', message);
+      if (survey.planId !== planId) {
+        const message = `the replicas of "${this.#name}" have changed since the plan was made, so nothing was done: run the command again`;
+        throw new ApiError('ABORTED', message);
+      }
+      await this.#abortTransactions(owner.log);
+      return { result: survey, transaction: await this.#fencing(owner, survey) };
     };
     const decided = await transact(store, decide, { signal });
     if (decided !== undefined) {
@@ -115,6 +120,15 @@ export class LogRecovery {
       signal.throwIfAborted();
       await sleep(askAgainMs, clock);
     }
+  }
+
+  /** A later transaction gets no batch into these logs before they are recovered. */
+  async #abortTransactions(owner: CatalogLog): Promise<void> {
+    const { abortTransactions, logger } = this.#with;
+    const { logs } = await logsInGroup(owner, this.#with);
+    const transactions = await abortTransactions(logs.map(({ id }) => id));
+    if (transactions.length === 0) return;
+    logger.warn({ log: this.#name, transactions }, 'aborted the open transactions of a log before its recovery');
   }
 
   /** The catalog's entry for the log's Raft group: that of its carrier, or its own. */

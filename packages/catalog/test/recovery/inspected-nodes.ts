@@ -16,6 +16,7 @@ export function inspecting({ system, running }: LogNodes): LogRecoveryComponents
   return {
     ...{ store, clock, random, inspectorOf },
     cursorsAhead: async () => [],
+    abortTransactions: async () => [],
     isUp: (node) => running.has(node),
     logger: { debug() {}, info() {}, warn() {}, error() {} },
     signal: new AbortController().signal,

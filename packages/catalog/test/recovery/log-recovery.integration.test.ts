@@ -59,6 +59,17 @@ describe.each([
     for (const { node, replicaId } of fenced) expect(await nodes.replicasOn(node)).toContain(replicaId);
   });
 
+  it('begins only after the open transactions are aborted', async () => {
+    const log = await created(smallBytesMax);
+    await stopAfter(() => nodes.append(log, 'lost'));
+    const abortTransactions = vi.fn<() => Promise<never>>(() => Promise.reject(new Error('no coordinator')));
+    await expect(result(recovery({ abortTransactions }).carryOut('outdated'))).rejects.toThrow('nothing was done');
+    const { planId } = await plan();
+    await expect(result(recovery({ abortTransactions }).carryOut(planId))).rejects.toThrow('no coordinator');
+    expect(abortTransactions.mock.calls).toEqual([[[log.id]]]);
+    expect(await plan()).toMatchObject({ planId });
+  });
+
   it('keeps the survivor out of the old group if all nodes start with an old catalog', async () => {
     const log = await created(smallBytesMax);
     await stopAfter(() => nodes.append(log, 'lost'));

@@ -7,6 +7,7 @@ import { LogView } from './log-view.js';
 import { LogsView } from './logs-view.js';
 import { NodesView } from './nodes-view.js';
 import { AccessError, Server } from './server.js';
+import { TransactionsView } from './transactions-view.js';
 import { pause, type View } from './view.js';
 
 const retryMs = 3000;
@@ -58,6 +59,7 @@ document.body.append(
       {},
       element('a', { href: '#/' }, 'Logs'),
       element('a', { href: '#/groups' }, 'Groups'),
+      element('a', { href: '#/transactions' }, 'Transactions'),
       element('a', { href: '#/nodes' }, 'Nodes'),
     ),
     button('Token', { name: 'Enter a token', press: () => askForToken() }),
@@ -82,6 +84,7 @@ function viewOf(address: Address): View {
   if (what === 'nodes') return new NodesView(server);
   if (what === 'groups') return new GroupsView(address, server);
   if (what === 'group') return new GroupView(name, address, components);
+  if (what === 'transactions') return new TransactionsView(address, components);
   if (what === 'log') return new LogView(name, address, components);
   return new LogsView(address, components);
 }

@@ -7,6 +7,7 @@ import type {
   NodesAnswer,
   RecordsAnswer,
   SearchAnswer,
+  TransactionsAnswer,
   ValuesAnswer,
 } from '../answers.js';
 
@@ -19,6 +20,7 @@ interface Answers {
   readonly values: ValuesAnswer;
   readonly groups: GroupsAnswer;
   readonly group: GroupAnswer;
+  readonly transactions: TransactionsAnswer;
   readonly nodes: NodesAnswer;
 }
 

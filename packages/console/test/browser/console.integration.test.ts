@@ -14,6 +14,7 @@ import type {
   NodesAnswer,
   ShownLog,
   ShownRecord,
+  TransactionsAnswer,
 } from '../../src/index.js';
 import { consolePage } from '../../src/index.js';
 
@@ -92,6 +93,15 @@ class ManyLogs {
     }
     if (path === '/console/groups') {
       return { groups: [{ name: 'mailer', members: 1, logs: 1, lag: 7 }], next: '' } satisfies GroupsAnswer;
+    }
+    if (path === '/console/transactions') {
+      const shared = { subject: 'shop', ageMs: 61_500, deadlineMs: timeMs, logs: ['chat/42'], logCount: 7 };
+      const transactions = [
+        { ...shared, id: markup, state: 'open', isAdmin: true },
+        { ...shared, id: 'decided', state: 'committing', isAdmin: true },
+        { ...shared, id: 'foreign', state: 'open', isAdmin: false },
+      ];
+      return { transactions, next: '' } satisfies TransactionsAnswer;
     }
     if (path === '/console/group') {
       const deadLetters = { log: 'chat/42.dead', count: 3 };
@@ -829,6 +839,22 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.close();
   });
 
+  test('lists transactions, and offers an administrator to abort an open one', async () => {
+    const page = await open();
+    await page.getByRole('link', { name: 'Transactions' }).click();
+    const row = page.getByRole('row').filter({ hasText: markup });
+    expect(await row.textContent()).toMatch(/shopopen61 s2026-01-31.*chat\/42 and 6 more/);
+    expect(await page.getByRole('button', { name: 'Abort' }).count()).toBe(1);
+    await row.getByRole('button', { name: 'Abort' }).click();
+    await page.getByRole('dialog').getByText('commitlog transaction abort').waitFor();
+    await page.getByRole('dialog').getByRole('button', { name: 'Abort…' }).click();
+    await page.getByRole('dialog').getByText('Its records stay hidden').waitFor();
+    await page.getByRole('dialog').getByRole('button', { name: 'Abort' }).click();
+    await page.getByRole('status').getByText('Aborted the transaction').waitFor();
+    expect(log.actions.pop()!.replaceAll('+', ' ')).toBe(`abort-transaction?transaction=${markup}`);
+    await page.close();
+  });
+
   test('fits long keys, header names and messages on a phone', async () => {
     const page = await open();
     await page.setViewportSize({ width: 360, height: 700 });
@@ -858,7 +884,7 @@ describe.skipIf(whyNoBrowser !== null)('the console, in Chromium', () => {
     await page.emulateMedia({ colorScheme: 'dark' });
     expect(await colors()).not.toBe('rgb(255, 255, 255)');
     await page.setViewportSize({ width: 360, height: 700 });
-    for (const place of ['#/', '#/log/chat%2F42', '#/groups', '#/group/mailer', '#/nodes']) {
+    for (const place of ['#/', '#/log/chat%2F42', '#/groups', '#/group/mailer', '#/transactions', '#/nodes']) {
       await page.goto(`${url}${place}`);
       await page.locator('td, .records li').first().waitFor();
       const overflow = (): number => document.documentElement.scrollWidth - document.documentElement.clientWidth;

@@ -514,7 +514,8 @@ function withinBytes(cursors: readonly CursorOf[]): readonly CursorOf[] {
   });
 }
 
-function pageOf(limit: number): number {
+/** The number of entries in a response to a request with this `limit`. */
+export function pageOf(limit: number): number {
   return limit === 0 ? page.default : Math.min(limit, page.max);
 }
 

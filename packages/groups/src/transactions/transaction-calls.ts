@@ -162,4 +162,11 @@ export interface TransactionCalls {
    * @throws TransactionError `unknown-id`; `invalid-state` if none is open, or it is decided
    */
   abort(id: string): Promise<TransactionStatus>;
+  /**
+   * For the recovery of logs without a quorum: aborts all open transactions that include one of
+   * them. Resolves when the decisions are stored, because these logs cannot store markers yet.
+   *
+   * @returns the transactional ids
+   */
+  abortIn(logIds: readonly string[]): Promise<readonly string[]>;
 }

@@ -37,6 +37,8 @@ export interface StoredTransaction extends ProducerEpoch {
   readonly groups: readonly GroupOffsets[];
   /** Absent while the transaction is open. */
   readonly outcome?: Outcome | undefined;
+  /** Whether its timeout has aborted it. Only for the metrics. */
+  readonly isTimedOut?: boolean | undefined;
 }
 
 export interface GroupOffsets {
@@ -63,6 +65,7 @@ const idRecord: z.ZodType<StoredId> = producer.extend({
       logs: z.array(z.object({ name: z.string(), id: z.string() })),
       groups: z.array(z.object({ name: z.string(), commits: z.array(commit) })),
       outcome,
+      isTimedOut: z.boolean().optional(),
     })
     .optional(),
 });

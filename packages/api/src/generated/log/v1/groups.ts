@@ -1029,6 +1029,64 @@ export interface RestoredCursor {
 export interface RestoreCursorsResponse {
 }
 
+export interface ListTransactionsRequest {
+  /**
+   * Only unfinished transactions with this log, or with a partition of this partitioned log. Empty:
+   * those of all logs.
+   */
+  log: string;
+  /** Also lists the ids that have no unfinished transaction. */
+  includesFinished: boolean;
+  /** Continues a list: `next` of the response before. */
+  after: string;
+  /** Maximum number of transactions in the response, up to 1,000. 0: 100. */
+  limit: number;
+}
+
+export interface ListTransactionsResponse {
+  transactions: TransactionSummary[];
+  /** Request it as `after` to get further transactions. Empty: there are none. */
+  next: string;
+}
+
+/** A transactional id and its latest transaction. */
+export interface TransactionSummary {
+  id: string;
+  /** The subject of the id's producer. */
+  subject: string;
+  /**
+   * A transaction is unfinished while it is `open`, and while it is `committing` or `aborting`,
+   * which means that a log has yet to store its outcome. Then it is `committed` or `aborted`.
+   * `empty`: the producer has not begun one.
+   */
+  state: string;
+  /** Time since it began. Absent unless it is unfinished. */
+  ageMs?:
+    | bigint
+    | undefined;
+  /** When its timeout ends, in milliseconds since 1970-01-01T00:00:00Z. Absent like `age_ms`. */
+  deadlineMs?:
+    | bigint
+    | undefined;
+  /**
+   * The logs and partitions of an unfinished transaction for which the caller has any permission,
+   * ordered by name.
+   */
+  logs: string[];
+}
+
+export interface AbortTransactionRequest {
+  id: string;
+}
+
+export interface AbortTransactionResponse {
+  /**
+   * `aborted`, or `aborting` if a log has not stored the outcome within 5 s. The abort is final in
+   * both cases.
+   */
+  state: string;
+}
+
 function createBaseSyncRequest(): DecodedSyncRequest {
   return { members: [] };
 }
@@ -7903,6 +7961,397 @@ export const RestoreCursorsResponse: MessageFns<RestoreCursorsResponse> = {
   },
 };
 
+function createBaseListTransactionsRequest(): ListTransactionsRequest {
+  return { log: "", includesFinished: false, after: "", limit: 0 };
+}
+
+export const ListTransactionsRequest: MessageFns<ListTransactionsRequest> = {
+  encode(message: ListTransactionsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.log !== "") {
+      writer.uint32(82).string(message.log);
+    }
+    if (message.includesFinished !== false) {
+      writer.uint32(88).bool(message.includesFinished);
+    }
+    if (message.after !== "") {
+      writer.uint32(98).string(message.after);
+    }
+    if (message.limit !== 0) {
+      writer.uint32(104).uint32(message.limit);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListTransactionsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListTransactionsRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.log = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.includesFinished = reader.bool();
+            continue;
+          }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.after = reader.string();
+            continue;
+          }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.limit = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<ListTransactionsRequest>, I>>(base?: I): ListTransactionsRequest {
+    return ListTransactionsRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<ListTransactionsRequest>, I>>(object: I): ListTransactionsRequest {
+    const message = createBaseListTransactionsRequest();
+    message.log = object.log ?? "";
+    message.includesFinished = object.includesFinished ?? false;
+    message.after = object.after ?? "";
+    message.limit = object.limit ?? 0;
+    return message;
+  },
+};
+
+function createBaseListTransactionsResponse(): ListTransactionsResponse {
+  return { transactions: [], next: "" };
+}
+
+export const ListTransactionsResponse: MessageFns<ListTransactionsResponse> = {
+  encode(message: ListTransactionsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.transactions) {
+      TransactionSummary.encode(v!, writer.uint32(82).fork()).join();
+    }
+    if (message.next !== "") {
+      writer.uint32(90).string(message.next);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListTransactionsResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListTransactionsResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.transactions.push(TransactionSummary.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.next = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<ListTransactionsResponse>, I>>(base?: I): ListTransactionsResponse {
+    return ListTransactionsResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<ListTransactionsResponse>, I>>(object: I): ListTransactionsResponse {
+    const message = createBaseListTransactionsResponse();
+    message.transactions = object.transactions?.map((e) => TransactionSummary.fromPartial(e)) || [];
+    message.next = object.next ?? "";
+    return message;
+  },
+};
+
+function createBaseTransactionSummary(): TransactionSummary {
+  return { id: "", subject: "", state: "", ageMs: undefined, deadlineMs: undefined, logs: [] };
+}
+
+export const TransactionSummary: MessageFns<TransactionSummary> = {
+  encode(message: TransactionSummary, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.id !== "") {
+      writer.uint32(82).string(message.id);
+    }
+    if (message.subject !== "") {
+      writer.uint32(90).string(message.subject);
+    }
+    if (message.state !== "") {
+      writer.uint32(98).string(message.state);
+    }
+    if (message.ageMs !== undefined) {
+      if (BigInt.asUintN(64, message.ageMs) !== message.ageMs) {
+        throw new globalThis.Error("value provided for field message.ageMs of type uint64 too large");
+      }
+      writer.uint32(104).uint64(message.ageMs);
+    }
+    if (message.deadlineMs !== undefined) {
+      if (BigInt.asIntN(64, message.deadlineMs) !== message.deadlineMs) {
+        throw new globalThis.Error("value provided for field message.deadlineMs of type int64 too large");
+      }
+      writer.uint32(112).int64(message.deadlineMs);
+    }
+    for (const v of message.logs) {
+      writer.uint32(122).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TransactionSummary {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTransactionSummary();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.id = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.subject = reader.string();
+            continue;
+          }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.state = reader.string();
+            continue;
+          }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.ageMs = reader.uint64() as bigint;
+            continue;
+          }
+          case 14: {
+            if (tag !== 112) {
+              break;
+            }
+
+            message.deadlineMs = reader.int64() as bigint;
+            continue;
+          }
+          case 15: {
+            if (tag !== 122) {
+              break;
+            }
+
+            message.logs.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<TransactionSummary>, I>>(base?: I): TransactionSummary {
+    return TransactionSummary.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<TransactionSummary>, I>>(object: I): TransactionSummary {
+    const message = createBaseTransactionSummary();
+    message.id = object.id ?? "";
+    message.subject = object.subject ?? "";
+    message.state = object.state ?? "";
+    message.ageMs = (object.ageMs !== undefined && object.ageMs !== null) ? BigInt(object.ageMs) : undefined;
+    message.deadlineMs = (object.deadlineMs !== undefined && object.deadlineMs !== null)
+      ? BigInt(object.deadlineMs)
+      : undefined;
+    message.logs = object.logs?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseAbortTransactionRequest(): AbortTransactionRequest {
+  return { id: "" };
+}
+
+export const AbortTransactionRequest: MessageFns<AbortTransactionRequest> = {
+  encode(message: AbortTransactionRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.id !== "") {
+      writer.uint32(82).string(message.id);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): AbortTransactionRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseAbortTransactionRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.id = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<AbortTransactionRequest>, I>>(base?: I): AbortTransactionRequest {
+    return AbortTransactionRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<AbortTransactionRequest>, I>>(object: I): AbortTransactionRequest {
+    const message = createBaseAbortTransactionRequest();
+    message.id = object.id ?? "";
+    return message;
+  },
+};
+
+function createBaseAbortTransactionResponse(): AbortTransactionResponse {
+  return { state: "" };
+}
+
+export const AbortTransactionResponse: MessageFns<AbortTransactionResponse> = {
+  encode(message: AbortTransactionResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.state !== "") {
+      writer.uint32(82).string(message.state);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): AbortTransactionResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseAbortTransactionResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.state = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<AbortTransactionResponse>, I>>(base?: I): AbortTransactionResponse {
+    return AbortTransactionResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<AbortTransactionResponse>, I>>(object: I): AbortTransactionResponse {
+    const message = createBaseAbortTransactionResponse();
+    message.state = object.state ?? "";
+    return message;
+  },
+};
+
 /**
  * Every server answers. All methods can be repeated.
  *
@@ -8128,6 +8577,41 @@ export const GroupsDefinition = {
       requestType: SkipJobRequest as typeof SkipJobRequest,
       requestStream: false,
       responseType: SkipJobResponse as typeof SkipJobResponse,
+      responseStream: false,
+      options: {
+        _unknownFields: {
+          407290: [new Uint8Array([13, 97, 117, 116, 104, 101, 110, 116, 105, 99, 97, 116, 101, 100]) as Uint8Array],
+        },
+      },
+    },
+    /**
+     * Lists transactions, ordered by their transactional ids. The policy names an id as it names a
+     * group, and the list has only those for which the caller has `describe`, `join` or `admin`.
+     */
+    listTransactions: {
+      isAddedLater: true,
+      name: "ListTransactions",
+      requestType: ListTransactionsRequest as typeof ListTransactionsRequest,
+      requestStream: false,
+      responseType: ListTransactionsResponse as typeof ListTransactionsResponse,
+      responseStream: false,
+      options: {
+        _unknownFields: {
+          407290: [new Uint8Array([13, 97, 117, 116, 104, 101, 110, 116, 105, 99, 97, 116, 101, 100]) as Uint8Array],
+        },
+      },
+    },
+    /**
+     * Aborts the open transaction of an id, as its timeout would. Needs `admin` for `group:<id>`.
+     * Returns INVALID_REQUEST if the id is unknown, or if its latest transaction is decided. A
+     * repeated call may abort the next transaction of the id.
+     */
+    abortTransaction: {
+      isAddedLater: true,
+      name: "AbortTransaction",
+      requestType: AbortTransactionRequest as typeof AbortTransactionRequest,
+      requestStream: false,
+      responseType: AbortTransactionResponse as typeof AbortTransactionResponse,
       responseStream: false,
       options: {
         _unknownFields: {

@@ -1,0 +1,50 @@
+/**
+ * A transaction is unfinished while it is `open`, and while it is `committing` or `aborting`, which
+ * means that a log has yet to store its outcome. `empty`: the producer has not begun one.
+ */
+export type TransactionState = 'empty' | 'open' | 'committing' | 'aborting' | 'committed' | 'aborted';
+
+/** A transactional id and its latest transaction. */
+export interface TransactionSummary {
+  readonly id: string;
+  /** The subject of the id's producer. */
+  readonly subject: string;
+  readonly state: TransactionState;
+  /** Time since the transaction began. Absent unless it is unfinished. */
+  readonly ageMs?: number;
+  /** When its timeout ends, in ms since 1970. Absent unless it is unfinished. */
+  readonly deadlineMs?: number;
+  /** The logs of an unfinished transaction for which the caller has any permission. */
+  readonly logs: readonly string[];
+}
+
+export interface TransactionListOptions {
+  /** Only the unfinished transactions with this log, or with a partition of it. */
+  readonly log?: string;
+  /** Also the ids that have no unfinished transaction. Default: false. */
+  readonly all?: boolean;
+}
+
+/**
+ * The transactions of a cluster, for operators. The policy names a transactional id as `group:ID`.
+ * Each request settles within `deadlineMs` and fails only with a `CommitlogError`.
+ */
+export interface Transactions {
+  /**
+   * Lists the unfinished transactions, ordered by id. It has only the ids for which the caller has
+   * `describe`, `join` or `admin`.
+   *
+   * ```ts
+   * for await (const { id } of client.transactions.list({ log: 'orders' })) console.log(id);
+   * ```
+   */
+  list(options?: TransactionListOptions): AsyncIterable<TransactionSummary>;
+  /**
+   * Aborts the open transaction of an id, as its timeout would. Needs `admin`. The call is not
+   * retried after an unknown outcome, because that could abort the next transaction of the id.
+   *
+   * @returns `aborting` if a log has not stored the outcome within 5 s. The abort is final even then
+   * @throws CommitlogError `INVALID_ARGUMENT` if the id is unknown, or its transaction is decided
+   */
+  abort(id: string): Promise<{ readonly state: 'aborting' | 'aborted' }>;
+}
