@@ -28,11 +28,12 @@ const unlimited = ['reclaimable.ts', '? log.durable : state.stableEnd;', '? log.
 
 /** Planted bugs in the rules of "In a log" in `docs/internals/transactions.md`, in their order. */
 export const transactionMutants: readonly Mutant[] = [
-  planted('late-batch-accepted', 'a batch that arrives after its abort counts as a plain one (KIP-890)', [
-    leader,
-    'open === undefined && !isTransactional',
-    'open === undefined',
-  ]),
+  planted(
+    'late-batch-accepted',
+    'a batch that arrives after its abort counts as a plain one (KIP-890)',
+    [leader, 'open === undefined && !isTransactional', 'open === undefined'],
+    { isQuick: true },
+  ),
   planted('epoch-ignored', 'a batch of another epoch joins a transaction', [
     leader,
     'open?.epoch === epoch',
@@ -120,21 +121,23 @@ export const transactionMutants: readonly Mutant[] = [
     'this.#ranges.filter(({ endOffset }) => endOffset > offset)',
     'this.#ranges.filter(({ firstOffset }) => firstOffset >= offset)',
   ]),
-  planted('pages-ignored', 'a read knows only the ranges in memory', [
-    'transactions/blanking.ts',
-    'if (pages.length === 0)',
-    'if (true)',
-  ]),
+  planted(
+    'pages-ignored',
+    'a read knows only the ranges in memory',
+    ['transactions/blanking.ts', 'if (pages.length === 0)', 'if (true)'],
+    { isQuick: true },
+  ),
   planted('range-covers-all-producers', 'an abort hides the records of other producers', [
     'transactions/blanking.ts',
-    'range.producerId === id && ',
-    '',
+    'range.producerId === id',
+    'id !== 0',
   ]),
-  planted('read-passes-it', 'a reader gets open records', [
-    'read/read.ts',
-    'uncommitted ? state.applied : state.stableEnd',
-    'state.applied',
-  ]),
+  planted(
+    'read-passes-it',
+    'a reader gets open records',
+    ['read/read.ts', 'uncommitted ? state.applied : state.stableEnd', 'state.applied'],
+    { isQuick: true },
+  ),
   planted('linearizable-read-ends-early', 'a linearizable read ends at the stable end', [
     'read/reader.ts',
     'if (linearizable) return endOffset;',
