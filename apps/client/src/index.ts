@@ -116,6 +116,7 @@ export type {
 export type { Compression, ConnectSettings, TlsSettings } from './public/settings.js';
 export type { Table, TableChange, TableOptions } from './public/table.js';
 export type { Token, TokenAction, TokenSettings } from './public/tokens.js';
+export type { TransactionOptions, TransactionPart } from './public/transaction.js';
 export type {
   TransactionListOptions,
   TransactionState,

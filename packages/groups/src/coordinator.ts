@@ -47,7 +47,7 @@ import type { Group, WantedStart } from './state/group.js';
 import { leaseMs, type MemberConnection } from './state/lease.js';
 import type { MemberReport, Selection } from './state/member.js';
 import { TransactionCoordinator, type TransactionSupport } from './transaction-coordinator.js';
-import type { TransactionCalls } from './transactions/transaction-calls.js';
+import type { RequestCalls, TransactionCalls } from './transactions/transaction-calls.js';
 import type { TransactionHealth } from './transactions/transaction-health.js';
 import { type TableLimits, TransactionTable } from './transactions/transaction-table.js';
 
@@ -105,7 +105,7 @@ export class GroupCoordinator {
   /** Serves the members that are Kafka clients. */
   readonly kafka: KafkaGroups;
   /** Serves transactional producers. */
-  readonly transactions: TransactionCalls;
+  readonly transactions: TransactionCalls & RequestCalls;
   /** Its transactions are current only while this node leads the system group. @internal */
   readonly transactionHealth: TransactionHealth;
   readonly #transactions: TransactionCoordinator;

@@ -10,6 +10,7 @@ export type { JobAdministration } from './administration/job-administration.js';
 export { withoutErrorTexts } from './administration/log-statuses.js';
 export type { TransactionAdministration } from './administration/transaction-administration.js';
 export type { PendingLetters } from './dead-letters/dead-letters.js';
+export { type CoordinatorClientComponents, callCoordinator } from './kafka/coordinator-client.js';
 export { type KafkaCoordinator, remoteKafkaCoordinator, type SendKafkaCall } from './kafka/kafka-calls.js';
 export type { Committed } from './kafka/kafka-groups.js';
 export { NodeGroups } from './node-groups.js';
@@ -48,6 +49,7 @@ export {
   type Roster,
   type Share,
 } from './state/kafka-protocol.js';
+export type { AtomicAppends } from './transactions/atomic-appends.js';
 export {
   type Added,
   type AddedLogs,

@@ -1,6 +1,7 @@
-import { defaultLog, type Handlers, type Principal, type Security } from '@commitlog/api';
+import { defaultLog, type Handlers, notLeader, type Principal, type Security } from '@commitlog/api';
 import type { coordinatorV1 } from '@commitlog/api/peer';
-import type { Broker } from '@commitlog/broker';
+import type { Broker, Caller } from '@commitlog/broker';
+import { needsUpgrade } from '@commitlog/broker/internal';
 import type { NodeLogs } from '@commitlog/catalog';
 import { ownCopy, partitionedNameOf } from '@commitlog/catalog/internal';
 import type { NodeParts } from '@commitlog/cluster/internal';
@@ -11,10 +12,14 @@ import { TransactionAdministration } from './administration/transaction-administ
 import type { LocalLog } from './administration/waiting-logs.js';
 import { GroupCoordinator } from './coordinator.js';
 import { DeadLetters, type PendingLetters } from './dead-letters/dead-letters.js';
+import { callCoordinator } from './kafka/coordinator-client.js';
 import { coordinatorService } from './kafka/coordinator-service.js';
+import { remoteKafkaCoordinator } from './kafka/kafka-calls.js';
 import { GroupAccess } from './logs/group-access.js';
 import { RoutedPositions } from './logs/log-positions.js';
 import { groupKeys } from './state/group-records.js';
+import { AtomicAppends } from './transactions/atomic-appends.js';
+import type { RequestCalls } from './transactions/transaction-calls.js';
 
 export interface NodeGroupsInit {
   /** This node. */
@@ -23,9 +28,13 @@ export interface NodeGroupsInit {
   readonly transactionTimeoutMsMax: number;
 }
 
-export interface NodeGroupsComponents extends Pick<NodeParts, 'log' | 'system' | 'features' | 'wakeup'> {
+export interface NodeGroupsComponents extends Pick<NodeParts, 'log' | 'system' | 'features' | 'wakeup' | 'forwarding'> {
   readonly logs: Pick<NodeLogs, 'catalog' | 'replicas'>;
   readonly broker: Broker;
+  /** The node that leads the system group, if this one knows it. */
+  readonly coordinatorNode: () => string | undefined;
+  /** The size of the largest batch that the cluster accepts now. */
+  readonly batchBytesMax: () => number;
   readonly security: Security;
   readonly clock: Clock;
   readonly random: Random;
@@ -34,6 +43,9 @@ export interface NodeGroupsComponents extends Pick<NodeParts, 'log' | 'system' |
 
 /** A change of the leader rings the wakeup, so this limit is never needed. */
 const wakeupMsMax = 3_600_000;
+/** Above the time for which the coordinator lets a call about a transaction wait. */
+const callMsMax = 15_000;
+const retryAfterMs = 100;
 
 /** The consumer groups and transactions on one node. It reports on the logs that it leads. */
 export class NodeGroups {
@@ -41,6 +53,7 @@ export class NodeGroups {
   readonly deadLetters: DeadLetters;
   readonly jobs: JobAdministration;
   readonly transactions: TransactionAdministration;
+  readonly atomicAppends: AtomicAppends;
   /** For other nodes. */
   readonly service: Handlers<typeof coordinatorV1.CoordinatorServiceDefinition>;
   readonly #with: NodeGroupsComponents;
@@ -78,6 +91,8 @@ export class NodeGroups {
     this.jobs = new JobAdministration({ ...this.coordinator.parts, broker, principal, clock, hasShares });
     const { parts, transactions } = this.coordinator;
     this.transactions = new TransactionAdministration({ ...parts, transactions, clock });
+    const { batchBytesMax } = components;
+    this.atomicAppends = new AtomicAppends({ broker, batchBytesMax, coordinator: (caller) => this.#callsFor(caller) });
     this.service = coordinatorService(this.coordinator, system);
     void this.#followLeadership();
   }
@@ -107,6 +122,21 @@ export class NodeGroups {
       const [led, described] = [this.#ledLog(id), logs.replicas.describedOf(id)];
       return led && { name: led.name, isUnlinked: described !== undefined && described.deadLetterLogs === undefined };
     });
+  }
+
+  /** The calls do not end with their client. @throws ApiError `FAILED_PRECONDITION` */
+  #callsFor({ principal, mayUse }: Caller): RequestCalls {
+    const { system, features, forwarding, coordinatorNode: coordinator, clock } = this.#with;
+    if (!features.has('transactions')) throw needsUpgrade('transactions');
+    if (system.isLeader) return this.coordinator.transactions;
+    const send = async (call: Uint8Array): Promise<Buffer> => {
+      const node = coordinator();
+      if (node === undefined) throw notLeader(undefined, retryAfterMs);
+      const deadlineMs = clock.wallMs() + callMsMax;
+      const caller = { principal, mayUse, timesForwarded: 0, signal: new AbortController().signal, deadlineMs };
+      return await callCoordinator(node, call, { caller, forwarding, coordinator, clock });
+    };
+    return remoteKafkaCoordinator(send).transactions;
   }
 
   async #followLeadership(): Promise<void> {

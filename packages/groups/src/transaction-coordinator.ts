@@ -16,6 +16,9 @@ import {
   type PendingOffsets,
   type ProducerClaim,
   type ProducerEpoch,
+  type RequestAttempt,
+  type RequestCalls,
+  type RequestResult,
   type TransactionCalls,
   TransactionError,
   type TransactionLog,
@@ -26,6 +29,7 @@ import {
 import { TransactionHealth } from './transactions/transaction-health.js';
 import type { StoredId } from './transactions/transaction-records.js';
 import {
+  committed,
   ended,
   initialized,
   isFinishing,
@@ -33,6 +37,7 @@ import {
   type OpenId,
   opened,
   requireProducer,
+  started,
   statusOf,
   timedOut,
   withGroup,
@@ -63,6 +68,8 @@ export interface TransactionCoordinatorComponents {
 
 /** How long a call waits for markers. */
 const waitMsMax = 5000;
+/** The timeout of a transaction that is one request. Readers wait this long if its node fails. */
+const requestTimeoutMs = 10_000;
 
 /** The final markers of one transaction, while they are being written. */
 interface Finish {
@@ -74,7 +81,7 @@ interface Finish {
  * Runs the calls about transactions in the rounds of the groups, so they share writes, and every
  * answer is stored or confirmed first. Markers are written outside the rounds.
  */
-export class TransactionCoordinator implements TransactionCalls {
+export class TransactionCoordinator implements TransactionCalls, RequestCalls {
   readonly health: TransactionHealth;
   readonly #with: TransactionCoordinatorComponents;
   readonly #writer: MarkerWriter;
@@ -96,15 +103,47 @@ export class TransactionCoordinator implements TransactionCalls {
     const { id } = request;
     requireValid(request, this.#support.timeoutMsMax);
     const { producerId, epoch } = await this.#run(() => {
-      // This node may learn of the upgrade later than the former coordinator.
-      if (!this.#support.isUpgraded() && table.all.size === 0) throw notUpgraded();
-      const context = { wallMs: clock.wallMs(), newProducerId: () => this.#newProducerId() };
-      const next = initialized(table.all.get(id), request, context);
+      this.#requireUpgraded();
+      const next = initialized(table.all.get(id), request, this.#context);
       table.admit(id, next);
       return next;
     });
     if (!(await this.#finished(id, untilMs))) throw busy(id);
     return { producerId, epoch };
+  }
+
+  createId(subject: string): Promise<string> {
+    const { table, clock } = this.#with;
+    return this.#run(() => {
+      const { random } = this.#requireUpgraded();
+      const id = `sdk-${Array.from({ length: 4 }, () => random.uint32().toString(16).padStart(8, '0')).join('')}`;
+      const stored = initialized(undefined, { id, subject, timeoutMs: requestTimeoutMs }, this.#context);
+      table.expireRequestIds(clock.wallMs());
+      table.admit(id, { ...stored, request: { number: 0, attempt: 0, logs: 0 } });
+      return id;
+    });
+  }
+
+  async start(attempt: RequestAttempt): ReturnType<RequestCalls['start']> {
+    const { table, clock } = this.#with;
+    const untilMs = clock.monotonicMs() + waitMsMax;
+    const { id, logs } = attempt;
+    const { producerId, epoch, request } = await this.#run(() => {
+      const next = started(table.all.get(id), attempt, this.#context);
+      // Usually this write can also open the transaction, so that `addLogs` needs none.
+      const canOpen = logs.length > 0 && next.request?.results === undefined && !isFinishing(next);
+      const stored = canOpen ? withLogs(opened(next, clock.wallMs()), logs) : next;
+      table.requireRoom(id, stored);
+      table.admit(id, stored);
+      return stored;
+    });
+    if (request?.results === undefined) return { producerId, epoch };
+    await this.#finished(id, untilMs);
+    return { results: request.results };
+  }
+
+  commit(claim: ProducerClaim, results: readonly RequestResult[]): Promise<void> {
+    return this.#decide(claim, (stored) => committed(stored, results));
   }
 
   async addLogs(claim: ProducerClaim, logs: readonly TransactionLog[]): Promise<AddedLogs> {
@@ -144,12 +183,8 @@ export class TransactionCoordinator implements TransactionCalls {
     });
   }
 
-  async end(claim: ProducerClaim, outcome: Outcome, number?: number): Promise<void> {
-    const { table, clock } = this.#with;
-    const untilMs = clock.monotonicMs() + waitMsMax;
-    const { id } = claim;
-    await this.#run(() => table.set(id, ended(requireProducer(table.all.get(id), claim), outcome, number)));
-    await this.#finished(id, untilMs);
+  end(claim: ProducerClaim, outcome: Outcome, number?: number): Promise<void> {
+    return this.#decide(claim, (stored) => ended(stored, outcome, number));
   }
 
   list(states?: readonly TransactionState[]): Promise<readonly TransactionStatus[]> {
@@ -218,6 +253,24 @@ export class TransactionCoordinator implements TransactionCalls {
   get #support(): TransactionSupport {
     if (this.#with.transactions === undefined) throw notUpgraded();
     return this.#with.transactions;
+  }
+
+  get #context(): { readonly wallMs: number; readonly newProducerId: () => number } {
+    return { wallMs: this.#with.clock.wallMs(), newProducerId: () => this.#newProducerId() };
+  }
+
+  #requireUpgraded(): TransactionSupport {
+    // This node may learn of the upgrade later than the former coordinator.
+    if (!this.#support.isUpgraded() && this.#with.table.all.size === 0) throw notUpgraded();
+    return this.#support;
+  }
+
+  async #decide(claim: ProducerClaim, decide: (stored: StoredId) => StoredId): Promise<void> {
+    const { table, clock } = this.#with;
+    const untilMs = clock.monotonicMs() + waitMsMax;
+    const { id } = claim;
+    await this.#run(() => table.set(id, decide(requireProducer(table.all.get(id), claim))));
+    await this.#finished(id, untilMs);
   }
 
   #newProducerId(): number {

@@ -16,5 +16,6 @@ export { decompressBlockAt, lz4RatioMax } from './lz4.js';
 export { RecordView } from './read.js';
 export { nullHeader } from './record.js';
 export { requestHeader } from './request.js';
+export { setProducer } from './stamp.js';
 export { VarintReader, varintBytes, writeVarint } from './varint.js';
 export { baseTimeBytes, none, RecordWalk, requireUtf8 } from './walk.js';

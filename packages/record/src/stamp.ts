@@ -1,6 +1,17 @@
 import type { Buffer } from 'node:buffer';
 import { checkHeaderCrc } from './check.js';
-import { appendTimeOf, countOf, fieldAt, headerCrcOf, indexOf, termOf } from './header.js';
+import { BatchError } from './errors.js';
+import {
+  appendTimeOf,
+  baseSequenceOf,
+  countOf,
+  fieldAt,
+  headerCrcOf,
+  indexOf,
+  producerEpochOf,
+  producerIdOf,
+  termOf,
+} from './header.js';
 import { crcOfChange } from './header-crc.js';
 import { readUint32, requireInteger, upperHalfOf, writeUint32 } from './integers.js';
 
@@ -66,6 +77,26 @@ export function stampedLike(original: Buffer, batch: Buffer, baseOffset: number)
 export function setBaseSequence(batch: Buffer, baseSequence: number): void {
   requireInteger('baseSequence', baseSequence, 0, 2 ** 32 - 1);
   const change = rewriteUint32(batch, fieldAt.baseSequence, baseSequence);
+  writeUint32(batch, fieldAt.headerCrc, headerCrcOf(batch) ^ change);
+}
+
+/**
+ * Makes a batch the first one of a producer in place, and updates headerCrc.
+ *
+ * @throws BatchError `number` if it has a producer, or for an invalid id or epoch; `truncated` or
+ *   `header-checksum` if the bytes are not a finished batch
+ */
+export function setProducer(batch: Buffer, id: number, epoch: number): void {
+  checkHeaderCrc(batch, 0);
+  requireInteger('producerId', id, 1, Number.MAX_SAFE_INTEGER);
+  requireInteger('producerEpoch', epoch, 0, 0xffff);
+  if (producerIdOf(batch) + producerEpochOf(batch) + baseSequenceOf(batch) > 0) {
+    const message = 'expected a batch without a producer, an epoch and a sequence, because the server sets them';
+    throw new BatchError('number', message, { at: fieldAt.producerEpoch });
+  }
+  // The epoch is the upper half of the word that begins with the type.
+  const word = (readUint32(batch, fieldAt.type) | (epoch << 16)) >>> 0;
+  const change = rewriteUint32(batch, fieldAt.type, word) ^ rewriteInt64(batch, fieldAt.producerId, id);
   writeUint32(batch, fieldAt.headerCrc, headerCrcOf(batch) ^ change);
 }
 

@@ -129,17 +129,36 @@ export class ClusterNode implements ClientServices {
     });
     this.broker = broker;
     const principal = { kind: 'node', cluster: clusterName, nodeId } as const;
+    const batchBytesMax = (): number => batchBytesMaxUnder(log.metadata, founding);
+    this.batchBytesMax = batchBytesMax;
+    const coordinatorNode = (): string | undefined => {
+      const leader = system.opened?.member.leader;
+      return leader ? nodeOf(leader) : undefined;
+    };
     this.#nodeGroups = new NodeGroups(
       {
         principal,
         memberTimeoutMs: configuration['group-member-timeout'],
         transactionTimeoutMsMax: configuration['transactions.max-timeout'],
       },
-      { log, system, logs, features, wakeup, broker, security, clock, random, logger },
+      {
+        log,
+        system,
+        logs,
+        features,
+        wakeup,
+        forwarding,
+        broker,
+        coordinatorNode,
+        batchBytesMax,
+        security,
+        clock,
+        random,
+        logger,
+      },
     );
     this.groups = this.#nodeGroups.coordinator;
     local.alarms.watch(() => (system.isLeader ? this.groups.transactionHealth.alarms() : []));
-    this.batchBytesMax = () => batchBytesMaxUnder(log.metadata, founding);
     this.disk = parts.diskBudget;
     const peers = (): string[] => this.view.nodes().filter((node) => node !== nodeId && parts.mayAnswer(node));
     const sizes = new LogSizes({ replicas: logs.replicas, peers, forwarding });
@@ -162,6 +181,7 @@ export class ClusterNode implements ClientServices {
         ...{ self: nodeId, coordinator: this.groups, deadLetters: this.#nodeGroups.deadLetters, forwarding },
         jobs: this.#nodeGroups.jobs,
         transactions: this.#nodeGroups.transactions,
+        atomicAppends: this.#nodeGroups.atomicAppends,
         system: () => system.opened,
         logs: () => (features.has('requests') ? logs : undefined),
       },

@@ -12,7 +12,7 @@ import { needsUpgrade, toStoreError } from '@commitlog/broker/internal';
 import type { Forwarding } from '@commitlog/cluster';
 import type { Group } from '@commitlog/cluster/internal';
 import type { DeadLetters, GroupCoordinator } from '@commitlog/groups';
-import type { JobAdministration, TransactionAdministration } from '@commitlog/groups/internal';
+import type { AtomicAppends, JobAdministration, TransactionAdministration } from '@commitlog/groups/internal';
 import { nodeOf } from '@commitlog/raft';
 import type { AddressOf } from './listener.js';
 
@@ -30,6 +30,7 @@ export interface GroupsServiceComponents {
   readonly deadLetters: DeadLetters;
   readonly jobs: JobAdministration;
   readonly transactions: TransactionAdministration;
+  readonly atomicAppends: AtomicAppends;
   readonly forwarding: Pick<Forwarding, 'open'>;
   readonly addressOf: AddressOf;
 }
@@ -70,6 +71,17 @@ export function groupsService(components: GroupsServiceComponents): CompleteHand
   }
 
   return {
+    createTransactionalId: (_request, context) => components.atomicAppends.createId(context),
+
+    // This node runs the transaction, so that its records do not all pass through the leader.
+    async appendAtomically(request, context) {
+      const bytes = request.appends.reduce((sum, { batch }) => sum + batch.length, 0);
+      await broker.throttle('grpcAppend', context).pass(bytes);
+      return await components.atomicAppends
+        .append(request, context)
+        .catch((error: unknown) => Promise.reject(withAddress(error, addressOf)));
+    },
+
     sync: (request, context) =>
       atLeader<groupsV1.SyncResponse>(context, {
         here: async () => ({

@@ -46,10 +46,13 @@ import {
   tombstoneOf,
 } from '../public/record.js';
 import type { Table, TableOptions } from '../public/table.js';
+import type { TransactionOptions, TransactionPart } from '../public/transaction.js';
 import type { Transactions } from '../public/transactions.js';
 import { LogReading } from '../read/log-reading.js';
 import { ConnectedLogs } from '../table/connected-logs.js';
 import { LogTable } from '../table/log-table.js';
+import { encodedParts } from '../transaction/routed-parts.js';
+import { transactorOf } from '../transaction/transactor.js';
 import {
   hasRecordOptions,
   requireAppendOptions,
@@ -64,6 +67,7 @@ import { RoutedReading } from './routed-reading.js';
 import { RoutedSender } from './routed-sender.js';
 
 const requireReadOptions = optionsCheck<ReadOptions>('from', 'cursor', 'consistency', 'atLeast', 'logId');
+const requireTransactionOptions = optionsCheck<TransactionOptions>('signal');
 const requireGetOptions = optionsCheck<GetOptions>('logId');
 const requireLookupOptions = optionsCheck<LookupOptions<unknown>>('maxBytes', 'allPartitions');
 const requireTableOptions = optionsCheck<TableOptions<unknown>>('maxBytes');
@@ -138,6 +142,23 @@ export class LogHandle<T> implements Commitlog<T> {
       const { headers, producerTimeMs, expectedOffset, signal } = options;
       const record = tombstoneOf({ key, headers, producerTimeMs }, components.clock.wallMs());
       return this.#appender().append(record, expectedOffset, signal);
+    } catch (error) {
+      return rejected(error);
+    }
+  }
+
+  transaction(parts: readonly TransactionPart<T>[], options: TransactionOptions = {}): Promise<Appended[][]> {
+    try {
+      requireTransactionOptions(options);
+      requireSignal(options.signal);
+      const { components, isClosedToHandles } = this.#scope;
+      components.unknownOptions?.check('transaction', options);
+      if (isClosedToHandles) throw closed('the log', { outcome: 'not-applied' });
+      const encoded = encodedParts(parts, this.#codec, components.clock.wallMs());
+      const running = transactorOf(this.#scope).run(encoded, options.signal);
+      // Avoid an unhandled rejection when no caller awaits this promise.
+      running.catch(() => {});
+      return running;
     } catch (error) {
       return rejected(error);
     }

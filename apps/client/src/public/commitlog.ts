@@ -19,6 +19,7 @@ import type {
   Tombstone,
 } from './record.js';
 import type { Table, TableOptions } from './table.js';
+import type { TransactionOptions, TransactionPart } from './transaction.js';
 import type { Transactions } from './transactions.js';
 
 /** Options of {@link Commitlog.get}. */
@@ -99,6 +100,23 @@ export interface Commitlog<T = Uint8Array> {
    * else is as for {@link append}. To delete a log, use `logs.delete`.
    */
   delete(key: Uint8Array | string, options?: DeleteOptions): Promise<Appended>;
+
+  /**
+   * Appends to several logs: all records or none, exactly once. One log may show its records a
+   * moment before another. Calls that are not awaited have no order.
+   *
+   * ```ts
+   * const [[order]] = await client.transaction([
+   *   { log: 'orders', records: [{ key, value }], expectedOffset: 7 },
+   *   { log: 'audit', records: [{ value: 'ordered' }], codec: text() },
+   * ]);
+   * ```
+   *
+   * @param parts together they may be as large as a single record
+   * @returns for each part, the place of each of its records
+   * @throws CommitlogError (rejected) with one `outcome` for all records
+   */
+  transaction(parts: readonly TransactionPart<T>[], options?: TransactionOptions): Promise<Appended[][]>;
 
   /**
    * Appends many records in order, with backpressure. The producer is opened at its first append.

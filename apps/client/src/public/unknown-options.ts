@@ -18,6 +18,7 @@ import type { AppendBatchOptions, AppendOptions, RecordOptions } from './record.
 import type { ConnectSettings } from './settings.js';
 import type { Table, TableOptions } from './table.js';
 import type { TokenSettings } from './tokens.js';
+import type { TransactionOptions } from './transaction.js';
 import type { TransactionListOptions } from './transactions.js';
 
 interface OptionsOf {
@@ -25,6 +26,7 @@ interface OptionsOf {
   readonly append: AppendOptions;
   readonly appendBatch: AppendBatchOptions;
   readonly delete: DeleteOptions;
+  readonly transaction: TransactionOptions;
   readonly producer: ProducerSettings;
   readonly 'producer.append': RecordOptions;
   readonly 'producer.write': RecordOptions;
@@ -79,6 +81,7 @@ const known: { readonly [Call in keyof OptionsOf]: Record<keyof NonNullable<Opti
   append: { key: true, headers: true, producerTimeMs: true, expectedOffset: true, signal: true },
   appendBatch: { expectedOffset: true, signal: true },
   delete: { headers: true, producerTimeMs: true, expectedOffset: true, signal: true },
+  transaction: { signal: true },
   producer: { name: true, settleMs: true, settle: true },
   'producer.append': { key: true, headers: true, producerTimeMs: true },
   'producer.write': { key: true, headers: true, producerTimeMs: true },

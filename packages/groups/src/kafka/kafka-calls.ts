@@ -10,10 +10,12 @@ import type { GroupAdministration } from '../administration/administration.js';
 import { profileRecord, shareRecord } from '../state/group-records.js';
 import { assignors, GroupRefusal, type RefusalCode } from '../state/kafka-protocol.js';
 import {
+  type RequestCalls,
   type TransactionCalls,
   TransactionError,
   type TransactionErrorCode,
 } from '../transactions/transaction-calls.js';
+import { resultsRecord } from '../transactions/transaction-records.js';
 import type { KafkaGroups } from './kafka-groups.js';
 
 /** What Kafka's front end uses of a coordinator, on its own node or on another one. */
@@ -23,7 +25,7 @@ export interface KafkaCoordinator {
     'join' | 'sync' | 'heartbeat' | 'memberHeartbeat' | 'leave' | 'commit' | 'committed' | 'deleteOffsets' | 'describe'
   >;
   readonly administration: Pick<GroupAdministration, 'rosters' | 'delete'>;
-  readonly transactions: TransactionCalls;
+  readonly transactions: TransactionCalls & RequestCalls;
 }
 
 /** Sends a call to {@link answerKafkaCall} on the coordinator's node. */
@@ -68,6 +70,7 @@ const commits = z.array(commit).readonly();
 const producerEpoch = z.object({ producerId: z.number(), epoch: z.number() });
 const transactionalId = z.object({ id: z.string(), subject: z.string() });
 const producer = producerEpoch.extend(transactionalId.shape);
+const logs = z.array(z.object({ name: z.string(), id: log })).readonly();
 const state = z.enum(['empty', 'open', 'committing', 'aborting', 'committed', 'aborted']);
 
 /** A call, and how the coordinator answers it. Maps travel as lists of their entries. */
@@ -121,9 +124,18 @@ const methods = {
     transactionalId.extend({ timeoutMs: z.number(), current: producerEpoch.optional() }),
     ({ transactions }, input) => transactions.init(input),
   ),
-  addLogs: method(
-    z.object({ producer, logs: z.array(z.object({ name: z.string(), id: log })).readonly() }),
-    ({ transactions }, input) => transactions.addLogs(input.producer, input.logs),
+  createTransactionalId: method(z.object({ subject: z.string() }), ({ transactions }, { subject }) =>
+    transactions.createId(subject),
+  ),
+  startRequest: method(
+    transactionalId.extend({ number: z.number(), attempt: z.number(), logs }),
+    ({ transactions }, input) => transactions.start(input),
+  ),
+  commitRequest: method(z.object({ producer, results: resultsRecord }), ({ transactions }, input) =>
+    transactions.commit(input.producer, input.results),
+  ),
+  addLogs: method(z.object({ producer, logs }), ({ transactions }, input) =>
+    transactions.addLogs(input.producer, input.logs),
   ),
   addGroup: method(z.object({ producer, group }), ({ transactions }, input) =>
     transactions.addGroup(input.producer, input.group),
@@ -203,7 +215,10 @@ export function remoteKafkaCoordinator(send: SendKafkaCall): KafkaCoordinator {
     },
     transactions: {
       init: (request) => ask('initTransactions', request),
-      addLogs: (sender, logs) => ask('addLogs', { producer: sender, logs }),
+      createId: (subject) => ask('createTransactionalId', { subject }),
+      start: (attempt) => ask('startRequest', attempt),
+      commit: (sender, results) => ask('commitRequest', { producer: sender, results }),
+      addLogs: (sender, added) => ask('addLogs', { producer: sender, logs: added }),
       addGroup: (sender, name) => ask('addGroup', { producer: sender, group: name }),
       addOffsets: (sender, offsets) => ask('addOffsets', { producer: sender, offsets }),
       end: (sender, outcome, number) => ask('endTransaction', { producer: sender, outcome, number }),

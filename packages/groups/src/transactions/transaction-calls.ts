@@ -170,3 +170,35 @@ export interface TransactionCalls {
    */
   abortIn(logIds: readonly string[]): Promise<readonly string[]>;
 }
+
+/** An attempt at a transaction that is one request. */
+export interface RequestAttempt extends Pick<InitRequest, 'id' | 'subject'> {
+  /** Rises with each request of the id. */
+  readonly number: number;
+  /** Rises each time that the request is repeated. */
+  readonly attempt: number;
+  /** Empty if the caller only wants to end the earlier attempts. */
+  readonly logs: readonly TransactionLog[];
+}
+
+/** Where a request has appended its batch in one log. */
+export interface RequestResult {
+  readonly baseOffset: number;
+  readonly term: number;
+  readonly appendTime: number;
+}
+
+/** The calls for the SDK's transactions, which a node runs for one request of a client. */
+export interface RequestCalls extends Pick<TransactionCalls, 'addLogs' | 'end'> {
+  /** A new id for requests. It belongs to the subject, and Kafka's clients cannot use it. */
+  createId(subject: string): Promise<string>;
+  /**
+   * Returns the results of a committed request. Otherwise it fences all earlier attempts, aborts
+   * the open one, and returns the producer for this one.
+   *
+   * @throws TransactionError `fenced` if a later attempt has started
+   */
+  start(attempt: RequestAttempt): Promise<ProducerEpoch | { readonly results: readonly RequestResult[] }>;
+  /** As `end`, and stores the results with the decision. */
+  commit(claim: ProducerClaim, results: readonly RequestResult[]): Promise<void>;
+}

@@ -3,7 +3,7 @@ import type { KeyValue } from '@commitlog/kv';
 import type { Transaction } from '@commitlog/replicated-log';
 import * as z from 'zod';
 import type { Commit } from '../state/kafka-protocol.js';
-import type { Outcome, ProducerEpoch, TransactionLog } from './transaction-calls.js';
+import type { Outcome, ProducerEpoch, RequestResult, TransactionLog } from './transaction-calls.js';
 
 /** Keys in the store of the system group. */
 export const transactionKeys = {
@@ -25,6 +25,18 @@ export interface StoredId extends ProducerEpoch {
   readonly outcome?: Outcome | undefined;
   /** The latest transaction, until all its final markers are committed. */
   readonly unfinished?: StoredTransaction | undefined;
+  /** Only for an id of the SDK. */
+  readonly request?: StoredRequest | undefined;
+}
+
+/** The latest attempt of an id whose transactions are single requests. */
+export interface StoredRequest {
+  readonly number: number;
+  readonly attempt: number;
+  /** The number of its logs. It reserves room for the results. */
+  readonly logs: number;
+  /** Present once it is committed. */
+  readonly results?: readonly RequestResult[] | undefined;
 }
 
 /** Has its own producer, epoch and subject, because `init` replaces those of the id at once. */
@@ -50,12 +62,18 @@ export interface GroupOffsets {
 const producer = z.looseObject({ producerId: z.number(), epoch: z.number() });
 const outcome = z.enum(['commit', 'abort']).optional();
 const commit = z.object({ log: z.string(), offset: z.number(), metadata: z.string() });
+export const resultsRecord: z.ZodType<readonly RequestResult[]> = z.array(
+  z.object({ baseOffset: z.number(), term: z.number(), appendTime: z.number() }),
+);
 const idRecord: z.ZodType<StoredId> = producer.extend({
   subject: z.string(),
   previous: producer.optional(),
   timeoutMs: z.number(),
   number: z.number(),
   usedMs: z.number(),
+  request: z
+    .object({ number: z.number(), attempt: z.number(), logs: z.number(), results: resultsRecord.optional() })
+    .optional(),
   outcome,
   unfinished: producer
     .extend({

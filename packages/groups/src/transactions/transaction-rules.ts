@@ -8,6 +8,8 @@ import {
   type Outcome,
   type ProducerClaim,
   type ProducerEpoch,
+  type RequestAttempt,
+  type RequestResult,
   TransactionError,
   type TransactionLog,
   type TransactionState,
@@ -38,6 +40,9 @@ export function initialized(
 ): StoredId {
   const settings = { subject, timeoutMs, usedMs: wallMs };
   if (stored === undefined) return { producerId: newProducerId(), epoch: 0, number: 0, ...settings };
+  if (stored.request !== undefined) {
+    throw new TransactionError('invalid-id', `the SDK uses the transactional id ${JSON.stringify(id)}: choose another`);
+  }
   if (current !== undefined) {
     if (stored.subject !== subject) throw fenced(id, stored, current);
     if (isSame(current, stored.previous)) return stored;
@@ -48,6 +53,37 @@ export function initialized(
     stored.subject === subject ? successorOf(stored, newProducerId) : { producerId: newProducerId(), epoch: 0 };
   const ended = isOpen(stored) ? decided(stored, 'abort') : stored;
   return { ...ended, ...next, ...settings, previous: current, outcome: undefined };
+}
+
+/** Gives an id of the SDK to a later attempt, unless its request is committed. */
+export function started(
+  stored: StoredId | undefined,
+  { id, subject, number, attempt, logs }: RequestAttempt,
+  { wallMs, newProducerId }: { readonly wallMs: number; readonly newProducerId: () => number },
+): StoredId {
+  const last = stored?.request;
+  if (last === undefined || stored?.subject !== subject) {
+    const message = `"${subject}" has no transactional id ${JSON.stringify(id.slice(0, 64))}, or it was forgotten: create another`;
+    throw new TransactionError('unknown-id', message);
+  }
+  if (number === last.number && last.results !== undefined) return stored;
+  if ((number - last.number || attempt - last.attempt) <= 0) {
+    const message = `expected an attempt after ${last.attempt} of request ${last.number}, got ${attempt} of ${number}`;
+    throw new TransactionError('fenced', message);
+  }
+  return {
+    ...(isOpen(stored) ? decided(stored, 'abort') : stored),
+    ...successorOf(stored, newProducerId),
+    previous: undefined,
+    outcome: undefined,
+    usedMs: wallMs,
+    request: { number, attempt, logs: logs.length },
+  };
+}
+
+/** The commit of a request. A retry gets these results. */
+export function committed(stored: StoredId, results: readonly RequestResult[]): StoredId {
+  return { ...ended(stored, 'commit', undefined), request: { ...stored.request!, results } };
 }
 
 /** Checks that a call comes from the id's present producer. */

@@ -30,6 +30,12 @@ const defaultLimits: TableLimits = {
 };
 /** What the store counts for an id at most, apart from its name, subject and transaction. */
 const fieldsBytes = 400;
+/** The same for the fields of a request, and for each of its results. */
+const resultBytes = 96;
+/** How long an idle id of the SDK stays: in any case, and when others need its room. */
+const requestIdMs = { kept: 3_600_000, protected: 60_000 } as const;
+/** Number of ids that expire in one call, so that its round stays small. */
+const expiringMax = 100;
 
 /** All transactional ids in the coordinator's memory, and which of them the store still lacks. */
 export class TransactionTable {
@@ -39,6 +45,8 @@ export class TransactionTable {
   readonly #unfinished: Map<string, number> = new Map();
   /** The other ids by subject, the longest idle one first. */
   readonly #idle: Map<string, Set<string>> = new Map();
+  /** Those of them that belong to the SDK, in the same order. */
+  readonly #idleRequestIds: Set<string> = new Set();
   /** The ids with pending cursors, by group. */
   readonly #pending: Map<string, Set<string>> = new Map();
   /** The ids whose commits have yet to move their cursors, in the order of the decisions. */
@@ -79,7 +87,7 @@ export class TransactionTable {
   }
 
   clear(): void {
-    const parts = [this.#ids, this.#unfinished, this.#idle, this.#pending, this.#committed];
+    const parts = [this.#ids, this.#unfinished, this.#idle, this.#idleRequestIds, this.#pending, this.#committed];
     for (const part of [...parts, this.#changed, this.#decisions]) part.clear();
     this.#idBytes = 0;
     this.#transactionBytes = 0;
@@ -93,7 +101,7 @@ export class TransactionTable {
   }
 
   /**
-   * As {@link set}, for a new producer. Forgets idle ids to make room for it.
+   * As {@link set}, for a new producer or attempt. Forgets idle ids to make room for it.
    *
    * @throws TransactionError `no-room`
    */
@@ -101,12 +109,21 @@ export class TransactionTable {
     const { ids, idBytes } = this.#limits;
     const isFull = (): boolean => {
       const before = this.#ids.get(id);
-      if (before?.subject === stored.subject) return false;
       if (before === undefined && this.#ids.size >= ids) return true;
-      return this.#idBytes + idBytesOf(id, stored) - (before ? idBytesOf(id, before) : 0) > idBytes;
+      const addedBytes = idBytesOf(id, stored) - (before ? idBytesOf(id, before) : 0);
+      return addedBytes > 0 && this.#idBytes + addedBytes > idBytes;
     };
-    while (isFull()) this.#remove(this.#longestIdle());
+    while (isFull()) this.#remove(this.#requestIdBefore(stored.usedMs - requestIdMs.protected) ?? this.#longestIdle());
     this.set(id, stored);
+  }
+
+  /** Forgets some idle ids of the SDK. Their clients create others, if they still run. */
+  expireRequestIds(wallMs: number): void {
+    for (let count = 0; count < expiringMax; count += 1) {
+      const id = this.#requestIdBefore(wallMs - requestIdMs.kept);
+      if (id === undefined) return;
+      this.#remove(id);
+    }
   }
 
   /**
@@ -160,6 +177,12 @@ export class TransactionTable {
     return { ids, decisions, operations: ids.map((id) => operationOf(id, this.#ids.get(id))) };
   }
 
+  /** The longest idle id of the SDK, if it was last used before a time. */
+  #requestIdBefore(wallMs: number): string | undefined {
+    const [id] = this.#idleRequestIds;
+    return id !== undefined && this.#ids.get(id)!.usedMs < wallMs ? id : undefined;
+  }
+
   /** Of the subject with the most idle ids, so that one application cannot displace the others. */
   #longestIdle(): string {
     let most: ReadonlySet<string> = new Set();
@@ -175,6 +198,7 @@ export class TransactionTable {
     this.#idBytes += idBytesOf(id, stored);
     if (stored.unfinished === undefined) {
       addTo(this.#idle, stored.subject, id);
+      if (stored.request !== undefined) this.#idleRequestIds.add(id);
       return;
     }
     const bytes = transactionBytesOf(stored);
@@ -195,6 +219,7 @@ export class TransactionTable {
     this.#unfinished.delete(id);
     this.#committed.delete(id);
     deleteFrom(this.#idle, stored.subject, id);
+    this.#idleRequestIds.delete(id);
     for (const { name } of stored.unfinished?.groups ?? []) deleteFrom(this.#pending, name, id);
   }
 }
@@ -204,8 +229,8 @@ function operationOf(id: string, stored: StoredId | undefined): Operation {
   return stored === undefined ? { kind: 'delete', key } : { kind: 'put', key, value: encodeId(stored) };
 }
 
-function idBytesOf(id: string, { subject }: StoredId): number {
-  return fieldsBytes + Buffer.byteLength(id) + jsonBytesOf(subject);
+function idBytesOf(id: string, { subject, request }: StoredId): number {
+  return fieldsBytes + Buffer.byteLength(id) + jsonBytesOf(subject) + (request ? (1 + request.logs) * resultBytes : 0);
 }
 
 function transactionBytesOf({ unfinished }: StoredId): number {

@@ -6,6 +6,7 @@ import type {
   InitRequest,
   Outcome,
   ProducerClaim,
+  RequestCalls,
   TransactionCalls,
   TransactionLog,
 } from '../../src/transactions/transaction-calls.js';
@@ -46,7 +47,7 @@ export class TestTransactions {
     return test;
   }
 
-  get calls(): TransactionCalls {
+  get calls(): TransactionCalls & RequestCalls {
     return this.groups.coordinator.transactions;
   }
 

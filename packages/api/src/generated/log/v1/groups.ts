@@ -5,6 +5,50 @@
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
 import { Status } from "../../google/rpc/status.js";
 
+export interface CreateTransactionalIdRequest {
+}
+
+export interface CreateTransactionalIdResponse {
+  transactionalId: string;
+}
+
+export interface AppendAtomicallyRequest {
+  /** From CreateTransactionalId. It runs one request at a time. */
+  transactionalId: string;
+  /** Higher than that of the id's earlier requests, and at least 1. */
+  number: bigint;
+  /** 1 at first, and higher each time that the request is repeated with the same appends. */
+  attempt: number;
+  /** 1 to 4,096, each for another log. Together they may be as large as one batch. */
+  appends: AtomicAppend[];
+}
+
+export interface AtomicAppend {
+  /** A log or a partition. */
+  log: string;
+  /** Only the log with this id. Default: any log with this name. */
+  logId?:
+    | string
+    | undefined;
+  /** An unstamped data batch without a producer. */
+  batch: Uint8Array;
+  /** The offset that its first record must get. Otherwise the request fails with OFFSET_MISMATCH. */
+  expectedOffset?: bigint | undefined;
+}
+
+export interface AppendAtomicallyResponse {
+  /** In the order of the request. */
+  appended: AtomicallyAppended[];
+}
+
+export interface AtomicallyAppended {
+  /** Offset of the batch's first record. */
+  baseOffset: bigint;
+  term: bigint;
+  /** In milliseconds since 1970-01-01T00:00:00Z. */
+  appendTimeMs: bigint;
+}
+
 export interface SyncRequest {
   /** At most 1,000. */
   members: GroupMember[];
@@ -1086,6 +1130,443 @@ export interface AbortTransactionResponse {
    */
   state: string;
 }
+
+function createBaseCreateTransactionalIdRequest(): CreateTransactionalIdRequest {
+  return {};
+}
+
+export const CreateTransactionalIdRequest: MessageFns<CreateTransactionalIdRequest> = {
+  encode(_: CreateTransactionalIdRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CreateTransactionalIdRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCreateTransactionalIdRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<CreateTransactionalIdRequest>, I>>(base?: I): CreateTransactionalIdRequest {
+    return CreateTransactionalIdRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<CreateTransactionalIdRequest>, I>>(_: I): CreateTransactionalIdRequest {
+    const message = createBaseCreateTransactionalIdRequest();
+    return message;
+  },
+};
+
+function createBaseCreateTransactionalIdResponse(): CreateTransactionalIdResponse {
+  return { transactionalId: "" };
+}
+
+export const CreateTransactionalIdResponse: MessageFns<CreateTransactionalIdResponse> = {
+  encode(message: CreateTransactionalIdResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.transactionalId !== "") {
+      writer.uint32(82).string(message.transactionalId);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CreateTransactionalIdResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCreateTransactionalIdResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.transactionalId = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<CreateTransactionalIdResponse>, I>>(base?: I): CreateTransactionalIdResponse {
+    return CreateTransactionalIdResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<CreateTransactionalIdResponse>, I>>(
+    object: I,
+  ): CreateTransactionalIdResponse {
+    const message = createBaseCreateTransactionalIdResponse();
+    message.transactionalId = object.transactionalId ?? "";
+    return message;
+  },
+};
+
+function createBaseAppendAtomicallyRequest(): AppendAtomicallyRequest {
+  return { transactionalId: "", number: 0n, attempt: 0, appends: [] };
+}
+
+export const AppendAtomicallyRequest: MessageFns<AppendAtomicallyRequest> = {
+  encode(message: AppendAtomicallyRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.transactionalId !== "") {
+      writer.uint32(82).string(message.transactionalId);
+    }
+    if (message.number !== 0n) {
+      if (BigInt.asUintN(64, message.number) !== message.number) {
+        throw new globalThis.Error("value provided for field message.number of type uint64 too large");
+      }
+      writer.uint32(88).uint64(message.number);
+    }
+    if (message.attempt !== 0) {
+      writer.uint32(96).uint32(message.attempt);
+    }
+    for (const v of message.appends) {
+      AtomicAppend.encode(v!, writer.uint32(106).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): AppendAtomicallyRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseAppendAtomicallyRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.transactionalId = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.number = reader.uint64() as bigint;
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.attempt = reader.uint32();
+            continue;
+          }
+          case 13: {
+            if (tag !== 106) {
+              break;
+            }
+
+            message.appends.push(AtomicAppend.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<AppendAtomicallyRequest>, I>>(base?: I): AppendAtomicallyRequest {
+    return AppendAtomicallyRequest.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<AppendAtomicallyRequest>, I>>(object: I): AppendAtomicallyRequest {
+    const message = createBaseAppendAtomicallyRequest();
+    message.transactionalId = object.transactionalId ?? "";
+    message.number = (object.number !== undefined && object.number !== null) ? BigInt(object.number) : 0n;
+    message.attempt = object.attempt ?? 0;
+    message.appends = object.appends?.map((e) => AtomicAppend.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseAtomicAppend(): AtomicAppend {
+  return { log: "", logId: undefined, batch: new Uint8Array(0), expectedOffset: undefined };
+}
+
+export const AtomicAppend: MessageFns<AtomicAppend> = {
+  encode(message: AtomicAppend, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.log !== "") {
+      writer.uint32(82).string(message.log);
+    }
+    if (message.logId !== undefined) {
+      writer.uint32(90).string(message.logId);
+    }
+    if (message.batch.length !== 0) {
+      writer.uint32(98).bytes(message.batch);
+    }
+    if (message.expectedOffset !== undefined) {
+      if (BigInt.asUintN(64, message.expectedOffset) !== message.expectedOffset) {
+        throw new globalThis.Error("value provided for field message.expectedOffset of type uint64 too large");
+      }
+      writer.uint32(104).uint64(message.expectedOffset);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): AtomicAppend {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseAtomicAppend();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.log = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.logId = reader.string();
+            continue;
+          }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.batch = reader.bytes();
+            continue;
+          }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.expectedOffset = reader.uint64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<AtomicAppend>, I>>(base?: I): AtomicAppend {
+    return AtomicAppend.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<AtomicAppend>, I>>(object: I): AtomicAppend {
+    const message = createBaseAtomicAppend();
+    message.log = object.log ?? "";
+    message.logId = object.logId ?? undefined;
+    message.batch = object.batch ?? new Uint8Array(0);
+    message.expectedOffset = (object.expectedOffset !== undefined && object.expectedOffset !== null)
+      ? BigInt(object.expectedOffset)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseAppendAtomicallyResponse(): AppendAtomicallyResponse {
+  return { appended: [] };
+}
+
+export const AppendAtomicallyResponse: MessageFns<AppendAtomicallyResponse> = {
+  encode(message: AppendAtomicallyResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.appended) {
+      AtomicallyAppended.encode(v!, writer.uint32(82).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): AppendAtomicallyResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseAppendAtomicallyResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.appended.push(AtomicallyAppended.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<AppendAtomicallyResponse>, I>>(base?: I): AppendAtomicallyResponse {
+    return AppendAtomicallyResponse.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<AppendAtomicallyResponse>, I>>(object: I): AppendAtomicallyResponse {
+    const message = createBaseAppendAtomicallyResponse();
+    message.appended = object.appended?.map((e) => AtomicallyAppended.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseAtomicallyAppended(): AtomicallyAppended {
+  return { baseOffset: 0n, term: 0n, appendTimeMs: 0n };
+}
+
+export const AtomicallyAppended: MessageFns<AtomicallyAppended> = {
+  encode(message: AtomicallyAppended, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.baseOffset !== 0n) {
+      if (BigInt.asUintN(64, message.baseOffset) !== message.baseOffset) {
+        throw new globalThis.Error("value provided for field message.baseOffset of type uint64 too large");
+      }
+      writer.uint32(80).uint64(message.baseOffset);
+    }
+    if (message.term !== 0n) {
+      if (BigInt.asUintN(64, message.term) !== message.term) {
+        throw new globalThis.Error("value provided for field message.term of type uint64 too large");
+      }
+      writer.uint32(88).uint64(message.term);
+    }
+    if (message.appendTimeMs !== 0n) {
+      if (BigInt.asIntN(64, message.appendTimeMs) !== message.appendTimeMs) {
+        throw new globalThis.Error("value provided for field message.appendTimeMs of type int64 too large");
+      }
+      writer.uint32(96).int64(message.appendTimeMs);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): AtomicallyAppended {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseAtomicallyAppended();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.baseOffset = reader.uint64() as bigint;
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.term = reader.uint64() as bigint;
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.appendTimeMs = reader.int64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<AtomicallyAppended>, I>>(base?: I): AtomicallyAppended {
+    return AtomicallyAppended.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<AtomicallyAppended>, I>>(object: I): AtomicallyAppended {
+    const message = createBaseAtomicallyAppended();
+    message.baseOffset = (object.baseOffset !== undefined && object.baseOffset !== null)
+      ? BigInt(object.baseOffset)
+      : 0n;
+    message.term = (object.term !== undefined && object.term !== null) ? BigInt(object.term) : 0n;
+    message.appendTimeMs = (object.appendTimeMs !== undefined && object.appendTimeMs !== null)
+      ? BigInt(object.appendTimeMs)
+      : 0n;
+    return message;
+  },
+};
 
 function createBaseSyncRequest(): DecodedSyncRequest {
   return { members: [] };
@@ -8363,6 +8844,42 @@ export const GroupsDefinition = {
   name: "Groups",
   fullName: "log.v1.Groups",
   methods: {
+    /**
+     * Returns an id for AppendAtomically, which belongs to the caller. The cluster forgets it after an
+     * hour without use, or earlier if it has too many.
+     */
+    createTransactionalId: {
+      isAddedLater: true,
+      name: "CreateTransactionalId",
+      requestType: CreateTransactionalIdRequest as typeof CreateTransactionalIdRequest,
+      requestStream: false,
+      responseType: CreateTransactionalIdResponse as typeof CreateTransactionalIdResponse,
+      responseStream: false,
+      options: {
+        _unknownFields: {
+          407290: [new Uint8Array([13, 97, 117, 116, 104, 101, 110, 116, 105, 99, 97, 116, 101, 100]) as Uint8Array],
+        },
+      },
+    },
+    /**
+     * Appends a batch to each of several logs in one transaction. Needs `produce` for each. A repeated
+     * request gets the same answer if it is committed. Otherwise it aborts the earlier attempt, and
+     * begins again. An error with the metadata `aborted` means that no attempt so far can commit.
+     * Returns UNKNOWN_PRODUCER for a forgotten id.
+     */
+    appendAtomically: {
+      isAddedLater: true,
+      name: "AppendAtomically",
+      requestType: AppendAtomicallyRequest as typeof AppendAtomicallyRequest,
+      requestStream: false,
+      responseType: AppendAtomicallyResponse as typeof AppendAtomicallyResponse,
+      responseStream: false,
+      options: {
+        _unknownFields: {
+          407290: [new Uint8Array([13, 97, 117, 116, 104, 101, 110, 116, 105, 99, 97, 116, 101, 100]) as Uint8Array],
+        },
+      },
+    },
     /**
      * Keeps members alive, stores their cursors, and returns the logs that each of them has now. A
      * process sends one call for all of its members every `sync_every_ms`, and starts the next one

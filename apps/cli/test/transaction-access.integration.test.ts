@@ -1,0 +1,14 @@
+import { expect, it } from 'vitest';
+import { nodeWith } from './team-node.js';
+
+it('commits a transaction of the SDK only with `produce` for each of its logs', async () => {
+  const { root, team, create } = await nodeWith('a/*, produce', 'b/read, consume');
+  await create('a/one', 'b/read', 'b/hidden');
+  await root.logs.create('a/keyed', { partitions: 2 });
+  const partsFor = (...logs: string[]) => logs.map((log) => ({ log, records: [{ key: 'k', value: 'milk' }] }));
+  for (const log of ['b/read', 'b/hidden', 'b/missing']) {
+    const denied = { code: 'PERMISSION_DENIED', outcome: 'not-applied' };
+    await expect(team.transaction(partsFor('a/one', log))).rejects.toMatchObject(denied);
+  }
+  expect(await team.transaction(partsFor('a/one', 'a/keyed'))).toMatchObject([[{ offset: 1 }], [{ offset: 0 }]]);
+});

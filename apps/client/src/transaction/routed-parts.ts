@@ -1,0 +1,127 @@
+import { inspect } from 'node:util';
+import { isLogName, logNameProblem, partitionName, partitionOf } from '@commitlog/api/client';
+import { batchBytesMaxLargest, encodeBatch, type RecordInput } from '@commitlog/record';
+import { recordsOf, requireValidKeys } from '../append/batch-records.js';
+import { invalidCall, needsOnePartition, unencodable } from '../failures.js';
+import { requireOffset } from '../handles/call-options.js';
+import type { OpenPartitions } from '../logs/partitions-client.js';
+import { type Codec, requireCodec } from '../public/codec.js';
+import { type Appended, copyOfRecord } from '../public/record.js';
+import type { TransactionPart } from '../public/transaction.js';
+
+/** A part of a transaction whose values are encoded. */
+export interface EncodedPart {
+  readonly log: string;
+  readonly records: readonly RecordInput[];
+  readonly expectedOffset: number | undefined;
+}
+
+/** The records of a transaction for one log or partition. */
+interface Target {
+  readonly log: string;
+  /** Only of a partition, so that a log which was created again does not get misplaced keys. */
+  logId?: string | undefined;
+  readonly records: RecordInput[];
+  readonly expectedOffset: number | undefined;
+}
+
+const fields: ReadonlySet<string> = new Set<keyof TransactionPart<unknown>>([
+  'log',
+  'records',
+  'expectedOffset',
+  'codec',
+]);
+
+/** Checks and copies the argument of `transaction`. @throws CommitlogError `INVALID_ARGUMENT` */
+export function encodedParts<T>(parts: readonly TransactionPart<T>[], codec: Codec<T>, nowMs: number): EncodedPart[] {
+  if (!Array.isArray(parts) || parts.length === 0) {
+    throw invalidCall(`expected an array with at least one { log, records }, got ${inspect(parts, { depth: 0 })}`);
+  }
+  return parts.map((part: TransactionPart<T>, at) => {
+    try {
+      return encodedPart(part, codec as Codec<unknown>, nowMs);
+    } catch (cause) {
+      throw invalidCall(`part ${at} of the transaction: ${(cause as Error).message}`, cause);
+    }
+  });
+}
+
+function encodedPart(part: TransactionPart<unknown>, ofClient: Codec<unknown>, nowMs: number): EncodedPart {
+  if (typeof part !== 'object' || part === null) throw invalidCall(`expected { log, records }, got ${inspect(part)}`);
+  // A misspelt condition must not be ignored.
+  const unknown = Object.keys(part).find((name) => !fields.has(name));
+  if (unknown !== undefined) throw invalidCall(`expected only the fields ${[...fields].join(', ')}, got "${unknown}"`);
+  const { log, expectedOffset } = part;
+  const codec = (part.codec ?? ofClient) as Codec<unknown>;
+  if (typeof log !== 'string' || !isLogName(log)) throw invalidCall(logNameProblem(String(log)));
+  if (expectedOffset !== undefined) requireOffset('expectedOffset', expectedOffset);
+  requireCodec(codec, 'encode');
+  const records = recordsOf(part.records, codec, nowMs);
+  requireValidKeys(records);
+  return { log, expectedOffset, records: records.map(copyOfRecord) };
+}
+
+/** The parts of a transaction, as one batch for each log and partition. */
+export class RoutedParts {
+  readonly #targets: Map<string, Target> = new Map();
+  /** For each record of each part. */
+  readonly #places: readonly (readonly { target: Target; at: number; partition: number | undefined }[])[];
+
+  /**
+   * @param partitioned the logs that are known to have partitions
+   * @param keyless any whole number. It selects the partition of the records without a key
+   * @throws CommitlogError `INVALID_ARGUMENT`
+   */
+  constructor(parts: readonly EncodedPart[], partitioned: ReadonlyMap<string, OpenPartitions>, keyless: number) {
+    this.#places = parts.map(({ log, records, expectedOffset }) => {
+      const { partitioning, logs = [] } = partitioned.get(log) ?? {};
+      if (expectedOffset !== undefined && logs.length > 1) throw needsOnePartition('expectedOffset', log, logs.length);
+      return records.map((record, number) => {
+        const partition = partitioning && (record.key ? partitionOf(record.key, partitioning) : keyless % logs.length);
+        const name = partition === undefined ? log : partitionName(log, partition);
+        const target = this.#targetOf(name, number === 0 ? expectedOffset : undefined);
+        if (partition !== undefined) target.logId = logs[partition]!.id;
+        return { target, partition, at: target.records.push(record) - 1 };
+      });
+    });
+  }
+
+  /** Number of records. */
+  get count(): number {
+    return this.#places.reduce((sum, { length }) => sum + length, 0);
+  }
+
+  /** @throws CommitlogError `INVALID_ARGUMENT`, `TOO_LARGE` */
+  batches(): (Omit<Target, 'records'> & { readonly batch: Buffer })[] {
+    return Array.from(this.#targets.values(), ({ records, ...target }) => {
+      try {
+        return { ...target, batch: encodeBatch(records, { batchBytesMax: batchBytesMaxLargest }) };
+      } catch (error) {
+        throw unencodable(error, records);
+      }
+    });
+  }
+
+  /** @param firsts the place of the first record of each batch */
+  placesAfter(firsts: readonly Appended[]): Appended[][] {
+    const firstOf = new Map(Array.from(this.#targets.values(), (target, at) => [target, firsts[at]!]));
+    return this.#places.map((ofPart) =>
+      ofPart.map(({ target, at, partition }) => {
+        const { offset, term, timeMs } = firstOf.get(target)!;
+        return { offset: offset + at, term, timeMs, ...(partition !== undefined && { partition }) };
+      }),
+    );
+  }
+
+  #targetOf(log: string, expectedOffset: number | undefined): Target {
+    const known = this.#targets.get(log);
+    if (known !== undefined && expectedOffset !== undefined) {
+      throw invalidCall(
+        `expectedOffset: expected it only in the first part for the log "${log}", got it in a later one`,
+      );
+    }
+    const target = known ?? { log, records: [], expectedOffset };
+    this.#targets.set(log, target);
+    return target;
+  }
+}

@@ -1,0 +1,168 @@
+import { ApiError, type groupsV1 } from '@commitlog/api/client';
+import { batchBytesMaxLargest, compressBatch } from '@commitlog/record';
+import { Backoff, sleep, TaskLimit } from '@commitlog/runtime';
+import { askAnyServer, type CallTimeout } from '../connection/any-server.js';
+import type { LogScope } from '../connection/log-scope.js';
+import { isOfEarlierRelease } from '../earlier-releases.js';
+import { CommitlogError } from '../errors.js';
+import { toCommitlogError, tooLarge } from '../failures.js';
+import { findPartitioned, type OpenPartitions } from '../logs/partitions-client.js';
+import type { Appended } from '../public/record.js';
+import { type EncodedPart, RoutedParts } from './routed-parts.js';
+
+/** A transactional id. It runs one request at a time. */
+interface Slot {
+  readonly id: string;
+  /** The number of its last request. */
+  number: number;
+}
+
+/** One call of `transaction`. */
+interface Call {
+  readonly signal: AbortSignal | undefined;
+  /** By the monotonic clock. */
+  readonly endMs: number;
+  /** Whether an attempt without an answer may have committed, or may still commit. */
+  isInDoubt: boolean;
+}
+
+/** Further transactions of a client wait, so that it takes a limited number of the cluster's ids. */
+const runningMax = 64;
+const feature = 'run transactions';
+const transactors = new WeakMap<LogScope, Transactor>();
+
+/** The one that all handles of a client share. */
+export function transactorOf({ first }: LogScope): Transactor {
+  const transactor = transactors.get(first) ?? new Transactor(first);
+  transactors.set(first, transactor);
+  return transactor;
+}
+
+/**
+ * Sends each transaction as one request, and repeats that until it knows the outcome. Requests and
+ * their attempts are numbered, so the coordinator commits each at most once.
+ */
+class Transactor {
+  readonly #scope: LogScope;
+  readonly #running = new TaskLimit(runningMax);
+  readonly #idle: Slot[] = [];
+  readonly #partitioned: Map<string, OpenPartitions> = new Map();
+
+  constructor(scope: LogScope) {
+    this.#scope = scope;
+  }
+
+  /** @throws CommitlogError with an `outcome` */
+  async run(parts: readonly EncodedPart[], signal: AbortSignal | undefined): Promise<Appended[][]> {
+    const { init, components } = this.#scope;
+    const call: Call = { signal, endMs: components.clock.monotonicMs() + init.deadlineMs, isInDoubt: false };
+    try {
+      return await this.#scope.finishBeforeClose(this.#running.run(() => this.#routeAndSend(parts, call)));
+    } catch (error) {
+      throw error instanceof CommitlogError ? withOutcome(error, call) : error;
+    }
+  }
+
+  async #routeAndSend(parts: readonly EncodedPart[], call: Call): Promise<Appended[][]> {
+    const { clock, random } = this.#scope.components;
+    const backoff = new Backoff(random);
+    for (;;) {
+      const known = new Map<string, OpenPartitions>();
+      for (const { log } of parts) if (this.#partitioned.has(log)) known.set(log, this.#partitioned.get(log)!);
+      const routed = new RoutedParts(parts, known, random.uint32());
+      try {
+        return routed.placesAfter(await this.#send(this.#appendsOf(routed), call));
+      } catch (error) {
+        const refusal = error instanceof CommitlogError && !call.isInDoubt ? error.cause : undefined;
+        if (!(refusal instanceof ApiError) || clock.monotonicMs() >= call.endMs) throw error;
+        if (refusal.code === 'UNKNOWN_PRODUCER' || (await this.#hasNewRoutes(refusal, parts, known))) continue;
+        // The server that has described the log does not know of its growth yet.
+        if (refusal.metadata.problem !== 'key-moved' || !known.has(refusal.metadata.partitioned!)) throw error;
+        await sleep(backoff.nextMs(), clock);
+      }
+    }
+  }
+
+  #appendsOf(routed: RoutedParts): groupsV1.AtomicAppend[] {
+    const batches = routed.batches();
+    const { init, connections } = this.#scope;
+    const bytes = batches.reduce((sum, { batch }) => sum + batch.length, 0);
+    // The server checks the limit of the cluster, but gRPC would refuse this without an explanation.
+    if (bytes > batchBytesMaxLargest) throw tooLarge({ bytes, count: routed.count }, connections.cluster.batchBytesMax);
+    return batches.map(({ log, logId, batch, expectedOffset }) => ({
+      log,
+      logId,
+      batch: init.compression === 'lz4' ? compressBatch(batch) : batch,
+      expectedOffset: expectedOffset === undefined ? undefined : BigInt(expectedOffset),
+    }));
+  }
+
+  /** Asks for the partitions of the log that a refusal names. @returns whether they have changed */
+  async #hasNewRoutes(
+    { code, metadata: { log = '', partitions } }: ApiError,
+    parts: readonly EncodedPart[],
+    known: ReadonlyMap<string, OpenPartitions>,
+  ): Promise<boolean> {
+    const name = partitions === undefined ? log.replace(/\/\d+$/, '') : log;
+    if (code !== 'LOG_NOT_FOUND' || !parts.some((part) => part.log === name)) return false;
+    const found = await findPartitioned(this.#scope, name);
+    if (found === undefined) this.#partitioned.delete(name);
+    else this.#partitioned.set(name, found);
+    const idsOf = (opened?: OpenPartitions): string | undefined => opened?.logs.map(({ id }) => id).join();
+    return idsOf(found) !== idsOf(known.get(name));
+  }
+
+  /** @returns the place of the first record of each batch */
+  async #send(appends: groupsV1.AtomicAppend[], call: Call): Promise<Appended[]> {
+    const { groups } = this.#scope;
+    const slot = this.#idle.pop() ?? {
+      id: (await this.#ask(call, (how) => groups.createTransactionalId({}, how))).transactionalId,
+      number: 0,
+    };
+    slot.number += 1;
+    const request = { transactionalId: slot.id, number: BigInt(slot.number), appends };
+    let [attempt, isForgotten] = [0, false];
+    const noteFailure = (error: unknown): never => {
+      if (!(error instanceof ApiError)) throw error;
+      isForgotten = error.code === 'UNKNOWN_PRODUCER';
+      const hadNoEffect = isForgotten || error.retry === 'yes' || isOfEarlierRelease(error);
+      call.isInDoubt = error.metadata.aborted === undefined && (call.isInDoubt || !hadNoEffect);
+      // A full disk stays full until an operator acts.
+      throw error.code === 'NO_SPACE' ? toCommitlogError(error, { retryable: true }) : error;
+    };
+    try {
+      const { appended } = await this.#ask(call, (how) =>
+        groups.appendAtomically({ ...request, attempt: ++attempt }, how).catch(noteFailure),
+      );
+      return appended.map(({ baseOffset, term, appendTimeMs }) => ({
+        offset: Number(baseOffset),
+        term: Number(term),
+        timeMs: Number(appendTimeMs),
+      }));
+    } finally {
+      // Its next request also aborts this one, if that is still open.
+      if (!isForgotten) this.#idle.push(slot);
+    }
+  }
+
+  #ask<T>({ signal, endMs }: Call, call: (how: CallTimeout) => Promise<T>): Promise<T> {
+    const deadlineMs = endMs - this.#scope.components.clock.monotonicMs();
+    return askAnyServer(this.#scope, call, { feature, signal, deadlineMs });
+  }
+}
+
+function withOutcome(error: CommitlogError, { isInDoubt }: Call): CommitlogError {
+  const { code, message, retryable, expected, actual, end, partition, cause } = error;
+  const doubt = isInDoubt
+    ? 'the transaction may be committed, because an attempt got no answer; the last one failed: '
+    : '';
+  return new CommitlogError(code, doubt + message, {
+    outcome: isInDoubt ? 'unknown' : 'not-applied',
+    retryable: retryable && !isInDoubt,
+    expected,
+    actual,
+    end,
+    partition,
+    cause,
+  });
+}

@@ -1,0 +1,50 @@
+import { coordinatorV1 } from '@commitlog/api/peer';
+import type { Caller } from '@commitlog/broker';
+import type { Forwarding } from '@commitlog/cluster';
+import type { Clock, Timer } from '@commitlog/runtime';
+
+export interface CoordinatorClientComponents {
+  readonly caller: Caller;
+  readonly forwarding: Pick<Forwarding, 'open'>;
+  /** The node that coordinates the groups now, if known. */
+  readonly coordinator: () => string | undefined;
+  readonly clock: Clock;
+}
+
+/** A join has no deadline, so a waiting call checks this often that its node still coordinates. */
+const checkEveryMs = 250;
+
+/**
+ * Sends a call to the coordinator on another node. It ends when the client leaves or the node is
+ * replaced: a node that hangs would hold up the client's whole connection.
+ *
+ * @throws ApiError if the node has not answered
+ */
+export async function callCoordinator(
+  node: string,
+  call: Uint8Array,
+  { caller, forwarding, coordinator, clock }: CoordinatorClientComponents,
+): Promise<Buffer> {
+  caller.signal.throwIfAborted();
+  // Not `AbortSignal.any`: Node.js 20 would remember all requests of the connection.
+  const ended = new AbortController();
+  const end = (): void => ended.abort();
+  const { channel, settings, release } = forwarding.open(node, { ...caller, signal: ended.signal });
+  let timer: Timer | undefined;
+  const watch = (): void => {
+    if (coordinator() === node) timer = clock.after(checkEveryMs, watch);
+    else end();
+  };
+  watch();
+  caller.signal.addEventListener('abort', end, { once: true });
+  try {
+    const parts: Uint8Array[] = [];
+    const client = channel.client(coordinatorV1.CoordinatorServiceDefinition);
+    for await (const { part } of client.callKafkaGroups({ call }, settings)) parts.push(part);
+    return Buffer.concat(parts);
+  } finally {
+    timer?.cancel();
+    caller.signal.removeEventListener('abort', end);
+    release();
+  }
+}

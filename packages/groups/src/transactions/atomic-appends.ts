@@ -1,0 +1,211 @@
+import { ApiError, type ApiErrorCode, type groupsV1, requireInteger } from '@commitlog/api';
+import { subjectOf } from '@commitlog/auth/server';
+import type { Appended, Broker, Caller, Session } from '@commitlog/broker';
+import { toApiError } from '@commitlog/broker/internal';
+import { setProducer } from '@commitlog/record/format';
+import { bufferOf } from '@commitlog/runtime';
+import {
+  type ProducerClaim,
+  type RequestCalls,
+  type RequestResult,
+  TransactionError,
+  type TransactionErrorCode,
+  type TransactionLog,
+  transactionLimits,
+} from './transaction-calls.js';
+
+export interface AtomicAppendsComponents {
+  readonly broker: Pick<Broker, 'session'>;
+  /** Its calls outlast the caller, so that an attempt is also aborted if its client has left. */
+  readonly coordinator: (caller: Caller) => RequestCalls;
+  /** The size of the largest batch that the cluster accepts now. */
+  readonly batchBytesMax: () => number;
+}
+
+interface Part extends TransactionLog {
+  readonly batch: Buffer;
+  readonly expectedOffset: number | undefined;
+}
+
+const codes: Readonly<Record<TransactionErrorCode, ApiErrorCode>> = {
+  'not-upgraded': 'FAILED_PRECONDITION',
+  'invalid-id': 'INVALID_REQUEST',
+  'invalid-timeout': 'INVALID_REQUEST',
+  'unknown-id': 'UNKNOWN_PRODUCER',
+  fenced: 'UNAVAILABLE',
+  'invalid-state': 'UNAVAILABLE',
+  'other-transaction': 'UNAVAILABLE',
+  'too-large': 'MESSAGE_TOO_LARGE',
+  'no-room': 'OVERLOADED',
+  busy: 'OVERLOADED',
+  'not-coordinator': 'NO_LEADER',
+};
+
+/**
+ * Runs a whole transaction for one request, on the node that has received it, so that no client can
+ * hold one open. An error with the metadata `aborted` says that no attempt at the request has
+ * committed, and that no earlier one can.
+ */
+export class AtomicAppends {
+  readonly #with: AtomicAppendsComponents;
+
+  constructor(components: AtomicAppendsComponents) {
+    this.#with = components;
+  }
+
+  async createId(caller: Caller): Promise<groupsV1.CreateTransactionalIdResponse> {
+    const id = await this.#with.coordinator(caller).createId(subjectOf(caller.principal)).catch(rethrow);
+    return { transactionalId: id };
+  }
+
+  async append(request: groupsV1.AppendAtomicallyRequest, caller: Caller): Promise<groupsV1.AppendAtomicallyResponse> {
+    const session = this.#with.broker.session(caller);
+    try {
+      const results = await this.#attempt(request, session, caller);
+      return {
+        appended: results.map(({ baseOffset, term, appendTime }) => ({
+          baseOffset: BigInt(baseOffset),
+          term: BigInt(term),
+          appendTimeMs: BigInt(appendTime),
+        })),
+      };
+    } finally {
+      session.close();
+    }
+  }
+
+  async #attempt(
+    { transactionalId: id, number, attempt, appends }: groupsV1.AppendAtomicallyRequest,
+    session: Session,
+    caller: Caller,
+  ): Promise<readonly RequestResult[]> {
+    const coordinator = this.#with.coordinator(caller);
+    const sender = { id, subject: subjectOf(caller.principal) };
+    const request = { ...sender, number: requireInteger('number', number), attempt };
+    const [found] = await Promise.allSettled([this.#partsOf(appends, session)]);
+    if (found.status === 'rejected' && attempt <= 1) throw aborted(found.reason);
+    // A retry that is refused must still learn whether an earlier attempt has committed.
+    const parts = found.status === 'fulfilled' ? found.value : [];
+    const logs = parts.map(({ name, id }) => ({ name, id }));
+    const started = await coordinator.start({ ...request, logs }).catch((error: unknown) => {
+      throw attempt <= 1 ? aborted(error) : toCallError(error);
+    });
+    if ('results' in started) return started.results;
+    if (found.status === 'rejected') throw aborted(found.reason);
+    const claim = { ...sender, producerId: started.producerId, epoch: started.epoch };
+    let results: readonly RequestResult[];
+    try {
+      const [refused] = (await coordinator.addLogs(claim, logs)).refused;
+      if (refused !== undefined) throw refusalOf(refused, logs);
+      results = await appendAll(parts, claim, session);
+    } catch (error) {
+      // Otherwise the timeout aborts it, because only this call could commit it.
+      await coordinator.end(claim, 'abort').catch(() => {});
+      throw aborted(error);
+    }
+    await coordinator.commit(claim, results).catch((cause: unknown) => {
+      const message = `the transaction may be committed or not: ${(cause as Error).message}. Repeat the request`;
+      throw new ApiError('OUTCOME_UNKNOWN', message, { cause });
+    });
+    return results;
+  }
+
+  /** Checks the request and the permissions, and finds the logs. */
+  async #partsOf(appends: groupsV1.AppendAtomicallyRequest['appends'], session: Session): Promise<Part[]> {
+    this.#requireWithinLimits(appends);
+    const names = appends.map(({ log }) => log);
+    // Creates logs, and explains missing ones, as for a plain append.
+    const missing = (await session.locate(names, { isForAppend: true })).find((each) => each instanceof ApiError);
+    if (missing !== undefined) throw missing;
+    const parts = new Map<string, Part>();
+    for (const { log, logId, batch, expectedOffset } of appends) {
+      const name = session.permissions.require('produce', log);
+      const id = logId ?? (await session.names.ownerOf(name, 'confirmed'))?.id;
+      if (id === undefined)
+        throw new ApiError('LOG_NOT_FOUND', `there is no log "${name}"`, { metadata: { log: name } });
+      if (parts.has(name)) throw invalid(`expected one batch for each log, got two for "${name}": join them`);
+      const offset = expectedOffset === undefined ? undefined : requireInteger('expected_offset', expectedOffset);
+      if (logId !== undefined) await requireId(name, logId, session);
+      parts.set(name, { name, id, batch: bufferOf(batch), expectedOffset: offset });
+    }
+    return [...parts.values()];
+  }
+
+  #requireWithinLimits(appends: groupsV1.AppendAtomicallyRequest['appends']): void {
+    if (appends.length === 0 || appends.length > transactionLimits.parts) {
+      throw invalid(`expected 1 to ${transactionLimits.parts} logs in a transaction, got ${appends.length}`);
+    }
+    const [bytes, limit] = [appends.reduce((sum, { batch }) => sum + batch.length, 0), this.#with.batchBytesMax()];
+    if (bytes <= limit) return;
+    const message = `the transaction has ${bytes} bytes, and the cluster accepts at most ${limit}: send fewer or smaller records, or raise the limit with \`commitlog cluster record-limit\``;
+    throw new ApiError('MESSAGE_TOO_LARGE', message, { metadata: { limit } });
+  }
+}
+
+/** Markers find their log by its id, but the permission was checked for its name. */
+async function requireId(name: string, id: string, { names }: Session): Promise<void> {
+  for (const freshness of ['known', 'current'] as const) if ((await names.ownerOf(name, freshness))?.id === id) return;
+  throw new ApiError('LOG_NOT_FOUND', `the log "${name}" no longer has the id ${id}`, { metadata: { log: name } });
+}
+
+/**
+ * An open batch fails the conditions of other writers. So conditional batches go one by one, in the
+ * order of their logs' ids: otherwise two rivals could each take one log, and both fail.
+ */
+async function appendAll(parts: readonly Part[], claim: ProducerClaim, session: Session): Promise<RequestResult[]> {
+  const appended = new Map<Part, Appended>();
+  const append = async (part: Part): Promise<void> => {
+    const { name: log, id: logId, batch, expectedOffset } = part;
+    try {
+      setProducer(batch, claim.producerId, claim.epoch);
+      const options = { expectedOffset, registersProducer: true, isTransactional: true };
+      appended.set(part, await session.append({ log, logId }, batch, options));
+    } catch (error) {
+      throw inLog(toApiError(error), log);
+    }
+  };
+  const conditional = parts.filter(({ expectedOffset }) => expectedOffset !== undefined);
+  for (const part of conditional.sort((one, other) => (one.id < other.id ? -1 : 1))) await append(part);
+  await Promise.all(parts.filter(({ expectedOffset }) => expectedOffset === undefined).map(append));
+  return parts.map((part) => {
+    const { baseOffset, term, appendTime } = appended.get(part)!;
+    return { baseOffset, term, appendTime };
+  });
+}
+
+function refusalOf(
+  { id, code, message }: { readonly id: string; readonly code: ApiErrorCode; readonly message: string },
+  logs: readonly TransactionLog[],
+): unknown {
+  return inLog(new ApiError(code, message), logs.find((log) => log.id === id)!.name);
+}
+
+/** The errors of an append do not say to which log it went. */
+function inLog(error: unknown, log: string): unknown {
+  if (!(error instanceof ApiError)) return error;
+  // The transaction has timed out, so another attempt may succeed.
+  const code = error.code === 'PRODUCER_FENCED' ? 'UNAVAILABLE' : error.code;
+  return new ApiError(code, `in log "${log}": ${error.message}`, {
+    metadata: { log, ...error.metadata },
+    cause: error,
+  });
+}
+
+function aborted(cause: unknown): unknown {
+  const error = toCallError(cause);
+  if (!(error instanceof ApiError)) return error;
+  const { code, message, metadata, retryAfterMs } = error;
+  return new ApiError(code, message, { metadata: { ...metadata, aborted: 'true' }, retryAfterMs, cause });
+}
+
+function toCallError(error: unknown): unknown {
+  return error instanceof TransactionError ? new ApiError(codes[error.code], error.message, { cause: error }) : error;
+}
+
+function rethrow(error: unknown): never {
+  throw toCallError(error);
+}
+
+function invalid(message: string): ApiError {
+  return new ApiError('INVALID_REQUEST', message, { metadata: { field: 'appends' } });
+}

@@ -1,0 +1,74 @@
+import { expect, it, vi } from 'vitest';
+import type { GroupCoordinatorComponents } from '../../src/coordinator.js';
+import type { ProducerClaim, ProducerEpoch } from '../../src/transactions/transaction-calls.js';
+import { TestTransactions } from './transactions.js';
+
+const results = [{ baseOffset: 7, term: 1, appendTime: 1000 }];
+
+async function withId(components: Partial<GroupCoordinatorComponents> = {}) {
+  const test = await TestTransactions.open(components);
+  const createId = (subject = 'alice'): Promise<string> => test.result(test.calls.createId(subject));
+  const sender = { id: await createId(), subject: 'alice' };
+  const start = (number: number, attempt: number, subject = 'alice') =>
+    test.calls.start({ ...sender, subject, number, attempt, logs: [test.a] });
+  const begin = async (number: number, attempt: number): Promise<ProducerClaim> => {
+    const claim = { ...sender, ...((await test.result(start(number, attempt))) as ProducerEpoch) };
+    await test.result(test.calls.addLogs(claim, [test.a]));
+    return claim;
+  };
+  const commit = (claim: ProducerClaim): Promise<string> => test.codeOf(test.calls.commit(claim, results));
+  const ids = async (): Promise<string[]> => (await test.result(test.calls.list())).map(({ id }) => id);
+  const jump = (ms: number): void => {
+    const { clock } = test.groups.system;
+    vi.spyOn(clock, 'wallMs').mockReturnValue(clock.wallMs() + ms);
+  };
+  return { test, ...sender, createId, start, begin, commit, ids, jump };
+}
+
+it('answers the retry of a committed request with its results, also on a successor', async () => {
+  const { test, start, begin, commit } = await withId();
+  expect(await commit(await begin(1, 1))).toBe('ok');
+  test.elect();
+  expect(await test.result(start(1, 2))).toEqual({ results });
+  expect(test.marked.filter((marker) => marker.includes('begin'))).toEqual(['a begin 1']);
+});
+
+it('aborts and fences an undecided attempt when the request is repeated', async () => {
+  const { test, begin, commit } = await withId();
+  const [first, second] = [await begin(1, 1), await begin(1, 2)];
+  expect([await commit(first), await commit(second)]).toEqual(['fenced', 'ok']);
+  expect(test.marked).toEqual(['a begin 1', 'a abort 1', 'a begin 2', 'a commit 2']);
+});
+
+it('refuses an attempt that arrives after a later one', async () => {
+  const { test, start, begin } = await withId();
+  await test.end(await begin(2, 2), 'abort');
+  const late = [start(1, 9), start(2, 1), start(2, 2)].map((call) => call.catch(({ code }) => code));
+  expect(await test.result(Promise.all(late))).toEqual(['fenced', 'fenced', 'fenced']);
+});
+
+it('keeps the ids of the SDK from other subjects, and apart from those of Kafka', async () => {
+  const { test, id, start } = await withId();
+  expect(await test.codeOf(start(1, 1, 'mallory'))).toBe('unknown-id');
+  expect(await test.codeOf(test.init(id))).toBe('invalid-id');
+  await test.init('app');
+  const attempt = { id: 'app', subject: 'alice', number: 1, attempt: 1, logs: [] };
+  expect(await test.codeOf(test.calls.start(attempt))).toBe('unknown-id');
+});
+
+it('forgets an id of the SDK after an idle hour', async () => {
+  const { test, createId, ids, jump } = await withId();
+  await test.init('app');
+  jump(3_600_001);
+  const next = await createId();
+  expect(await ids()).toEqual(['app', next]);
+});
+
+it('makes room with an idle id of the SDK first, but not with one that is in use', async () => {
+  const { test, id, ids, jump } = await withId({ tableLimits: { ids: 3 } });
+  for (const other of ['a', 'b', 'c']) await test.init(other, { subject: 'bob' });
+  expect(await ids()).toEqual([id, 'b', 'c']);
+  jump(60_001);
+  await test.init('d', { subject: 'bob' });
+  expect(await ids()).toEqual(['b', 'c', 'd']);
+});
