@@ -18,8 +18,9 @@
  * `"longestPauseMs"` instead, and `bucket` has `"archivedBytes"`, `"diskBytes"` and `"restored"`.
  * `shares` has `"reordered"`, `"overlapped"` and `"workersAtOnce"`, and its `"duplicated"` counts
  * dead letters. `quotas` has `"limit"` and `"greedy": { "sdk", "kafka", "http" }` in bytes per
- * second, `"failed"` and `"quietMs"`. If one of these five runs alone, its numbers are at the top
- * level too.
+ * second, `"failed"` and `"quietMs"`. `transactions` has `"committed"`, `"aborted"`, `"unknown"`,
+ * `"torn"`, `"abortedRead"` and `"hanging"`. If one of these six runs alone, its numbers are at the
+ * top level too.
  */
 
 import { mkdtemp } from 'node:fs/promises';
@@ -114,6 +115,10 @@ function summaryOf(outcome: Outcome): string {
   if ('greedy' in outcome) {
     const { limit, greedy, quietMs } = outcome;
     return `${verdict}: ${records}, ${outcome.failed} failed; of ${limit} bytes per second, the SDK got ${greedy.sdk}, Kafka ${greedy.kafka} and HTTP ${greedy.http}; another subject's appends took ${quietMs} ms (p50)`;
+  }
+  if ('torn' in outcome) {
+    const { aborted, unknown, torn, abortedRead, hanging } = outcome;
+    return `${verdict}: ${records}, ${aborted} aborted, ${unknown} unknown, ${torn} torn, ${abortedRead} aborted records read, ${hanging} hanging`;
   }
   if ('archivedBytes' in outcome) {
     const { restored, archivedBytes, diskBytes } = outcome;

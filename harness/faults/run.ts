@@ -23,6 +23,7 @@ import { type QuotasOutcome, quotasCluster, runQuotas } from './quotas.js';
 import { runShares, type SharesOutcome } from './shares/shares.js';
 import { type AnyScenario, needsOf, type Stage } from './stage.js';
 import { TraceRecorder } from './trace-recorder.js';
+import { runTransactions, type TransactionsOutcome } from './transactions/transactions.js';
 
 const writersDefault = 8;
 const recordsPerBatch = 10;
@@ -46,7 +47,13 @@ export interface RunOptions {
 export type Outcome = CyclesOutcome | ({ readonly name: string } & OwnOutcome);
 
 /** Of a scenario with its own load. */
-type OwnOutcome = OverloadOutcome | GrowingOutcome | BucketOutcome | SharesOutcome | QuotasOutcome;
+type OwnOutcome =
+  | OverloadOutcome
+  | GrowingOutcome
+  | BucketOutcome
+  | SharesOutcome
+  | QuotasOutcome
+  | TransactionsOutcome;
 
 interface CyclesOutcome {
   readonly name: string;
@@ -102,6 +109,8 @@ export async function runScenario(scenario: AnyScenario, options: RunOptions): P
       else if ('isBucket' in scenario) outcome = await runBucket(cluster, bucket!, cleanups);
       else if ('isShares' in scenario) outcome = await runShares(cluster, dir, cleanups);
       else if ('isQuotas' in scenario) outcome = await runQuotas(cluster, cleanups);
+      else if ('isTransactions' in scenario)
+        outcome = await runTransactions({ cluster, network: network!, cycles: options.cycles }, cleanups);
       else outcome = await runGrowing(cluster, cleanups);
       isKept ||= !outcome.passed;
       if (isKept) console.log(`${name}: its files are in ${dir}`);
@@ -236,6 +245,7 @@ async function createCluster(scenario: AnyScenario, dir: string) {
     ...(disks && { dataDir: (name: string) => join(disks.of({ name }).path, 'data') }),
     ...(bucket && { hasKafka: true, flags: ['--archive-url', bucket.url], environment: bucket.server.environment }),
     ...('isQuotas' in scenario && quotasCluster),
+    ...('isTransactions' in scenario && { hasKafka: true }),
     ...(throttle && { environment: throttle.environment }),
     // The bucket is on loopback, which nodes in namespaces of their own cannot reach.
     ...(network && !bucket && { placeOf: (name: string) => network.placeOf(name) }),

@@ -98,13 +98,19 @@ export interface QuotasScenario extends Setup {
   readonly isQuotas: true;
 }
 
+/** It has its own load and faults, on nodes that listen for Kafka's clients. */
+export interface TransactionsScenario extends Setup {
+  readonly isTransactions: true;
+}
+
 export type AnyScenario =
   | Scenario
   | OverloadScenario
   | GrowingScenario
   | BucketScenario
   | SharesScenario
-  | QuotasScenario;
+  | QuotasScenario
+  | TransactionsScenario;
 
 export function needsOf({ needs = [] }: Setup): readonly Need[] {
   return [needs].flat();

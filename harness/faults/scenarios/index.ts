@@ -27,6 +27,7 @@ import { rollingUpgrade } from './rolling-upgrade.js';
 import { rotateCertificates } from './rotate-certificates.js';
 import { shares } from './shares.js';
 import { slowDisks } from './slow-disks.js';
+import { transactions } from './transactions.js';
 import { wipeDisk } from './wipe-disk.js';
 
 /**
@@ -62,6 +63,7 @@ export const scenarios: readonly AnyScenario[] = [
   growing,
   shares,
   quotas,
+  transactions,
   bucket,
   manyLogsKill,
   drainUnderLoad,
