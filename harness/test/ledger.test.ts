@@ -20,3 +20,10 @@ test.each<[Told, stored: number[], seen: number[], object]>([
   for (const at of seen) ledger.see(transfer.entries[at]!);
   expect(ledger.judge(stored.map((at) => transfer.entries[at]!))).toMatchObject({ ...clean, [told]: 1, ...expected });
 });
+
+test('requires each entry once in each journal', () => {
+  const ledger = new Ledger();
+  const [{ entries }, other] = [ledger.begin(['a', 'b']), ledger.begin(['a', 'b'])];
+  const journals = [entries.slice(1), [...entries, ...entries], [...entries, other.entries[0]!]];
+  expect(ledger.judge(entries, journals)).toMatchObject({ lost: 1, duplicated: 2, abortedRead: 1 });
+});

@@ -116,11 +116,13 @@ export type {
 export type { Compression, ConnectSettings, TlsSettings } from './public/settings.js';
 export type { Table, TableChange, TableOptions } from './public/table.js';
 export type { Token, TokenAction, TokenSettings } from './public/tokens.js';
-export type { TransactionOptions, TransactionPart } from './public/transaction.js';
 export type {
   TransactionListOptions,
+  TransactionOptions,
+  TransactionPart,
   TransactionState,
   TransactionSummary,
   Transactions,
+  TransactOutput,
 } from './public/transactions.js';
 export { giveUp, type RetryTime, retryLater } from './public/verdicts.js';

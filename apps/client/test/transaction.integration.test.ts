@@ -1,8 +1,10 @@
+import { once } from 'node:events';
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
 import { ApiError } from '@commitlog/api';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 import { type Commitlog, connect, json, text } from '../src/index.js';
 
+const patience = { timeout: 60_000, interval: 10 };
 let cluster: TestCluster;
 let client: Commitlog<string>;
 
@@ -28,7 +30,9 @@ async function valuesOf(log: string): Promise<string[]> {
   return found;
 }
 
-const part = (log: string, value: string, expectedOffset?: number) => ({ log, records: [{ value }], expectedOffset });
+function part<Offset extends number | undefined = undefined>(log: string, value: string, expectedOffset?: Offset) {
+  return { log, records: [{ value }], expectedOffset };
+}
 
 /** Lets the next commit fail on the coordinator, before or after it is stored. */
 function failCommit(when: 'before' | 'after', meanwhile?: () => Promise<unknown>): void {
@@ -140,6 +144,95 @@ test('runs more transactions at once than it has ids, and ends them before it cl
   expect((await valuesOf('busy')).sort()).toEqual(values.sort());
 });
 
+/** Starts a consumer that copies `<name>-in` into two logs. It fails for the value `bad`. */
+function copying(name: string, from = client) {
+  const consumer = from.consumer({
+    group: name,
+    logs: `${name}-in`,
+    maxAttempts: 1,
+    on: { error() {}, deadLetter() {} },
+  });
+  const running = consumer.transact(({ value }) => {
+    if (value === 'bad') throw new Error('bad');
+    return value === 'none' ? undefined : [part(`${name}-a`, value), part(`${name}-b`, value)];
+  });
+  const untilAt = (cursor: number) => vi.waitFor(() => expect(consumer.logs).toMatchObject([{ cursor }]), patience);
+  const outputs = async () => [await valuesOf(`${name}-a`), await valuesOf(`${name}-b`)];
+  return { consumer, running, untilAt, outputs };
+}
+
+async function fill(name: string, ...values: readonly string[]): Promise<void> {
+  await create(`${name}-in`, `${name}-a`, `${name}-b`);
+  await client.log(`${name}-in`).appendBatch(values.map((value) => ({ value })));
+}
+
+test('transact commits the results of each record once, with the cursor', async () => {
+  await fill('once', 'tea', 'none', 'bad', 'milk');
+  failCommit('after');
+  const { consumer, untilAt, outputs } = copying('once');
+  await untilAt(4);
+  expect(await outputs()).toEqual([
+    ['tea', 'milk'],
+    ['tea', 'milk'],
+  ]);
+  expect(await valuesOf('once-in.dead')).toEqual(['bad']);
+  await consumer.close();
+  for await (const _ of client.groups.replay('once'));
+  const mended = client.consumer({ group: 'once', logs: 'once-in' });
+  void mended.transact(({ value }) => [part('once-a', `${value} again`)]);
+  await vi.waitFor(async () => expect(await valuesOf('once-a')).toEqual(['tea', 'milk', 'bad again']), patience);
+  await mended.close();
+});
+
+test('a successor of transact begins after a commit whose answer was lost', async () => {
+  await fill('heir', 'tea');
+  let closing: Promise<void> | undefined;
+  const impatient = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: 2000 });
+  const first = copying('heir', impatient);
+  for (const { node } of cluster.agents.values()) vi.spyOn(node.groups.transactions, 'start');
+  failCommit('after', async () => {
+    // No retry learns the outcome.
+    for (const { node } of cluster.agents.values()) {
+      vi.mocked(node.groups.transactions.start).mockRejectedValue(new ApiError('UNAVAILABLE', 'down'));
+    }
+    closing = first.consumer.close();
+  });
+  await first.running;
+  await closing;
+  await impatient.close();
+  vi.restoreAllMocks();
+  await client.log('heir-in').append('milk');
+  const second = copying('heir');
+  await second.untilAt(2);
+  expect(await second.outputs()).toEqual([
+    ['tea', 'milk'],
+    ['tea', 'milk'],
+  ]);
+  await second.consumer.close();
+});
+
+test('transact repeats the same request after its deadline', async () => {
+  await fill('late', 'tea');
+  const impatient = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: 2000 });
+  const missed = new AbortController();
+  failCommit('after', () => once(missed.signal, 'abort'));
+  const consumer = impatient.consumer({ group: 'late', logs: 'late-in', on: { error() {} } });
+  void consumer.transact(({ value }) => [part('late-a', value)]);
+  await vi.waitFor(() => expect(consumer.logs).toMatchObject([{ cursor: 1 }]), patience);
+  missed.abort();
+  expect(await valuesOf('late-a')).toEqual(['tea']);
+  await impatient.close();
+});
+
+test('transact stops at a missing log, and keeps the cursor', async () => {
+  await fill('stop', 'tea');
+  await client.logs.delete('stop-b');
+  const { running } = copying('stop');
+  await expect(running).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
+  expect((await client.groups.describe('stop')).logs).toMatchObject([{ cursor: 0 }]);
+  expect(await valuesOf('stop-a')).toEqual([]);
+});
+
 test.each<[unknown, string, RegExp]>([
   [[], 'INVALID_ARGUMENT', /at least one \{ log, records \}/],
   [[null], 'INVALID_ARGUMENT', /part 0/],
@@ -147,7 +240,7 @@ test.each<[unknown, string, RegExp]>([
   [[{ ...part('default', 'no'), expectedOfset: 1 }], 'INVALID_ARGUMENT', /got "expectedOfset"/],
   [[part('default', 'no'), part('default', 'no', 1)], 'INVALID_ARGUMENT', /only in the first part/],
   [[part('default', 'no'), part('defaul', 'no')], 'LOG_NOT_FOUND', /did you mean "default"/],
-  [[part('default', 'no'.repeat(1_500_000))], 'TOO_LARGE', /transaction has 3000\d+ bytes/],
+  [[part('default', 'no'.repeat(2_500_000)), part('audit', 'no'.repeat(2_500_000))], 'TOO_LARGE', /2 records take/],
 ])('refuses bad input %#, and commits nothing', async (parts, code, message) => {
   const refused = client.transaction(parts as never);
   await expect(refused).rejects.toMatchObject({

@@ -13,11 +13,11 @@ export interface Transfer {
 }
 
 export interface Verdict extends Readonly<Record<Told, number>> {
-  /** Committed transfers that lack an entry. */
+  /** Committed transfers that lack an entry, and entries that a journal lacks. */
   readonly lost: number;
   /** Further copies of entries. */
   readonly duplicated: number;
-  /** Transfers with one of their two entries, whatever their clients were told. */
+  /** Transfers with one of their two entries, with any outcome. */
   readonly torn: number;
   /** Entries that a reader has seen, although their transfer is aborted or missing in the end. */
   readonly abortedRead: number;
@@ -53,8 +53,11 @@ export class Ledger {
     this.#seen.add(keyOf(entry));
   }
 
-  /** @param final all entries of all accounts, after the last transaction has ended */
-  judge(final: readonly Entry[]): Verdict {
+  /**
+   * @param final all entries of all accounts, after the last transaction has ended
+   * @param journals each must have the same entries
+   */
+  judge(final: readonly Entry[], journals: readonly (readonly Entry[])[] = []): Verdict {
     const stored = new Set(final.map(keyOf));
     const verdict = { committed: 0, aborted: 0, unknown: 0, lost: 0, torn: 0, abortedRead: 0 };
     for (const { transfer, told } of this.#transfers) {
@@ -66,7 +69,14 @@ export class Ledger {
       if (told !== 'aborted' && found > 0) continue;
       verdict.abortedRead += keys.filter((key) => stored.has(key) || this.#seen.has(key)).length;
     }
-    return { ...verdict, duplicated: final.length - stored.size };
+    let duplicated = final.length - stored.size;
+    for (const journal of journals) {
+      const copied = new Set(journal.map(keyOf));
+      duplicated += journal.length - copied.size;
+      verdict.lost += [...stored].filter((key) => !copied.has(key)).length;
+      verdict.abortedRead += [...copied].filter((key) => !stored.has(key)).length;
+    }
+    return { ...verdict, duplicated };
   }
 }
 

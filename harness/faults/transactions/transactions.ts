@@ -7,6 +7,7 @@ import type { NodeProcess, ProcessCluster } from '../../cluster/process-cluster.
 import { connectSdk, loadSdk } from '../../cluster/sdk.js';
 import { eventually, until, within } from '../../cluster/waiting.js';
 import { pause } from '../stage.js';
+import { Bookkeepers, journals } from './bookkeepers.js';
 import { type Entry, Ledger, type Verdict } from './ledger.js';
 import { type Bank, transferByKafka, transferBySdk } from './tellers.js';
 
@@ -61,7 +62,8 @@ const hangingMs = 60_000;
 
 /**
  * The SDK and kafkajs transfer money between logs, while nodes are killed, paused and cut off. Each
- * cycle opens another account, which begins as a small log and soon moves.
+ * cycle opens another account, which begins as a small log and soon moves. Every other cycle kills
+ * a worker that copies the entries into two journals.
  *
  * @param cleanups receives the functions that end what this one has started
  */
@@ -89,6 +91,9 @@ export async function runTransactions(
     void watch(client, account, bank);
   };
   for (const _ of [1, 2]) await openAccount();
+  for (const journal of journals) await client.logs.create(journal);
+  const bookkeepers = new Bookkeepers(cluster);
+  cleanups.push(async () => bookkeepers.stop());
   const kafka = await kafkajsOf(cluster, { requestTimeout: requestTimeoutMs, retry: { initialRetryTime: 50 } });
   const tellers = Array.from({ length: tellersOfEachKind }, (_, at) => [
     transferBySdk(at === 0 ? impatient : client, bank),
@@ -98,6 +103,8 @@ export async function runTransactions(
     showProgress(`transactions: cycle ${cycle + 1} of ${cycles}, committed ${JSON.stringify(bank.committed)}`);
     await openAccount();
     await progress(bank);
+    bookkeepers.requireRunning();
+    if (cycle % 2 === 1) bookkeepers.replaceOne();
     await faults[cycle % faults.length]!(cluster.nodes[cycle % cluster.nodes.length]!, stage);
   }
   await progress(bank);
@@ -108,7 +115,13 @@ export async function runTransactions(
     all.map((account) => eventually(() => entriesOf(client, account), { timeoutMs: hangingMs })),
   );
   const hanging = reads.filter(({ status }) => status === 'rejected').length;
-  const verdict = bank.ledger.judge(reads.flatMap((read) => (read.status === 'fulfilled' ? read.value : [])));
+  const entries = reads.flatMap((read) => (read.status === 'fulfilled' ? read.value : []));
+  const hasCopied = async (): Promise<boolean> =>
+    (await client.groups.describe('bookkeeping')).logs.filter(({ lag }) => lag === 0).length === all.length;
+  if (hanging === 0)
+    await until('the workers have copied all', hasCopied, { check: () => bookkeepers.requireRunning() });
+  const copies = await Promise.all(journals.map((journal) => entriesOf(client, journal)));
+  const verdict = bank.ledger.judge(entries, copies);
   const { committed, aborted, lost, duplicated, torn, abortedRead } = verdict;
   const passed = aborted > 0 && lost + duplicated + torn + abortedRead + hanging === 0;
   return { ...verdict, hanging, acknowledged: committed, passed };
@@ -134,10 +147,10 @@ async function watch(client: Commitlog<string>, account: string, bank: Bank): Pr
   }
 }
 
-/** A linearizable read waits for all open transactions. */
-async function entriesOf(client: Commitlog<string>, account: string): Promise<Entry[]> {
+/** A linearizable read waits for all open transactions. A journal has the account as the key. */
+async function entriesOf(client: Commitlog<string>, log: string): Promise<Entry[]> {
   const entries: Entry[] = [];
   const options = { consistency: 'linearizable', signal: AbortSignal.timeout(hangingMs) } as const;
-  for await (const { value } of client.log(account).read(options)) entries.push({ account, value });
+  for await (const { key, value } of client.log(log).read(options)) entries.push({ account: `${key ?? log}`, value });
   return entries;
 }

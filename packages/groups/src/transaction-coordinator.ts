@@ -6,12 +6,14 @@ import type { Clock, Logger, Random, Timer } from '@commitlog/runtime';
 import { noteUse } from './kafka/kafka-expiry.js';
 import { acceptPending, commitGrowth } from './kafka/kafka-groups.js';
 import type { LogIndex } from './logs/log-index.js';
-import type { Rounds, Step } from './rounds/rounds.js';
+import { cursorOf, notOwner } from './members/ownership.js';
+import type { FindGroup, Rounds, Step } from './rounds/rounds.js';
 import { type Markers, MarkerWriter, markerOf } from './transactions/markers.js';
 import {
   type Added,
   type AddedLogs,
   type InitRequest,
+  type MovedCursor,
   type Outcome,
   type PendingOffsets,
   type ProducerClaim,
@@ -142,8 +144,20 @@ export class TransactionCoordinator implements TransactionCalls, RequestCalls {
     return { results: request.results };
   }
 
-  commit(claim: ProducerClaim, results: readonly RequestResult[]): Promise<void> {
-    return this.#decide(claim, (stored) => committed(stored, results));
+  commit(claim: ProducerClaim, results: readonly RequestResult[], cursor?: MovedCursor): Promise<void> {
+    if (cursor === undefined) return this.#decide(claim, (stored) => committed(stored, results, []));
+    const { name, log } = cursorOf(cursor);
+    const owner = { memberId: cursor.memberId, epoch: cursor.epoch };
+    const moved = { log, offset: cursor.nextOffset, metadata: '' };
+    const decide = (stored: StoredId, find: FindGroup): StoredId => {
+      const group = find(name);
+      if (!group?.owns(owner.memberId, log, owner.epoch)) throw notOwner(cursor);
+      const next = committed(stored, results, [{ name, commits: [moved], owner }]);
+      // At once, because a later step of this round may give the log to another member.
+      group.moveFor(owner, moved);
+      return next;
+    };
+    return this.#decide(claim, decide, [name]);
   }
 
   async addLogs(claim: ProducerClaim, logs: readonly TransactionLog[]): Promise<AddedLogs> {
@@ -265,11 +279,22 @@ export class TransactionCoordinator implements TransactionCalls, RequestCalls {
     return this.#support;
   }
 
-  async #decide(claim: ProducerClaim, decide: (stored: StoredId) => StoredId): Promise<void> {
+  async #decide(
+    claim: ProducerClaim,
+    decide: (stored: StoredId, find: FindGroup) => StoredId,
+    groups: readonly string[] = [],
+  ): Promise<void> {
     const { table, clock } = this.#with;
     const untilMs = clock.monotonicMs() + waitMsMax;
     const { id } = claim;
-    await this.#run(() => table.set(id, decide(requireProducer(table.all.get(id), claim))));
+    await this.#runStep({
+      groups,
+      isCreating: false,
+      change: (find) => {
+        table.set(id, decide(requireProducer(table.all.get(id), claim), find));
+        return () => undefined;
+      },
+    });
     await this.#finished(id, untilMs);
   }
 

@@ -10,6 +10,8 @@ import { findPartitioned } from '../logs/partitions-client.js';
 import { StrayDeletions } from '../logs/stray-deletions.js';
 import { wantedOf } from '../read/log-reading.js';
 import { BatchStream, type BatchStreamInit } from '../read/stream.js';
+import type { EncodedPart } from '../transaction/routed-parts.js';
+import { type ConsumerInput, transactorOf } from '../transaction/transactor.js';
 import { nameLost } from './output-finder.js';
 import { afterUnblocked, SyncStream } from './sync-stream.js';
 import type { BatchSource, GroupProducer, GroupWorld, OutputLogs, ProducerOwner } from './world.js';
@@ -102,6 +104,10 @@ export class ConnectedWorld implements GroupWorld {
       append: async (records) => (await sender.appendBatch(records)).offset,
       close,
     };
+  }
+
+  transact(parts: readonly EncodedPart[], input: ConsumerInput): Promise<unknown> {
+    return transactorOf(this.#scope).run(parts, { input });
   }
 
   async findOutput(name: string, id?: string): Promise<OutputLogs> {

@@ -11,6 +11,7 @@ import type { BatchOptions, ConsumedLog, ConsumedRecord, Consumer, TransformTarg
 import type { HandlerContext, TransformOutput } from '../public/handler.js';
 import type { OptionWarnings } from '../public/options.js';
 import type { BatchPlace, LogRecord, RecordBatch } from '../public/record.js';
+import type { TransactOutput } from '../public/transactions.js';
 import { decode } from '../read/log-reading.js';
 import { Changes } from '../waiting/changes.js';
 import { Attempts } from './attempts.js';
@@ -44,6 +45,7 @@ import {
 } from './settings.js';
 import { StepWriter } from './step-writer.js';
 import type { GroupSyncs } from './syncs.js';
+import { TransactProcessor } from './transact-processor.js';
 import { TransformProcessor } from './transform-processor.js';
 import { reportUnawaited } from './unawaited.js';
 import type { GroupWorld } from './world.js';
@@ -189,6 +191,17 @@ export class GroupConsumer<T> implements Consumer<T> {
     };
     // The target is not checked yet.
     return this.#start('transform', check, processorOf, target?.to);
+  }
+
+  transact(
+    handler: (record: LogRecord<T>, context: HandlerContext) => TransactOutput<T> | Promise<TransactOutput<T>>,
+  ): Promise<void> {
+    const { codec, group } = this.#settings;
+    const init = { group, memberId: this.memberId, codec, handler: this.#observer.handler(handler) };
+    const onError = (error: CommitlogError): void => this.#events.callFailed(error);
+    const processorOf: ProcessorOf = (worker, attempts) =>
+      new TransactProcessor(init, worker, { attempts, world: this.#with.world, onError, fail: this.#fail });
+    return this.#start('transact', () => requireHandler(handler), processorOf);
   }
 
   [Symbol.asyncIterator](): AsyncIterator<ConsumedRecord<T>, undefined> {

@@ -46,8 +46,7 @@ import {
   tombstoneOf,
 } from '../public/record.js';
 import type { Table, TableOptions } from '../public/table.js';
-import type { TransactionOptions, TransactionPart } from '../public/transaction.js';
-import type { Transactions } from '../public/transactions.js';
+import type { TransactionOptions, TransactionPart, Transactions } from '../public/transactions.js';
 import { LogReading } from '../read/log-reading.js';
 import { ConnectedLogs } from '../table/connected-logs.js';
 import { LogTable } from '../table/log-table.js';
@@ -155,7 +154,7 @@ export class LogHandle<T> implements Commitlog<T> {
       components.unknownOptions?.check('transaction', options);
       if (isClosedToHandles) throw closed('the log', { outcome: 'not-applied' });
       const encoded = encodedParts(parts, this.#codec, components.clock.wallMs());
-      const running = transactorOf(this.#scope).run(encoded, options.signal);
+      const running = transactorOf(this.#scope).run(encoded, { signal: options.signal });
       // Avoid an unhandled rejection when no caller awaits this promise.
       running.catch(() => {});
       return running;

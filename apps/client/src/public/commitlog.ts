@@ -19,8 +19,7 @@ import type {
   Tombstone,
 } from './record.js';
 import type { Table, TableOptions } from './table.js';
-import type { TransactionOptions, TransactionPart } from './transaction.js';
-import type { Transactions } from './transactions.js';
+import type { TransactionOptions, TransactionPart, Transactions } from './transactions.js';
 
 /** Options of {@link Commitlog.get}. */
 export interface GetOptions {

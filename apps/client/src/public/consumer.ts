@@ -4,6 +4,7 @@ import type { Codec } from './codec.js';
 import type { Duration } from './duration.js';
 import type { HandlerContext, TransformOutput } from './handler.js';
 import { type BatchPlace, LogRecord, type RecordBatch } from './record.js';
+import type { TransactOutput } from './transactions.js';
 
 /** Settings of {@link Commitlog.consumer}. */
 export interface ConsumerSettings<T> {
@@ -204,9 +205,9 @@ export interface TransformTarget<U> {
  * A member of a consumer group. The group processes each record at least once. The cluster stores
  * how far the group is in each log, and shares the logs among the members.
  *
- * Start it with one of {@link run}, {@link runBatches} and {@link transform}, or with a `for await`
- * loop. These resolve when the consumer was closed, and reject with a `CommitlogError` when it
- * cannot continue, for example without the permission `join` for the group. They wait while the
+ * Start it with {@link run}, {@link runBatches}, {@link transform}, {@link transact} or a `for
+ * await` loop. These resolve when the consumer was closed, and reject with a `CommitlogError` when
+ * it cannot continue, for example without the permission `join` for the group. They wait while the
  * cluster cannot be reached.
  *
  * If a process dies, others continue within about 5 s, from its last saved cursor: records since
@@ -263,6 +264,27 @@ export interface Consumer<T> extends AsyncIterable<ConsumedRecord<T>> {
   transform<U>(
     target: TransformTarget<U>,
     handler: (record: LogRecord<T>, context: HandlerContext) => TransformOutput<U> | Promise<TransformOutput<U>>,
+  ): Promise<void>;
+
+  /**
+   * Appends what a handler returns for each record to any logs, and moves the group's cursor, in
+   * one transaction. So each record has its results exactly once, all or none, even if processes
+   * die. The results of consecutive records may share a transaction. A dead letter has no results.
+   *
+   * ```ts
+   * await consumer.transact(async ({ value }) => [
+   *   { log: 'invoices', records: [{ value: await invoiceOf(value) }] },
+   *   { log: 'audit', records: [{ value }] },
+   * ]);
+   * ```
+   *
+   * The handler may run several times for a record, so its other effects may repeat. Results are
+   * written again after `commitlog group reset` and {@link seek}, and may be after a restore.
+   *
+   * @param handler its results have the consumer's codec, unless a part names another
+   */
+  transact(
+    handler: (record: LogRecord<T>, context: HandlerContext) => TransactOutput<T> | Promise<TransactOutput<T>>,
   ): Promise<void>;
 
   /**

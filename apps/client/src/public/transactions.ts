@@ -1,3 +1,34 @@
+import type { Codec } from './codec.js';
+import type { NewRecord, Tombstone } from './record.js';
+
+/**
+ * What a transaction appends to one log or partitioned log. Its default codec is that of the
+ * client.
+ */
+export type TransactionPart<T> =
+  | (LogPart<T> & { readonly codec?: undefined })
+  | (LogPart<unknown> & { readonly codec: Pick<Codec<never>, 'encode'> });
+
+interface LogPart<T> {
+  /** Its name. It needs the permission `produce`. */
+  readonly log: string;
+  /** At least one. In a partitioned log, each goes to the partition of its key. */
+  readonly records: readonly (NewRecord<T> | Tombstone)[];
+  /**
+   * The offset that the first record must get. Otherwise the transaction fails with
+   * `OFFSET_MISMATCH`. Not for a log with several partitions: name one of them instead.
+   */
+  readonly expectedOffset?: number | undefined;
+}
+
+/** What the handler of `transact` returns: the parts for one record, without conditions. */
+export type TransactOutput<T> = readonly (TransactionPart<T> & { readonly expectedOffset?: undefined })[] | undefined;
+
+export interface TransactionOptions {
+  /** No further attempt begins once it is aborted. */
+  readonly signal?: AbortSignal | undefined;
+}
+
 /**
  * A transaction is unfinished while it is `open`, and while it is `committing` or `aborting`, which
  * means that a log has yet to store its outcome. `empty`: the producer has not begun one.

@@ -18,8 +18,7 @@ import type { AppendBatchOptions, AppendOptions, RecordOptions } from './record.
 import type { ConnectSettings } from './settings.js';
 import type { Table, TableOptions } from './table.js';
 import type { TokenSettings } from './tokens.js';
-import type { TransactionOptions } from './transaction.js';
-import type { TransactionListOptions } from './transactions.js';
+import type { TransactionListOptions, TransactionOptions } from './transactions.js';
 
 interface OptionsOf {
   readonly connect: ConnectSettings;

@@ -7,7 +7,7 @@ import { requireOffset } from '../handles/call-options.js';
 import type { OpenPartitions } from '../logs/partitions-client.js';
 import { type Codec, requireCodec } from '../public/codec.js';
 import { type Appended, copyOfRecord } from '../public/record.js';
-import type { TransactionPart } from '../public/transaction.js';
+import type { TransactionPart } from '../public/transactions.js';
 
 /** A part of a transaction whose values are encoded. */
 export interface EncodedPart {

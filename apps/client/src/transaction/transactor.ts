@@ -5,7 +5,7 @@ import { askAnyServer, type CallTimeout } from '../connection/any-server.js';
 import type { LogScope } from '../connection/log-scope.js';
 import { isOfEarlierRelease } from '../earlier-releases.js';
 import { CommitlogError } from '../errors.js';
-import { toCommitlogError, tooLarge } from '../failures.js';
+import { toCommitlogError, tooLarge, tooLate } from '../failures.js';
 import { findPartitioned, type OpenPartitions } from '../logs/partitions-client.js';
 import type { Appended } from '../public/record.js';
 import { type EncodedPart, RoutedParts } from './routed-parts.js';
@@ -17,16 +17,32 @@ interface Slot {
   number: number;
 }
 
-/** One call of `transaction`. */
-interface Call {
-  readonly signal: AbortSignal | undefined;
+/** The records of a consumer whose results a transaction has. */
+export interface ConsumerInput {
+  readonly cursor: groupsV1.CommittedCursor;
+  /**
+   * Asked when a deadline has passed with an unknown outcome. If it resolves with true, the same
+   * request is repeated, because another one could commit the results twice.
+   */
+  readonly goesOn: (error: CommitlogError) => Promise<boolean>;
+}
+
+interface CallOptions {
+  readonly signal?: AbortSignal | undefined;
+  readonly input?: ConsumerInput;
+}
+
+/** One transaction. */
+interface Call extends CallOptions {
   /** By the monotonic clock. */
-  readonly endMs: number;
+  endMs: number;
   /** Whether an attempt without an answer may have committed, or may still commit. */
   isInDoubt: boolean;
 }
 
-/** Further transactions of a client wait, so that it takes a limited number of the cluster's ids. */
+/**
+ * Further transactions of a client wait, so that it takes a limited number of the cluster's ids.
+ */
 const runningMax = 64;
 const feature = 'run transactions';
 const transactors = new WeakMap<LogScope, Transactor>();
@@ -53,9 +69,8 @@ class Transactor {
   }
 
   /** @throws CommitlogError with an `outcome` */
-  async run(parts: readonly EncodedPart[], signal: AbortSignal | undefined): Promise<Appended[][]> {
-    const { init, components } = this.#scope;
-    const call: Call = { signal, endMs: components.clock.monotonicMs() + init.deadlineMs, isInDoubt: false };
+  async run(parts: readonly EncodedPart[], options: CallOptions): Promise<Appended[][]> {
+    const call: Call = { ...options, endMs: this.#nextEndMs, isInDoubt: false };
     try {
       return await this.#scope.finishBeforeClose(this.#running.run(() => this.#routeAndSend(parts, call)));
     } catch (error) {
@@ -63,9 +78,17 @@ class Transactor {
     }
   }
 
+  get #nextEndMs(): number {
+    const { init, components } = this.#scope;
+    return components.clock.monotonicMs() + init.deadlineMs;
+  }
+
   async #routeAndSend(parts: readonly EncodedPart[], call: Call): Promise<Appended[][]> {
     const { clock, random } = this.#scope.components;
     const backoff = new Backoff(random);
+    if (clock.monotonicMs() >= call.endMs) {
+      throw tooLate(this.#scope.init.deadlineMs, 'not-applied', new Error(`${runningMax} transactions were running`));
+    }
     for (;;) {
       const known = new Map<string, OpenPartitions>();
       for (const { log } of parts) if (this.#partitioned.has(log)) known.set(log, this.#partitioned.get(log)!);
@@ -87,7 +110,8 @@ class Transactor {
     const batches = routed.batches();
     const { init, connections } = this.#scope;
     const bytes = batches.reduce((sum, { batch }) => sum + batch.length, 0);
-    // The server checks the limit of the cluster, but gRPC would refuse this without an explanation.
+    // The server checks the limit of the cluster, but gRPC would refuse this without an
+    // explanation.
     if (bytes > batchBytesMaxLargest) throw tooLarge({ bytes, count: routed.count }, connections.cluster.batchBytesMax);
     return batches.map(({ log, logId, batch, expectedOffset }) => ({
       log,
@@ -120,7 +144,7 @@ class Transactor {
       number: 0,
     };
     slot.number += 1;
-    const request = { transactionalId: slot.id, number: BigInt(slot.number), appends };
+    const request = { transactionalId: slot.id, number: BigInt(slot.number), appends, cursor: call.input?.cursor };
     let [attempt, isForgotten] = [0, false];
     const noteFailure = (error: unknown): never => {
       if (!(error instanceof ApiError)) throw error;
@@ -130,10 +154,20 @@ class Transactor {
       // A full disk stays full until an operator acts.
       throw error.code === 'NO_SPACE' ? toCommitlogError(error, { retryable: true }) : error;
     };
+    const untilSettled = async (): Promise<groupsV1.AppendAtomicallyResponse> => {
+      for (; ; call.endMs = this.#nextEndMs) {
+        try {
+          return await this.#ask(call, (how) =>
+            groups.appendAtomically({ ...request, attempt: ++attempt }, how).catch(noteFailure),
+          );
+        } catch (error) {
+          const mayLearn = call.isInDoubt && !isForgotten && error instanceof CommitlogError && error.retryable;
+          if (!mayLearn || !(await call.input?.goesOn(error))) throw error;
+        }
+      }
+    };
     try {
-      const { appended } = await this.#ask(call, (how) =>
-        groups.appendAtomically({ ...request, attempt: ++attempt }, how).catch(noteFailure),
-      );
+      const { appended } = await untilSettled();
       return appended.map(({ baseOffset, term, appendTimeMs }) => ({
         offset: Number(baseOffset),
         term: Number(term),

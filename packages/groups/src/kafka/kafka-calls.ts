@@ -71,6 +71,7 @@ const producerEpoch = z.object({ producerId: z.number(), epoch: z.number() });
 const transactionalId = z.object({ id: z.string(), subject: z.string() });
 const producer = producerEpoch.extend(transactionalId.shape);
 const logs = z.array(z.object({ name: z.string(), id: log })).readonly();
+const movedCursor = z.object({ group, memberId: z.string(), logId: log, epoch: z.number(), nextOffset: z.number() });
 const state = z.enum(['empty', 'open', 'committing', 'aborting', 'committed', 'aborted']);
 
 /** A call, and how the coordinator answers it. Maps travel as lists of their entries. */
@@ -131,8 +132,9 @@ const methods = {
     transactionalId.extend({ number: z.number(), attempt: z.number(), logs }),
     ({ transactions }, input) => transactions.start(input),
   ),
-  commitRequest: method(z.object({ producer, results: resultsRecord }), ({ transactions }, input) =>
-    transactions.commit(input.producer, input.results),
+  commitRequest: method(
+    z.object({ producer, results: resultsRecord, cursor: movedCursor.optional() }),
+    ({ transactions }, input) => transactions.commit(input.producer, input.results, input.cursor),
   ),
   addLogs: method(z.object({ producer, logs }), ({ transactions }, input) =>
     transactions.addLogs(input.producer, input.logs),
@@ -217,7 +219,7 @@ export function remoteKafkaCoordinator(send: SendKafkaCall): KafkaCoordinator {
       init: (request) => ask('initTransactions', request),
       createId: (subject) => ask('createTransactionalId', { subject }),
       start: (attempt) => ask('startRequest', attempt),
-      commit: (sender, results) => ask('commitRequest', { producer: sender, results }),
+      commit: (sender, results, cursor) => ask('commitRequest', { producer: sender, results, cursor }),
       addLogs: (sender, added) => ask('addLogs', { producer: sender, logs: added }),
       addGroup: (sender, name) => ask('addGroup', { producer: sender, group: name }),
       addOffsets: (sender, offsets) => ask('addOffsets', { producer: sender, offsets }),

@@ -19,8 +19,7 @@ export interface Owner {
  * @throws ApiError `PRODUCER_FENCED`; KvError
  */
 export async function ownedCursor(owner: Owner, rounds: Pick<Rounds, 'run'>, mark?: LetterMark): Promise<StoredCursor> {
-  const letters = lettersIdOf(owner.logId);
-  const [name, log] = letters === undefined ? [owner.group, owner.logId] : [replayGroupOf(owner.group), letters];
+  const { name, log } = cursorOf(owner);
   return await rounds.run({
     ...{ groups: [owner.group, name], isCreating: false },
     change: (find) => {
@@ -31,6 +30,12 @@ export async function ownedCursor(owner: Owner, rounds: Pick<Rounds, 'run'>, mar
       return () => stored;
     },
   });
+}
+
+/** The group and the log under which an owner's cursor is stored. Those of a replay differ. */
+export function cursorOf({ group, logId }: Owner): { readonly name: string; readonly log: string } {
+  const letters = lettersIdOf(logId);
+  return letters === undefined ? { name: group, log: logId } : { name: replayGroupOf(group), log: letters };
 }
 
 export function notOwner({ group, memberId, epoch }: Owner): ApiError {

@@ -300,11 +300,14 @@ export class Rounds {
     const names = table.committedGroups;
     await Promise.all(Array.from(names, (name) => this.#load(name, undefined)));
     this.#include(names, records);
-    for (const { name, commits } of table.takeCommitted()) {
+    for (const { name, commits, owner } of table.takeCommitted()) {
       const group = this.#groups.get(name);
       if (group === undefined || commits.length === 0) continue;
-      group.releaseAll();
-      for (const commit of commits) group.commit(commit);
+      if (owner === undefined) group.releaseAll();
+      for (const commit of commits) {
+        if (owner === undefined) group.commit(commit);
+        else group.moveFor(owner, commit);
+      }
     }
   }
 

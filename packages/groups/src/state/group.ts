@@ -27,7 +27,7 @@ import type { Topics } from './kafka-holdings.js';
 import { KafkaMembers } from './kafka-members.js';
 import type { Commit, Roster } from './kafka-protocol.js';
 import { expiryOf, leaseMs } from './lease.js';
-import type { From, HeldReport, Member, MemberReport } from './member.js';
+import type { CursorOwner, From, HeldReport, Member, MemberReport } from './member.js';
 import { Plan, type Vacancy } from './plan.js';
 import { type ProgressReport, storedBytesOf, withProgress } from './progress.js';
 import { granted, isSplittable, shareOf, sharesOf, withShare, withShares } from './shares.js';
@@ -320,6 +320,14 @@ export class Group {
     if (stored !== undefined && (hasOwner(stored) || stored.cursor >= cursor)) return;
     this.#cursors.change(log, { ...(stored ?? firstCursor(this.record)), cursor });
     this.#starts.delete(log);
+  }
+
+  /** @internal Moves a cursor ahead for its owner, unless the log has had another epoch since. */
+  moveFor({ memberId, epoch }: CursorOwner, { log, offset }: Commit): void {
+    const stored = this.cursors.get(log);
+    const share = shareOf(stored, memberId);
+    if (share?.epoch !== epoch || share.cursor >= offset) return;
+    this.#cursors.move(log, withShare(stored!, memberId, { ...share, cursor: offset }));
   }
 
   /** Makes the superseded letters of a dead-letter log pending again, from an offset on. */

@@ -81,3 +81,9 @@ export interface HeldReport {
   readonly wait?: groupsV1.LogWait | undefined;
   readonly retryErrors?: readonly groupsV1.RetryError[] | undefined;
 }
+
+/** A member of the SDK, and the epoch in which it has a log. */
+export interface CursorOwner {
+  readonly memberId: string;
+  readonly epoch: number;
+}

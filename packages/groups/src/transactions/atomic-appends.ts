@@ -4,6 +4,7 @@ import type { Appended, Broker, Caller, Session } from '@commitlog/broker';
 import { toApiError } from '@commitlog/broker/internal';
 import { setProducer } from '@commitlog/record/format';
 import { bufferOf } from '@commitlog/runtime';
+import { requireGroupName } from '../requests.js';
 import {
   type ProducerClaim,
   type RequestCalls,
@@ -75,14 +76,14 @@ export class AtomicAppends {
   }
 
   async #attempt(
-    { transactionalId: id, number, attempt, appends }: groupsV1.AppendAtomicallyRequest,
+    { transactionalId: id, number, attempt, appends, cursor }: groupsV1.AppendAtomicallyRequest,
     session: Session,
     caller: Caller,
   ): Promise<readonly RequestResult[]> {
     const coordinator = this.#with.coordinator(caller);
     const sender = { id, subject: subjectOf(caller.principal) };
     const request = { ...sender, number: requireInteger('number', number), attempt };
-    const [found] = await Promise.allSettled([this.#partsOf(appends, session)]);
+    const [found] = await Promise.allSettled([this.#partsOf(appends, cursor, session)]);
     if (found.status === 'rejected' && attempt <= 1) throw aborted(found.reason);
     // A retry that is refused must still learn whether an earlier attempt has committed.
     const parts = found.status === 'fulfilled' ? found.value : [];
@@ -93,17 +94,20 @@ export class AtomicAppends {
     if ('results' in started) return started.results;
     if (found.status === 'rejected') throw aborted(found.reason);
     const claim = { ...sender, producerId: started.producerId, epoch: started.epoch };
-    let results: readonly RequestResult[];
-    try {
-      const [refused] = (await coordinator.addLogs(claim, logs)).refused;
-      if (refused !== undefined) throw refusalOf(refused, logs);
-      results = await appendAll(parts, claim, session);
-    } catch (error) {
+    const abort = async (error: unknown): Promise<never> => {
       // Otherwise the timeout aborts it, because only this call could commit it.
       await coordinator.end(claim, 'abort').catch(() => {});
       throw aborted(error);
-    }
-    await coordinator.commit(claim, results).catch((cause: unknown) => {
+    };
+    const appendToAll = async (): Promise<readonly RequestResult[]> => {
+      const [refused] = (await coordinator.addLogs(claim, logs)).refused;
+      if (refused !== undefined) throw refusalOf(refused, logs);
+      return await appendAll(parts, claim, session);
+    };
+    const results = await appendToAll().catch(abort);
+    const moved = cursor && { ...cursor, nextOffset: Number(cursor.nextOffset) };
+    await coordinator.commit(claim, results, moved).catch((cause: unknown) => {
+      if (cause instanceof ApiError && cause.code === 'PRODUCER_FENCED') return abort(cause);
       const message = `the transaction may be committed or not: ${(cause as Error).message}. Repeat the request`;
       throw new ApiError('OUTCOME_UNKNOWN', message, { cause });
     });
@@ -111,8 +115,17 @@ export class AtomicAppends {
   }
 
   /** Checks the request and the permissions, and finds the logs. */
-  async #partsOf(appends: groupsV1.AppendAtomicallyRequest['appends'], session: Session): Promise<Part[]> {
+  async #partsOf(
+    appends: groupsV1.AppendAtomicallyRequest['appends'],
+    cursor: groupsV1.CommittedCursor | undefined,
+    session: Session,
+  ): Promise<Part[]> {
     this.#requireWithinLimits(appends);
+    if (cursor !== undefined) {
+      // As for dead letters: only a member that may consume a log can own it.
+      session.permissions.requireGroup('join', requireGroupName(cursor.group));
+      requireInteger('next_offset', cursor.nextOffset);
+    }
     const names = appends.map(({ log }) => log);
     // Creates logs, and explains missing ones, as for a plain append.
     const missing = (await session.locate(names, { isForAppend: true })).find((each) => each instanceof ApiError);

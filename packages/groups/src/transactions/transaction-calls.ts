@@ -188,6 +188,15 @@ export interface RequestResult {
   readonly appendTime: number;
 }
 
+/** A cursor that the owner of a log moves in a transaction. */
+export interface MovedCursor {
+  readonly group: string;
+  readonly memberId: string;
+  readonly logId: string;
+  readonly epoch: number;
+  readonly nextOffset: number;
+}
+
 /** The calls for the SDK's transactions, which a node runs for one request of a client. */
 export interface RequestCalls extends Pick<TransactionCalls, 'addLogs' | 'end'> {
   /** A new id for requests. It belongs to the subject, and Kafka's clients cannot use it. */
@@ -199,6 +208,10 @@ export interface RequestCalls extends Pick<TransactionCalls, 'addLogs' | 'end'> 
    * @throws TransactionError `fenced` if a later attempt has started
    */
   start(attempt: RequestAttempt): Promise<ProducerEpoch | { readonly results: readonly RequestResult[] }>;
-  /** As `end`, and stores the results with the decision. */
-  commit(claim: ProducerClaim, results: readonly RequestResult[]): Promise<void>;
+  /**
+   * As `end`, and stores the results and a cursor with the decision.
+   *
+   * @throws also ApiError `PRODUCER_FENCED` if the cursor has another owner. Then nothing is decided
+   */
+  commit(claim: ProducerClaim, results: readonly RequestResult[], cursor?: MovedCursor): Promise<void>;
 }

@@ -3,6 +3,7 @@ import type { KeyValue } from '@commitlog/kv';
 import type { Transaction } from '@commitlog/replicated-log';
 import * as z from 'zod';
 import type { Commit } from '../state/kafka-protocol.js';
+import type { CursorOwner } from '../state/member.js';
 import type { Outcome, ProducerEpoch, RequestResult, TransactionLog } from './transaction-calls.js';
 
 /** Keys in the store of the system group. */
@@ -56,11 +57,14 @@ export interface StoredTransaction extends ProducerEpoch {
 export interface GroupOffsets {
   readonly name: string;
   readonly commits: readonly Commit[];
+  /** Only for the SDK. Its cursors are never pending, because they come with the decision. */
+  readonly owner?: CursorOwner | undefined;
 }
 
 /** Fields of later releases are kept. */
 const producer = z.looseObject({ producerId: z.number(), epoch: z.number() });
 const outcome = z.enum(['commit', 'abort']).optional();
+const owner = z.object({ memberId: z.string(), epoch: z.number() });
 const commit = z.object({ log: z.string(), offset: z.number(), metadata: z.string() });
 export const resultsRecord: z.ZodType<readonly RequestResult[]> = z.array(
   z.object({ baseOffset: z.number(), term: z.number(), appendTime: z.number() }),
@@ -81,7 +85,7 @@ const idRecord: z.ZodType<StoredId> = producer.extend({
       startedMs: z.number(),
       deadlineMs: z.number(),
       logs: z.array(z.object({ name: z.string(), id: z.string() })),
-      groups: z.array(z.object({ name: z.string(), commits: z.array(commit) })),
+      groups: z.array(z.object({ name: z.string(), commits: z.array(commit), owner: owner.optional() })),
       outcome,
       isTimedOut: z.boolean().optional(),
     })

@@ -15,7 +15,7 @@ import {
   type TransactionState,
   type TransactionStatus,
 } from './transaction-calls.js';
-import type { StoredId, StoredTransaction } from './transaction-records.js';
+import type { GroupOffsets, StoredId, StoredTransaction } from './transaction-records.js';
 
 /** Kafka's field has 16 bits, and its clients treat the highest value as exhausted. */
 const epochMax = 32_766;
@@ -82,8 +82,13 @@ export function started(
 }
 
 /** The commit of a request. A retry gets these results. */
-export function committed(stored: StoredId, results: readonly RequestResult[]): StoredId {
-  return { ...ended(stored, 'commit', undefined), request: { ...stored.request!, results } };
+export function committed(
+  stored: StoredId,
+  results: readonly RequestResult[],
+  groups: readonly GroupOffsets[],
+): StoredId {
+  const withCursors = isOpen(stored) ? { ...stored, unfinished: { ...stored.unfinished, groups } } : stored;
+  return { ...ended(withCursors, 'commit', undefined), request: { ...stored.request!, results } };
 }
 
 /** Checks that a call comes from the id's present producer. */

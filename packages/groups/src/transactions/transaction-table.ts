@@ -205,7 +205,7 @@ export class TransactionTable {
     this.#unfinished.set(id, bytes);
     this.#transactionBytes += bytes;
     const { groups, outcome } = stored.unfinished;
-    for (const { name, commits } of groups) if (commits.length > 0) addTo(this.#pending, name, id);
+    for (const { name, commits, owner } of groups) if (commits.length > 0 && !owner) addTo(this.#pending, name, id);
     if (outcome === 'commit' && groups.length > 0) this.#committed.add(id);
   }
 

@@ -1,3 +1,4 @@
+import { KvError } from '@commitlog/kv';
 import { expect, it, vi } from 'vitest';
 import type { GroupCoordinatorComponents } from '../../src/coordinator.js';
 import type { ProducerClaim, ProducerEpoch } from '../../src/transactions/transaction-calls.js';
@@ -71,4 +72,48 @@ it('makes room with an idle id of the SDK first, but not with one that is in use
   jump(60_001);
   await test.init('d', { subject: 'bob' });
   expect(await ids()).toEqual(['b', 'c', 'd']);
+});
+
+/** An open request, and the cursor of a member that has the log `a`. */
+async function withOwner(components?: Partial<GroupCoordinatorComponents>) {
+  const rig = await withId(components);
+  const { test } = rig;
+  await test.groups.createLog('input', 10);
+  const member = test.groups.member({ logs: ['input'] });
+  await member.sync();
+  const { id: logId, epoch } = member.held.get('input')!;
+  const cursor = { group: 'billing', memberId: member.id, logId, epoch, nextOffset: 5 };
+  const stored = async (): Promise<number | undefined> =>
+    (await test.result(test.groups.coordinator.kafka.committed('billing'))).get(logId)?.offset;
+  return { ...rig, member, cursor, stored, claim: await rig.begin(1, 1) };
+}
+
+it('moves a cursor with the commit, and a late sync does not take it back', async () => {
+  const { test, member, cursor, stored, claim } = await withOwner();
+  const committing = test.calls.commit(claim, results, cursor);
+  await member.sync();
+  await test.result(committing);
+  await member.sync();
+  expect([await stored(), member.logs]).toEqual([5, ['input']]);
+});
+
+it('decides nothing for a member that has lost the log', async () => {
+  const { test, id, member, cursor, stored, claim } = await withOwner();
+  await member.leave();
+  expect(await test.codeOf(test.calls.commit(claim, results, cursor))).toBe('PRODUCER_FENCED');
+  expect([await stored(), await test.stateOf(id)]).toEqual([0, 'open']);
+});
+
+it.each([0, 1, 2])('commits with the cursor or not at all if part %i of a split write is lost', async (lost) => {
+  const { test, id, cursor, stored, claim } = await withOwner({ writeOperationsMax: 1 });
+  let count = 0;
+  test.beforeWrite = () => {
+    count += 1;
+    if (count !== lost + 1) return;
+    test.leader = '';
+    throw new KvError('unknown', 'lost');
+  };
+  expect(await test.codeOf(test.calls.commit(claim, results, cursor))).toBe('not-coordinator');
+  test.elect();
+  expect([await stored(), (await test.stateOf(id)) === 'open']).toEqual(lost === 0 ? [0, true] : [5, false]);
 });

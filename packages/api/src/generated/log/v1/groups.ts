@@ -21,6 +21,19 @@ export interface AppendAtomicallyRequest {
   attempt: number;
   /** 1 to 4,096, each for another log. Together they may be as large as one batch. */
   appends: AtomicAppend[];
+  /** The transaction also moves this cursor. Needs `join` for its group. */
+  cursor?: CommittedCursor | undefined;
+}
+
+/** The transaction fails with PRODUCER_FENCED unless the member has the log in this epoch. */
+export interface CommittedCursor {
+  group: string;
+  memberId: string;
+  /** As in AssignedLog. */
+  logId: string;
+  epoch: number;
+  /** Offset after the last record that was processed. A lower one than the stored cursor is ignored. */
+  nextOffset: bigint;
 }
 
 export interface AtomicAppend {
@@ -1232,7 +1245,7 @@ export const CreateTransactionalIdResponse: MessageFns<CreateTransactionalIdResp
 };
 
 function createBaseAppendAtomicallyRequest(): AppendAtomicallyRequest {
-  return { transactionalId: "", number: 0n, attempt: 0, appends: [] };
+  return { transactionalId: "", number: 0n, attempt: 0, appends: [], cursor: undefined };
 }
 
 export const AppendAtomicallyRequest: MessageFns<AppendAtomicallyRequest> = {
@@ -1251,6 +1264,9 @@ export const AppendAtomicallyRequest: MessageFns<AppendAtomicallyRequest> = {
     }
     for (const v of message.appends) {
       AtomicAppend.encode(v!, writer.uint32(106).fork()).join();
+    }
+    if (message.cursor !== undefined) {
+      CommittedCursor.encode(message.cursor, writer.uint32(114).fork()).join();
     }
     return writer;
   },
@@ -1300,6 +1316,14 @@ export const AppendAtomicallyRequest: MessageFns<AppendAtomicallyRequest> = {
             message.appends.push(AtomicAppend.decode(reader, reader.uint32()));
             continue;
           }
+          case 14: {
+            if (tag !== 114) {
+              break;
+            }
+
+            message.cursor = CommittedCursor.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1321,6 +1345,117 @@ export const AppendAtomicallyRequest: MessageFns<AppendAtomicallyRequest> = {
     message.number = (object.number !== undefined && object.number !== null) ? BigInt(object.number) : 0n;
     message.attempt = object.attempt ?? 0;
     message.appends = object.appends?.map((e) => AtomicAppend.fromPartial(e)) || [];
+    message.cursor = (object.cursor !== undefined && object.cursor !== null)
+      ? CommittedCursor.fromPartial(object.cursor)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseCommittedCursor(): CommittedCursor {
+  return { group: "", memberId: "", logId: "", epoch: 0, nextOffset: 0n };
+}
+
+export const CommittedCursor: MessageFns<CommittedCursor> = {
+  encode(message: CommittedCursor, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.group !== "") {
+      writer.uint32(82).string(message.group);
+    }
+    if (message.memberId !== "") {
+      writer.uint32(90).string(message.memberId);
+    }
+    if (message.logId !== "") {
+      writer.uint32(98).string(message.logId);
+    }
+    if (message.epoch !== 0) {
+      writer.uint32(104).uint32(message.epoch);
+    }
+    if (message.nextOffset !== 0n) {
+      if (BigInt.asUintN(64, message.nextOffset) !== message.nextOffset) {
+        throw new globalThis.Error("value provided for field message.nextOffset of type uint64 too large");
+      }
+      writer.uint32(112).uint64(message.nextOffset);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CommittedCursor {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCommittedCursor();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.group = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.memberId = reader.string();
+            continue;
+          }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.logId = reader.string();
+            continue;
+          }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.epoch = reader.uint32();
+            continue;
+          }
+          case 14: {
+            if (tag !== 112) {
+              break;
+            }
+
+            message.nextOffset = reader.uint64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create<I extends Exact<DeepPartial<CommittedCursor>, I>>(base?: I): CommittedCursor {
+    return CommittedCursor.fromPartial(base ?? ({} as any));
+  },
+  fromPartial<I extends Exact<DeepPartial<CommittedCursor>, I>>(object: I): CommittedCursor {
+    const message = createBaseCommittedCursor();
+    message.group = object.group ?? "";
+    message.memberId = object.memberId ?? "";
+    message.logId = object.logId ?? "";
+    message.epoch = object.epoch ?? 0;
+    message.nextOffset = (object.nextOffset !== undefined && object.nextOffset !== null)
+      ? BigInt(object.nextOffset)
+      : 0n;
     return message;
   },
 };
@@ -8845,8 +8980,8 @@ export const GroupsDefinition = {
   fullName: "log.v1.Groups",
   methods: {
     /**
-     * Returns an id for AppendAtomically, which belongs to the caller. The cluster forgets it after an
-     * hour without use, or earlier if it has too many.
+     * Returns an id for AppendAtomically, which belongs to the caller. The cluster forgets it after
+     * an hour without use, or earlier if it has too many.
      */
     createTransactionalId: {
       isAddedLater: true,
@@ -8862,10 +8997,10 @@ export const GroupsDefinition = {
       },
     },
     /**
-     * Appends a batch to each of several logs in one transaction. Needs `produce` for each. A repeated
-     * request gets the same answer if it is committed. Otherwise it aborts the earlier attempt, and
-     * begins again. An error with the metadata `aborted` means that no attempt so far can commit.
-     * Returns UNKNOWN_PRODUCER for a forgotten id.
+     * Appends a batch to each of several logs in one transaction. Needs `produce` for each. A
+     * repeated request gets the same answer if it is committed. Otherwise it aborts the earlier
+     * attempt, and begins again. An error with the metadata `aborted` means that no attempt so far
+     * can commit. Returns UNKNOWN_PRODUCER for a forgotten id.
      */
     appendAtomically: {
       isAddedLater: true,
