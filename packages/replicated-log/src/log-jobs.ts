@@ -11,6 +11,7 @@ import type { Jobs } from './housekeeping/housekeeper.js';
 import type { Step } from './housekeeping/job.js';
 import { compactionSettingsOf, ownersOf } from './owners.js';
 import { type ReclaimableEnd, reclaimableEnd } from './reclaimable.js';
+import { OverdueTransactions } from './retention/overdue-transactions.js';
 import { ProducerExpiry } from './retention/producer-expiry.js';
 import { Retention } from './retention/retention.js';
 import { TrimmedSpace } from './retention/trimmed-space.js';
@@ -20,7 +21,6 @@ import type { ReplicatedLogComponents, ReplicatedLogSettings } from './settings.
 import { ReplicaSpace } from './space/replica-space.js';
 import type { LogStorage } from './storage/log-storage.js';
 import { Scrub } from './storage/scrub.js';
-import { OverdueTransactions } from './transactions/overdue-transactions.js';
 
 /** The parts of a member on which its jobs work. */
 export interface MemberParts {

@@ -49,8 +49,8 @@ export const growthMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'packages/broker/src/requests/append-wires.ts',
-        find: 'allowsMovedKeys, expectedOffset }',
-        replace: 'expectedOffset }',
+        find: '    allowsMovedKeys,\n',
+        replace: '',
       },
     ],
   },

@@ -3,9 +3,9 @@ import { isLogName, logNameProblem, partitionName, partitionOf } from '@commitlo
 import { batchBytesMaxLargest, encodeBatch, type RecordInput } from '@commitlog/record';
 import { recordsOf, requireValidKeys } from '../append/batch-records.js';
 import { invalidCall, needsOnePartition, unencodable } from '../failures.js';
-import { requireOffset } from '../handles/call-options.js';
 import type { OpenPartitions } from '../logs/partitions-client.js';
 import { type Codec, requireCodec } from '../public/codec.js';
+import { requireWithin } from '../public/options.js';
 import { type Appended, copyOfRecord } from '../public/record.js';
 import type { TransactionPart } from '../public/transactions.js';
 
@@ -54,7 +54,7 @@ function encodedPart(part: TransactionPart<unknown>, ofClient: Codec<unknown>, n
   const { log, expectedOffset } = part;
   const codec = (part.codec ?? ofClient) as Codec<unknown>;
   if (typeof log !== 'string' || !isLogName(log)) throw invalidCall(logNameProblem(String(log)));
-  if (expectedOffset !== undefined) requireOffset('expectedOffset', expectedOffset);
+  if (expectedOffset !== undefined) requireWithin('expectedOffset', expectedOffset, 0, Number.MAX_SAFE_INTEGER);
   requireCodec(codec, 'encode');
   const records = recordsOf(part.records, codec, nowMs);
   requireValidKeys(records);

@@ -22,7 +22,7 @@ function planted(
 
 const leader = 'append/leader-state.ts';
 const table = 'transactions/transaction-table.ts';
-const overdue = 'transactions/overdue-transactions.ts';
+const overdue = 'retention/overdue-transactions.ts';
 const source = 'read/local-source.ts';
 const unlimited = ['reclaimable.ts', '? log.durable : state.stableEnd;', '? log.durable : state.applied;'] as const;
 
@@ -124,11 +124,11 @@ export const transactionMutants: readonly Mutant[] = [
   planted(
     'pages-ignored',
     'a read knows only the ranges in memory',
-    ['transactions/blanking.ts', 'if (pages.length === 0)', 'if (true)'],
+    ['read/blanking.ts', 'if (pages.length === 0)', 'if (true)'],
     { isQuick: true },
   ),
   planted('range-covers-all-producers', 'an abort hides the records of other producers', [
-    'transactions/blanking.ts',
+    'read/blanking.ts',
     'range.producerId === id',
     'id !== 0',
   ]),

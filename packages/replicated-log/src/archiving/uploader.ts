@@ -4,7 +4,7 @@ import { batchBytesMaxLargest, batches, batchTypes, typeOf } from '@commitlog/re
 import type { Clock } from '@commitlog/runtime';
 import { withObjects } from '../archive/archive-changes.js';
 import type { ArchiveComponents, ArchivedObject, ArchiveLimits, Archiving } from '../archive/archive-types.js';
-import { Blanking } from '../transactions/blanking.js';
+import { Blanking } from '../read/blanking.js';
 import { Backlog, type BacklogComponents, type DueBatches } from './backlog.js';
 import { dueForIndex, limited, objectSpanMsMax } from './object-limits.js';
 

@@ -2,9 +2,9 @@ import type { Buffer } from 'node:buffer';
 import type { Log, ReadRequest } from '@commitlog/log';
 import { batchTypes, countOf, keptBatchesOf, lengthOf, nextOffsetOf, plainLengthOf, typeOf } from '@commitlog/record';
 import { type Clock, sleep } from '@commitlog/runtime';
+import { Blanking } from '../read/blanking.js';
 import { endOffsetOf } from '../read/data-slices.js';
 import type { LogState } from '../state/log-state.js';
-import { Blanking } from '../transactions/blanking.js';
 import type { Piece } from './pieces.js';
 
 export interface PassesComponents {

@@ -7,8 +7,8 @@ import type { CarriedPart } from '../carried/carried-part.js';
 import { type CarriedEntry, PartSearch, placedBatch } from '../carried/part-search.js';
 import { decodeCarried } from '../entries/carried-batch.js';
 import { salvagedEntries } from '../entries/damaged-entries.js';
+import { blankedBatches, pageIn } from '../read/blanking.js';
 import type { LogStorageComponents } from '../storage/log-storage.js';
-import { blankedBatches, pageIn } from '../transactions/blanking.js';
 import {
   openStored,
   openStoredLog,

@@ -4,6 +4,7 @@ import type { Archive } from '../archive/archive-types.js';
 import { CarriedLogs } from '../carried/carried-logs.js';
 import { decodeCarried } from '../entries/carried-batch.js';
 import { salvagedEntries } from '../entries/damaged-entries.js';
+import { blankedBatches, readPage } from '../read/blanking.js';
 import { type DerivedState, decodeState, encodeState, stateFrom } from '../state/derived-state.js';
 import { awaitedHistory, fieldsOf, servedParts } from '../state/history.js';
 import { LogState } from '../state/log-state.js';
@@ -11,7 +12,6 @@ import type { LogStorageComponents, LogStorageSettings } from '../storage/log-st
 import { hasKeptEntries, newestState, stateAtStart } from '../storage/saved-state.js';
 import { SnapshotFile } from '../storage/snapshot-file.js';
 import { StateMarks } from '../storage/state-marks.js';
-import { blankedBatches, readPage } from '../transactions/blanking.js';
 import type { AbortedRange } from '../transactions/marker.js';
 import { type StoredDecisions, uncommittedRanges } from './stored-transactions.js';
 

@@ -5,7 +5,7 @@ import type { ReadableLog } from '../carried/carried-batches.js';
 import { ReplicatedLogError } from '../errors.js';
 import type { LogState } from '../state/log-state.js';
 import type { NewestBatches } from '../state/newest-batches.js';
-import { Blanking } from '../transactions/blanking.js';
+import { Blanking } from './blanking.js';
 import { type DataSlice, dataSlices, endOffsetOf, type Unwanted } from './data-slices.js';
 import { viewOf } from './history-reader.js';
 import { type Cursor, endFor, placeOf, type Read, type Source, type SourceSlices } from './read.js';

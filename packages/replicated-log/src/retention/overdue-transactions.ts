@@ -4,7 +4,7 @@ import type { CarriedLogs } from '../carried/carried-logs.js';
 import type { Jobs } from '../housekeeping/housekeeper.js';
 import type { Step } from '../housekeeping/job.js';
 import type { LogState } from '../state/log-state.js';
-import { type Marker, type Transaction, transactionOf } from './marker.js';
+import { type Marker, type Transaction, transactionOf } from '../transactions/marker.js';
 
 export interface OverdueTransactionsComponents {
   readonly state: LogState;

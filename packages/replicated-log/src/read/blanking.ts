@@ -10,10 +10,10 @@ import {
   producerIdOf,
   typeOf,
 } from '@commitlog/record';
-import { endOffsetOf } from '../read/data-slices.js';
 import type { LogState } from '../state/log-state.js';
-import { overlapping } from './aborted-ranges.js';
-import { type AbortedRange, decodeMarker } from './marker.js';
+import { overlapping } from '../transactions/aborted-ranges.js';
+import { type AbortedRange, decodeMarker } from '../transactions/marker.js';
+import { endOffsetOf } from './data-slices.js';
 
 export interface BlankingComponents {
   readonly log: Pick<Log, 'read'>;
