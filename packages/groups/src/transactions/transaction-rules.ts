@@ -51,8 +51,7 @@ export function initialized(
   // In a log, a producer id belongs to one subject.
   const next =
     stored.subject === subject ? successorOf(stored, newProducerId) : { producerId: newProducerId(), epoch: 0 };
-  const ended = isOpen(stored) ? decided(stored, 'abort') : stored;
-  return { ...ended, ...next, ...settings, previous: current, outcome: undefined };
+  return { ...abandoned(stored), ...next, ...settings, previous: current, outcome: undefined };
 }
 
 /** Gives an id of the SDK to a later attempt, unless its request is committed. */
@@ -72,7 +71,7 @@ export function started(
     throw new TransactionError('fenced', message);
   }
   return {
-    ...(isOpen(stored) ? decided(stored, 'abort') : stored),
+    ...abandoned(stored),
     ...successorOf(stored, newProducerId),
     previous: undefined,
     outcome: undefined,
@@ -177,6 +176,11 @@ const finalStates = { commit: 'committed', abort: 'aborted' } as const;
 function decided(stored: OpenId, outcome: Outcome): StoredId {
   const groups = outcome === 'commit' ? stored.unfinished.groups : [];
   return { ...stored, outcome, unfinished: { ...stored.unfinished, groups, outcome } };
+}
+
+/** A new owner of the id never continues the transaction of the former one. */
+function abandoned(stored: StoredId): StoredId {
+  return isOpen(stored) ? decided(stored, 'abort') : stored;
 }
 
 function successorOf({ producerId, epoch }: ProducerEpoch, newProducerId: () => number): ProducerEpoch {
