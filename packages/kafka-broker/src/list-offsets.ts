@@ -81,12 +81,14 @@ async function positionOf(
   if (time < highest) {
     throw new ApiError('INVALID_REQUEST', `expected a time, ${latest}, ${earliest} or ${highest}, found ${time}`);
   }
+  const isolation = { uncommitted };
   if (recordRulesOf(topic.settings).usesLogAppendTime) {
-    const appendTime = time === highest ? (await session.findBatch({ log }, { last: 1 }))?.time : time;
-    const batch = appendTime === undefined ? undefined : await session.findBatch({ log }, { time: appendTime });
+    const appendTime = time === highest ? (await session.findBatch({ log }, { last: 1 }, isolation))?.time : time;
+    const batch =
+      appendTime === undefined ? undefined : await session.findBatch({ log }, { time: appendTime }, isolation);
     return batch === undefined ? {} : { offset: batch.offset, timestamp: batch.time };
   }
-  const found = await session.findTime({ log }, time === highest ? 'highest' : time);
+  const found = await session.findTime({ log }, time === highest ? 'highest' : time, isolation);
   // In Kafka, a record without a time has −1, and no search finds it.
   return found === undefined || found.time < 0 ? {} : { offset: found.offset, timestamp: found.time };
 }

@@ -7,6 +7,7 @@ import { connected, kafkajs, sessionOn } from './clients.js';
 import { wireTo } from './wire.js';
 
 const [uncommitted, committed] = [0, 1];
+const highestTime = -3;
 const patience = { timeout: 30_000 };
 let cluster: TestCluster;
 let kafka: Kafka;
@@ -95,6 +96,19 @@ it('holds read_committed before an open transaction, and tells tools about it', 
 
   await transaction.commit();
   for (const [read] of await Promise.all(waiting)) expect(read).toMatchObject({ stable: 3, values: ['behind'] });
+});
+
+it.each(['CreateTime', 'LogAppendTime'])('finds an open record by its %s only for read_uncommitted', async (type) => {
+  const configEntries = [{ name: 'message.timestamp.type', value: type }];
+  await (await connected(kafka.admin())).createTopics({ topics: [{ topic: type, numPartitions: 1, configEntries }] });
+  const transaction = await (await producerOf(`timed-${type}`)).transaction();
+  await send(transaction, type, 'open');
+  const wire = await wireTo(cluster.kafkaBrokers[0]!);
+  for (const time of [0, highestTime]) {
+    expect(await wire.offsetAt(type, time, committed)).toMatchObject({ errorCode: 0, offset: -1 });
+    expect(await wire.offsetAt(type, time, uncommitted)).toMatchObject({ errorCode: 0, offset: 0 });
+  }
+  await transaction.abort();
 });
 
 it('moves the offsets of a group only with a commit, and calls them unstable before', async () => {
