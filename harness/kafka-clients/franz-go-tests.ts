@@ -11,7 +11,8 @@ const knownFailures: Readonly<Record<string, string>> = {
 };
 
 const kgo = 'github.com/twmb/franz-go/pkg/kgo';
-const requiredTest = 'TestGroupETL';
+/** These move many records, and take minutes. */
+const requiredTests = ['TestGroupETL', 'TestTxnEtl'];
 
 /** franz-go's own tests of its package `kgo`. All must pass, except for the known failures. */
 export const franzGoTests: Installer = async () => {
@@ -29,7 +30,7 @@ export const franzGoTests: Installer = async () => {
       let skipped = 0;
       // A process for each test, because a panic or a timeout ends the whole process.
       for (const name of names) {
-        const limitS = name === requiredTest ? 1800 : name in knownFailures ? 30 : 300;
+        const limitS = requiredTests.includes(name) ? 1800 : name in knownFailures ? 30 : 300;
         const flags = ['-test.v', '-test.run', `^${name}$`, '-test.timeout', `${limitS}s`];
         const program = trial.start(['env', '-C', sources, ...settings, ...tests, ...flags]);
         try {
@@ -42,7 +43,7 @@ export const franzGoTests: Installer = async () => {
         }
       }
       console.log(`of franz-go's ${names.length} tests, ${passed.length} passed and ${skipped} skipped themselves`);
-      assert(passed.includes(requiredTest), `expected that ${requiredTest} passes`);
+      for (const name of requiredTests) assert(passed.includes(name), `expected that ${name} passes`);
       assert.deepEqual(unexpected, []);
     },
   };

@@ -17,6 +17,7 @@ interface KnownFailure {
 const knownFailures: Readonly<Record<string, KnownFailure>> = {
   '0077': { cause: 'it expects compaction by the settings of segments', kafkaPasses: true },
   '0081': { cause: 'it expects empty partitions on the brokers that it names', kafkaPasses: true },
+  '0103': { cause: 'it expects leader epochs in committed offsets, and an offset for a marker', kafkaPasses: true },
   '0109': { cause: 'it changes ACLs', kafkaPasses: true },
   '0115': { cause: 'it changes ACLs', kafkaPasses: true },
   '0119': { cause: 'it changes ACLs', kafkaPasses: true },
