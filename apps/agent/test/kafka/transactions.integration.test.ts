@@ -1,5 +1,11 @@
 import { errorCodes } from '@commitlog/kafka';
-import { describeProducersV0, describeTransactionsV0, listTransactionsV0, offsetFetchV8 } from '@platformatic/kafka';
+import {
+  deleteRecordsV2,
+  describeProducersV0,
+  describeTransactionsV0,
+  listTransactionsV0,
+  offsetFetchV8,
+} from '@platformatic/kafka';
 import type { Kafka, Producer, ProducerConfig } from 'kafkajs';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createTestCluster, type TestCluster } from '../../src/index.js';
@@ -93,6 +99,10 @@ it('holds read_committed before an open transaction, and tells tools about it', 
   expect(topics[0]!.partitions[0]!.activeProducers).toContainEqual(
     expect.objectContaining({ producerId: described!.producerId, currentTxnStartOffset: 1n }),
   );
+  const trim = [{ name: 'held', partitions: [{ partitionIndex: 0, offset: 2n }] }];
+  await expect(deleteRecordsV2.api.async(connection, trim, 30_000)).rejects.toMatchObject({
+    response: { topics: [{ partitions: [{ errorCode: errorCodes.OFFSET_OUT_OF_RANGE }] }] },
+  });
 
   await transaction.commit();
   for (const [read] of await Promise.all(waiting)) expect(read).toMatchObject({ stable: 3, values: ['behind'] });
