@@ -47,6 +47,12 @@ export const benchmarks = {
     main: 'harness/bench/pipeline/main.ts',
     builds: ['prepare'],
   },
+  transactions: {
+    measures: "transactions of Kafka's Java client across three topics, compared with Kafka",
+    minutes: 9,
+    main: 'harness/bench/transactions/main.ts',
+    builds: ['prepare'],
+  },
   compaction: {
     measures: 'a compaction of 1 and of 10 million records: time, space, memory, latency',
     minutes: 6,
