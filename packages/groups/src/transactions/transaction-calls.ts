@@ -15,8 +15,8 @@ export const transactionLimits = {
   ids: 100_000,
   /** Number of logs, groups and cursors in one transaction. */
   parts: 4096,
-  /** Size of one stored transaction. */
-  bytes: 256 * 1024,
+  /** Size of one stored transaction: 256 KiB. */
+  bytes: 262_144,
 } as const;
 
 export type TransactionErrorCode =
