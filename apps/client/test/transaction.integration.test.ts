@@ -134,6 +134,24 @@ test('takes another id for a forgotten one, unless an attempt may have committed
   expect(await valuesOf('forgetful')).toEqual(['tea', 'milk']);
 });
 
+test('does not let a log without its final marker delay the transactions of other logs', async () => {
+  await create('stalled', 'healthy');
+  const impatient = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: 2000 });
+  const mended = new AbortController();
+  for (const { node } of cluster.agents.values()) {
+    const mark = node.broker.mark.bind(node.broker);
+    vi.spyOn(node.broker, 'mark').mockImplementation(async (log, marker, signal) => {
+      if (log.name === 'stalled' && marker.kind !== 'begin') await once(mended.signal, 'abort');
+      await mark(log, marker, signal);
+    });
+  }
+  await expect(impatient.transaction([part('stalled', 'tea')])).rejects.toMatchObject({ outcome: 'unknown' });
+  const [settled] = await Promise.allSettled([impatient.transaction([part('healthy', 'milk')])]);
+  mended.abort();
+  await impatient.close();
+  expect(settled).toMatchObject({ status: 'fulfilled' });
+});
+
 test('runs more transactions at once than it has ids, and ends them before it closes', async () => {
   await create('busy');
   const other = await connect({ servers: cluster.addresses, insecure: true, codec: text(), compression: 'lz4' });

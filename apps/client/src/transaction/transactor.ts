@@ -8,14 +8,8 @@ import { CommitlogError } from '../errors.js';
 import { toCommitlogError, tooLarge, tooLate } from '../failures.js';
 import { findPartitioned, type OpenPartitions } from '../logs/partitions-client.js';
 import type { Appended } from '../public/record.js';
+import { IdPool } from './id-pool.js';
 import { type EncodedPart, RoutedParts } from './routed-parts.js';
-
-/** A transactional id. It runs one request at a time. */
-interface Slot {
-  readonly id: string;
-  /** The number of its last request. */
-  number: number;
-}
 
 /** The records of a consumer whose results a transaction has. */
 export interface ConsumerInput {
@@ -44,6 +38,8 @@ interface Call extends CallOptions {
  * Further transactions of a client wait, so that it takes a limited number of the cluster's ids.
  */
 const runningMax = 64;
+/** The coordinator waits 5 s for markers, so a faster answer shows that it lacks none. */
+const lateMs = 4000;
 const feature = 'run transactions';
 const transactors = new WeakMap<LogScope, Transactor>();
 
@@ -61,18 +57,22 @@ export function transactorOf({ first }: LogScope): Transactor {
 class Transactor {
   readonly #scope: LogScope;
   readonly #running = new TaskLimit(runningMax);
-  readonly #idle: Slot[] = [];
+  /** Apart from the others, because they keep their turns beyond any deadline. */
+  readonly #ofConsumers = new TaskLimit(runningMax);
+  readonly #ids: IdPool;
   readonly #partitioned: Map<string, OpenPartitions> = new Map();
 
   constructor(scope: LogScope) {
     this.#scope = scope;
+    this.#ids = new IdPool(scope.components.clock);
   }
 
   /** @throws CommitlogError with an `outcome` */
   async run(parts: readonly EncodedPart[], options: CallOptions): Promise<Appended[][]> {
     const call: Call = { ...options, endMs: this.#nextEndMs, isInDoubt: false };
+    const limit = options.input === undefined ? this.#running : this.#ofConsumers;
     try {
-      return await this.#scope.finishBeforeClose(this.#running.run(() => this.#routeAndSend(parts, call)));
+      return await this.#scope.finishBeforeClose(limit.run(() => this.#routeAndSend(parts, call)));
     } catch (error) {
       throw error instanceof CommitlogError ? withOutcome(error, call) : error;
     }
@@ -138,8 +138,10 @@ class Transactor {
 
   /** @returns the place of the first record of each batch */
   async #send(appends: groupsV1.AtomicAppend[], call: Call): Promise<Appended[]> {
-    const { groups } = this.#scope;
-    const slot = this.#idle.pop() ?? {
+    const { groups, components } = this.#scope;
+    const startedMs = components.clock.monotonicMs();
+    const logs = appends.map(({ log }) => log);
+    const slot = this.#ids.take(logs) ?? {
       id: (await this.#ask(call, (how) => groups.createTransactionalId({}, how))).transactionalId,
       number: 0,
     };
@@ -174,8 +176,9 @@ class Transactor {
         timeMs: Number(appendTimeMs),
       }));
     } finally {
+      const mayLackMarkers = call.isInDoubt || components.clock.monotonicMs() - startedMs >= lateMs;
       // Its next request also aborts this one, if that is still open.
-      if (!isForgotten) this.#idle.push(slot);
+      if (!isForgotten) this.#ids.put(slot, mayLackMarkers ? logs : []);
     }
   }
 

@@ -1,0 +1,66 @@
+import { ApiError, type groupsV1 } from '@commitlog/api/client';
+import { SimulatedClock } from '@commitlog/simulation';
+import { expect, test } from 'vitest';
+import type { LogScope } from '../../src/connection/log-scope.js';
+import { type ConsumerInput, transactorOf } from '../../src/transaction/transactor.js';
+
+/** A client whose server takes 5 s for a log in `slow`, and never answers for one in `silent`. */
+function rig({ slow = '', silent = '' } = {}) {
+  const clock = new SimulatedClock();
+  let created = 0;
+  let usedId = '';
+  const groups = {
+    createTransactionalId: async () => ({ transactionalId: `id ${++created}` }),
+    async appendAtomically({ transactionalId, appends }: groupsV1.AppendAtomicallyRequest, { timeoutMs = 0 }) {
+      const has = (name: string): boolean => appends.some(({ log }) => log === name);
+      usedId = transactionalId;
+      if (has(slow)) clock.advanceTo(clock.monotonicMs() + 5000);
+      if (!has(silent)) return { appended: appends.map(() => ({ baseOffset: 0n, term: 1n, appendTimeMs: 0n })) };
+      await new Promise<void>((resolve) => clock.after(timeoutMs, resolve));
+      throw new ApiError('DEADLINE_EXCEEDED', 'no answer');
+    },
+  };
+  const first = {
+    ...{ groups, init: { deadlineMs: 30_000 }, components: { clock, random: { uint32: () => 0 } } },
+    finishBeforeClose: (work: unknown) => work,
+  };
+  const transactor = transactorOf({ first } as unknown as LogScope);
+  const run = (logs: readonly string[], input?: ConsumerInput): Promise<unknown> =>
+    transactor.run(
+      logs.map((log) => ({ log, records: [{ value: Buffer.from('tea'), time: 0 }], expectedOffset: undefined })),
+      input === undefined ? {} : { input },
+    );
+  const idFor = (...logs: readonly string[]): Promise<string> => run(logs).then(() => usedId);
+  return { clock, run, idFor };
+}
+
+test('keeps an id that may wait for a marker for transactions with the same logs', async () => {
+  const { idFor } = rig({ slow: 'a' });
+  const ids = [await idFor('a'), await idFor('b'), await idFor('a', 'b'), await idFor('b')];
+  expect(ids).toEqual(['id 1', 'id 2', 'id 1', 'id 2']);
+});
+
+test('takes a limited number of ids while a log is slow', async () => {
+  const { idFor } = rig({ slow: 'a' });
+  const ids = new Set<string>();
+  for (let at = 0; at < 100; at += 1) ids.add(await idFor('a', `other-${at}`));
+  expect(ids.size).toBe(64);
+});
+
+test('does not use an id that the cluster may have forgotten', async () => {
+  const { clock, idFor } = rig();
+  const ids = [await idFor('a'), await idFor('a')];
+  clock.advanceTo(clock.monotonicMs() + 3_000_000);
+  expect([...ids, await idFor('a')]).toEqual(['id 1', 'id 1', 'id 2']);
+});
+
+test('does not let a transaction wait for consumers, which have no deadline', async () => {
+  const { run } = rig({ silent: 'a' });
+  const input = { cursor: {} as groupsV1.CommittedCursor, goesOn: async () => true };
+  for (let at = 0; at < 64; at += 1) void run(['a'], input);
+  let isDone = false;
+  void run(['b']).then(() => {
+    isDone = true;
+  });
+  await expect.poll(() => isDone).toBe(true);
+});
