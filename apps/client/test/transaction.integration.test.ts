@@ -242,6 +242,17 @@ test('transact repeats the same request after its deadline', async () => {
   await impatient.close();
 });
 
+test('transact commits results whose times are too far apart for one batch', async () => {
+  const times = [0, Number.MAX_SAFE_INTEGER, -Number.MAX_SAFE_INTEGER].map(String);
+  await fill('times', ...times);
+  const consumer = client.consumer({ group: 'times', logs: 'times-in' });
+  const running = consumer.transact(({ value }) => [
+    { log: 'times-a', records: [{ value, producerTimeMs: Number(value) }] },
+  ]);
+  await Promise.race([running, vi.waitFor(async () => expect(await valuesOf('times-a')).toEqual(times), patience)]);
+  await consumer.close();
+});
+
 test('transact stops at a missing log, and keeps the cursor', async () => {
   await fill('stop', 'tea');
   await client.logs.delete('stop-b');

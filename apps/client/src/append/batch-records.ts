@@ -64,6 +64,18 @@ export function haveOneKey(records: readonly RecordInput[]): boolean {
   return records.every(({ key }) => (key && first ? Buffer.compare(key, first) === 0 : key === first));
 }
 
+/**
+ * Whether records can share batches with a first one. A batch stores each time as its difference
+ * from the first, which must be a safe integer. Any record may be the first of its partition, so
+ * each gets half of that range.
+ */
+export function areNearInTime(first: RecordInput | undefined, records: readonly RecordInput[]): boolean {
+  const baseTime = first?.time;
+  // A program without types may give a time that is no number. The producer refuses such a record.
+  if (typeof baseTime !== 'number') return true;
+  return records.every(({ time }) => typeof time === 'number' && Number.isSafeInteger(2 * (time - baseTime)));
+}
+
 /** An upper limit for the size of an encoded record, in bytes. */
 export function sizeOf({ value, key, headers }: RecordInput): number {
   // A program without types may omit a value or a header's key. The producer refuses such a record.

@@ -1,6 +1,6 @@
 import type { RecordView } from '@commitlog/record';
 import { Backoff, sleep } from '@commitlog/runtime';
-import { sizeOf } from '../append/batch-records.js';
+import { areNearInTime, sizeOf } from '../append/batch-records.js';
 import { CommitlogError } from '../errors.js';
 import { invalid, isFinal } from '../failures.js';
 import type { Codec } from '../public/codec.js';
@@ -110,7 +110,9 @@ export class TransactProcessor<T> implements Processor {
     const records = parts.flatMap((part) => part.records);
     const bytes = records.reduce((sum, record) => sum + sizeOf(record), 0);
     const fitsInto = (step: Step): boolean =>
-      step.records + records.length <= stepMax.records && step.bytes + bytes <= stepMax.bytes;
+      step.records + records.length <= stepMax.records &&
+      step.bytes + bytes <= stepMax.bytes &&
+      areNearInTime(step.parts[0]?.records[0], records);
     while (!this.#isOver && this.#next !== undefined && !fitsInto(this.#next)) await this.#changes.next();
     if (this.#isOver) return false;
     this.#next ??= { parts: [], records: 0, bytes: 0, nextOffset: offset };

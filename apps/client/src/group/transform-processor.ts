@@ -2,7 +2,7 @@ import { Buffer } from 'node:buffer';
 import { inspect } from 'node:util';
 import { isTombstone, type RecordInput, type RecordView } from '@commitlog/record';
 import type { Clock } from '@commitlog/runtime';
-import { sizeOf } from '../append/batch-records.js';
+import { areNearInTime, sizeOf } from '../append/batch-records.js';
 import { CommitlogError } from '../errors.js';
 import type { Codec } from '../public/codec.js';
 import type { HandlerContext, OutputRecord, TransformOutput } from '../public/handler.js';
@@ -224,17 +224,8 @@ export class TransformProcessor<T, U> implements Processor {
   }
 }
 
-/**
- * A batch stores each time as its difference from the first one, which must be a safe integer. Any
- * result may be the first of its partition, so each gets half of that range.
- */
 function fitsInto(step: OpenStep, records: readonly RecordInput[], bytes: number): boolean {
-  // A program without types may give a time that is no number. The producer refuses such a record.
-  const baseTime = step.results[0]?.record.time;
-  const isNear =
-    typeof baseTime !== 'number' ||
-    records.every(({ time }) => typeof time === 'number' && Number.isSafeInteger(2 * (time - baseTime)));
-  return isNear && step.bytes + bytes <= stepBytesMax;
+  return areNearInTime(step.results[0]?.record, records) && step.bytes + bytes <= stepBytesMax;
 }
 
 /** Codecs read a tombstone as `null` or as empty. Returned so with its key, it is one again. */
