@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createTestCluster, type TestCluster } from '@commitlog/agent';
 import { ApiError } from '@commitlog/api';
-import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { type Commitlog, connect, json, text } from '../src/index.js';
 
 const patience = { timeout: 60_000, interval: 10 };
@@ -150,6 +150,20 @@ test('does not let a log without its final marker delay the transactions of othe
   mended.abort();
   await impatient.close();
   expect(settled).toMatchObject({ status: 'fulfilled' });
+});
+
+test('does not create a log under the name of a deleted partition', async () => {
+  const creating = await createTestCluster({ nodes: 1, settings: { 'auto-create': true } });
+  onTestFinished(() => creating.stop());
+  await using other = await connect({ servers: creating.addresses, insecure: true, codec: text() });
+  await other.logs.create('split', { partitions: 2 });
+  await other.transaction([part('split', 'tea')]);
+  await other.logs.delete('split');
+  await other.logs.purge('split');
+  await other.transaction([part('split', 'milk')]);
+  const names: string[] = [];
+  for await (const { name } of other.logs.list()) names.push(name);
+  expect(names).toEqual(['default', 'split']);
 });
 
 test('runs more transactions at once than it has ids, and ends them before it closes', async () => {

@@ -126,8 +126,8 @@ export class AtomicAppends {
       session.permissions.requireGroup('join', requireGroupName(cursor.group));
       requireInteger('next_offset', cursor.nextOffset);
     }
-    const names = appends.map(({ log }) => log);
-    // Creates logs, and explains missing ones, as for a plain append.
+    const names = appends.flatMap(({ log, logId }) => (logId === undefined ? [log] : []));
+    // Creates logs, and explains missing ones, as for a plain append. An id names an existing one.
     const missing = (await session.locate(names, { isForAppend: true })).find((each) => each instanceof ApiError);
     if (missing !== undefined) throw missing;
     const parts = new Map<string, Part>();
