@@ -89,7 +89,9 @@ export class AtomicAppends {
     const parts = found.status === 'fulfilled' ? found.value : [];
     const logs = parts.map(({ name, id }) => ({ name, id }));
     const started = await coordinator.start({ ...request, logs }).catch((error: unknown) => {
-      throw attempt <= 1 ? aborted(error) : toCallError(error);
+      // A later attempt, or a proxy's copy of this one, may still commit.
+      const isOvertaken = error instanceof TransactionError && error.code === 'fenced';
+      throw attempt <= 1 && !isOvertaken ? aborted(error) : toCallError(error);
     });
     if ('results' in started) return started.results;
     if (found.status === 'rejected') throw aborted(found.reason);

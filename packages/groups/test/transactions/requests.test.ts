@@ -1,6 +1,8 @@
+import type { Caller, Session } from '@commitlog/broker';
 import { KvError } from '@commitlog/kv';
 import { expect, it, vi } from 'vitest';
 import type { GroupCoordinatorComponents } from '../../src/coordinator.js';
+import { AtomicAppends } from '../../src/transactions/atomic-appends.js';
 import type { ProducerClaim, ProducerEpoch } from '../../src/transactions/transaction-calls.js';
 import { TestTransactions } from './transactions.js';
 
@@ -46,6 +48,21 @@ it('refuses an attempt that arrives after a later one', async () => {
   await test.end(await begin(2, 2), 'abort');
   const late = [start(1, 9), start(2, 1), start(2, 2)].map((call) => call.catch(({ code }) => code));
   expect(await test.result(Promise.all(late))).toEqual(['fenced', 'fenced', 'fenced']);
+});
+
+it('does not call a copy of the first attempt aborted while that can still commit', async () => {
+  const { test, id, begin } = await withId();
+  const session = {
+    ...{ locate: async () => [], close() {} },
+    ...{ permissions: { require: () => 'a' }, names: { ownerOf: async () => test.a } },
+  } as unknown as Session;
+  const broker = { session: () => session };
+  const appends = new AtomicAppends({ broker, coordinator: () => test.calls, batchBytesMax: () => 1000 });
+  await begin(1, 1);
+  const copy = { transactionalId: id, number: 1n, attempt: 1, appends: [{ log: 'a', batch: Buffer.alloc(0) }] };
+  const caller = { principal: { kind: 'client', subject: 'alice' } } as unknown as Caller;
+  const { code, metadata } = await test.result(appends.append(copy, caller).catch((error) => error));
+  expect([code, metadata]).toEqual(['UNAVAILABLE', {}]);
 });
 
 it('keeps the ids of the SDK from other subjects, and apart from those of Kafka', async () => {
