@@ -50,6 +50,7 @@ export {
   type Share,
 } from './state/kafka-protocol.js';
 export type { AtomicAppends } from './transactions/atomic-appends.js';
+export { isTransactionKnown } from './transactions/overdue-transactions.js';
 export {
   type Added,
   type AddedLogs,
@@ -67,4 +68,4 @@ export {
   transactionLimits,
 } from './transactions/transaction-calls.js';
 export type { TransactionHealth } from './transactions/transaction-health.js';
-export { isTransactionKnown, transactionKeys } from './transactions/transaction-records.js';
+export { transactionKeys } from './transactions/transaction-records.js';

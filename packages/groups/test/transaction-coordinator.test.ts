@@ -3,7 +3,6 @@ import { KvError } from '@commitlog/kv';
 import { sleep } from '@commitlog/runtime';
 import { describe, expect, it, vi } from 'vitest';
 import { answerKafkaCall, remoteKafkaCoordinator } from '../src/kafka/kafka-calls.js';
-import { isTransactionKnown } from '../src/transactions/transaction-records.js';
 import { outsider, TestTransactions } from './transactions/transactions.js';
 
 describe('init', () => {
@@ -68,7 +67,7 @@ describe('add', () => {
     const test = await TestTransactions.open();
     const producer = await test.init();
     const known: boolean[] = [];
-    test.beforeMark = async (_, marker) => known.push(await isTransactionKnown(marker, test.groups.system.store));
+    test.beforeMark = async (_, marker) => known.push(await test.isKnown(marker));
     expect(await test.result(test.calls.addLogs(producer, [test.a]))).toEqual({ number: 1, refused: [] });
     await test.result(test.calls.addLogs(producer, [test.b]));
     expect([known, test.marked]).toEqual([
@@ -269,8 +268,7 @@ describe('a successor', () => {
 it('knows a transaction until its last marker is stored', async () => {
   const test = await TestTransactions.open();
   const producer = await test.begin();
-  const isKnown = (fields = {}) =>
-    test.result(isTransactionKnown({ ...producer, number: 1, ...fields }, test.groups.system.store));
+  const isKnown = (fields = {}) => test.result(test.isKnown({ ...producer, number: 1, ...fields }));
   const others = [await isKnown({ number: 2 }), await isKnown({ producerId: 1 }), await isKnown({ id: 'other' })];
   expect(others).toEqual([false, false, false]);
   const release = test.stall('b');
@@ -280,6 +278,31 @@ it('knows a transaction until its last marker is stored', async () => {
   release();
   await test.groups.system.pass(100);
   expect(await isKnown()).toBe(false);
+});
+
+it('lets the leader of a log time a transaction out on full disks, and then refuses its commit', async () => {
+  const test = await TestTransactions.open();
+  const producer = await test.begin();
+  const isKnown = () => test.result(test.isKnown({ ...producer, number: 1 }, { hasFullDisk: true }));
+  test.stall('b');
+  // The coordinator's write is on its way when the leader stores the timeout.
+  test.beforeWrite = async () => {
+    test.beforeWrite = () => {};
+    expect(await test.isKnown({ ...producer, number: 1 }, { hasFullDisk: true })).toBe(false);
+  };
+  expect([await test.end(producer, 'commit'), await test.end(producer, 'commit')]).toEqual([
+    'not-coordinator',
+    'fenced',
+  ]);
+  expect([await test.stateOf(), await isKnown()]).toEqual(['aborting', false]);
+});
+
+it('does not let the leader of a log abort a committed transaction on full disks', async () => {
+  const test = await TestTransactions.open();
+  const producer = await test.begin();
+  test.stall('b');
+  await test.end(producer, 'commit');
+  expect(await test.result(test.isKnown({ ...producer, number: 1 }, { hasFullDisk: true }))).toBe(true);
 });
 
 it('answers forwarded calls as local ones', async () => {

@@ -140,8 +140,9 @@ function systemSettings(configuration: Configuration, identity: Identity): Syste
     prefixes: {
       // Cursors and transactions change often, and would displace the changes of the catalog.
       unwatchedPrefixes: [groupKeys.prefix, transactionKeys.prefix],
-      // Deleting, undeleting and purging a log change these keys.
-      essentialPrefixes: [prefixes.deleted, prefixes.seals],
+      // Deleting, undeleting and purging a log change these keys. So does the abort of an overdue
+      // transaction.
+      essentialPrefixes: [prefixes.deleted, prefixes.seals, transactionKeys.essential],
       // For a log with many partitions, they begin with this key, and take several steps.
       seriesPrefixes: [partitionedPrefixes.deleted],
     },

@@ -61,3 +61,47 @@ it.each([
   expect(violation).toBeNull();
   expect(run.open).toEqual([['forgotten', 'forgotten', 'known', 'known'], ['known', 'known'], []]);
 });
+
+/** The disks fill up while a transaction is open, so the coordinator cannot store its timeout. */
+class FullDisksRun extends HealthyRun {
+  /** The number of open transactions in `default`, before and after a minute overdue. */
+  readonly open: number[] = [];
+  /** What a commit gets once there is space again. */
+  refusal: unknown;
+
+  protected async exercise(): Promise<void> {
+    const { world, fleet } = this;
+    await this.form([]);
+    const calls = () => fleet.nodes.find(({ service }) => service!.system.isLeader)!.service!.node.groups.transactions;
+    const request = { id: 'app', subject: 'app', timeoutMs: 20_000 };
+    const granted = calls().init(request);
+    await this.untilAnswered(granted);
+    const producer = { ...request, ...(await granted) };
+    await this.untilAnswered(calls().addLogs(producer, [{ name: 'default', id: 'default' }]));
+    const capacities = fleet.nodes.map(({ disk }) => disk.capacityBytes);
+    for (const { disk } of fleet.nodes) disk.capacityBytes = disk.usedBytes;
+    for (const waitMs of [60_000, 45_000]) {
+      await world.pass(waitMs);
+      const { log } = fleet.nodes.find(({ service }) => service!.node.log.member.isLeader)!.service!.node;
+      this.open.push(log.openTransactions.length);
+    }
+    for (const [at, { disk }] of fleet.nodes.entries()) disk.capacityBytes = capacities[at]!;
+    await world.pass(15_000);
+    const refusal = calls()
+      .end(producer, 'commit')
+      .catch(({ code }) => code);
+    await this.untilAnswered(refusal);
+    this.refusal = await refusal;
+  }
+}
+
+it('aborts an overdue transaction on full disks, because it keeps trims from freeing them', async () => {
+  const { run, violation } = await runWorld(
+    (others) => {
+      const world = new World(drawHealthyPlan('1'), { random: randomOf('1'), ...others });
+      return { world, run: new FullDisksRun(world, new Sometimes(states)) };
+    },
+    { drain: () => setImmediate() },
+  );
+  expect([violation, run.open, run.refusal]).toEqual([null, [1, 0], 'fenced']);
+});

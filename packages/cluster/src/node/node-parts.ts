@@ -62,7 +62,10 @@ export interface NodeComponents {
   readonly keyring: KeyringFile | undefined;
   readonly metrics: { problem(kind: string): void };
   /** Whether the store has an unfinished transaction. Without this, logs never abort one. */
-  readonly hasTransaction?: (transaction: Transaction, store: SystemStore) => Promise<boolean>;
+  readonly hasTransaction?: (
+    transaction: Transaction,
+    components: { readonly store: SystemStore; readonly random: Random; readonly hasFullDisk: () => boolean },
+  ) => Promise<boolean>;
   /** Called when the disk or the protocol has failed permanently. */
   readonly onFailed: (error: unknown) => void;
 }
@@ -205,9 +208,11 @@ export async function openParts(
     ask: claimSender(identity.nodeId, { forwarding, features, isUp: mayAnswer }),
   });
   let store: SystemStore | undefined;
+  const hasFullDisk = (): boolean => gossip.members().some(isDiskFull);
   // Only the store can show that a transaction is unknown, and it is opened after the log.
   const isTransactionKnown = async (transaction: Transaction): Promise<boolean> =>
-    store === undefined || ((await components.hasTransaction?.(transaction, store)) ?? true);
+    store === undefined ||
+    ((await components.hasTransaction?.(transaction, { store, random: components.random, hasFullDisk })) ?? true);
   const log = await ReplicatedLog.open(settings.log, {
     ...components,
     host,

@@ -1,6 +1,4 @@
-import type { SystemStore } from '@commitlog/cluster';
 import type { KeyValue } from '@commitlog/kv';
-import type { Transaction } from '@commitlog/replicated-log';
 import * as z from 'zod';
 import type { Commit } from '../state/kafka-protocol.js';
 import type { CursorOwner } from '../state/member.js';
@@ -10,6 +8,8 @@ import type { Outcome, ProducerEpoch, RequestResult, TransactionLog } from './tr
 export const transactionKeys = {
   prefix: 'transactions/',
   id: (id: string): string => `transactions/${id}`,
+  /** Never stored. A write that deletes it may use the reserve of full disks. */
+  essential: 'overdue-transaction',
 } as const;
 
 /** A transactional id. */
@@ -98,20 +98,4 @@ export function encodeId(stored: StoredId): Buffer {
 
 export function decodeId({ value }: Pick<KeyValue, 'value'>): StoredId {
   return idRecord.parse(JSON.parse(Buffer.from(value).toString()));
-}
-
-/**
- * Whether the coordinator will still send a final marker for a transaction. Works on every node.
- * The read is linearizable, and a transaction is stored before its first `begin`, so `false` is
- * final.
- *
- * @throws KvError
- */
-export async function isTransactionKnown(
-  { id, producerId, number }: Pick<Transaction, 'id' | 'producerId' | 'number'>,
-  store: Pick<SystemStore, 'get'>,
-): Promise<boolean> {
-  const found = await store.get(transactionKeys.id(id));
-  const stored = found && decodeId(found);
-  return stored?.unfinished?.producerId === producerId && stored.number === number;
 }

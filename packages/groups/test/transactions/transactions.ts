@@ -2,6 +2,7 @@ import type { SystemStore } from '@commitlog/cluster';
 import type { Transaction } from '@commitlog/kv';
 import type { Marker } from '@commitlog/replicated-log';
 import { GroupCoordinator, type GroupCoordinatorComponents } from '../../src/coordinator.js';
+import { isTransactionKnown } from '../../src/transactions/overdue-transactions.js';
 import type {
   InitRequest,
   Outcome,
@@ -111,6 +112,12 @@ export class TestTransactions {
 
   end(producer: ProducerClaim, outcome: Outcome, number?: number): Promise<string> {
     return this.codeOf(this.calls.end(producer, outcome, number));
+  }
+
+  /** What the leader of a log learns about an overdue transaction. */
+  isKnown(transaction: Parameters<typeof isTransactionKnown>[0], { hasFullDisk = false } = {}): Promise<boolean> {
+    const { store, random } = this.groups.system;
+    return isTransactionKnown(transaction, { store, random, hasFullDisk: () => hasFullDisk });
   }
 
   async stateOf(id = 'app'): Promise<string | undefined> {
