@@ -7,6 +7,7 @@
 export const onlyWeImplement: readonly string[] = [
   // The SDK's objects.
   'Commitlog',
+  'Consumer',
   'Groups',
   'Logs',
   'PartitionedLog',

@@ -104,7 +104,7 @@ export class GroupCoordinator {
   readonly restore: CursorRestore;
   /** Serves the members that are Kafka clients. */
   readonly kafka: KafkaGroups;
-  /** Serves transactional producers. */
+  /** Serves transactional producers. @internal */
   readonly transactions: TransactionCalls & RequestCalls;
   /** Its transactions are current only while this node leads the system group. @internal */
   readonly transactionHealth: TransactionHealth;

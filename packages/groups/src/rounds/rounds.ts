@@ -57,6 +57,7 @@ export interface RoundsComponents {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly index: Pick<LogIndex, 'get' | 'topicOf' | 'awaitedBy' | 'partitionKeyOf'>;
+  /** @internal */
   readonly table: TransactionTable;
   /** Maximum number of operations in one write. Default: 1,000. */
   readonly writeOperationsMax?: number;

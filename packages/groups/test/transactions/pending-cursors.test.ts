@@ -76,11 +76,7 @@ it('counts a group with pending cursors as in use', async () => {
   const reset = groupsV1.ResetGroupRequest.fromPartial({ group: 'billing', to: { $case: 'start', value: true } });
   const uses = async (): Promise<unknown[]> => [
     await test.codeOf(groups.coordinator.kafka.deleteOffsets('billing', [])),
-    await test.codeOf(
-      groups.result((of, by) =>
-        of.reset(reset, by),
-      ),
-    ),
+    await test.codeOf(groups.result((of, by) => of.reset(reset, by))),
     await test.codeOf(groups.result((of, by) => of.delete({ group: 'billing' }, by))),
     (await groups.member({ group: 'billing', logs: ['a'] }).sync()).error !== undefined,
   ];
