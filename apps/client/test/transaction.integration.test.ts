@@ -221,12 +221,10 @@ test('a successor of transact begins after a commit whose answer was lost', asyn
   let closing: Promise<void> | undefined;
   const impatient = await connect({ servers: cluster.addresses, insecure: true, codec: text(), deadlineMs: 2000 });
   const first = copying('heir', impatient);
-  for (const { node } of cluster.agents.values()) vi.spyOn(node.groups.transactions, 'start');
+  const starts = [...cluster.agents.values()].map(({ node }) => vi.spyOn(node.groups.transactions, 'start'));
   failCommit('after', async () => {
     // No retry learns the outcome.
-    for (const { node } of cluster.agents.values()) {
-      vi.mocked(node.groups.transactions.start).mockRejectedValue(new ApiError('UNAVAILABLE', 'down'));
-    }
+    for (const start of starts) start.mockRejectedValue(new ApiError('UNAVAILABLE', 'down'));
     closing = first.consumer.close();
   });
   await first.running;
