@@ -154,6 +154,13 @@ export class Lab {
     }
   }
 
+  /** The requested writes find no space. */
+  failWrites(): void {
+    const [first] = this.#unsynced.splice(0);
+    assert.ok(first !== undefined, 'no write was requested');
+    this.step({ kind: 'write-failed', from: first.write, isFatal: false });
+  }
+
   /** Completes all requested reads of entries. */
   read(): void {
     for (const { read, first, last } of this.#unread.splice(0)) {

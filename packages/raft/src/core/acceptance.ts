@@ -11,6 +11,12 @@ export function handleAppend(raft: Raft, message: Append): void {
   // memory. Heartbeats show that this member is alive, and after each of them the leader tries one
   // append.
   if (raft.isDiskStalled) return;
+  if (raft.isLogUnwritten && message.entries.length === 0 && message.prevIndex > lastStored(raft)) {
+    // The leader asks about entries that found no space. Without a rejection it would wait for
+    // their acknowledgement, and never count this disk as full.
+    reject(raft, message);
+    return;
+  }
   if (message.prevIndex < raft.commitIndex) {
     // An old message. Every leader's log contains what is committed here, so that much can be
     // acknowledged.
@@ -64,12 +70,15 @@ function firstConflict(raft: Raft, entries: readonly Entry[]): number {
  * and none after these. The message is sent once the acknowledged entries are on disk.
  */
 export function accept(raft: Raft, leader: MemberId, upTo: Index): void {
-  const stored = Math.max(raft.writes.durableIndex, raft.outbox.install?.index ?? 0);
-  const writable = raft.isLogUnwritten ? stored : raft.lastIndex;
+  const writable = raft.isLogUnwritten ? lastStored(raft) : raft.lastIndex;
   const match = Math.min(upTo, raft.holes.first - 1, writable);
   raft.acknowledgedIndex = Math.max(raft.acknowledgedIndex, match);
   const permit = nextPermit(raft, leader, true);
   raft.sendDurable({ kind: 'append-accepted', term: raft.term, match, ...(permit > 0 && { permit }) }, leader);
+}
+
+function lastStored({ writes, outbox }: Raft): Index {
+  return Math.max(writes.durableIndex, outbox.install?.index ?? 0);
 }
 
 /**

@@ -66,8 +66,8 @@ export function checkFollowersRoom(raft: Raft): void {
   const successor = shortestThatCanWin(raft);
   if (successor === null) return;
   raft.trace?.('transfer', 'the disks of a quorum are full', { to: successor });
-  // This member stays the leader until the other one is elected. A member that cannot campaign
-  // ignores the message.
+  raft.progress.get(successor)!.askedToLeadAtMs = raft.nowMs;
+  // This member stays the leader until the other one is elected.
   raft.send({ kind: 'timeout-now', term: raft.term }, successor);
 }
 
@@ -83,10 +83,16 @@ function isQuorumFull(raft: Raft): boolean {
   return !isTaken && refusing > 0;
 }
 
+/**
+ * Voters with logs of equal length take turns, because one that cannot campaign ignores the
+ * request. `match` does not tell which one that is: it may have acknowledged an entry that it can
+ * no longer read. A longer log is no alternative, since it has data that no quorum accepts.
+ */
 function shortestThatCanWin(raft: Raft): MemberId | null {
   const others = raft.configuration.voters.filter((voter) => voter !== raft.self && isHeard(raft, voter));
   const endOf = (voter: MemberId): number => raft.progress.get(voter)!.next;
-  others.sort((one, other) => endOf(one) - endOf(other));
+  const askedAtMs = (voter: MemberId): number => raft.progress.get(voter)!.askedToLeadAtMs;
+  others.sort((one, other) => endOf(one) - endOf(other) || askedAtMs(one) - askedAtMs(other));
   const canWin = (candidate: MemberId): boolean =>
     hasQuorum(
       raft.configuration,

@@ -54,6 +54,8 @@ export class Progress {
   refusals = 0;
   /** Until when its disk counts as full: see `MemberStatus.isFull`. */
   fullUntilMs: number = Number.NEGATIVE_INFINITY;
+  /** When it was last told to campaign because a quorum is full (`full-disk.ts`). */
+  askedToLeadAtMs: number = Number.NEGATIVE_INFINITY;
   /** When the election or a heartbeat response last caused an append. */
   probedAtMs: number = Number.NEGATIVE_INFINITY;
   readonly inflight: Inflight;

@@ -1,0 +1,90 @@
+import { describe, expect, test } from 'vitest';
+import { Lab, LabNet } from '../../sim/scenarios/lab.js';
+import { type EntryFormat, plainFormat } from '../../src/core/entry-format.js';
+
+const trim = 'trim';
+const format: EntryFormat = { ...plainFormat, isEssential: (data) => new TextDecoder().decode(data) === trim };
+
+/** Member 1 leads, and entry 1 is committed. */
+function group(voters: number): LabNet {
+  const net = new LabNet(Array.from({ length: voters }, (_, at) => new Lab({ id: at + 1, voters, format })));
+  net.campaign(1);
+  return net;
+}
+
+/**
+ * Entry 2 is committed, and the leader has data after it that no follower has space for.
+ * `unwritten` has entry 2 only in memory.
+ */
+function fillFollowers(net: LabNet, unwritten?: Lab): void {
+  if (unwritten !== undefined) unwritten.isSyncing = false;
+  net.lab(1).propose();
+  net.settle();
+  for (const lab of net.labs.slice(1)) if (lab !== unwritten) lab.step({ kind: 'storage-full' });
+  net.lab(1).propose();
+  net.settle();
+  if (unwritten === undefined) return;
+  unwritten.failWrites();
+  unwritten.isSyncing = true;
+  expect(unwritten.status).toMatchObject({ commitIndex: 2, lastIndex: 2, durableIndex: 1 });
+}
+
+function expectTrimToCommit(net: LabNet): void {
+  net.pass(1000);
+  const leader = net.labs.find(({ role }) => role === 'leader')!;
+  const index = leader.status.lastIndex + 1;
+  leader.propose(trim);
+  net.settle();
+  expect(leader.core.commitIndex).toBe(index);
+}
+
+describe.each([
+  { voters: 3, unable: 2 },
+  { voters: 3, unable: 3 },
+  { voters: 5, unable: 2 },
+])('with $voters voters and full followers, an essential entry is committed', ({ voters, unable }) => {
+  test(`although member ${unable} has unwritten entries`, () => {
+    const net = group(voters);
+    fillFollowers(net, net.lab(unable));
+    expectTrimToCommit(net);
+  });
+
+  test(`although member ${unable} cannot read an entry that it has acknowledged`, () => {
+    const net = group(voters);
+    fillFollowers(net);
+    // A full disk could not store the repair.
+    net.isLost = ({ kind }) => kind === 'fetched';
+    net.lab(unable).step({ kind: 'unreadable', indexes: [2] });
+    expectTrimToCommit(net);
+  });
+});
+
+test('a follower counts as full if the committed entries of a probe stay unwritten', () => {
+  const net = group(3);
+  const [leader, behind, other] = [net.lab(1), net.lab(2), net.lab(3)];
+  net.isolate(2);
+  leader.propose();
+  net.settle();
+  net.recover();
+  behind.isSyncing = false;
+  net.pass(20);
+  behind.failWrites();
+  behind.isSyncing = true;
+  expect(behind.status).toMatchObject({ commitIndex: 2, lastIndex: 2, durableIndex: 1 });
+  other.step({ kind: 'storage-full' });
+  leader.propose();
+  expectTrimToCommit(net);
+});
+
+test('a longer log is not asked to campaign, even if the shortest that can win does not respond', () => {
+  const net = group(5);
+  for (const number of [3, 4, 5]) net.lab(number).step({ kind: 'storage-full' });
+  net.lab(1).propose();
+  const asked = new Set<string>();
+  net.isLost = ({ kind, to }) => {
+    if (kind === 'timeout-now') asked.add(to);
+    return kind === 'timeout-now';
+  };
+  net.pass(1000);
+  expect([...asked]).toEqual([3, 4, 5].map((number) => net.lab(number).self));
+});
