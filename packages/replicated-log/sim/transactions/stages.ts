@@ -1,7 +1,7 @@
 /** Faults that chance would rarely cause. Each comes after the others have ended. */
 import type { Cluster } from '@commitlog/simulation/cluster';
 import { ask } from '../../src/conformance/index.js';
-import { encodeRequest } from '../../src/index.js';
+import { encodeRequest, ReplicatedLogError } from '../../src/index.js';
 import type { TransactionMember } from './member.js';
 import type { Coordinated } from './model.js';
 import { CheckedRead } from './reader.js';
@@ -55,11 +55,18 @@ export async function fillDisks(stage: StageComponents): Promise<void> {
   const { world, cluster, complete, leading } = stage;
   const { writer, transaction } = await open('full', stage);
   await cluster.converge();
+  const fill = (): void => {
+    for (const { disk } of cluster.members) disk.capacityBytes = disk.usedBytes;
+  };
   await complete('a transaction ends on full disks', async () => {
-    // Jobs may free space again. The read wakes a sleeping group, so that it checks its disks.
-    for (; cluster.leader?.log?.member.status.isRefusingData !== true; await world.wait(400)) {
-      for (const { disk } of cluster.members) disk.capacityBytes = disk.usedBytes;
-      await ask(leading(), (log) => log.confirm());
+    // A `begin` that fits takes some of the space that is left in the last segment.
+    for (let number = 1; ; number += 1) {
+      fill();
+      const marker = { ...transaction, id: 'filler', producerId: transaction.producerId + 1, number };
+      stage.model.begin(marker).isForgotten = true;
+      const answer = await ask(leading(), (log, signal) => log.mark({ ...marker, kind: 'begin' }, { signal }));
+      if (answer instanceof ReplicatedLogError && answer.code === 'no-space') break;
+      if (answer !== undefined) await world.wait(100);
     }
     await writer.end(transaction, world.random.pick(['commit', 'abort'] as const));
   });
