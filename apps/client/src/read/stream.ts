@@ -140,6 +140,8 @@ export class BatchStream {
   #asksLeader: boolean;
   /** Why the end could not be confirmed, once the read continues without a confirmation. */
   #unconfirmed: ApiError | undefined;
+  /** The confirmed end at which a transaction has first delayed the read. */
+  #awaitedEnd: bigint | undefined;
   #stallTimeoutMs = stallMs.first;
   /** Number of failed attempts since the read left a stalled replica, until the next response. */
   #failuresSinceStall: number | undefined;
@@ -203,6 +205,7 @@ export class BatchStream {
           }
           if (response.isClosed && this.#init.endsIfClosed) return;
           isWaiting = !follow && isBlocked(response);
+          if (isWaiting && this.#hasAwaitedEnd(request, response)) return;
           if (isWaiting) this.#trouble = readBlocked(this.blockedBy!);
           if (this.#isOwing(response)) timer = this.#with.clock.after(this.#patienceMs(), abort);
           else if (term !== undefined) this.#movingTo = this.#preference?.caughtUp(term);
@@ -258,6 +261,16 @@ export class BatchStream {
       ...(this.#init.uncommitted && { uncommitted: true }),
       responseBytesMax: limit === 1 ? 1 : responseBytes,
     };
+  }
+
+  /**
+   * Whether a delayed read has all that it must return. Each new request has a later end, which a
+   * read behind overlapping transactions would never reach.
+   */
+  #hasAwaitedEnd({ consistency }: logV1.ReadRequest, { nextOffset, endOffset }: logV1.ReadResponse): boolean {
+    if (consistency !== logV1.Consistency.LINEARIZABLE) return false;
+    this.#awaitedEnd ??= endOffset;
+    return nextOffset >= this.#awaitedEnd;
   }
 
   /** Sends the first attempt after a stall to the leader, to avoid the stalled follower. */

@@ -1,4 +1,5 @@
 import { ApiError } from '@commitlog/api/client';
+import { encodeBlank, stampBatch } from '@commitlog/record';
 import { sleep } from '@commitlog/runtime';
 import { expect, test } from 'vitest';
 import type { Directory } from '../../src/cluster/directory.js';
@@ -106,4 +107,52 @@ test.each([
   });
   await clock.pass(5000);
   expect(found).toMatchObject({ ...expected, failures: 0 });
+});
+
+test('ends at the first confirmed end, although some transaction is always open', async () => {
+  const clock = new VirtualClock();
+  const beganMs = clock.monotonicMs();
+  /** Transactions of one record overlap: every 500 ms, one begins and the older of two aborts. */
+  const stableEnd = (): number => Math.floor((clock.monotonicMs() - beganMs) / 500);
+  const stream = new BatchStream(
+    {
+      ...{ log: 'orders', from: { offset: 0 }, follow: false, limit: Number.POSITIVE_INFINITY },
+      ...{ deadlineMs: 900, isLinearizable: true, confirmsEnd: false, signal: new AbortController().signal },
+    },
+    {
+      client: {
+        async *read(_, { signal }) {
+          const confirmedEnd = stableEnd() + 2;
+          const responseWith = (batches: Buffer) => {
+            const [nextOffset, endOffset] = [BigInt(stableEnd()), BigInt(confirmedEnd)];
+            return {
+              batches,
+              nextOffset,
+              endOffset,
+              blockedBy: { id: 'pay', firstOffset: nextOffset, deadlineMs: 0n },
+            };
+          };
+          yield responseWith(Buffer.alloc(0));
+          while (stableEnd() < confirmedEnd) {
+            await sleep(500 - ((clock.monotonicMs() - beganMs) % 500), clock, signal);
+            if (signal.aborted) throw new ApiError('CANCELLED', 'the read was cancelled');
+            const blank = encodeBlank(1);
+            stampBatch(blank, { index: stableEnd(), term: 1, baseOffset: stableEnd() - 1, appendTime: 1 });
+            yield responseWith(blank);
+          }
+        },
+      },
+      directory: { refresh() {} } as unknown as Directory,
+      ...{ random: new SeededRandom(1), clock, isConnected: () => true, prefersLeader: () => false },
+    },
+  );
+  let outcome: unknown;
+  const readAll = async (): Promise<void> => {
+    for await (const _ of stream);
+  };
+  void Promise.allSettled([readAll()]).then(([settled]) => {
+    outcome = settled;
+  });
+  await clock.pass(5000);
+  expect([outcome, stream.nextOffset]).toEqual([{ status: 'fulfilled' }, 2]);
 });
