@@ -397,8 +397,9 @@ export class GroupCoordinator {
       // A new log has only records that the group must get.
       const isNew = isNewer(log, group);
       const start = cursor === undefined ? (isNew ? 'start' : from) : { offset: cursor };
-      const { offset } = await positions.find(log.name, start, log.id);
-      if (this.#index.get(id)?.name === log.name) group.startAt(wanted, offset);
+      const { offset, stableEndOffset } = await positions.find(log.name, start, log.id);
+      // A group that begins at the end must get all records of a transaction that commits later.
+      if (this.#index.get(id)?.name === log.name) group.startAt(wanted, stableEndOffset ?? offset);
       this.#asked.delete(key);
     } catch (error) {
       logger.warn({ error, group: group.name, log: log.name }, 'a consumer group cannot begin to read a log yet');

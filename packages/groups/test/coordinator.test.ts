@@ -133,6 +133,14 @@ describe('the coordinator of consumer groups', () => {
     ]);
   });
 
+  it('begins at the end before an open transaction, so that it gets all records of that', async () => {
+    const groups = await TestGroups.open(['orders/0']);
+    groups.logs.set('orders/0', { start: 0, end: 50, stableEnd: 40 });
+    const member = groups.member({ from: { $case: 'end', value: true } });
+    await member.sync();
+    expect(member.held.get('orders/0')?.cursor).toBe(40);
+  });
+
   it('continues within the log after a restore or a long pause, and counts skipped records', async () => {
     const groups = await TestGroups.open(four.slice(0, 2));
     const one = groups.member();

@@ -12,12 +12,12 @@ const principal: Principal = { kind: 'client', subject: 'worker' };
 export class TestGroups {
   readonly system: TestSystem;
   /** The offsets of each log. */
-  readonly logs: Map<string, { start: number; end: number }> = new Map();
+  readonly logs: Map<string, { start: number; end: number; stableEnd?: number }> = new Map();
   readonly positions: LogPositions = {
     find: async (log, from) => {
-      const { start, end } = this.logs.get(log)!;
+      const { start, end, stableEnd } = this.logs.get(log)!;
       if (from === 'start') return { offset: start, endOffset: end };
-      if (from === 'end') return { offset: end, endOffset: end };
+      if (from === 'end') return { offset: end, endOffset: end, stableEndOffset: stableEnd };
       const offset = 'offset' in from ? from.offset : from.time;
       return { offset: Math.min(Math.max(offset, start), end), endOffset: end };
     },

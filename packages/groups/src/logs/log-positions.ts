@@ -10,6 +10,8 @@ export interface LogPosition {
   readonly offset: number;
   /** Offset after the newest record. */
   readonly endOffset: number;
+  /** Only for `end`, while an open transaction holds records back: the offset of its first one. */
+  readonly stableEndOffset?: number | undefined;
 }
 
 type AskedLog = Pick<IndexedLog, 'id' | 'name'>;
@@ -63,9 +65,9 @@ export class RoutedPositions implements LogPositions {
       const { bytes, nextOffset, endOffset } = await this.#first(log, from, () => true);
       return { offset: bytes.length > 0 ? baseOffsetOf(bytes) : nextOffset, endOffset };
     }
-    const { startOffset, endOffset } = await this.#boundsOf(log);
+    const { startOffset, endOffset, stableEndOffset } = await this.#boundsOf(log);
     if (from === 'start') return { offset: startOffset, endOffset };
-    if (from === 'end') return { offset: endOffset, endOffset };
+    if (from === 'end') return { offset: endOffset, endOffset, stableEndOffset };
     return { offset: Math.min(Math.max(from.offset, startOffset), endOffset), endOffset };
   }
 
