@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { ConfirmedEnd } from '../../src/groups/confirmed-end.js';
 
 /** A log as the catalog, the coordinator and the consumer see it. This member is `me`. */
-type Log = Partial<GroupLogDescription & LogDescription> & { readonly isPrinting?: boolean };
+type Log = Partial<GroupLogDescription & LogDescription> & { isPrinting?: boolean; blockedBy?: object };
 
 /** Runs a member with a deadline of 2 s in simulated time. */
 async function outcomeOf(logsAt: (ms: number) => Record<string, Log>, isClusterDown = false) {
@@ -15,7 +15,13 @@ async function outcomeOf(logsAt: (ms: number) => Record<string, Log>, isClusterD
   const describe = isClusterDown ? down : async () => ({ logs: logs().filter(({ cursor }) => cursor !== undefined) });
   // The check of a permission aborts the read of an unavailable log before its deadline.
   const get = () => Promise.reject(new CommitlogError('ABORTED', 'aborted'));
-  const client = { logs: { list: logs }, groups: { describe }, log: () => ({ get }) } as unknown as Commitlog;
+  const read = (name: string) => ({
+    blockedBy: logsAt(clock.monotonicMs())[name]?.blockedBy,
+    batches: () => ({ [Symbol.asyncIterator]: () => ({ next: isClusterDown ? down : async () => ({ done: true }) }) }),
+    close: async () => {},
+  });
+  const log = (name: string) => ({ get, read: () => read(name) });
+  const client = { logs: { list: logs }, groups: { describe }, log } as unknown as Commitlog;
   const consumer = {
     memberId: 'me',
     get logs() {
@@ -67,6 +73,12 @@ it.each<[string, Log, string]>([
   const { ms, error } = await outcomeOf((nowMs) => ({ o1: own(nowMs, nowMs), o2: log }));
   expect(error).toContain(`${problem} 1 log ("o2")`);
   expect(ms).toBeGreaterThanOrEqual(2000);
+});
+
+it('names the transaction that holds a log back', async () => {
+  const blockedBy = { id: 'pay', firstOffset: 2, deadlineMs: 0 };
+  const { error } = await outcomeOf(() => ({ o1: { ...own(2, 5), blockedBy } }));
+  expect(error).toContain('In "o1", the open transaction "pay" holds back the records from offset 2 on');
 });
 
 it('fails when the cluster stops answering', async () => {
