@@ -50,7 +50,7 @@ export {
   type Share,
 } from './state/kafka-protocol.js';
 export type { AtomicAppends } from './transactions/atomic-appends.js';
-export { isTransactionKnown } from './transactions/overdue-transactions.js';
+export { storedOutcome } from './transactions/overdue-transactions.js';
 export {
   type Added,
   type AddedLogs,

@@ -67,7 +67,7 @@ describe('add', () => {
     const test = await TestTransactions.open();
     const producer = await test.init();
     const known: boolean[] = [];
-    test.beforeMark = async (_, marker) => known.push(await test.isKnown(marker));
+    test.beforeMark = async (_, marker) => known.push((await test.outcomeOf(marker)) === undefined);
     expect(await test.result(test.calls.addLogs(producer, [test.a]))).toEqual({ number: 1, refused: [] });
     await test.result(test.calls.addLogs(producer, [test.b]));
     expect([known, test.marked]).toEqual([
@@ -265,44 +265,44 @@ describe('a successor', () => {
   });
 });
 
-it('knows a transaction until its last marker is stored', async () => {
+it('tells the leader of a log the outcome of a transaction until its last marker is stored', async () => {
   const test = await TestTransactions.open();
   const producer = await test.begin();
-  const isKnown = (fields = {}) => test.result(test.isKnown({ ...producer, number: 1, ...fields }));
-  const others = [await isKnown({ number: 2 }), await isKnown({ producerId: 1 }), await isKnown({ id: 'other' })];
-  expect(others).toEqual([false, false, false]);
+  const outcomeOf = (fields = {}) => test.result(test.outcomeOf({ ...producer, number: 1, ...fields }));
+  for (const other of [{ number: 2 }, { producerId: 1 }, { id: 'other' }]) expect(await outcomeOf(other)).toBe('abort');
+  expect(await outcomeOf()).toBeUndefined();
   const release = test.stall('b');
   await test.end(producer, 'commit');
   await test.codeOf(test.init('app', { subject: 'bob' }));
-  expect(await isKnown()).toBe(true);
+  expect(await outcomeOf()).toBe('commit');
   release();
   await test.groups.system.pass(100);
-  expect(await isKnown()).toBe(false);
+  expect(await outcomeOf()).toBe('abort');
 });
 
 it('lets the leader of a log time a transaction out on full disks, and then refuses its commit', async () => {
   const test = await TestTransactions.open();
   const producer = await test.begin();
-  const isKnown = () => test.result(test.isKnown({ ...producer, number: 1 }, { hasFullDisk: true }));
+  const outcomeOf = () => test.outcomeOf({ ...producer, number: 1 }, { hasFullDisk: true });
   test.stall('b');
   // The coordinator's write is on its way when the leader stores the timeout.
   test.beforeWrite = async () => {
     test.beforeWrite = () => {};
-    expect(await test.isKnown({ ...producer, number: 1 }, { hasFullDisk: true })).toBe(false);
+    expect(await outcomeOf()).toBe('abort');
   };
   expect([await test.end(producer, 'commit'), await test.end(producer, 'commit')]).toEqual([
     'not-coordinator',
     'fenced',
   ]);
-  expect([await test.stateOf(), await isKnown()]).toEqual(['aborting', false]);
+  expect([await test.stateOf(), await test.result(outcomeOf())]).toEqual(['aborting', 'abort']);
 });
 
-it('does not let the leader of a log abort a committed transaction on full disks', async () => {
+it('lets the leader of a log finish a committed transaction on full disks', async () => {
   const test = await TestTransactions.open();
   const producer = await test.begin();
   test.stall('b');
   await test.end(producer, 'commit');
-  expect(await test.result(test.isKnown({ ...producer, number: 1 }, { hasFullDisk: true }))).toBe(true);
+  expect(await test.result(test.outcomeOf({ ...producer, number: 1 }, { hasFullDisk: true }))).toBe('commit');
 });
 
 it('answers forwarded calls as local ones', async () => {

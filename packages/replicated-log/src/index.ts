@@ -117,4 +117,4 @@ export type { ScrubProblem, ScrubProgress, ScrubSettings } from './storage/scrub
 export { SideFile } from './storage/side-file.js';
 export { type Snapshot, SnapshotFile } from './storage/snapshot-file.js';
 export { mayContain } from './storage/term-runs.js';
-export type { Marker, OpenTransaction, Transaction } from './transactions/marker.js';
+export type { Marker, OpenTransaction, OutcomeOfOverdue, Transaction } from './transactions/marker.js';

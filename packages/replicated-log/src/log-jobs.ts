@@ -235,13 +235,13 @@ export class LogJobs {
   }
 
   #newOverdue(): OverdueTransactions | undefined {
-    const { clock, isTransactionKnown: isKnown } = this.#with;
+    const { clock, outcomeOfOverdue: outcomeOf } = this.#with;
     const { storage, group, appender, carrier } = this.#parts;
-    if (isKnown === undefined) return undefined;
+    if (outcomeOf === undefined) return undefined;
     return new OverdueTransactions({
       group,
       clock,
-      isKnown,
+      outcomeOf,
       state: storage.state,
       carried: storage.carried,
       jobs: this.#jobs,

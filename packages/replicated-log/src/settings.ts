@@ -13,7 +13,7 @@ import type { LogMoves } from './serving/carried-replica.js';
 import type { DiskBudget } from './space/disk-budget.js';
 import type { LogStorage, LogStorageComponents, LogStorageSettings } from './storage/log-storage.js';
 import type { ScrubProblem, ScrubSettings } from './storage/scrub.js';
-import type { Transaction } from './transactions/marker.js';
+import type { OutcomeOfOverdue } from './transactions/marker.js';
 
 /**
  * Settings of a member of a replicated log. They should be the same on each member, except `dir`,
@@ -113,10 +113,10 @@ export interface ReplicatedLogComponents extends LogStorageComponents {
    */
   readonly canExpireProducers?: (() => boolean) | undefined;
   /**
-   * Asked by a leader about a transaction that is still open a minute after its deadline. Return
-   * false only if no coordinator will end it: then the leader aborts it. Default: never asked.
+   * Asked by a leader about a transaction that is still open a minute after its deadline. Return an
+   * outcome only if it is final: then the leader appends that marker. Default: never asked.
    */
-  readonly isTransactionKnown?: ((transaction: Transaction) => Promise<boolean>) | undefined;
+  readonly outcomeOfOverdue?: OutcomeOfOverdue | undefined;
   /** While this returns false, nothing is removed for its age. Default: always true. */
   readonly isClockTrusted?: () => boolean;
   /** Called when a log that shares this log's Raft group has changed. It must not throw. */

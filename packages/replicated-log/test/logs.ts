@@ -10,11 +10,11 @@ import {
   Housekeeper,
   type LogMoves,
   type OpenedProducer,
+  type OutcomeOfOverdue,
   type ReadFrom,
   ReplicatedLog,
   type ReplicatedLogSettings,
   type ServedLog,
-  type Transaction,
 } from '../src/index.js';
 import type { Reserve } from '../src/storage/reserve.js';
 
@@ -52,7 +52,7 @@ export class Logs {
   canExpireProducers = false;
   isRestoring = false;
   /** Set this before the members start. */
-  isTransactionKnown: ((transaction: Transaction) => Promise<boolean>) | undefined;
+  outcomeOfOverdue: OutcomeOfOverdue | undefined;
   readonly #hosts: RaftHost[] = [];
   readonly #paused: Set<number> = new Set();
   readonly #settings: Partial<ReplicatedLogSettings>;
@@ -97,7 +97,7 @@ export class Logs {
       diskBudget,
       canExpireProducers: () => this.canExpireProducers,
       isRestoring: () => this.isRestoring,
-      isTransactionKnown: this.isTransactionKnown,
+      outcomeOfOverdue: this.outcomeOfOverdue,
       ...(this.moves && { moves: this.moves }),
       ...(this.compaction && { compaction: this.compaction }),
       ...(this.turns && { turns: this.turns }),

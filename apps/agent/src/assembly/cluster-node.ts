@@ -41,9 +41,9 @@ import {
   beginEpoch,
   cursorsAhead,
   type GroupLag,
-  isTransactionKnown,
   NodeGroups,
   type PendingLetters,
+  storedOutcome,
 } from '@commitlog/groups/internal';
 import { nodeOf } from '@commitlog/raft';
 import type { DiskBudget, ReplicatedLog } from '@commitlog/replicated-log';
@@ -253,7 +253,7 @@ export class ClusterNode implements ClientServices {
     const dir = components.directory.logPath(defaultLog);
     const local = await LocalNode.open((identity) => nodeSettings(configuration, identity, dir), {
       ...components,
-      hasTransaction: isTransactionKnown,
+      storedOutcome,
       newLogs: (parts) => namedLogsOf(configuration, parts, components),
       toCallError: (error, view) => withAddress(toApiError(error), (node) => view.addressOf(node)),
     });

@@ -48,7 +48,7 @@ export interface ReplicasComponents
       | 'freeBytesOn'
       | 'isClockTrusted'
       | 'canExpireProducers'
-      | 'isTransactionKnown'
+      | 'outcomeOfOverdue'
     >,
     Required<Pick<ReplicatedLogComponents, 'onProblem'>> {
   readonly quarantine: ReplicaQuarantine;
@@ -125,7 +125,7 @@ export class Replicas {
       reserve: new Reserve(`${init.dir}/${components.defaultLog.id}`, files, sharedReserve),
       journal: components.journal,
       canExpireProducers: components.canExpireProducers,
-      isTransactionKnown: components.isTransactionKnown,
+      outcomeOfOverdue: components.outcomeOfOverdue,
       moves: {
         hasMoved: async (id) => (await this.#read(id, true))?.log.carrier === undefined,
         successorOf: (id) => this.#successorOf(id),

@@ -4,6 +4,7 @@ import { memberId, membersOf, nodeOf, type Problem, type RaftHost } from '@commi
 import {
   DiskBudget,
   Housekeeper,
+  type OutcomeOfOverdue,
   ReplicatedLog,
   type ReplicatedLogSettings,
   type ScrubProblem,
@@ -61,11 +62,11 @@ export interface NodeComponents {
   readonly peers: PeerCredentials;
   readonly keyring: KeyringFile | undefined;
   readonly metrics: { problem(kind: string): void };
-  /** Whether the store has an unfinished transaction. Without this, logs never abort one. */
-  readonly hasTransaction?: (
+  /** Finds the outcome of an overdue transaction in the store. Without this, logs never end one. */
+  readonly storedOutcome?: (
     transaction: Transaction,
     components: { readonly store: SystemStore; readonly random: Random; readonly hasFullDisk: () => boolean },
-  ) => Promise<boolean>;
+  ) => ReturnType<OutcomeOfOverdue>;
   /** Called when the disk or the protocol has failed permanently. */
   readonly onFailed: (error: unknown) => void;
 }
@@ -93,8 +94,8 @@ export interface NodeParts {
   readonly housekeeper: Housekeeper;
   readonly diskBudget: DiskBudget;
   readonly onProblem: (problem: Problem | ScrubProblem) => void;
-  /** For the leaders of all logs, which abort overdue transactions without a coordinator. */
-  readonly isTransactionKnown: (transaction: Transaction) => Promise<boolean>;
+  /** For the leaders of all logs, which end overdue transactions without a coordinator. */
+  readonly outcomeOfOverdue: OutcomeOfOverdue;
   /** Whether gossip sees a node alive, or only suspects it. */
   readonly mayAnswer: (node: string) => boolean;
   /** Whether a node has announced a full disk. */
@@ -209,10 +210,9 @@ export async function openParts(
   });
   let store: SystemStore | undefined;
   const hasFullDisk = (): boolean => gossip.members().some(isDiskFull);
-  // Only the store can show that a transaction is unknown, and it is opened after the log.
-  const isTransactionKnown = async (transaction: Transaction): Promise<boolean> =>
-    store === undefined ||
-    ((await components.hasTransaction?.(transaction, { store, random: components.random, hasFullDisk })) ?? true);
+  // The store is opened after the log.
+  const outcomeOfOverdue: OutcomeOfOverdue = async (transaction) =>
+    store && (await components.storedOutcome?.(transaction, { store, random: components.random, hasFullDisk }));
   const log = await ReplicatedLog.open(settings.log, {
     ...components,
     host,
@@ -220,7 +220,7 @@ export async function openParts(
     diskBudget,
     nameOf: () => 'default',
     isClockTrusted,
-    isTransactionKnown,
+    outcomeOfOverdue,
     canExpireProducers: () => features.has('producerExpiry'),
     onRole: (role, term, leader, cause) => {
       logger.info({ role, term, leader }, `raft: ${role} in term ${term} (${cause})`);
@@ -275,7 +275,7 @@ export async function openParts(
     housekeeper,
     diskBudget,
     onProblem,
-    isTransactionKnown,
+    outcomeOfOverdue,
     mayAnswer,
     isFull: (node) => isDiskFull(gossip.member(node)),
     prove,

@@ -3,6 +3,7 @@ import type { KeyValue } from '@commitlog/kv';
 import { randomProducerId, type Transaction } from '@commitlog/replicated-log';
 import type { Random } from '@commitlog/runtime';
 import { groupKeys } from '../state/group-records.js';
+import type { Outcome } from './transaction-calls.js';
 import { decodeId, encodeId, type StoredId, transactionKeys } from './transaction-records.js';
 import { isOpen, timedOut } from './transaction-rules.js';
 
@@ -14,25 +15,25 @@ export interface OverdueComponents {
 }
 
 /**
- * For the leader of a log, on any node: whether the coordinator will still send a final marker for
- * an overdue transaction. The read is linearizable, and a transaction is stored before its first
- * `begin`, so `false` is final.
+ * For the leader of a log, on any node: the outcome of an overdue transaction, unless it is open.
+ * The read is linearizable, and a transaction is stored from before its first `begin` until after
+ * its last marker. So one that is unknown can never commit in this log.
  *
  * Full disks refuse the coordinator's writes, while the transaction keeps trims from freeing them.
  * So there the leader stores the timeout itself.
  *
  * @throws KvError
  */
-export async function isTransactionKnown(
+export async function storedOutcome(
   { id, producerId, number }: Pick<Transaction, 'id' | 'producerId' | 'number'>,
   components: OverdueComponents,
-): Promise<boolean> {
+): Promise<Outcome | undefined> {
   const found = await components.store.get(transactionKeys.id(id), { mayAskLeader: true });
-  if (found === undefined) return false;
+  if (found === undefined) return 'abort';
   const stored = decodeId(found);
-  if (stored.unfinished?.producerId !== producerId || stored.number !== number) return false;
-  if (!components.hasFullDisk()) return true;
-  return isOpen(stored) ? !(await storeTimeout(found, stored, components)) : stored.unfinished.outcome === 'commit';
+  if (stored.unfinished?.producerId !== producerId || stored.number !== number) return 'abort';
+  if (!isOpen(stored)) return stored.unfinished.outcome;
+  return components.hasFullDisk() && (await storeTimeout(found, stored, components)) ? 'abort' : undefined;
 }
 
 /** @returns false if the id has changed meanwhile */

@@ -2,7 +2,7 @@ import type { SystemStore } from '@commitlog/cluster';
 import type { Transaction } from '@commitlog/kv';
 import type { Marker } from '@commitlog/replicated-log';
 import { GroupCoordinator, type GroupCoordinatorComponents } from '../../src/coordinator.js';
-import { isTransactionKnown } from '../../src/transactions/overdue-transactions.js';
+import { storedOutcome } from '../../src/transactions/overdue-transactions.js';
 import type {
   InitRequest,
   Outcome,
@@ -115,9 +115,9 @@ export class TestTransactions {
   }
 
   /** What the leader of a log learns about an overdue transaction. */
-  isKnown(transaction: Parameters<typeof isTransactionKnown>[0], { hasFullDisk = false } = {}): Promise<boolean> {
+  outcomeOf(transaction: Parameters<typeof storedOutcome>[0], { hasFullDisk = false } = {}): Promise<unknown> {
     const { store, random } = this.groups.system;
-    return isTransactionKnown(transaction, { store, random, hasFullDisk: () => hasFullDisk });
+    return storedOutcome(transaction, { store, random, hasFullDisk: () => hasFullDisk });
   }
 
   async stateOf(id = 'app'): Promise<string | undefined> {

@@ -108,13 +108,13 @@ export const transactionMutants: readonly Mutant[] = [
   ),
   planted('unknown-one-stays', 'a transaction that its coordinator has lost never ends', [
     overdue,
-    'if (await isKnown(transaction))',
+    'if (kind === undefined)',
     'if (true)',
   ]),
   planted('known-one-aborted', 'a leader aborts a transaction that its coordinator commits', [
     overdue,
-    'if (await isKnown(transaction))',
-    'if (false)',
+    'await outcomeOf(transaction)',
+    "'abort'",
   ]),
   planted('range-dropped-early', 'a trim inside an aborted range drops all of it', [
     'transactions/aborted-ranges.ts',

@@ -64,9 +64,9 @@ export class TransactionMember extends Member {
       {
         ...components,
         files: slowFiles(files, plan.slowRate, { clock, random: world.random }),
-        isTransactionKnown: async (transaction) => {
+        outcomeOfOverdue: async (transaction) => {
           await sleep(world.random.below(30), clock);
-          return model.isKnown(transaction);
+          return model.isKnown(transaction) ? undefined : 'abort';
         },
         fill: async (storage) => {
           this.#storage = storage;

@@ -3,7 +3,7 @@ export type JobKind =
   | 'measuring'
   | 'retention'
   | 'expiry'
-  | 'aborting'
+  | 'overdue'
   | 'packing'
   | 'snapshot'
   | 'shortening'

@@ -4,7 +4,7 @@ import type { CarriedLogs } from '../carried/carried-logs.js';
 import type { Jobs } from '../housekeeping/housekeeper.js';
 import type { Step } from '../housekeeping/job.js';
 import type { LogState } from '../state/log-state.js';
-import { type Marker, type Transaction, transactionOf } from '../transactions/marker.js';
+import { type Marker, type OutcomeOfOverdue, type Transaction, transactionOf } from '../transactions/marker.js';
 
 export interface OverdueTransactionsComponents {
   readonly state: LogState;
@@ -12,7 +12,7 @@ export interface OverdueTransactionsComponents {
   readonly group: Pick<RaftGroup, 'isLeader'>;
   readonly clock: Pick<Clock, 'wallMs'>;
   readonly jobs: Pick<Jobs, 'add'>;
-  readonly isKnown: (transaction: Transaction) => Promise<boolean>;
+  readonly outcomeOf: OutcomeOfOverdue;
   /** @param carriedId absent for the group's own log */
   readonly mark: (marker: Marker, carriedId: string | undefined) => Promise<void>;
 }
@@ -26,8 +26,8 @@ interface Overdue {
 const patienceMs = 60_000;
 
 /**
- * Aborts the transactions that no coordinator will end, for example after a recovery of its store.
- * The clock only decides when to ask, so a wrong one aborts nothing.
+ * Ends the transactions that no coordinator has ended, for example after a recovery of its store,
+ * or on full disks. The clock only decides when to ask, so a wrong one never changes a decision.
  */
 export class OverdueTransactions {
   readonly #with: OverdueTransactionsComponents;
@@ -36,7 +36,7 @@ export class OverdueTransactions {
 
   constructor(components: OverdueTransactionsComponents) {
     this.#with = components;
-    components.jobs.add({ kind: 'aborting', next: () => this.#next() });
+    components.jobs.add({ kind: 'overdue', next: () => this.#next() });
   }
 
   /** Call this when a carried log has changed, or was removed. */
@@ -52,7 +52,7 @@ export class OverdueTransactions {
     // A frozen log takes its transactions to another group.
     const open = [...this.#watched].filter((id) => carried.of(id).stage === 'open');
     const overdue = [...this.#overdueIn(state), ...open.flatMap((id) => this.#overdueIn(carried.of(id).state, id))];
-    return overdue.length === 0 ? undefined : { run: () => this.#abortUnknown(overdue) };
+    return overdue.length === 0 ? undefined : { run: () => this.#end(overdue) };
   }
 
   #overdueIn({ transactions }: LogState, carriedId?: string): Overdue[] {
@@ -61,12 +61,13 @@ export class OverdueTransactions {
     return overdue.map((begun) => ({ transaction: transactionOf(begun), carriedId }));
   }
 
-  async #abortUnknown(overdue: readonly Overdue[]): Promise<void> {
-    const { carried, isKnown, mark } = this.#with;
+  async #end(overdue: readonly Overdue[]): Promise<void> {
+    const { carried, outcomeOf, mark } = this.#with;
     for (const { transaction, carriedId } of overdue) {
-      if (await isKnown(transaction)) continue;
+      const kind = await outcomeOf(transaction);
+      if (kind === undefined) continue;
       // A marker would create a removed log again.
-      if (carriedId === undefined || carried.has(carriedId)) await mark({ ...transaction, kind: 'abort' }, carriedId);
+      if (carriedId === undefined || carried.has(carriedId)) await mark({ ...transaction, kind }, carriedId);
     }
   }
 }

@@ -79,3 +79,6 @@ function invalid(field: string, expected: string, found: unknown): ReplicatedLog
   const message = `${field} of a marker: expected ${expected}, got ${inspect(found, { maxStringLength: 100 })}`;
   return new ReplicatedLogError('invalid', message, { field });
 }
+
+/** The final outcome of an overdue transaction; `undefined` while its coordinator may decide. */
+export type OutcomeOfOverdue = (transaction: Transaction) => Promise<'commit' | 'abort' | undefined>;

@@ -2,11 +2,11 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import {
   type DataSlice,
   encodeRequest,
+  type OutcomeOfOverdue,
   type ReadOptions,
   type ReplicatedLog,
   type ReplicatedLogSettings,
   type ServedLog,
-  type Transaction,
 } from '../../src/index.js';
 import { textOf } from '../compaction/keyed-logs.js';
 import { Logs } from '../logs.js';
@@ -16,9 +16,9 @@ describe.each([
   ['a log with its own group', (group: ReplicatedLog): ServedLog => group],
   ['a carried log', (group: ReplicatedLog): ServedLog => group.carried('tea')],
 ])('%s', (_what, logOf) => {
-  async function started(settings: Partial<ReplicatedLogSettings> = {}, isKnown?: Logs['isTransactionKnown']) {
+  async function started(settings: Partial<ReplicatedLogSettings> = {}, outcomeOf?: OutcomeOfOverdue) {
     const logs = new Logs('transactions', settings);
-    logs.isTransactionKnown = isKnown;
+    logs.outcomeOfOverdue = outcomeOf;
     onTestFinished(() => logs.stop());
     const log = logOf(await (await logs.startAll()).leading());
     const [a, b] = [new Transactional(logs, log, 'a'), new Transactional(logs, log, 'b')];
@@ -217,17 +217,21 @@ describe.each([
     expect(await served(logs, log)).toMatch(/^1:b=\.+ 2:b=2$/);
   });
 
-  test('aborts an overdue transaction only if its coordinator does not know it', async () => {
-    const isKnown = vi.fn<(transaction: Transaction) => Promise<boolean>>(async ({ id }) => id === 'b');
-    const { logs, log, a, b, jump } = await started({ retention: { checkMs: 50 } }, isKnown);
+  test.each([
+    ['abort', ''],
+    ['commit', '0:a=1'],
+  ] as const)('ends an overdue transaction only if its outcome is final: %s', async (outcome, records) => {
+    const outcomeOf = vi.fn<OutcomeOfOverdue>(async ({ id }) => (id === 'a' ? outcome : undefined));
+    const { logs, log, a, b, read, jump } = await started({ retention: { checkMs: 50 } }, outcomeOf);
     await a.begin('a=1');
     await b.begin('b=1');
     jump(50_000);
     await logs.pass(500);
-    expect(isKnown).not.toHaveBeenCalled();
+    expect(outcomeOf).not.toHaveBeenCalled();
     jump(20_000);
-    await logs.until('one is aborted', () => log.stableEndOffset === 1);
+    await logs.until('one has ended', () => log.stableEndOffset === 1);
     await logs.pass(500);
+    expect(await read()).toBe(records);
     expect(log.openTransactions).toMatchObject([{ id: 'b' }]);
   });
 
