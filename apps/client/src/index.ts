@@ -11,7 +11,6 @@
  *
  * @packageDocumentation
  */
-export type { BlockingTransaction } from '@commitlog/api/client';
 export type { Cluster, ClusterServer } from './cluster/directory.js';
 export {
   type AppendOutcome,
@@ -117,6 +116,7 @@ export type { Compression, ConnectSettings, TlsSettings } from './public/setting
 export type { Table, TableChange, TableOptions } from './public/table.js';
 export type { Token, TokenAction, TokenSettings } from './public/tokens.js';
 export type {
+  BlockingTransaction,
   TransactionListOptions,
   TransactionOptions,
   TransactionPart,

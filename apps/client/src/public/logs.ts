@@ -1,7 +1,7 @@
-import type { BlockingTransaction } from '@commitlog/api/client';
 import type { Duration } from './duration.js';
 import type { RestoreCalls } from './restore-calls.js';
 import type { Token, TokenSettings } from './tokens.js';
+import type { BlockingTransaction } from './transactions.js';
 
 /** Selects the partition of a key: CRC-32 as in zlib, or murmur2 as in Kafka's Java client. */
 export type PartitionHash = 'crc32' | 'murmur2';

@@ -1,7 +1,7 @@
-import type { BlockingTransaction } from '@commitlog/api/client';
 import type { CompactionView } from '@commitlog/record';
 import type { CommitlogError } from '../errors.js';
 import type { LogRecord, Position, RecordBatch } from './record.js';
+import type { BlockingTransaction } from './transactions.js';
 
 /**
  * Start of a read: the oldest record that is kept; the end of the log; an offset from 0 to 2^53 −

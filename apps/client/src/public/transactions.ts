@@ -79,3 +79,16 @@ export interface Transactions {
    */
   abort(id: string): Promise<{ readonly state: 'aborting' | 'aborted' }>;
 }
+
+/**
+ * The open transaction with the earliest record in a log. Readers get neither that record nor a
+ * later one until the transaction ends.
+ */
+export interface BlockingTransaction {
+  /** Its transactional id. */
+  readonly id: string;
+  /** Offset of its first record: the stable end of the log. */
+  readonly firstOffset: number;
+  /** When it times out, in ms since 1970. */
+  readonly deadlineMs: number;
+}
