@@ -72,7 +72,7 @@ export interface GroupCoordinatorComponents {
   readonly isLeading?: () => boolean;
   /** How long a silent member with an open connection keeps its logs, in ms. Default: 15,000. */
   readonly memberTimeoutMs?: number;
-  /** Without this, the coordinator refuses transactions. */
+  /** Without this, the coordinator refuses transactions. @internal */
   readonly transactions?: TransactionSupport;
   /** @internal Lower limits, for tests. */
   readonly tableLimits?: Partial<TableLimits>;
