@@ -87,7 +87,7 @@ const journalSeeds = 40;
 const logSeeds = 120;
 const kvSeeds = 50;
 const driverSeeds = 300;
-const groupSeeds = 100;
+const groupSeeds = 200;
 const kafkaGroupSeeds = 30;
 
 /** Each takes up to a minute. So few do not reach every rare state. */
