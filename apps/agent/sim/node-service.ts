@@ -1,5 +1,5 @@
-import { adminV1, type CallContext, logsV1, logV1, manyLogsV1, replicasV1 } from '@commitlog/api';
-import { inspectionV1, membershipV1, peerProtocol, requestsV1, systemV1 } from '@commitlog/api/peer';
+import { adminV1, type CallContext, groupsV1, logsV1, logV1, manyLogsV1, replicasV1 } from '@commitlog/api';
+import { coordinatorV1, inspectionV1, membershipV1, peerProtocol, requestsV1, systemV1 } from '@commitlog/api/peer';
 import { Tokens } from '@commitlog/auth/server';
 import { DataDirectory, type Identity, type NodeGroup } from '@commitlog/cluster';
 import { newId, openNodeJournal, Quarantine } from '@commitlog/cluster/internal';
@@ -110,10 +110,12 @@ export class NodeService implements Service {
     server.serve(logV1.LogDefinition, node.logService);
     server.serve(manyLogsV1.ManyLogsDefinition, node.manyLogsService);
     server.serve(logsV1.LogsDefinition, node.logsService);
+    server.serve(groupsV1.GroupsDefinition, node.groupsService);
     server.serve(adminV1.AdminServiceDefinition, node.adminService);
     server.serve(replicasV1.ReplicasServiceDefinition, node.replicasService);
     server.serve(systemV1.SystemServiceDefinition, node.systemService);
     server.serve(requestsV1.RequestServiceDefinition, node.requestService);
+    server.serve(coordinatorV1.CoordinatorServiceDefinition, node.coordinatorService);
     server.serve(inspectionV1.InspectionServiceDefinition, node.inspectionService);
     server.serve(membershipV1.MembershipServiceDefinition, node.membershipService);
     await node.start(addressesOf(node.identity.nodeId));

@@ -21,6 +21,7 @@ import { Sleepers } from './sleepers.js';
 import { AgeingRun, ageingStates, drawAgeingPlan } from './space/ageing-run.js';
 import { drawSpacePlan, SpaceRun } from './space/space-run.js';
 import { states } from './states.js';
+import { drawTransactionsPlan, TransactionsRun, transactionStates } from './transactions/transactions-run.js';
 
 export interface RunResult extends SeedResult {
   /** Number of acknowledged batches in all logs. */
@@ -41,9 +42,10 @@ const absentMs = 5000;
 
 /** One run of a cluster. `seed` determines everything that happens in it. */
 export async function runSeed(seed: string, components: RunComponents): Promise<RunResult> {
-  const sometimes = new Sometimes([...states, ...statusStates, ...growthStates, ...ageingStates]);
+  const sometimes = new Sometimes([...states, ...statusStates, ...growthStates, ...ageingStates, ...transactionStates]);
   // These have small clusters of their own.
   const sideRuns = [
+    { name: 'transactions', plan: drawTransactionsPlan(seed), Run: TransactionsRun },
     { name: 'copies', plan: drawArchivePlan(seed), Run: CopiesRun },
     { name: 'archive', plan: drawArchivePlan(seed), Run: ArchiveRun },
     { name: 'status', plan: drawStatusPlan(seed), Run: StatusRun },

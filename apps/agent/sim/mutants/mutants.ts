@@ -1,6 +1,7 @@
 import type { Mutant } from '@commitlog/simulation/mutants';
 import { archiveMutants } from './archive-mutants.js';
 import { growthMutants } from './growth-mutants.js';
+import { transactionMutants } from './transaction-mutants.js';
 
 /**
  * Planted bugs in the catalog, the placement and the replicas of logs, and in the Raft groups of a
@@ -9,6 +10,7 @@ import { growthMutants } from './growth-mutants.js';
 export const mutants: readonly Mutant[] = [
   ...archiveMutants,
   ...growthMutants,
+  ...transactionMutants,
   {
     name: 'in-sync-while-it-answers',
     trap: 'a follower answers heartbeats but stores nothing, and the status lets another node fail',
