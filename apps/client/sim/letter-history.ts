@@ -90,10 +90,11 @@ export class LetterHistory {
     }
   }
 
-  /** A handler has succeeded in a replay. */
+  /** A handler has succeeded in a replay, so nothing needs to supersede the letter any more. */
   replayed(record: string): void {
     this.#sometimes.reached('a letter was replayed');
     this.#pending.delete(record);
+    this.#repeated.delete(record);
   }
 
   #resetsOf(record: string): number {
