@@ -77,4 +77,6 @@ export {
 } from './partitioning.js';
 /** @internal */
 export { upgradeAdvice } from './protocol-numbers.js';
+/** @internal */
+export type { RestoreCall, RestoreCalls } from './restore-calls.js';
 export { fromStatus, toStatus } from './status.js';

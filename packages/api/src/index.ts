@@ -128,6 +128,8 @@ export {
 /** @internal */
 export { upgradeAdvice } from './protocol-numbers.js';
 export { isRehearsalId, rehearsalId } from './rehearsal.js';
+/** @internal */
+export type { RestoreCall, RestoreCalls } from './restore-calls.js';
 export {
   type Codec,
   type DecodedResponseOf,

@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import { defaultLog, isLogName, logNameProblem } from '@commitlog/api';
+import { defaultLog, isLogName, logNameProblem, type RestoreCalls } from '@commitlog/api';
 import type { Commitlog, Logs } from '@commitlog/client';
 import { appendTimeOf, nextOffsetOf } from '@commitlog/record';
 import { mapAtOnce } from '@commitlog/runtime';
@@ -46,8 +46,6 @@ export interface RestoredLog {
   readonly pointTimeMs: number | undefined;
 }
 
-type RestoreCalls = NonNullable<Logs['restoreCalls']>;
-
 /** One log or partition that is being filled. */
 interface Filling {
   readonly log: string;
@@ -77,7 +75,7 @@ export async function restoreLog(
 ): Promise<RestoredLog> {
   const { name, as: target = name, cursors = true, force = false, signal = new AbortController().signal } = options;
   const { onProgress = () => {}, onWarning = () => {} } = options;
-  const calls = logs.restoreCalls;
+  const calls = logs.restoreCalls as RestoreCalls | undefined;
   if (calls === undefined) throw new TypeError('client: expected one of a current @commitlog/client');
   requireTarget(target);
   if ((await place.kind()) === 'node') {

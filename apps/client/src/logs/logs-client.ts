@@ -1,5 +1,5 @@
 import { inspect } from 'node:util';
-import type { logsV1 } from '@commitlog/api/client';
+import type { logsV1, RestoreCalls } from '@commitlog/api/client';
 import { hasErrorCode } from '@commitlog/runtime';
 import { type AnyServerOptions, askAnyServer, type CallTimeout, type Condition } from '../connection/any-server.js';
 import type { LogScope } from '../connection/log-scope.js';
@@ -21,7 +21,6 @@ import type {
   NewLogSettings,
 } from '../public/logs.js';
 import { optionsCheck, requireOptions } from '../public/options.js';
-import type { RestoreCalls } from '../public/restore-calls.js';
 import { requireSettings } from '../public/settings.js';
 import type { Token, TokenSettings } from '../public/tokens.js';
 import { compactLogs } from './compaction-runs.js';

@@ -1,5 +1,4 @@
 import type { Duration } from './duration.js';
-import type { RestoreCalls } from './restore-calls.js';
 import type { Token, TokenSettings } from './tokens.js';
 import type { BlockingTransaction } from './transactions.js';
 
@@ -364,6 +363,11 @@ export interface Logs {
    * @throws CommitlogError `PERMISSION_DENIED` if this client may not do what the token allows
    */
   createToken(settings: TokenSettings): Promise<Token>;
-  /** For `restoreLog` of `@commitlog/backup`. @internal */
-  readonly restoreCalls?: RestoreCalls;
+  /**
+   * The `RestoreCalls` for `restoreLog` of `@commitlog/backup`. Their type would make these
+   * declarations depend on the protobuf library.
+   *
+   * @internal
+   */
+  readonly restoreCalls?: unknown;
 }

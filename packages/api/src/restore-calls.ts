@@ -1,4 +1,5 @@
-import type { groupsV1, logsV1 } from '@commitlog/api/client';
+import type * as groupsV1 from './generated/log/v1/groups.js';
+import type * as logsV1 from './generated/log/v1/logs.js';
 
 /** @param partitions the number of partitions that the call works on. Each adds time. @internal */
 export type RestoreCall<Request, Response> = (
