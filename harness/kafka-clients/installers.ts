@@ -26,6 +26,7 @@ export const javaFlags = [
   '-XX:+UseSerialGC',
   '-XX:-UsePerfData',
   `-Dlog4j2.configurationFile=${pathOf('programs/log4j2.properties')}`,
+  '-Dorg.slf4j.simpleLogger.defaultLogLevel=warn',
 ];
 
 /** The absolute path of a file in this folder. */

@@ -1,6 +1,7 @@
 /**
  * Programs as a new user writes them, against `commitlog dev`. No check creates a topic. The
- * programs set the address and their group, and read from the start of a topic.
+ * programs set the address and their group, and read from the start of a topic. Some also turn on
+ * transactions.
  */
 
 import assert from 'node:assert/strict';
@@ -33,16 +34,43 @@ const kafkaGo: Installer<Server> = async () => {
   return { version: [...command, 'version'], check: (trial) => checkRoundTrip(trial, command, 'kafka-go') };
 };
 
-const springBoot: Installer<Server> = async () => {
-  const jars = await jarsOf('stacks/spring-jars.sha256');
-  const command = await javaProgram(pathOf('programs/SpringQuickstart.java'), `${jars.directory}/*`);
+const springBoot = springStack('SpringQuickstart', [], (trial, program) => assertConsumed(trial, program, 'spring'));
+
+const springTransactions = springStack(
+  'SpringTransactions',
+  ['producer.transaction-id-prefix=spring-', 'consumer.isolation-level=read_committed'],
+  async ({ target }) => {
+    assert.deepEqual(await committedOffsets(target, 'spring-billing', 'spring-orders'), [3]);
+    const invoices = (await recordsOf(target, 'spring-invoices')).flat();
+    // The record that was rolled back has offset 1.
+    assert.deepEqual(
+      invoices.map(({ offset, value }) => `${offset} ${value}`),
+      ['0 one', '2 two', '3 three'],
+    );
+  },
+);
+
+/** To abort what a failed job has left open, the sink either probes its ids or lists them. */
+const flink: Installer<Server> = async () => {
+  const jars = await jarsOf('stacks/flink-jars.sha256');
+  const command = await javaProgram(pathOf('programs/FlinkJob.java'), `${jars.directory}/*`);
   return {
-    version: ['echo', jars.versionOf('spring-boot')],
+    version: ['echo', jars.versionOf('flink-core')],
     async check(trial) {
-      const settings = [`bootstrap-servers=${trial.target.brokers}`, 'consumer.auto-offset-reset=earliest'];
-      const program = trial.start([...command, ...settings.map((setting) => `--spring.kafka.${setting}`)]);
-      await trial.eventually(() => assertConsumed(trial, program, 'spring'));
-      await program.terminate();
+      const numbers = Array.from({ length: 500 }, (_, number) => `${number}`);
+      let start = 0;
+      // `POOLING` needs the topic that the first job has created.
+      for (const naming of ['INCREMENTING', 'POOLING']) {
+        await trial.run([...command, trial.target.brokers, naming]);
+        const records = (await recordsOf(trial.target, 'flink')).flat().filter(({ offset }) => Number(offset) >= start);
+        assert.deepEqual(
+          records.map(({ value }) => `${value}`),
+          numbers,
+        );
+        const end = Number(records.at(-1)!.offset) + 1;
+        assert(end - start > numbers.length, 'expected a gap for the aborted records');
+        start = end;
+      }
     },
   };
 };
@@ -70,9 +98,32 @@ export const stacks: Readonly<Record<string, Installer<Server>>> = {
   aiokafka,
   kafkaGo,
   springBoot,
+  springTransactions,
+  flink,
   quixStreams,
   debezium,
 };
+
+/** @param assertDone is repeated until it passes */
+function springStack(
+  name: string,
+  settings: readonly string[],
+  assertDone: (trial: Trial<Server>, program: Program) => Promise<void>,
+): Installer<Server> {
+  return async () => {
+    const jars = await jarsOf('stacks/spring-jars.sha256');
+    const command = await javaProgram(pathOf(`programs/${name}.java`), `${jars.directory}/*`);
+    return {
+      version: ['echo', jars.versionOf('spring-boot')],
+      async check(trial) {
+        const all = [`bootstrap-servers=${trial.target.brokers}`, 'consumer.auto-offset-reset=earliest', ...settings];
+        const program = trial.start([...command, ...all.map((setting) => `--spring.kafka.${setting}`)]);
+        await trial.eventually(() => assertDone(trial, program));
+        await program.terminate();
+      },
+    };
+  };
+}
 
 async function pythonStack(script: string, library: string): Promise<{ command: string[]; version: string[] }> {
   const command = await pythonProgram(pathOf(`programs/${script}`), pathOf('programs/stack-requirements.txt'));

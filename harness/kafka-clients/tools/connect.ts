@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { appendFile, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { freePorts } from '@commitlog/runtime/node';
+import { runCommand } from '../../cluster/command-line.js';
 import { javaCommand } from '../installers.js';
 import type { Server } from '../target.js';
 import { compact, createTopic, recordsOf } from '../topics.js';
@@ -10,12 +11,13 @@ import { prefixed } from './tool.js';
 
 /**
  * A distributed worker copies a file through a topic. After a restart, it finds its connectors and
- * their offsets in its compacted topics, and copies only the new lines.
+ * their offsets in its compacted topics, and copies only the new lines. It does that twice,
+ * with a source that now writes its records and offsets in transactions.
  */
 export async function checkConnect(trial: Trial, classPath: string): Promise<void> {
   const { certificate } = trial.target.access.java;
   const url = `http://127.0.0.1:${(await freePorts(1))[0]}`;
-  const settings = await trial.properties('worker', {
+  const settings = {
     ...certificate,
     ...prefixed('producer', certificate),
     ...prefixed('consumer', certificate),
@@ -31,8 +33,8 @@ export async function checkConnect(trial: Trial, classPath: string): Promise<voi
     'plugin.discovery': 'service_load',
     'scheduled.rebalance.max.delay.ms': 0,
     'offset.flush.interval.ms': 500,
-  });
-  const worker = [...javaCommand(classPath, 'org.apache.kafka.connect.cli.ConnectDistributed'), settings];
+  };
+  const worker = javaCommand(classPath, 'org.apache.kafka.connect.cli.ConnectDistributed');
   const [source, copy] = [join(trial.dir, 'source.txt'), join(trial.dir, 'copy.txt')];
   const addLines = (name: string): Promise<void> =>
     appendFile(source, Array.from({ length: 1000 }, (_, index) => `${name} ${index}\n`).join(''));
@@ -43,7 +45,7 @@ export async function checkConnect(trial: Trial, classPath: string): Promise<voi
 
   await createTopic(trial.target, 'lines', 1);
   await addLines('before');
-  const first = trial.start(worker);
+  const first = trial.start([...worker, await trial.properties('worker', settings)]);
   const ofSource = { 'connector.class': 'FileStreamSource', file: source, topic: 'lines' };
   await addConnector('source', ofSource);
   // The name of its group has a space, too.
@@ -60,11 +62,15 @@ export async function checkConnect(trial: Trial, classPath: string): Promise<voi
     assert(after < before, `expected fewer than ${before} records in ${topic}, found ${after}`);
   }
 
-  await addLines('after');
-  const second = trial.start(worker);
-  await trial.eventually(assertCopied);
-  await second.terminate();
-  await assertCopied();
+  const exactlyOnce = { 'exactly.once.source.support': 'enabled', 'consumer.isolation.level': 'read_committed' };
+  for (const name of ['after', 'last']) {
+    await addLines(name);
+    const next = trial.start([...worker, await trial.properties('worker', { ...settings, ...exactlyOnce })]);
+    await trial.eventually(assertCopied);
+    await next.terminate();
+    await assertCopied();
+  }
+  assert.match(await runCommand(trial.target.cluster, ['transaction', 'list', '--all']), /connect-source-0/);
 }
 
 /** Creates or changes the connector with this URL, as soon as its worker answers. */
