@@ -27,7 +27,7 @@ export const assignedMutants: readonly Mutant[] = [
   {
     name: 'crossing-commit-refused',
     trap: 'a commit fails because a heartbeat has just raised the epoch',
-    patches: [{ file: members, find: '!namesUnreadLog', replace: 'false' }],
+    patches: [{ file: members, find: '!isDoubtful', replace: 'false' }],
   },
   {
     name: 'commit-between-owners-stored',

@@ -29,6 +29,7 @@ export class History {
   /** The member or instance whose commits were accepted, by generation and log. */
   readonly #owners: Map<string, string> = new Map();
   #offsets = 0;
+  #takenOverMs = -1;
   /** Until when a member of the SDK has logs. */
   #nativeUntilMs = 0;
 
@@ -42,6 +43,11 @@ export class History {
   /** As in the store. */
   get roster(): Roster {
     return this.#rosters.at(-1)!.roster;
+  }
+
+  /** A coordinator has read the group from the store again. */
+  takenOver(): void {
+    this.#takenOverMs = this.#world.nowMs;
   }
 
   stored(roster: Roster): void {
@@ -173,7 +179,8 @@ export class History {
     this.acknowledged += 1;
     for (const each of sent) {
       const effect = effectOf(each, { memberId, generation }, rosters);
-      if (effect === 'stored') each.acknowledgedMs = world.nowMs;
+      if (effect === 'stored' && !this.#isGrantedLater(each, { memberId, generation }))
+        each.acknowledgedMs = world.nowMs;
       each.isRefused = effect === 'ignored';
       if (each.isRefused) this.#sometimes.reached('a commit for the log of another member was ignored');
     }
@@ -210,9 +217,24 @@ export class History {
     if (code === 'UNKNOWN_MEMBER_ID') this.#sometimes.reached('a commit of a former member was refused');
     if (code === 'ILLEGAL_GENERATION') this.#sometimes.reached('a commit of an old generation was refused');
     if (code === 'STALE_MEMBER_EPOCH') this.#sometimes.reached('a commit of an old epoch was refused');
+    const isCurrent = rosters.every((roster) => isMember(roster, memberId, generation));
+    // A successor does not know what a member had in its previous epoch.
+    if (!isCurrent && this.#takenOverMs >= (this.#lastOf({ memberId, generation })?.atMs ?? 0)) return;
     if (rosters.every((roster) => isCommitter(roster, { memberId, generation }, sent)) && code !== 'NOT_COORDINATOR') {
       this.#world.violated('owners can commit', `a commit of "${memberId}" was refused with ${code}`);
     }
+  }
+
+  /** Whether a log was not assigned to a member at the end of an epoch that is over. */
+  #isGrantedLater({ log }: Commit, { memberId, generation }: Claim): boolean {
+    if (isMember(this.roster, memberId, generation)) return false;
+    const { holdings } = this.#lastOf({ memberId, generation })?.roster.members.find(({ id }) => id === memberId) ?? {};
+    return holdings !== undefined && !logsOf(holdings).includes(log);
+  }
+
+  /** The last roster in which a member had an epoch. */
+  #lastOf({ memberId, generation }: Claim): { readonly roster: Roster; readonly atMs: number } | undefined {
+    return this.#rosters.findLast(({ roster }) => isMember(roster, memberId, generation));
   }
 
   rostersSince(sentMs: number): readonly Roster[] {

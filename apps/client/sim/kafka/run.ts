@@ -111,6 +111,7 @@ class KafkaRun {
         const text = current && Buffer.from(current.value).toString();
         if (key === groupKeys.group(group)) this.#hasGroup = text !== undefined;
         if (key === groupKeys.coordinator) this.#takers.push(text!);
+        if (key === groupKeys.coordinator) this.history.takenOver();
         if (key === groupKeys.roster(group) && text !== undefined) this.history.stored(JSON.parse(text));
       }
     };

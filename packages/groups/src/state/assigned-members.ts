@@ -191,7 +191,7 @@ export class AssignedMembers {
   /**
    * Many programs commit all offsets that they know, also of partitions that they have given up.
    * A refusal would end them, and storing these offsets would undo the progress of a later owner,
-   * even of one that has just left.
+   * even of one that has just left, or has given the partition back to this member.
    *
    * @returns those of the logs whose offsets must be stored
    */
@@ -200,8 +200,10 @@ export class AssignedMembers {
     const member = this.#members.named(claim);
     const unread = this.#unreadAmong(logs);
     if (isClassic(member.profile)) this.#currentClassic(claim, nowMs);
-    else this.#requireEpoch(member, claim.generation, unread.size > 0);
+    else this.#requireEpoch(member, claim.generation, unread.size > 0 || member.granted === undefined);
+    const grantedLater = claim.generation === member.epoch ? undefined : member.granted;
     return logs.filter((log) => {
+      if (grantedLater?.has(this.#topics.partitionKeyOf(log) ?? '')) return false;
       const owner = this.#holdings.ownerOfLog(log);
       return owner === undefined ? unread.has(log) || !member.isReported : owner === member;
     });
@@ -327,6 +329,7 @@ export class AssignedMembers {
     this.#generation += 1;
     member.previousEpoch = member.epoch > 0 && !isClassic(member.profile) ? member.epoch : undefined;
     member.epoch = this.#generation;
+    member.granted = this.#holdings.takeGranted(member);
     this.#isChanged = true;
   }
 
@@ -347,12 +350,14 @@ export class AssignedMembers {
   }
 
   /**
-   * A request can cross the answer that raises the epoch. It counts unless it names a log that the
-   * group does not read, whose offset could be neither stored safely nor left to another member.
+   * A request can cross the answer that raises the epoch, so the previous one usually counts.
+   *
+   * @param isDoubtful it names a log that the group does not read, or that the member may have got
+   *   later. That offset can be neither stored safely nor ignored
    */
-  #requireEpoch(member: Member, epoch: number, namesUnreadLog: boolean): void {
+  #requireEpoch(member: Member, epoch: number, isDoubtful: boolean): void {
     if (epoch === member.epoch && !isAway(member)) return;
-    if (epoch === member.previousEpoch && !namesUnreadLog) return;
+    if (epoch === member.previousEpoch && !isDoubtful) return;
     throw new GroupRefusal('STALE_MEMBER_EPOCH', `expected the epoch ${member.epoch}, got ${epoch}`);
   }
 

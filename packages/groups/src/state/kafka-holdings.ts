@@ -50,7 +50,9 @@ interface Held {
   readonly partitions: Map<string, Partition>;
   /** Those that the member must give up. */
   readonly revoked: Set<string>;
-  /** Their size in the roster. */
+  /** Those that it has got since {@link Holdings.takeGranted}. */
+  readonly granted: string[];
+  /** The size of all in the roster. */
   bytes: number;
 }
 
@@ -199,6 +201,11 @@ export class Holdings<Member> {
     if (!this.#take(member, claimed) && claimed.some(({ key }) => !this.#owners.has(key))) throw tooManyPartitions();
   }
 
+  /** The keys of the partitions that a member has got since the last call. */
+  takeGranted(member: Member): ReadonlySet<string> {
+    return new Set(this.#heldBy(member).granted.splice(0));
+  }
+
   remove(member: Member): void {
     const { partitions, bytes } = this.#heldBy(member);
     for (const key of partitions.keys()) this.#owners.delete(key);
@@ -215,10 +222,13 @@ export class Holdings<Member> {
   #take(member: Member, wanted: readonly Partition[]): boolean {
     const free = wanted.filter(({ key }) => !this.#owners.has(key));
     if (free.length === 0) return false;
-    const { partitions, revoked, bytes } = this.#heldBy(member);
+    const { partitions, revoked, granted, bytes } = this.#heldBy(member);
     const needed = jsonBytesOf(holdingsOf([...partitions.values(), ...free], revoked));
     if (this.#bytes - bytes + needed > kafkaLimits.sharesBytes) return false;
-    for (const partition of free) this.#add(member, partition);
+    for (const partition of free) {
+      this.#add(member, partition);
+      granted.push(partition.key);
+    }
     this.#measure(member);
     return true;
   }
@@ -247,7 +257,7 @@ export class Holdings<Member> {
   #heldBy(member: Member): Held {
     let held = this.#held.get(member);
     if (held === undefined) {
-      held = { partitions: new Map(), revoked: new Set(), bytes: 0 };
+      held = { partitions: new Map(), revoked: new Set(), granted: [], bytes: 0 };
       this.#held.set(member, held);
     }
     return held;

@@ -17,6 +17,8 @@ export interface Member {
   profileBytes: number;
   epoch: number;
   previousEpoch: number | undefined;
+  /** The keys of the partitions that came with its epoch. A new coordinator does not know them. */
+  granted?: ReadonlySet<string>;
   /** False for a classic member that may still have any partition of its last generation. */
   isReported: boolean;
   heardMs: number;

@@ -120,6 +120,20 @@ it('stores a commit of the previous epoch only for partitions that the member ha
   expect(group.commit('', -1, 'o/0')).toBe('UNKNOWN_MEMBER_ID');
 });
 
+it('ignores a commit of the previous epoch for partitions that the member got after it', () => {
+  const group = revoking();
+  group.beat('a', owning(0, 1));
+  expect(group.beat('b')).toBe('orders:2,3');
+  group.beat('b', { epoch: -1 });
+  const epoch = group.epochOf('a');
+  expect(group.beat('a')).toBe('orders:0,1,2,3');
+  expect(group.commit('a', epoch, 'o/0', 'o/3')).toEqual(['o/0']);
+  expect(group.commit('a', group.epochOf('a'), 'o/0', 'o/3')).toEqual(['o/0', 'o/3']);
+  // A successor does not know which partitions are new.
+  group.clients = group.load();
+  expect(group.commit('a', epoch, 'o/0', 'o/3')).toBe('STALE_MEMBER_EPOCH');
+});
+
 it('ignores a commit of the present epoch for the partitions of other members', () => {
   const group = revoking();
   const logs = ['o/0', 'o/2', 'o/3', 'other/0'];
@@ -146,11 +160,10 @@ it('keeps the last offsets of a member that has left, also with a new coordinato
   expect(group.beat('b')).toBe('orders:2,3');
   group.beat('b', { epoch: -1 });
   const { epoch, previousEpoch } = group.stored.members[0]!;
-  for (const claimed of [previousEpoch!, epoch!]) {
-    expect(group.commit('a', claimed, 'o/0', 'o/3')).toEqual(['o/0']);
-    group.clients = group.load();
-    expect(group.commit('a', claimed, 'o/0', 'o/3')).toEqual(['o/0']);
-  }
+  expect(group.commit('a', previousEpoch!, 'o/0', 'o/3')).toEqual(['o/0']);
+  expect(group.commit('a', epoch!, 'o/0', 'o/3')).toEqual(['o/0']);
+  group.clients = group.load();
+  expect(group.commit('a', epoch!, 'o/0', 'o/3')).toEqual(['o/0']);
 });
 
 it.each([
