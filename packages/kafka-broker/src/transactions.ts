@@ -1,6 +1,13 @@
 import { subjectOf } from '@commitlog/auth/server';
 import { type AddedLogs, type TransactionCalls, TransactionError } from '@commitlog/groups/internal';
-import { errorCodes, type Handlers, type KafkaErrorCode, type RequestOf, type ResponseOf } from '@commitlog/kafka';
+import {
+  errorCodes,
+  type Handlers,
+  type KafkaErrorCode,
+  type RequestContext,
+  type RequestOf,
+  type ResponseOf,
+} from '@commitlog/kafka';
 import { randomProducerId } from '@commitlog/replicated-log';
 import type { Random } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
@@ -32,8 +39,16 @@ export function transactionHandlers(client: KafkaClient, components: Transaction
     InitProducerId: (request) => requests.init(request),
     AddPartitionsToTxn: (request) => requests.addPartitions(request),
     AddOffsetsToTxn: (request) => requests.addGroup(request),
-    EndTxn: (request) => requests.end(request),
+    EndTxn: (request, context) => requests.end(request, context),
   };
+}
+
+/**
+ * kafkajs sends each EndTxn once, and after a failure begins no transaction in the same epoch. So
+ * its EndTxn cannot end a later transaction. librdkafka uses the same version, but names itself.
+ */
+function looksLikeKafkajs({ version, softwareName }: RequestContext): boolean {
+  return version === 1 && softwareName === '';
 }
 
 class TransactionRequests {
@@ -115,10 +130,10 @@ class TransactionRequests {
   }
 
   /** A client that still waits repeats a refused request on this connection, and then succeeds. */
-  end(request: RequestOf<'EndTxn'>): Promise<ResponseOf<'EndTxn'>> {
+  end(request: RequestOf<'EndTxn'>, context: RequestContext): Promise<ResponseOf<'EndTxn'>> {
     const { transactionalId, producerId, committed } = request;
     return this.#calls.runForTransaction(transactionalId, 'join', async (transactions) => {
-      const number = this.#numbers.get(producerId) ?? unknownNumber;
+      const number = this.#numbers.get(producerId) ?? (looksLikeKafkajs(context) ? undefined : unknownNumber);
       try {
         await transactions.end(claimOf(request, this.#client), committed ? 'commit' : 'abort', number);
         return {};

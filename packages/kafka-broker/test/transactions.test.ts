@@ -89,8 +89,8 @@ function nodeWith({ denied = [] as string[], isUpgraded = true } = {}) {
   const connect = () => {
     const makers = [transactionHandlers, transactionAdministrationHandlers, groupMemberHandlers, groupOffsetHandlers];
     const handlers: Handlers = Object.assign({}, ...[...makers, produceHandlers].map((of) => of(client, components)));
-    const ask = async (name: HandlerName, request: object): Promise<object> =>
-      await handlers[name]!(request as never, {} as never);
+    const ask = async (name: HandlerName, request: object, context: object = {}): Promise<object> =>
+      await handlers[name]!(request as never, context as never);
     const codesOf = async (name: keyof typeof requests, changes: object = {}): Promise<string[]> =>
       codesIn(await ask(name, { ...requests[name], ...changes }));
     return { ask, codesOf };
@@ -153,6 +153,14 @@ describe('EndTxn', () => {
       expect(await live.codesOf('EndTxn')).toEqual([]);
     },
   );
+
+  it.each([
+    [{ version: 1, softwareName: '' }, []],
+    [{ version: 1, softwareName: 'librdkafka' }, ['CONCURRENT_TRANSACTIONS']],
+    [{ version: 3, softwareName: '' }, ['CONCURRENT_TRANSACTIONS']],
+  ])('succeeds at once on a new connection only for kafkajs: %j', async (context, codes) => {
+    expect(codesIn(await nodeWith().ask('EndTxn', requests.EndTxn, context))).toEqual(codes);
+  });
 
   it('succeeds on a new connection when it is repeated there', async () => {
     const { codesOf } = nodeWith();

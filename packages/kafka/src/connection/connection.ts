@@ -108,6 +108,7 @@ export class KafkaConnection {
   #awaitedIntervals = 0;
   /** Calls of `closeIfStalled` that have found no request since the client last sent something. */
   #idleChecks = 0;
+  #softwareName = '';
 
   /** @throws RangeError for a limit that is not a positive integer */
   constructor(
@@ -319,7 +320,10 @@ export class KafkaConnection {
     if (this.#sasl.expectsBareToken) return this.#sasl.bareToken(frame);
     const request = decodeRequest(frame, this.#limits.elementsMax);
     this.#grow(call, request.elements * elementBytes);
-    if (request.name === 'ApiVersions') return answerApiVersions(request, this.#handlers);
+    if (request.name === 'ApiVersions') {
+      this.#softwareName = request.body.clientSoftwareName ?? '';
+      return answerApiVersions(request, this.#handlers);
+    }
     if (request.name === 'SaslHandshake') return this.#sasl.handshake(request);
     if (request.name === 'SaslAuthenticate') return this.#sasl.authenticate(request);
     this.#sasl.admit(request.name);
@@ -344,7 +348,8 @@ export class KafkaConnection {
       work.then(end, end);
     };
     const answerBytesMax = (): number => this.#freeBytes(this.#limits.answerBytesMax);
-    return { version, clientId, signal: this.signal, quota, answerBytesMax, countUntil, muteUntil: this.#muteUntil };
+    const sender = { clientId, softwareName: this.#softwareName };
+    return { version, ...sender, signal: this.signal, quota, answerBytesMax, countUntil, muteUntil: this.#muteUntil };
   }
 
   readonly #muteUntil = (end: Promise<unknown>): void => {
