@@ -16,7 +16,7 @@ export interface RecoveryAbortsComponents {
 
 /**
  * Aborts the open transactions of logs that are about to be recovered. They could otherwise commit
- * without the batches that the recovery loses. Works on every node.
+ * without the batches that the recovery loses, or move a cursor past them. Works on every node.
  *
  * @returns their transactional ids
  * @throws ApiError `UNAVAILABLE`; KvError

@@ -36,6 +36,7 @@ import {
   initialized,
   isFinishing,
   isOpen,
+  logIdsOf,
   type OpenId,
   opened,
   requireProducer,
@@ -234,7 +235,7 @@ export class TransactionCoordinator implements TransactionCalls, RequestCalls {
     return this.#run(() => {
       const affected = table.unfinished.filter((id) => {
         const stored = table.all.get(id);
-        return isOpen(stored) && stored.unfinished.logs.some((log) => wanted.has(log.id));
+        return isOpen(stored) && logIdsOf(stored).some((log) => wanted.has(log));
       });
       for (const id of affected) this.#timeOut(id, table.all.get(id)!);
       return affected;

@@ -163,8 +163,8 @@ export interface TransactionCalls {
    */
   abort(id: string): Promise<TransactionStatus>;
   /**
-   * For the recovery of logs without a quorum: aborts all open transactions that include one of
-   * them. Resolves when the decisions are stored, because these logs cannot store markers yet.
+   * For the recovery of logs without a quorum: aborts all open transactions with records or cursors
+   * in them. Resolves when the decisions are stored, because these logs cannot store markers yet.
    *
    * @returns the transactional ids
    */

@@ -32,6 +32,11 @@ export function isFinishing(stored: StoredId | undefined): boolean {
   return stored?.unfinished?.outcome !== undefined;
 }
 
+/** The logs in which a transaction appends, or moves a cursor. */
+export function logIdsOf({ unfinished: { logs, groups } }: OpenId): readonly string[] {
+  return [...logs.map(({ id }) => id), ...groups.flatMap(({ commits }) => commits.map(({ log }) => log))];
+}
+
 /** Gives the id to a producer, and aborts the open transaction of the former one. */
 export function initialized(
   stored: StoredId | undefined,

@@ -43,3 +43,12 @@ it('needs the coordinator only in a cluster with transactions', async () => {
   const message = expect.stringContaining('recovery has not begun');
   await expect(recover(test, { answer })).rejects.toMatchObject({ code: 'UNAVAILABLE', message });
 });
+
+it('aborts a transaction that would move a cursor in a recovered log', async () => {
+  const test = await TestTransactions.open();
+  const producer = await test.init();
+  await test.result(test.calls.addLogs(producer, [test.a]));
+  await test.addOffsets(producer, 5);
+  expect(await test.result(test.calls.abortIn([test.b.id]))).toEqual([producer.id]);
+  expect([await test.end(producer, 'commit'), await test.offsets()]).toEqual(['fenced', [undefined, undefined]]);
+});
