@@ -1,4 +1,4 @@
-import { hasQuorum } from './configuration.js';
+import { hasQuorum, isVoter } from './configuration.js';
 import type { Entry } from './entry.js';
 import type { MemberId } from './member.js';
 import type { Raft } from './raft.js';
@@ -29,6 +29,11 @@ import type { SnapshotMeta } from './snapshot-meta.js';
  */
 const refusalsMin = 3;
 /**
+ * While one voter refuses data, another counts as full if it gets no further for this number of
+ * election timeouts. It may have no space for a snapshot or a repair, and then refuses no probe.
+ */
+const stuckTimeouts = 4;
+/**
  * The longest pause between two offers, in election timeouts. A member that has led while a quorum
  * was full offers only after such pauses: the others may have space by now.
  */
@@ -58,9 +63,11 @@ export function isHelpedBy(raft: Raft, { index }: SnapshotMeta): boolean {
 
 /** Rule 2. Called with each tick of a leader. */
 export function checkFollowersRoom(raft: Raft): void {
+  raft.refusedSinceMs = isDataRefused(raft) ? Math.min(raft.refusedSinceMs, raft.nowMs) : Number.POSITIVE_INFINITY;
   raft.isQuorumFull = isQuorumFull(raft);
-  if (!raft.isQuorumFull || raft.nowMs < raft.successorDueMs) return;
-  raft.successorDueMs = raft.nowMs + raft.settings.electionTimeoutMs;
+  if (!raft.isQuorumFull) return;
+  const askedAtMs = Math.max(...Array.from(raft.progress.values(), (each) => each.askedToLeadAtMs));
+  if (raft.nowMs < askedAtMs + raft.settings.electionTimeoutMs) return;
   // If this member led again soon, a quorum would be full again.
   raft.isOfferVain = true;
   const successor = shortestThatCanWin(raft);
@@ -72,15 +79,23 @@ export function checkFollowersRoom(raft: Raft): void {
 }
 
 function isQuorumFull(raft: Raft): boolean {
+  if (raft.refusedSinceMs > raft.nowMs) return false;
+  return !hasQuorum(raft.configuration, (voter) => voter === raft.self || isTakingData(raft, voter));
+}
+
+function isDataRefused(raft: Raft): boolean {
   if (raft.commitIndex === raft.lastIndex) return false;
-  let refusing = 0;
-  const isTaken = hasQuorum(raft.configuration, (voter) => {
-    if (voter === raft.self) return true;
-    const isFull = (raft.progress.get(voter)?.refusals ?? 0) >= refusalsMin;
-    if (isFull) refusing += 1;
-    return !isFull && isHeard(raft, voter);
-  });
-  return !isTaken && refusing > 0;
+  for (const [member, { refusals }] of raft.progress) {
+    if (refusals >= refusalsMin && isVoter(raft.configuration, member)) return true;
+  }
+  return false;
+}
+
+function isTakingData(raft: Raft, voter: MemberId): boolean {
+  if (!isHeard(raft, voter)) return false;
+  const { refusals, match, advancedAtMs } = raft.progress.get(voter)!;
+  const stuckMs = match > raft.commitIndex ? 0 : raft.nowMs - Math.max(raft.refusedSinceMs, advancedAtMs);
+  return refusals < refusalsMin && stuckMs < stuckTimeouts * raft.settings.electionTimeoutMs;
 }
 
 /**

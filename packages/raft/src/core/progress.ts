@@ -66,7 +66,7 @@ export class Progress {
   /** When it began to respond without a pause. */
   #steadySinceMs: number;
   readonly #pauseMs: number;
-  /** When this member last acknowledged more entries. */
+  /** When this member last acknowledged more entries, or more of a snapshot. */
   advancedAtMs: number = Number.NEGATIVE_INFINITY;
   /** How much it has fallen behind while it was working (`lag.ts`). */
   lagBytes = 0;

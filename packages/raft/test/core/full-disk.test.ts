@@ -76,6 +76,67 @@ test('a follower counts as full if the committed entries of a probe stay unwritt
   expectTrimToCommit(net);
 });
 
+/** Member 3 refuses the leader's data, and member 2 waits for the first part of a snapshot. */
+function withSnapshotUnderWay(): LabNet {
+  const net = group(3);
+  const leader = net.lab(1);
+  net.isolate(2);
+  leader.propose();
+  net.settle();
+  const { configuration } = leader.core.configuration;
+  const snapshot = { id: 'trimmed', index: 2, term: leader.core.term, configuration, configurationIndex: 0 };
+  leader.step({ kind: 'compacted', snapshot, upTo: 2 });
+  net.recover();
+  net.pass(50);
+  expect(leader.status.members).toContainEqual(expect.objectContaining({ state: 'snapshot' }));
+  net.lab(3).step({ kind: 'storage-full' });
+  leader.propose();
+  return net;
+}
+
+test('a follower that cannot store its snapshot does not pass for one with space', () => {
+  expectTrimToCommit(withSnapshotUnderWay());
+});
+
+test('a leader waits for a long snapshot, although the other follower is full', () => {
+  const net = withSnapshotUnderWay();
+  const leader = net.lab(1);
+  for (let part = 0; part < 20; part += 1) {
+    const { read } = leader.effects.findLast((effect) => effect.kind === 'read-snapshot')!;
+    leader.step({ kind: 'snapshot-read', read, data: new Uint8Array(1), isLast: false });
+    net.pass(50);
+  }
+  expect(leader.status).toMatchObject({ role: 'leader', isRefusingData: false });
+});
+
+test('a follower that cannot store a repair does not pass for one with space', () => {
+  const net = group(3);
+  const [leader, damaged] = [net.lab(1), net.lab(2)];
+  // It accepts the next entry as a probe, but its hole keeps it from acknowledging that.
+  net.isolate(2);
+  leader.propose(trim);
+  net.settle();
+  damaged.step({ kind: 'storage-full' });
+  damaged.step({ kind: 'unreadable', indexes: [1] });
+  net.isLost = ({ kind }) => kind === 'fetched';
+  net.pass(50);
+  net.lab(3).step({ kind: 'storage-full' });
+  leader.propose();
+  expectTrimToCommit(net);
+});
+
+test('a leader waits for a follower with a slow disk, although the other one is full', () => {
+  const net = group(3);
+  net.pass(1000);
+  net.lab(2).isSyncing = false;
+  net.lab(3).step({ kind: 'storage-full' });
+  net.lab(1).propose();
+  net.pass(80);
+  net.lab(2).sync();
+  net.settle();
+  expect(net.lab(1).status).toMatchObject({ role: 'leader', commitIndex: 2 });
+});
+
 test('a longer log is not asked to campaign, even if the shortest that can win does not respond', () => {
   const net = group(5);
   for (const number of [3, 4, 5]) net.lab(number).step({ kind: 'storage-full' });
