@@ -89,6 +89,8 @@ export class Restoration {
     this.#requireLeader(term);
     const given = batchesOf(step);
     await confirm();
+    // An expected offset also holds before a blank, so it would not refuse a second copy of one.
+    this.#requireLeader(term);
     const filled = this.#filledOffset;
     if (filled < step.fromOffset) return filled;
     const missing = given

@@ -1,7 +1,9 @@
-import { appendTimeOf, baseOffsetOf, batches, encodeBatch, stampBatch, termOf } from '@commitlog/record';
+import { appendTimeOf, baseOffsetOf, batches, blankOf, encodeBatch, stampBatch, termOf } from '@commitlog/record';
 import { batchWithin } from '@commitlog/record/format';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import type { ReadFrom, ReplicatedLog } from '../../src/index.js';
+import { Restoration } from '../../src/serving/restoration.js';
+import { LogState } from '../../src/state/log-state.js';
 import { batchOf, Logs, valuesIn } from '../logs.js';
 
 /** A batch of two records from a former log, whose time is its offset. */
@@ -115,4 +117,16 @@ describe.each(['plain', 'compacted'] as const)('a %s log', (kind) => {
     }
     expect(await logs.settled(leader.restore(stepOf(0, 0)))).toBe(10);
   });
+});
+
+test('appends no blank that the leader of another term may have appended', async () => {
+  const group = { isLeader: true, leader: null, term: 1, propose: vi.fn<() => never>() };
+  const append = vi.fn<() => never>();
+  const restoration = new Restoration({
+    ...{ group, state: new LogState(), appender: { append }, format: { keepTime: () => {} } },
+    ...{ clock: { wallMs: () => 0 }, bytesMax: () => 1000, confirm: async () => void (group.term = 3) },
+  });
+  const step = restoration.step({ batches: blankOf(stamped(0)), fromOffset: 0, endOffset: 2 });
+  await expect(step).rejects.toMatchObject({ code: 'not-leader' });
+  expect(append).not.toHaveBeenCalled();
 });
