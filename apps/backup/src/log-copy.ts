@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import type { ReplicaCopy } from '@commitlog/agent';
 import { type FoundLog, LogError, readLog } from '@commitlog/log';
 import { batchBytesMaxLargest, batches, batchTypes, typeOf } from '@commitlog/record';
 import type { StoredCopy } from './backup-place.js';
@@ -10,7 +11,7 @@ import type { CopiedHistory } from './history-parts.js';
 type Components = Pick<BackupComponents, 'files'>;
 
 /** The records of a log in a backup, or in one replica. */
-export interface LogCopy {
+export interface LogCopy extends Pick<ReplicaCopy, 'openOffsets' | 'undecidedOffset'> {
   readonly dir: string;
   readonly firstOffset: number;
   readonly nextOffset: number;

@@ -33,6 +33,18 @@ it.each([
   expect([found, records.emptyAt?.nextOffset]).toEqual([expected, expected.length]);
 });
 
+it.each([
+  ['takes no blank of a transaction that only an older copy has open', [], [2]],
+  ['takes the blanks of a transaction that both copies have open', [1], []],
+])('%s', async (_, openOffsets, damaged) => {
+  const [newest, older] = [
+    { ...copyOf('11_1 1'), openOffsets },
+    { ...copyOf('111 1'), openOffsets: [1] },
+  ];
+  const { losses } = await intactRecords(newest, [older], { keep: 'oldest', signal: new AbortController().signal });
+  expect(losses.map(({ firstOffset }) => firstOffset)).toEqual(damaged);
+});
+
 it('begins inside a batch if the copy was trimmed there', async () => {
   const batch = encodeBatch(['a', 'b', 'c'].map((value) => ({ value: Buffer.from(value) })));
   stampBatch(batch, { index: 1, term: 1, baseOffset: 0, appendTime: 0 });

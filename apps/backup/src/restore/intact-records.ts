@@ -117,7 +117,10 @@ async function readableRuns(
   for (const other of others) {
     if (isWhole(runs)) break;
     const found = await survey(other, signal);
-    surveys.push({ ...found, runs: within({ firstOffset: 0, nextOffset: commonEnd(first, found) }, found.runs) });
+    // The newest copy may have the commit of a transaction for which an older one has blanks.
+    const outdated = other.openOffsets?.filter((offset) => !newest.openOffsets?.includes(offset)) ?? [];
+    const nextOffset = Math.min(commonEnd(first, found), ...outdated);
+    surveys.push({ ...found, runs: within({ firstOffset: 0, nextOffset }, found.runs) });
     const choices = surveys.map(({ copy }) => joined(newest, copy, surveys));
     runs = choices.find(isWhole) ?? choices[0]!;
   }

@@ -54,9 +54,10 @@ export async function clusterInNodes(
     ...stored,
     copies: stored.copies.map((copy) => {
       const { dir, firstOffset, nextOffset, known, isClosed, carried, history, archive, withBlanks } = copy;
+      const { openOffsets, undecidedOffset } = copy;
       const entries = entriesIn({ dir, cluster: clusterId }, components);
       const local = {
-        ...{ dir, firstOffset, nextOffset, term: known.term, isClosed },
+        ...{ dir, firstOffset, nextOffset, term: known.term, isClosed, openOffsets, undecidedOffset },
         batches: carried?.batches ?? withBlanks?.(dataIn(entries)) ?? dataIn(entries),
         history: history && historyOfReplica(history, entries),
       };

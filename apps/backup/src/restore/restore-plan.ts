@@ -1,6 +1,6 @@
 import type { LogToRestore, RecordsToRestore } from '@commitlog/agent';
 import type { OffsetRange } from '../history-parts.js';
-import { archiveProblemAt } from '../log-copy.js';
+import { archiveProblemAt, type LogCopy } from '../log-copy.js';
 import type { FoundRecords } from './found-cluster.js';
 import { intactRecords, type Side } from './intact-records.js';
 import { restorableLogs } from './restorable-logs.js';
@@ -64,11 +64,11 @@ export async function planRestore(source: RestoreSource, options: Options): Prom
     for (const warning of found.warnings ?? []) warnings.add(warning);
     for (const { message } of unreadable) warnings.add(`a copy is not used, and may have newer records: ${message}`);
     const { records, losses } = await intactRecords(newest, older, { ...options, isCompacted });
-    const reason = `cannot read the batches in ${newest.dir}${isCompacted ? lostKeys : ''}`;
     for (const loss of losses) {
       const { firstOffset } = loss.damaged[0]!;
       for (const { archive } of copies)
         if (archive && firstOffset < archive.endOffset) await archive.requireBucket(log);
+      const reason = `${causeOf(loss.damaged, newest)}${isCompacted ? lostKeys : ''}`;
       lost.push({ log, ...loss, reason: archiveProblemAt(newest, firstOffset) ?? reason });
     }
     if (isEndLost)
@@ -94,4 +94,13 @@ export async function planRestore(source: RestoreSource, options: Options): Prom
     lost: lost.sort((one, other) => one.log.localeCompare(other.log, 'en')),
     warnings: [...warnings],
   };
+}
+
+function causeOf(
+  damaged: readonly OffsetRange[],
+  { dir, undecidedOffset = Number.POSITIVE_INFINITY }: LogCopy,
+): string {
+  return damaged.some(({ nextOffset }) => nextOffset > undecidedOffset)
+    ? `damage in ${dir} hides which records are committed`
+    : `cannot read the batches in ${dir}`;
 }

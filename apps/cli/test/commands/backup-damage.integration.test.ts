@@ -63,6 +63,20 @@ it('restores the rest of a damaged backup or node, and lists the lost offsets', 
   expect(await restore('other old')).toMatchObject({ a: [0, 4], later: [0, 0], lost: [] });
 });
 
+it('restores no record of a node whose outcome a damaged marker hides', async () => {
+  const { dir } = await scratch();
+  const node = await startedAt(join(dir, 'old'), { bootstrap: true });
+  const { run, flip, restore } = await withLogsOn(node, dir, ['a']);
+  for (const value of ['<a 4>', '<a 5>']) await node.client.transaction([{ log: 'a', records: [{ value }] }]);
+  await node.stop();
+  await cp(join(dir, 'old'), join(dir, 'other'), { recursive: true });
+  await flip('old/logs', '{"kind":"commit"');
+  const err = expect.stringMatching(/the log "a", offsets 4 to 5 .* hides which records are committed.*--skip-damaged/);
+  expect(await run('restore old new --node-id n1')).toMatchObject({ status: 1, err });
+  expect(await restore('old', '--skip-damaged')).toMatchObject({ a: [0, 4], lost: [{ log: 'a', firstOffset: 4 }] });
+  expect(await restore('old other')).toMatchObject({ a: [0, 6], lost: [] });
+});
+
 it('repairs a backup from the cluster, as far as that has the records', async () => {
   const { dir, node, ids, run, flip, restore } = await withLogs('a', 'b');
   await run('backup backup');

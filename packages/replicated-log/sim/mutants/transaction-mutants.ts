@@ -103,7 +103,7 @@ export const transactionMutants: readonly Mutant[] = [
   planted(
     'snapshot-not-required',
     'a member starts without its snapshot, and serves aborted records',
-    ['storage/snapshots.ts', "await this.#marks.has('TRANSACTIONS')", 'false'],
+    ['storage/snapshots.ts', 'await this.#marks.purposeOfSnapshot()', 'undefined'],
     { kind: 'own' },
   ),
   planted('unknown-one-stays', 'a transaction that its coordinator has lost never ends', [

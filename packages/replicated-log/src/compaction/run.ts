@@ -88,7 +88,7 @@ export class Run {
   /** The leader must have applied the entries of earlier terms. */
   constructor(settings: RunSettings, components: RunComponents) {
     const { log, state, group, clock } = components;
-    const { start, applied, history, firstOffset } = state;
+    const { start, stableEnd, history, firstOffset } = state;
     const { boundary } = settings.occasion;
     const { minAgeMs, tombstoneMs } = settings.policy;
     const nowMs = components.nowMs();
@@ -96,7 +96,7 @@ export class Run {
     this.#with = components;
     this.#term = group.status.term;
     this.#start = start;
-    this.#endOffset = applied.nextOffset;
+    this.#endOffset = stableEnd.nextOffset;
     this.#boundary = boundary;
     this.#history = history;
     this.#firstOffset = firstOffset;

@@ -7,7 +7,7 @@ import type { CarriedPart } from '../carried/carried-part.js';
 import { type CarriedEntry, PartSearch, placedBatch } from '../carried/part-search.js';
 import { decodeCarried } from '../entries/carried-batch.js';
 import { salvagedEntries } from '../entries/damaged-entries.js';
-import { blankedBatches, pageIn } from '../read/blanking.js';
+import { pageIn } from '../read/blanking.js';
 import type { LogStorageComponents } from '../storage/log-storage.js';
 import {
   openStored,
@@ -18,7 +18,7 @@ import {
   type StoredMember,
   type StoredState,
 } from './stored-log.js';
-import { uncommittedRanges } from './stored-transactions.js';
+import { restorableBatches, StoredTransactions } from './stored-transactions.js';
 
 /** A log in the stored log of a carrier. */
 export interface StoredCarriedLog extends StoredCopy {
@@ -127,6 +127,7 @@ export class StoredCarrier {
       isClosed,
       isPartial,
       isDamaged: damaged.has(id),
+      ...(carried.has(id) && this.#transactionsOf(id).undecided),
     };
   }
 
@@ -150,14 +151,16 @@ export class StoredCarrier {
     const found = this.#readAhead.get(id)!;
     this.#readAhead.delete(id);
     const { firstOffset } = this.extentOf(id);
-    const uncommitted = await uncommittedRanges(this.#stored.carried.of(id).state, this.#settings, (index) =>
-      pageIn(
-        found.find((batch) => indexOf(batch) === index),
-        index,
-      ),
-    );
+    const batchAt = (index: number): Buffer | undefined => found.find((batch) => indexOf(batch) === index);
+    const skipsDamage = this.#settings.salvage !== undefined;
+    const outcomes = await this.#transactionsOf(id).outcomes((index) => pageIn(batchAt(index), index), skipsDamage);
     const data = found.filter((batch) => typeOf(batch) === batchTypes.data);
-    for await (const batch of blankedBatches(data, uncommitted)) yield batchWithin(batch, firstOffset);
+    for await (const batch of restorableBatches(data, outcomes)) yield batchWithin(batch, firstOffset);
+  }
+
+  #transactionsOf(id: string): StoredTransactions {
+    const { carried, lostMarkers } = this.#stored;
+    return new StoredTransactions(carried.of(id).state, lostMarkers, this.#settings);
   }
 
   /** A log, and as many of the next ones as fit into `readAheadBytes`. */
@@ -189,7 +192,7 @@ export class StoredCarrier {
         const range = { dir: `${dir}/log`, ids: salvage?.ids, first, last };
         for await (const found of salvagedEntries(groupLog, range, this.#with.files)) {
           if (found.kind === 'unknown') lastUnknown = found.index;
-          if (found.kind === 'unknown' || typeOf(found.entry) !== batchTypes.carried) continue;
+          if (!('entry' in found) || typeOf(found.entry) !== batchTypes.carried) continue;
           const each = { entry: found.entry, record: decodeCarried(found.entry) };
           for (const part of collectors.get(each.record.log) ?? [])
             part.next(each, found.kind === 'intact', lastUnknown);

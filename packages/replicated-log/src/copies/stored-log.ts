@@ -4,7 +4,7 @@ import type { Archive } from '../archive/archive-types.js';
 import { CarriedLogs } from '../carried/carried-logs.js';
 import { decodeCarried } from '../entries/carried-batch.js';
 import { salvagedEntries } from '../entries/damaged-entries.js';
-import { blankedBatches, readPage } from '../read/blanking.js';
+import { readPage } from '../read/blanking.js';
 import { type DerivedState, decodeState, encodeState, stateFrom } from '../state/derived-state.js';
 import { awaitedHistory, fieldsOf, servedParts } from '../state/history.js';
 import { LogState } from '../state/log-state.js';
@@ -12,8 +12,14 @@ import type { LogStorageComponents, LogStorageSettings } from '../storage/log-st
 import { hasKeptEntries, newestState, stateAtStart } from '../storage/saved-state.js';
 import { SnapshotFile } from '../storage/snapshot-file.js';
 import { StateMarks } from '../storage/state-marks.js';
-import type { AbortedRange } from '../transactions/marker.js';
-import { type StoredDecisions, uncommittedRanges } from './stored-transactions.js';
+import {
+  LostMarkers,
+  restorableBatches,
+  type StoredDecisions,
+  type StoredOutcomes,
+  StoredTransactions,
+  type UndecidedOffsets,
+} from './stored-transactions.js';
 
 /** The directory of a member that is not running. */
 export interface StoredMember extends Pick<LogStorageSettings, 'dir' | 'cluster' | 'isCompacted'>, StoredDecisions {
@@ -45,7 +51,7 @@ export interface StoredCopy extends StoredEnd {
 }
 
 /** What is needed to compare the copies of a log. */
-export interface StoredExtent extends Omit<StoredCopy, 'term'> {
+export interface StoredExtent extends Omit<StoredCopy, 'term'>, UndecidedOffsets {
   /** It may be inside the first batch. */
   readonly firstOffset: number;
   /** The entry of the Raft group up to which the log is known. */
@@ -59,8 +65,8 @@ export interface StoredExtent extends Omit<StoredCopy, 'term'> {
   /** The first records, if they are in a bucket. The disk has those from `endOffset` on. */
   readonly archive?: Archive & { readonly endOffset: number };
   /**
-   * Present if the log's own files have records of transactions that are not committed. Pass their
-   * data batches through it. A carrier returns blanks itself.
+   * Present if the log's own files may have records that are not committed. Pass their data batches
+   * through it. A carrier does that itself.
    */
   readonly withBlanks?: (batches: AsyncIterable<Buffer>) => AsyncIterable<Buffer>;
 }
@@ -80,6 +86,7 @@ interface StateDamage {
   readonly damaged: Set<string | undefined>;
   /** The last entry that was applied to each log whose later offsets are unknown. */
   readonly knownUntil: Map<string | undefined, LogPosition>;
+  readonly lostMarkers: LostMarkers;
 }
 
 export interface StoredState extends StateDamage {
@@ -118,11 +125,12 @@ export async function storedCopy(member: StoredMember, components: LogStorageCom
  *   state that locates its archive or its aborted records
  */
 export async function storedExtent(member: StoredMember, components: LogStorageComponents): Promise<StoredExtent> {
-  const { log, state, isPartial, isStateLost } = await openStored(member, components);
+  const { log, state, isPartial, isStateLost, lostMarkers } = await openStored(member, components);
   const { start, tail, damage } = log;
-  let uncommitted: readonly AbortedRange[];
+  const transactions = new StoredTransactions(state, lostMarkers, member);
+  let outcomes: StoredOutcomes | undefined;
   try {
-    uncommitted = await uncommittedRanges(state, member, (index) => readPage(log, index));
+    outcomes = await transactions.outcomes((index) => readPage(log, index), member.salvage !== undefined);
   } finally {
     await log.close();
   }
@@ -138,8 +146,9 @@ export async function storedExtent(member: StoredMember, components: LogStorageC
     ...(isStateLost && { isStateLost }),
     ...(history && { history }),
     ...(archive && { archive }),
-    ...(uncommitted.length > 0 && {
-      withBlanks: (batches) => ({ [Symbol.asyncIterator]: () => blankedBatches(batches, uncommitted) }),
+    ...transactions.undecided,
+    ...(outcomes && {
+      withBlanks: (batches) => ({ [Symbol.asyncIterator]: () => restorableBatches(batches, outcomes) }),
     }),
   };
 }
@@ -198,7 +207,7 @@ export async function openStored(member: StoredMember, components: LogStorageCom
     const state = new LogState(undefined, carried);
     const { saved, isStateLost } = await savedState(log, member, components);
     state.resume(saved);
-    const damage = await replay(log, state, member, components);
+    const damage = await replay({ log, state, carried }, member, components);
     const isPartial = log.tail.index === 0 || log.tail.index < saved.derived.index;
     return { ...damage, log, state, carried, isPartial, isStateLost };
   } catch (error) {
@@ -218,13 +227,9 @@ async function savedState(
   const marks = new StateMarks(member.dir, files);
   const isArchived = isSnapshotOld && (await marks.has('ARCHIVED'));
   const derived = isSnapshotOld ? await stateAtStart(log, newest?.data, isCompacted || isArchived) : undefined;
-  if (isArchived && derived === undefined) {
-    const message = `${member.dir} has lost the snapshot that locates the archived records of its log`;
-    throw new LogError('damaged', message, { path: member.dir });
-  }
-  if (isSnapshotOld && derived === undefined && (await marks.has('TRANSACTIONS'))) {
-    const message = `${member.dir} has lost the snapshot that says which records of its log are aborted`;
-    throw new LogError('damaged', message, { path: member.dir });
+  const purpose = isSnapshotOld && derived === undefined ? await marks.purposeOfSnapshot() : undefined;
+  if (purpose !== undefined) {
+    throw new LogError('damaged', `${member.dir} has lost the snapshot that ${purpose}`, { path: member.dir });
   }
   if (isCompacted && isSnapshotOld && derived === undefined) {
     // The entry that has moved the start follows it: a switch with its kept entries, or a trim.
@@ -236,22 +241,30 @@ async function savedState(
 
 /** Applies the entries that a saved state lacks. */
 async function replay(
-  log: CompleteLog,
-  state: LogState,
+  { log, state, carried }: Pick<StoredState, 'log' | 'state' | 'carried'>,
   { dir, salvage }: StoredMember,
   { files }: LogStorageComponents,
 ): Promise<StateDamage> {
-  const { damaged, knownUntil }: StateDamage = { damaged: new Set(), knownUntil: new Map() };
+  const damage: StateDamage = { damaged: new Set(), knownUntil: new Map(), lostMarkers: new LostMarkers() };
+  const { damaged, knownUntil, lostMarkers } = damage;
   const first = Math.max(state.applied.index, log.start.index) + 1;
   const range = { dir: `${dir}/log`, ids: salvage?.ids, first, last: log.tail.index };
   for await (const found of salvagedEntries(log, range, files)) {
-    if (found.kind === 'unknown') {
-      if (!knownUntil.has(found.log) && !knownUntil.has(undefined)) knownUntil.set(found.log, state.applied);
-      continue;
+    if (found.kind === 'own') lostMarkers.add(state, found.isMarker);
+    else if (found.kind === 'unknown') {
+      if (knownUntil.has(found.log) || knownUntil.has(undefined)) continue;
+      knownUntil.set(found.log, state.applied);
+      if (found.log === undefined) lostMarkers.add(state, false);
+      for (const [id, each] of carried) if (id === (found.log ?? id)) lostMarkers.add(each.state, false);
+    } else {
+      const id = typeOf(found.entry) === batchTypes.carried ? decodeCarried(found.entry).log : undefined;
+      if (found.kind === 'stand-in') damaged.add(id);
+      if (id !== undefined && (knownUntil.has(id) || knownUntil.has(undefined))) continue;
+      if (found.kind === 'stand-in' && found.isMarker) lostMarkers.add(carried.of(id!).state, true);
+      state.apply(found.entry);
+      // The own log continues after an unknown entry, so a later marker may be its first.
+      lostMarkers.onApplied(state);
     }
-    const id = typeOf(found.entry) === batchTypes.carried ? decodeCarried(found.entry).log : undefined;
-    if (found.kind === 'stand-in') damaged.add(id);
-    if (id === undefined || !(knownUntil.has(id) || knownUntil.has(undefined))) state.apply(found.entry);
   }
-  return { damaged, knownUntil };
+  return damage;
 }

@@ -29,7 +29,9 @@ import { encodeMetadata } from './control-batches.js';
 export type SalvagedEntry =
   | { readonly kind: 'intact'; readonly entry: Buffer }
   /** Has the log and the number of records of the damaged entry, and empty records. */
-  | { readonly kind: 'stand-in'; readonly entry: Buffer }
+  | { readonly kind: 'stand-in'; readonly entry: Buffer; readonly isMarker: boolean }
+  /** It belongs to no carried log. If its remains say that it is no marker, they may be wrong. */
+  | { readonly kind: 'own'; readonly isMarker: boolean }
   /** The number of records is unknown. Without `log`, so is the log. */
   | { readonly kind: 'unknown'; readonly index: Index; readonly log?: string };
 
@@ -46,7 +48,7 @@ const limits = { batchBytesMax: batchBytesMaxLargest };
 /** The id follows a byte for the kind, and one for its length. */
 const idAt = headerBytes + 2;
 
-/** Reads a range of a group's log. Leaves out damaged entries that belong to no carried log. */
+/** Reads a range of a group's log. Leaves out damaged entries that cannot matter to a restore. */
 export async function* salvagedEntries(
   log: Log,
   settings: SalvageSettings,
@@ -80,7 +82,8 @@ async function* entriesIn(
     const remains = await readRemains(`${dir}/${file}`, at, files);
     const hasHeader = isHeader(remains) && indexOf(remains) === index;
     const found = identify(remains, hasHeader ? positionAfter(remains) : { ...before, index }, ids);
-    if (found !== undefined && index >= first) yield found;
+    const isHarmless = found.kind === 'own' && hasHeader && !found.isMarker;
+    if (!isHarmless && index >= first) yield found;
     at += lengthOf(remains);
     if (hasHeader) continue;
     // The next entries cannot be found.
@@ -88,13 +91,12 @@ async function* entriesIn(
   }
 }
 
-/** @returns `undefined` if the entry belongs to no carried log */
-function identify(remains: Buffer, after: LogPosition, ids: readonly string[]): SalvagedEntry | undefined {
+function identify(remains: Buffer, after: LogPosition, ids: readonly string[]): SalvagedEntry {
   const { index, term, nextOffset: baseOffset, appendTime } = after;
   const [log, ambiguous] = ids.filter((id) => resembles(remains.subarray(idAt), id));
   if (log === undefined || ambiguous !== undefined) {
     const isOwn = unlessInvalid(() => indexOf(remains) === index && typeOf(remains) !== batchTypes.carried);
-    return isOwn ? undefined : { kind: 'unknown', index };
+    return isOwn ? { kind: 'own', isMarker: typeOf(remains) === batchTypes.marker } : { kind: 'unknown', index };
   }
   const inner = remains.subarray(idAt + log.length);
   const kind = unlessInvalid(() => decodeCarried(remains).kind);
@@ -106,7 +108,7 @@ function identify(remains: Buffer, after: LogPosition, ids: readonly string[]): 
   if (isStamped) stampBatch(batch, { ...positionAfter(inner), baseOffset: baseOffsetOf(inner) });
   const entry = encodeCarried({ kind, log, batch }, limits);
   stampBatch(entry, { index, term: Math.max(term, 1), baseOffset, appendTime });
-  return { kind: 'stand-in', entry };
+  return { kind: 'stand-in', entry, isMarker: kind === 'append' && typeOf(inner) === batchTypes.marker };
 }
 
 /** Whether the bytes begin with an id, of which a quarter may be damaged. */

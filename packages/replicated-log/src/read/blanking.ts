@@ -85,7 +85,7 @@ export function pageIn(batch: Buffer | undefined, index: Index): readonly Aborte
  * @param bytes stamped batches; not changed
  * @returns the same bytes if there are no ranges
  */
-function withBlanks(bytes: Buffer, ranges: readonly AbortedRange[]): Buffer {
+export function withBlanks(bytes: Buffer, ranges: readonly AbortedRange[]): Buffer {
   if (ranges.length === 0) return bytes;
   const isAborted = (batch: Buffer): boolean => {
     const [id, offset] = [producerIdOf(batch), baseOffsetOf(batch)];
@@ -93,24 +93,4 @@ function withBlanks(bytes: Buffer, ranges: readonly AbortedRange[]): Buffer {
   };
   const all = batches(bytes, { isChecked: true, batchBytesMax: batchBytesMaxLargest });
   return Buffer.concat(Array.from(all, (batch) => (isAborted(batch) ? blankOf(batch) : batch)));
-}
-
-/**
- * Replaces the batches that some ranges cover by blanks, in one pass over a log with any number of
- * ranges.
- *
- * @param all stamped data batches, in their order
- */
-export async function* blankedBatches(
-  all: AsyncIterable<Buffer> | Iterable<Buffer>,
-  ranges: readonly AbortedRange[],
-): AsyncGenerator<Buffer, void, undefined> {
-  const later = ranges.toSorted((one, other) => other.firstOffset - one.firstOffset);
-  let present: AbortedRange[] = [];
-  for await (const batch of all) {
-    const offset = baseOffsetOf(batch);
-    while (later.length > 0 && later.at(-1)!.firstOffset <= offset) present.push(later.pop()!);
-    present = present.filter(({ endOffset }) => endOffset > offset);
-    yield withBlanks(batch, present);
-  }
 }

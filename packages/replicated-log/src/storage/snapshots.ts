@@ -172,15 +172,10 @@ export class Snapshots {
       const message = `${path} cannot be read, and locates the compacted records of the log. ${remedy}. ${lastResort}`;
       throw new RaftError('ERR_RAFT_STORAGE', message);
     }
-    if (await this.#marks.has('ARCHIVED')) {
+    const purpose = await this.#marks.purposeOfSnapshot();
+    if (purpose !== undefined) {
       const lastResort = 'If it is the last replica, restore the log from a backup';
-      const message = `${path} cannot be read, and locates the archived records of the log. ${remedy}. ${lastResort}`;
-      throw new RaftError('ERR_RAFT_STORAGE', message);
-    }
-    if (await this.#marks.has('TRANSACTIONS')) {
-      const lastResort = 'If it is the last replica, restore the log from a backup';
-      const message = `${path} cannot be read, and says which records of the log are aborted. ${remedy}. ${lastResort}`;
-      throw new RaftError('ERR_RAFT_STORAGE', message);
+      throw new RaftError('ERR_RAFT_STORAGE', `${path} cannot be read, and ${purpose}. ${remedy}. ${lastResort}`);
     }
     if (await this.#file.isDamaged()) {
       const lastResort = `. If it is the last replica, remove the file: the log keeps its records, but forgets ${forgotten}`;

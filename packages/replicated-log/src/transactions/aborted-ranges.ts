@@ -13,7 +13,7 @@ export interface SavedRanges {
   readonly pages: readonly PagePlace[];
 }
 
-type Offsets = Pick<AbortedRange, 'firstOffset' | 'endOffset'>;
+export type Offsets = Pick<AbortedRange, 'firstOffset' | 'endOffset'>;
 
 /** Maximum size of a range or of a page's place as JSON. */
 export const rangeBytesMax = 100;

@@ -1,21 +1,12 @@
 import { memberId, RaftHost } from '@commitlog/raft';
-import { batchBytesMaxLargest, batches, batchTypes, recordsFrom, typeOf } from '@commitlog/record';
 import { expect, test, vi } from 'vitest';
-import { openStoredLog } from '../../src/copies/stored-log.js';
-import { decodeState, moveLog, ReplicatedLog, SnapshotFile, StoredCarrier, storedExtent } from '../../src/index.js';
+import { decodeState, moveLog, ReplicatedLog, SnapshotFile, storedExtent } from '../../src/index.js';
 import { ArchivedLogs } from '../archiving/archived-logs.js';
 import { KeyedLogs } from '../compaction/keyed-logs.js';
 import { Logs } from '../logs.js';
 import { served, Transactional, writePlain } from './transactional.js';
 
 /* Everything that copies records out of Raft's log must leave the uncommitted ones behind. */
-
-async function valuesOf(all: AsyncIterable<Buffer>): Promise<string> {
-  const found: string[] = [];
-  for await (const batch of all)
-    for (const { offset, value } of recordsFrom(batch, 0)) found.push(`${offset}:${value}`);
-  return found.join(' ');
-}
 
 test('a compaction lets neither aborted nor open records replace a value', async () => {
   const logs = await new KeyedLogs('compacted', { pageRanges: 1 }).startAll();
@@ -36,13 +27,19 @@ test('a compaction lets neither aborted nor open records replace a value', async
 });
 
 test('a compaction by itself ends before an open transaction', async () => {
-  const logs = await new KeyedLogs('open', { compaction: { newBytesMin: 1 }, retention: { checkMs: 50 } }).startAll();
+  const logs = new KeyedLogs('open', { compaction: { newBytesMin: 1 }, retention: { checkMs: 50 } });
+  logs.compaction = { ...logs.compaction!, hasSteps: () => true };
+  await logs.startAll();
   logs.policy = undefined;
-  const a = new Transactional(logs, await logs.leading(), 'a');
+  const log = await logs.leading();
+  const a = new Transactional(logs, log, 'a');
   await logs.write('k=1 k=2');
   await a.begin('k=3');
   logs.policy = { minAgeMs: 0, tombstoneMs: 60_000 };
   await logs.until('a run has ended', () => logs.runs.length > 0);
+  // A table is not current until it has reached this offset.
+  const { value: slice } = await logs.settled(log.read({ from: 'start' })[Symbol.asyncIterator]().next());
+  expect(slice).toMatchObject({ compaction: { historyEnd: 2 } });
   await a.mark('abort');
   expect(await logs.served()).toBe('1:k=2');
   await logs.finish();
@@ -106,27 +103,6 @@ test('a log that moves keeps its pages and its open transaction', async () => {
   await log.close();
   expect(logs.disks[3]!.paths()).toContain('/moved/TRANSACTIONS');
   await logs.stop();
-});
-
-test.each(['own', 'carried'])('the stored copy of an %s log has only committed records', async (kind) => {
-  const logs = await new Logs('stored', { pageRanges: 2 }).startAll();
-  const at = await logs.leader();
-  const log = kind === 'own' ? logs.logs[at]! : logs.logs[at]!.carried('tea');
-  const [a, b] = [new Transactional(logs, log, 'a'), new Transactional(logs, log, 'b')];
-  for (const outcome of ['abort', 'abort', 'abort', 'commit'] as const) await a.run(outcome, `a=${outcome}`);
-  await a.begin('a=open');
-  await b.begin('b=decided');
-  await logs.stop();
-  const components = { files: logs.disks[at]!.files, clock: logs.clock };
-  const member = { dir: '/member', isCommitted: ({ id }: { readonly id: string }) => id === 'b' };
-  async function* stored(): AsyncGenerator<Buffer> {
-    if (kind === 'carried') return yield* (await StoredCarrier.read(member, components)).batchesOf('tea');
-    const { withBlanks } = await storedExtent(member, components);
-    const { bytes } = await (await openStoredLog(member, components)).read({ from: 'start' });
-    const all = [...batches(bytes, { batchBytesMax: batchBytesMaxLargest })];
-    yield* withBlanks!(ReadableStream.from(all.filter((batch) => typeOf(batch) === batchTypes.data)));
-  }
-  expect(await logs.settled(valuesOf(stored()))).toBe('3:commit 5:decided');
 });
 
 test('a member does not start without the snapshot that knows its transactions', async () => {
