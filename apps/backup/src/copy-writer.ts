@@ -24,8 +24,8 @@ export interface CopyWriter {
   truncateAfter(index: number): Promise<void>;
   /** Removes the entries before a sealed point. */
   trimThrough(position: LogPosition): Promise<void>;
-  /** The number of records from an offset on, once they were read back. Sync them first. */
-  verified(offset: number): Promise<number>;
+  /** Reads the batches from an offset on back, unless their upload has. Sync them first. */
+  verify?(offset: number): Promise<void>;
   /** Describes the compacted copy that begins after `start`. Sync it first. */
   summary(start: LogPosition, options: CheckOptions): Promise<CopySummary>;
   damage(options: CheckOptions & { readonly signal: AbortSignal }): Promise<readonly DamagedFile[]>;

@@ -324,14 +324,16 @@ it('refuses the blank of a client', async () => {
 describe.each(['directory', 'bucket'])('a backup in a %s', (kind) => {
   it('stores, continues, repairs and restores blanks', async () => {
     const source = await restored(logOf('small'), compactedLog());
-    const { place, bucket, json, append, damage, restored: restoredFrom } = await newPlace(kind, source);
-    await json('backup PLACE');
+    const { place, bucket, run, json, append, damage, restored: restoredFrom } = await newPlace(kind, source);
+    expect((await run('backup PLACE')).out).toMatch(/^added and verified 9: .* with 9 records/);
     // The copies end with blanks, which the next run compares.
     await append('small', 'later');
-    await json('backup PLACE');
+    expect((await run('backup PLACE')).out).toMatch(/^added and verified 1: .* with at most 26 records/);
     await damage('later');
     await json('backup PLACE --repair');
-    await json('log verify PLACE');
+    expect(await json('log verify PLACE')).toMatchObject({ records: 10 });
+    const logs = [3, 3, 4].map((records) => ({ records, firstOffset: 0 }));
+    expect(await json('restore PLACE counted --node-id n1')).toMatchObject({ logs });
     const list =
       kind === 'bucket' ? [...bucket.objects.values()].join() : await readFile(join(place, 'BACKUP.json'), 'utf8');
     expect(list).toMatch(kind === 'bucket' ? /\{"checksum":\d+,"version":2,"number"/ : /"version": ?4/);
@@ -339,6 +341,12 @@ describe.each(['directory', 'bucket'])('a backup in a %s', (kind) => {
     const node = await restoredFrom();
     for (const log of ['default', 'compacted']) await expectPassed(node, log, ['read', 'get']);
     expect((await all(node.client.log('small').read())).map(({ offset }) => offset)).toEqual([2, 3, 8, end]);
+  });
+
+  it('of one log remembers that it has blanks', async () => {
+    const { run } = await newPlace(kind, await restored(logOf('small')));
+    expect((await run('backup PLACE --log small')).out).toMatch(/^added and verified 3: .* has 3 records/);
+    expect((await run('backup PLACE --log small')).out).toMatch(/^added and verified 0: .* has at most 11 records/);
   });
 });
 

@@ -1,5 +1,5 @@
 import type { Buffer } from 'node:buffer';
-import { batchTypes, countOf, headerBytes, typeOf } from './header.js';
+import { batchTypes, headerBytes, recordCountOf, typeOf } from './header.js';
 
 /** The first byte of the body of a batch of type `carried` that appends to the other log. */
 export const carriedAppend = 1;
@@ -13,7 +13,7 @@ export const carriedRestoration = 8;
 export function addedCountOf(buffer: Buffer, at = 0): number {
   const body = at + headerBytes;
   const isAdding = buffer[body] === carriedAppend || buffer[body] === carriedRestoration;
-  if (typeOf(buffer, at) !== batchTypes.carried || !isAdding) return countOf(buffer, at);
+  if (typeOf(buffer, at) !== batchTypes.carried || !isAdding) return recordCountOf(buffer, at);
   const inner = body + 2 + (buffer[body + 1] ?? 0);
-  return inner + headerBytes <= buffer.length ? countOf(buffer, inner) : 0;
+  return inner + headerBytes <= buffer.length ? recordCountOf(buffer, inner) : 0;
 }

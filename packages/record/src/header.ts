@@ -196,6 +196,11 @@ export function isBlank(buffer: Buffer, at = 0): boolean {
   return attributesOf(buffer, at) === blankAttribute;
 }
 
+/** Number of records. Unlike {@link countOf}, it is 0 for a blank. */
+export function recordCountOf(buffer: Buffer, at = 0): number {
+  return isBlank(buffer, at) ? 0 : countOf(buffer, at);
+}
+
 export function producerEpochOf(buffer: Buffer, at = 0): number {
   return buffer.readUInt16LE(at + fieldAt.producerEpoch);
 }

@@ -68,6 +68,7 @@ export {
   producerEpochOf,
   producerIdOf,
   readHeader,
+  recordCountOf,
   termOf,
   typeOf,
 } from './header.js';

@@ -10,6 +10,7 @@ import {
   headerBytes,
   lengthOf,
   nextOffsetOf,
+  recordCountOf,
   typeOf,
 } from './header.js';
 import { readInt64, readUint32, readUint64, requireInteger, writeInt64, writeUint32 } from './integers.js';
@@ -43,7 +44,7 @@ export interface KeptHeader {
   readonly run: number;
   /** Counts these entries from 0. */
   readonly ordinal: number;
-  /** Number of records, without stubs, and with the offsets of blanks. */
+  /** Number of records, without stubs. */
   readonly records: number;
   /** The offset after the last batch. */
   readonly nextOffset: number;
@@ -149,7 +150,7 @@ export class KeptWriter {
     this.#batches.set(batch, this.#bytes);
     this.#lastAt = this.#bytes;
     this.#bytes += batch.length;
-    if (!isStub(batch)) this.#records += countOf(batch);
+    if (!isStub(batch)) this.#records += recordCountOf(batch);
     return full;
   }
 

@@ -142,10 +142,6 @@ export class BucketCopyWriter implements CopyWriter {
     [this.start, this.#objects] = [start, [...part.#objects, ...later]];
   }
 
-  async verified(offset: number): Promise<number> {
-    return Math.max(endOfObjects(this.#stored).nextOffset - offset, 0);
-  }
-
   async summary(start: LogPosition, { readsAll }: CheckOptions): Promise<CopySummary> {
     if (readsAll || !this.#summaries.has(start.index)) {
       const copy = { start, objects: (await this.#splitAfter(start.index)).after };

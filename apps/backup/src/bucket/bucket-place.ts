@@ -11,7 +11,7 @@ import {
   urlOf,
 } from '@commitlog/bucket';
 import type { Finding, Verification } from '@commitlog/log';
-import { batchTypes, countOf, typeOf } from '@commitlog/record';
+import { batchTypes, recordCountOf, typeOf } from '@commitlog/record';
 import { type Clock, childController } from '@commitlog/runtime';
 import { type BackupContents, parseContents } from '../backup-contents.js';
 import {
@@ -159,7 +159,7 @@ export class BucketPlace implements BackupPlace {
     const read = { batches: 0, records: 0, bytes: 0 };
     for await (const entry of this.#entriesOf([name, listed], list, (_, error) => report(error))) {
       read.batches += 1;
-      if (typeOf(entry) === batchTypes.data) read.records += countOf(entry);
+      if (typeOf(entry) === batchTypes.data) read.records += recordCountOf(entry);
       read.bytes += entry.length;
       progress(read.bytes, allBytes);
     }

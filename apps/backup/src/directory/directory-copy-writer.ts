@@ -1,5 +1,5 @@
 import { type CompleteLog, type LogPosition, openLog, positionAfter, slicesAndDamage } from '@commitlog/log';
-import { batchBytesMaxLargest, batches, batchTypes, countOf, indexOf, nextOffsetOf, typeOf } from '@commitlog/record';
+import { batchBytesMaxLargest, batches, batchTypes, indexOf, nextOffsetOf, typeOf } from '@commitlog/record';
 import { type CopySummary, summaryOf } from '../compacted-copy.js';
 import type { BackupComponents } from '../components.js';
 import type { CheckOptions, CopyWriter, DamagedFile } from '../copy-writer.js';
@@ -113,17 +113,14 @@ export class DirectoryCopyWriter implements CopyWriter {
     return log.start.index > start.index;
   }
 
-  async verified(offset: number): Promise<number> {
+  async verify(offset: number): Promise<void> {
     const { nextOffset } = this.tail;
-    if (offset >= nextOffset) return 0;
-    let [count, end] = [0, offset];
+    if (offset >= nextOffset) return;
+    let end = offset;
     for await (const { bytes } of this.#log.slices({ from: { offset } })) {
-      for (const batch of batches(bytes, { batchBytesMax })) {
-        count += countOf(batch);
-        end = nextOffsetOf(batch);
-      }
+      for (const batch of batches(bytes, { batchBytesMax })) end = nextOffsetOf(batch);
     }
-    if (end === nextOffset) return count;
+    if (end === nextOffset) return;
     throw new BackupError('wrong-file', `${this.#dir} ends at offset ${end}, expected ${nextOffset}`);
   }
 

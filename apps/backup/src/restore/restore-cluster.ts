@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { RecordsToRestore, RestoredDirectory, RestoreInit } from '@commitlog/agent';
 import { BucketError } from '@commitlog/bucket';
 import { isNoSpace } from '@commitlog/log';
-import { countOf, isStub } from '@commitlog/record';
+import { baseOffsetOf, isStub, recordCountOf } from '@commitlog/record';
 import { type Files, hasErrorCode } from '@commitlog/runtime';
 import type { BackupPlace } from '../backup-place.js';
 import type { BackupComponents } from '../components.js';
@@ -65,6 +65,12 @@ export interface RestoreResult extends Pick<RestoreSource, 'nodes' | 'clusterId'
   readonly hadArchive: boolean;
 }
 
+/** What a restore has written of a log so far. */
+interface Copied {
+  readonly firstOffset: number;
+  records: number;
+}
+
 /** The source has failed during the only pass over its records. */
 class SourceFailure extends Error {}
 
@@ -86,13 +92,15 @@ export async function restoreCluster(options: RestoreOptions, components: Backup
   if (!skipsDamaged && lossesInWords(source, plan).length > 0) requireIntact(source, isOnePass ? await check() : plan);
   plan.warnings.forEach(onWarning);
   await makeDirectory(dir, components);
-  const counts = new Map<string, number>();
+  const counts = new Map<string, Copied>();
   const counted = async function* (name: string, { batches, compacted }: RecordsToRestore): AsyncGenerator<Buffer> {
     try {
       for await (const batch of batches) {
         signal.throwIfAborted();
-        counts.set(name, (counts.get(name) ?? 0) + (compacted && isStub(batch) ? 0 : countOf(batch)));
-        onProgress(name, counts.get(name));
+        const copied = counts.get(name) ?? { firstOffset: baseOffsetOf(batch), records: 0 };
+        copied.records += compacted && isStub(batch) ? 0 : recordCountOf(batch);
+        counts.set(name, copied);
+        onProgress(name, copied.records);
         yield batch;
       }
     } catch (cause) {
@@ -139,7 +147,7 @@ export async function restoreCluster(options: RestoreOptions, components: Backup
 function rangesOf(
   plan: RestorePlan,
   restored: RestoredDirectory,
-  counts: ReadonlyMap<string, number>,
+  counts: ReadonlyMap<string, Copied>,
 ): RestoredRange[] {
   const others = plan.others.toSorted((one, other) => (one.name < other.name ? -1 : 1));
   return [undefined, ...others].map((other) => {
@@ -147,8 +155,8 @@ function rangesOf(
     // Nothing was appended to this log. A fork begins at an offset of its source.
     const unused = { nextOffset: other?.stream?.fork?.offset ?? 0, lastTerm: 0, lastAppendTimeMs: 0 };
     const { nextOffset, lastTerm, lastAppendTimeMs } = other ? (restored.others.get(log) ?? unused) : restored;
-    const records = counts.get(log) ?? 0;
-    const firstOffset = other?.compacted?.firstOffset ?? nextOffset - records;
+    const { records = 0, firstOffset: firstCopied = nextOffset } = counts.get(log) ?? {};
+    const firstOffset = other?.compacted?.firstOffset ?? firstCopied;
     return { log, records, firstOffset, nextOffset, lastTerm, lastAppendTimeMs };
   });
 }

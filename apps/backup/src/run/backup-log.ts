@@ -46,8 +46,10 @@ export interface Repair {
 export interface Update extends Repair {
   /** Number of added records. */
   readonly added: number;
-  /** Number of all records in the backup. */
+  /** Number of all records in the backup. It may include the offsets of earlier runs' blanks. */
   readonly records: number;
+  /** Whether this run has added a blank. */
+  readonly hasBlanks: boolean;
   /** Their range. Without records, both are the end of the log. */
   readonly firstOffset: number;
   readonly nextOffset: number;
@@ -133,7 +135,7 @@ export class BackupLog {
     const offset = before ?? (await options.findStart?.());
     const from = offset === undefined ? 'start' : { offset };
     const reading = log.read({ from, logId, forkSource, withBlanks, signal, ...(consistency && { consistency }) });
-    let isLastAdded = false;
+    let [isLastAdded, added, blankOffsets] = [false, 0, 0];
     try {
       for await (const batch of reading.batches()) {
         if (reading.compaction?.generation) {
@@ -142,6 +144,8 @@ export class BackupLog {
         isLastAdded = false;
         await this.#add(batch);
         isLastAdded = true;
+        added += batch.records.length;
+        if (batch.records.length === 0) blankOffsets += batch.nextOffset - batch.firstOffset;
         onBatch(batch, reading.lag ?? 0);
         if (batch.nextOffset >= untilOffset) break;
       }
@@ -155,12 +159,13 @@ export class BackupLog {
     }
     await this.#writer.sync();
     signal.throwIfAborted();
-    const added = await this.#writer.verified(before ?? this.firstOffset);
+    await this.#writer.verify?.(before ?? this.firstOffset);
     const isClosed = reading.logClosed && reading.caughtUp;
     const end = reading.nextOffset ?? this.nextOffset;
     const [firstOffset, nextOffset] = this.isEmpty ? [end, end] : [this.firstOffset, this.nextOffset];
     const logStart = Math.min(reading.trimmedOffset ?? 0, nextOffset);
-    return { ...repair, added, records: nextOffset - firstOffset, firstOffset, nextOffset, logStart, isClosed };
+    const counts = { added, records: nextOffset - firstOffset - blankOffsets, hasBlanks: blankOffsets > 0 };
+    return { ...repair, ...counts, firstOffset, nextOffset, logStart, isClosed };
   }
 
   /** Replaces damaged batches, as far as the cluster still has their records. */
@@ -176,7 +181,7 @@ export class BackupLog {
           const reading = log.read({ from: { offset }, logId, forkSource, withBlanks, signal });
           for await (const batch of reading.batches()) {
             yield storedBatch(batch, index);
-            fetched += batch.nextOffset - batch.firstOffset;
+            fetched += batch.records.length;
             if (index === lastIndex) return;
             index += 1;
           }

@@ -33,6 +33,7 @@ export class CompactedBackup {
   readonly #writer: CopyWriter;
   /** A new log joins the backup only when its first copy is complete. */
   #isComplete = false;
+  #hasBlanks = false;
 
   private constructor(path: string, writer: CopyWriter) {
     this.#path = path;
@@ -58,6 +59,7 @@ export class CompactedBackup {
     return {
       ...{ added, repaired: old?.isDamaged ? now.records - added : 0, damage: [] },
       ...{ records: now.records, firstOffset: now.head!.firstOffset, nextOffset: endOf(now) },
+      hasBlanks: this.#hasBlanks,
       logStart: now.head!.firstOffset,
       isClosed: reading.logClosed && reading.caughtUp,
     };
@@ -133,7 +135,7 @@ export class CompactedBackup {
       const start = this.#writer.tail;
       let added = 0;
       const onBatch = (batch: RecordBatch<Uint8Array>, recordsLeft: number): void => {
-        if (batch.firstOffset >= oldEnd) added += batch.nextOffset - batch.firstOffset;
+        if (batch.firstOffset >= oldEnd) added += batch.records.length;
         else if (batch.term > (old?.last?.term ?? batch.term)) {
           throw this.#brokenOff('other-records', `has another record at offset ${batch.firstOffset}`);
         }
@@ -191,6 +193,7 @@ export class CompactedBackup {
   }
 
   async #keep(batch: RecordBatch<Uint8Array>, kept: KeptWriter): Promise<void> {
+    this.#hasBlanks ||= batch.records.length === 0;
     for (const part of keepableBatches(storedBatch(batch, 0))) await this.#add(kept.add(part));
   }
 

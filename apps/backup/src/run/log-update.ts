@@ -8,7 +8,7 @@ import { CompactedBackup } from './compacted-backup.js';
 import { withoutStaleProgress } from './stale-progress.js';
 
 /** A log whose new records were added. */
-export interface UpdatedLog extends Omit<Update, 'nextOffset' | 'isClosed' | 'logStart'> {
+export interface UpdatedLog extends Omit<Update, 'nextOffset' | 'isClosed' | 'logStart' | 'hasBlanks'> {
   /** Its entry in the list of logs. */
   readonly entry: BackedUpLog;
 }
@@ -44,19 +44,14 @@ export async function updateLog(toUpdate: LogToUpdate, components: LogUpdateComp
     return { entry, added: 0, records: 0, firstOffset: 0, repaired: 0, damage: [] };
   }
   const source = components.client.log(log.name);
-  let hasBlanks = toUpdate.old?.hasBlanks;
-  const onBatch: LogToUpdate['onBatch'] = (batch, recordsLeft) => {
-    if (batch.records.length === 0) hasBlanks = true;
-    toUpdate.onBatch(batch, recordsLeft);
-  };
   try {
-    const { directory, unreadable, update: all } = await copyRecords(source, { ...toUpdate, onBatch }, components);
-    const { nextOffset, isClosed, logStart, ...update } = all;
+    const { directory, unreadable, update: all } = await copyRecords(source, toUpdate, components);
+    const { nextOffset, isClosed, logStart, hasBlanks, ...update } = all;
     const isWhole = unreadable === undefined || logStart >= unreadable.end;
     const firstOffset = Math.max(logStart, isWhole ? update.firstOffset : ownStartOf(log));
     const records = { directory, firstOffset, nextOffset, term: Math.max(source.cluster.term, 1) };
     const entry = { ...settingsOf(log), ...records, ...(!isWhole && { unreadable }), ...(isClosed && { isClosed }) };
-    return { ...update, entry: hasBlanks ? { ...entry, hasBlanks } : entry };
+    return { ...update, entry: hasBlanks || toUpdate.old?.hasBlanks ? { ...entry, hasBlanks: true } : entry };
   } finally {
     await source.close();
   }

@@ -13,6 +13,8 @@ import { withoutStaleProgress } from './stale-progress.js';
 
 export interface OneLogUpdate extends Update {
   readonly log: string;
+  /** Whether this run or an earlier one has added a blank. */
+  readonly hasBlanks: boolean;
   /** That of the new restore point. */
   readonly timeMs: number;
   /** The copies that the backup keeps of unfinished runs and lost lists. */
@@ -54,15 +56,17 @@ export async function updateOneLog(place: BackupPlace, client: Commitlog, option
     const settings = description ? settingsOf(description) : (before?.logs[0] ?? unknownSettings);
     // On its own, the log belongs to no other.
     const { partition: _, deadLettersOf: __, ...own } = settings;
+    const hasBlanks = update.hasBlanks || before?.logs[0]?.hasBlanks === true;
     const entry: BackedUpLog = {
       ...{ ...own, name, id: logId ?? name, directory: onlyDirectory, isClosed: update.isClosed },
       firstOffset: Math.max(update.firstOffset, update.logStart),
       nextOffset: update.nextOffset,
       term: Math.max(log.cluster.term, 1),
+      ...(hasBlanks && { hasBlanks }),
     };
     const after = { clusterId, logs: [entry], groups: [], only: name };
     const timeMs = await publishPoint({ before, after }, { place, change }, options);
-    return { ...update, log: name, timeMs, setAside: await place.copies() };
+    return { ...update, hasBlanks, log: name, timeMs, setAside: await place.copies() };
   };
   try {
     return await place.change(run, { isOneLog: true, repairs });

@@ -20,8 +20,8 @@ export function backupReport(result: BackupResult, dir: string, asked: string | 
 }
 
 function oneLogReport(update: OneLogUpdate, dir: string): Result {
-  const { log, added, repaired, damage, firstOffset, nextOffset, timeMs } = update;
-  const whole = `${dir} has ${some(nextOffset - firstOffset, 'record')}, offsets ${range(firstOffset, nextOffset - 1)}`;
+  const { log, added, records, repaired, damage, firstOffset, nextOffset, timeMs } = update;
+  const whole = `${dir} has ${boundOf(update, update)}${some(records, 'record')}, offsets ${range(firstOffset, nextOffset - 1)}`;
   return {
     json: { dir, log, added, firstOffset, nextOffset, repaired, damage, point: moment(timeMs) },
     text: `${addedText(added, repaired)}: ${whole}\n`,
@@ -34,11 +34,12 @@ function clusterReport(update: ClusterUpdate, dir: string): Result {
   const lines = logs.map(({ entry: { name: log, nextOffset }, added, firstOffset }) => {
     return { log, added, firstOffset, nextOffset };
   });
-  const rows = logs.map(({ entry, added, records, firstOffset }) => {
-    return [entry.name, count(added), count(records), range(firstOffset, entry.nextOffset - 1)];
+  const bounds = logs.map((log) => boundOf(log.entry, log));
+  const rows = logs.map(({ entry, added, records, firstOffset }, at) => {
+    return [entry.name, count(added), `${bounds[at]}${count(records)}`, range(firstOffset, entry.nextOffset - 1)];
   });
   const columns = ['log', numeric('added'), numeric('records'), 'offsets'];
-  const whole = `${dir} has ${some(logs.length, 'log')} with ${some(sum('records'), 'record')}, and ${some(groups, 'consumer group')}`;
+  const whole = `${dir} has ${some(logs.length, 'log')} with ${bounds.find(Boolean) ?? ''}${some(sum('records'), 'record')}, and ${some(groups, 'consumer group')}`;
   return {
     json: {
       ...{ dir, ...lines.find(({ log }) => log === 'default'), logs: lines, groups },
@@ -55,6 +56,14 @@ function clusterReport(update: ClusterUpdate, dir: string): Result {
     lines,
     text: `${addedText(sum('added'), sum('repaired'))}: ${whole}\n\n${table(columns, rows, { rowsMax })}`,
   };
+}
+
+/** A run does not read the earlier records, so it counts their offsets, also the aborted ones. */
+function boundOf(
+  { hasBlanks }: { readonly hasBlanks?: boolean },
+  { added, records }: Pick<OneLogUpdate, 'added' | 'records'>,
+): string {
+  return hasBlanks && added < records ? 'at most ' : '';
 }
 
 function addedText(added: number, repaired: number): string {

@@ -5,10 +5,10 @@ import {
   batchBytesMaxLargest,
   batches,
   type CompactionView,
-  countOf,
   isStub,
   keptBatchesOf,
   nextOffsetOf,
+  recordCountOf,
 } from '@commitlog/record';
 import type { ReadableLog } from '../carried/carried-batches.js';
 import { ReplicatedLogError } from '../errors.js';
@@ -141,7 +141,7 @@ function firstPartWhere({ parts }: History, holds: (part: PartFields) => boolean
 function offsetOfLastIn(found: readonly Buffer[], count: number): number {
   let missing = count;
   for (const batch of found.toReversed()) {
-    const records = isStub(batch) ? 0 : countOf(batch);
+    const records = isStub(batch) ? 0 : recordCountOf(batch);
     if (records >= missing) return nextOffsetOf(batch) - missing;
     missing -= records;
   }
