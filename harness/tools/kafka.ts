@@ -3,7 +3,8 @@
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { connect } from 'node:net';
-import { join } from 'node:path';
+import { delimiter, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { javaTls, type Properties, writeJavaSettings, writeProperties } from '../cluster/kafka-access.js';
 import type { NodeProcess, ProcessCluster } from '../cluster/process-cluster.js';
 import { eventually } from '../cluster/waiting.js';
@@ -54,10 +55,13 @@ export async function startKafka(cluster: ProcessCluster, options: BrokerOptions
 
 /**
  * The command for a source file that uses Kafka's client, on a JVM with default settings. The
- * program gets the path of the client's properties.
+ * program gets the path of the client's properties, and can import `harness.Topics`.
  */
 export async function javaClientCommand(cluster: ProcessCluster, source: string): Promise<string[]> {
-  return ['java', '-cp', await kafkaClassPath(), source, await writeJavaSettings(cluster)];
+  const classes = join(cluster.dir, 'classes');
+  const classPath = `${await kafkaClassPath()}${delimiter}${classes}`;
+  await runTool(['javac', '-cp', classPath, '-d', classes, fileURLToPath(new URL('Topics.java', import.meta.url))]);
+  return ['java', '-cp', classPath, source, await writeJavaSettings(cluster)];
 }
 
 async function propertiesOf(cluster: ProcessCluster, node: NodeProcess): Promise<Properties> {

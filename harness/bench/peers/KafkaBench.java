@@ -1,3 +1,4 @@
+import harness.Topics;
 import java.io.FileInputStream;
 import java.time.Duration;
 import java.util.HashMap;
@@ -6,17 +7,14 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Properties;
 import java.util.Scanner;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
 import org.HdrHistogram.Histogram;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.InvalidReplicationFactorException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
@@ -24,7 +22,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  * Measures the cases of measure.ts through Kafka's Java client, in the same way. Each line of standard
  * input is LEAD_IN_MS MEASURED_MS. It runs all cases in a new topic, and is answered with JSON.
  *
- * <pre>java -cp 'JARS/*' KafkaBench.java CLIENT.properties</pre>
+ * <pre>java -cp 'JARS/*:CLASSES' KafkaBench.java CLIENT.properties</pre>
  */
 final class KafkaBench {
   private static final byte[] VALUE = "x".repeat(256).getBytes();
@@ -71,19 +69,9 @@ final class KafkaBench {
     }
   }
 
-  /** Tries until all three brokers have registered. */
   private void createTopic() throws Exception {
     try (var admin = Admin.create(settings)) {
-      var newTopic = new NewTopic(topic, 1, (short) 3).configs(Map.of("min.insync.replicas", "2"));
-      while (true) {
-        try {
-          admin.createTopics(List.of(newTopic)).all().get();
-          return;
-        } catch (ExecutionException error) {
-          if (!(error.getCause() instanceof InvalidReplicationFactorException)) throw error;
-          Thread.sleep(100);
-        }
-      }
+      Topics.create(admin, topic, 1);
     }
   }
 

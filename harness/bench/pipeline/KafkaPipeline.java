@@ -1,33 +1,30 @@
 import com.fasterxml.jackson.databind.node.TextNode;
+import harness.Topics;
 import java.io.FileInputStream;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Properties;
 import java.util.Random;
 import java.util.Scanner;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
 import org.HdrHistogram.Histogram;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.Callback;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.errors.InvalidReplicationFactorException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
  * The commands of sdk-driver.ts, with the default settings of Kafka's Java client.
  *
- * <pre>java -cp 'JARS/*' KafkaPipeline.java CLIENT.properties</pre>
+ * <pre>java -cp 'JARS/*:CLASSES' KafkaPipeline.java CLIENT.properties</pre>
  */
 final class KafkaPipeline {
   private static final int KEY_COUNT = 10_007;
@@ -101,7 +98,7 @@ final class KafkaPipeline {
     this.topic = topic;
     hasClients = clients > 0;
     nextOfClient = LongStream.range(0, clients).toArray();
-    create(admin, new NewTopic(topic, partitions, (short) 3).configs(Map.of("min.insync.replicas", "2")));
+    Topics.create(admin, topic, partitions);
     var producerSettings = (Properties) SETTINGS.clone();
     // A client that awaits each record would wait for the default of 5 ms in vain.
     if (hasClients) producerSettings.put("linger.ms", "0");
@@ -120,19 +117,6 @@ final class KafkaPipeline {
     if (hasClients) return;
     while (sent < KEY_COUNT) appendDue();
     while (arrived < sent) pause(50);
-  }
-
-  /** Tries until all three brokers have registered. */
-  private static void create(Admin admin, NewTopic topic) throws Exception {
-    while (true) {
-      try {
-        admin.createTopics(List.of(topic)).all().get();
-        return;
-      } catch (ExecutionException error) {
-        if (!(error.getCause() instanceof InvalidReplicationFactorException)) throw error;
-        Thread.sleep(100);
-      }
-    }
   }
 
   private String load(long rate, long measuredMs) throws Exception {

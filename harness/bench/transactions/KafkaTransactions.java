@@ -1,29 +1,26 @@
 import com.fasterxml.jackson.databind.node.TextNode;
+import harness.Topics;
 import java.io.FileInputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Properties;
 import java.util.Random;
 import java.util.Scanner;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.HdrHistogram.Histogram;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.errors.InvalidReplicationFactorException;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
  * Producers that each commit one record to each of three topics, again and again. The commands are
  * {@code open PRODUCERS} and {@code load MILLISECONDS}.
  *
- * <pre>java -cp 'JARS/*' KafkaTransactions.java CLIENT.properties</pre>
+ * <pre>java -cp 'JARS/*:CLASSES' KafkaTransactions.java CLIENT.properties</pre>
  */
 final class KafkaTransactions {
   private static final List<String> TOPICS = List.of("orders", "payments", "audit");
@@ -51,7 +48,7 @@ final class KafkaTransactions {
 
   private String open(int count) throws Exception {
     try (var admin = Admin.create(settings)) {
-      for (var topic : TOPICS) create(admin, topic);
+      for (var topic : TOPICS) Topics.create(admin, topic, 1);
     }
     while (producers.size() < count) {
       var own = (Properties) settings.clone();
@@ -61,20 +58,6 @@ final class KafkaTransactions {
       producers.add(producer);
     }
     return "{}";
-  }
-
-  /** Tries until all three brokers have registered. */
-  private static void create(Admin admin, String name) throws Exception {
-    var topic = new NewTopic(name, 1, (short) 3).configs(Map.of("min.insync.replicas", "2"));
-    while (true) {
-      try {
-        admin.createTopics(List.of(topic)).all().get();
-        return;
-      } catch (ExecutionException error) {
-        if (!(error.getCause() instanceof InvalidReplicationFactorException)) throw error;
-        Thread.sleep(100);
-      }
-    }
   }
 
   private String load(long ms) throws Exception {
