@@ -1,6 +1,6 @@
 /** Every reader passes blanks at the start, in the middle and at the end of every kind of log. */
 
-import { readFile } from 'node:fs/promises';
+import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestCluster, type LogToRestore, restoreDataDirectory } from '@commitlog/agent';
 import { ApiChannel, ChannelCredentials, fromStatus, logV1, manyLogsV1 } from '@commitlog/api';
@@ -348,6 +348,13 @@ describe.each(['directory', 'bucket'])('a backup in a %s', (kind) => {
     expect((await run('backup PLACE --log small')).out).toMatch(/^added and verified 3: .* has 3 records/);
     expect((await run('backup PLACE --log small')).out).toMatch(/^added and verified 0: .* has at most 11 records/);
   });
+});
+
+it('a backup finds the blanks of a run that has not written its list', async () => {
+  const { place, run } = await newPlace('directory', await restored(logOf('small')));
+  await run('backup PLACE --log small');
+  for (const name of ['LOG.json', 'LOG.json.copy']) await rm(join(place, name), { force: true });
+  expect((await run('backup PLACE --log small')).out).toMatch(/has at most 11 records/);
 });
 
 it('`log restore` brings blanks to all replicas, and other nodes pass them on', async () => {

@@ -142,6 +142,10 @@ export class BucketCopyWriter implements CopyWriter {
     [this.start, this.#objects] = [start, [...part.#objects, ...later]];
   }
 
+  async hasBlanksFrom(): Promise<boolean> {
+    return this.#hasBlanks ?? false;
+  }
+
   async summary(start: LogPosition, { readsAll }: CheckOptions): Promise<CopySummary> {
     if (readsAll || !this.#summaries.has(start.index)) {
       const copy = { start, objects: (await this.#splitAfter(start.index)).after };

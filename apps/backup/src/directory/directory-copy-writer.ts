@@ -1,5 +1,5 @@
 import { type CompleteLog, type LogPosition, openLog, positionAfter, slicesAndDamage } from '@commitlog/log';
-import { batchBytesMaxLargest, batches, batchTypes, indexOf, nextOffsetOf, typeOf } from '@commitlog/record';
+import { batchBytesMaxLargest, batches, batchTypes, indexOf, isBlank, nextOffsetOf, typeOf } from '@commitlog/record';
 import { type CopySummary, summaryOf } from '../compacted-copy.js';
 import type { BackupComponents } from '../components.js';
 import type { CheckOptions, CopyWriter, DamagedFile } from '../copy-writer.js';
@@ -122,6 +122,14 @@ export class DirectoryCopyWriter implements CopyWriter {
     }
     if (end === nextOffset) return;
     throw new BackupError('wrong-file', `${this.#dir} ends at offset ${end}, expected ${nextOffset}`);
+  }
+
+  async hasBlanksFrom(offset: number): Promise<boolean> {
+    const { start, tail, segments } = this.#log;
+    if (offset >= tail.nextOffset) return false;
+    const after = segments.findLast(({ base }) => base.index > start.index && base.nextOffset <= offset)?.base;
+    for await (const entry of this.#entriesAfter(after ?? start)) if (isBlank(entry)) return true;
+    return false;
   }
 
   /** A directory saves no summary, so this always reads the whole copy. */

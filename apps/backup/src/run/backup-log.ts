@@ -48,7 +48,7 @@ export interface Update extends Repair {
   readonly added: number;
   /** Number of all records in the backup. It may include the offsets of earlier runs' blanks. */
   readonly records: number;
-  /** Whether this run has added a blank. */
+  /** Whether a blank was added after `listedEnd`. An earlier one may count too. */
   readonly hasBlanks: boolean;
   /** Their range. Without records, both are the end of the log. */
   readonly firstOffset: number;
@@ -69,6 +69,8 @@ export interface UpdateOptions {
   readonly sourceId?: string | undefined;
   /** Default: reads what a server has, and then fails unless the leader confirms the end. */
   readonly consistency?: 'committed' | 'linearizable';
+  /** Where the copy ends according to the backup's list. An interrupted run leaves more. */
+  readonly listedEnd?: number | undefined;
   /** Returns where an empty copy begins. Default: at the start of the log. */
   readonly findStart?: () => Promise<number | undefined>;
   /**
@@ -132,6 +134,7 @@ export class BackupLog {
     if (sourceId !== undefined && sourceId !== this.#writer.sourceId) await this.#writer.saveSourceId(sourceId);
     const repair = await this.#repair(log, options);
     const before = this.isEmpty ? undefined : this.nextOffset;
+    const hadBlanks = await this.#writer.hasBlanksFrom(options.listedEnd ?? 0);
     const offset = before ?? (await options.findStart?.());
     const from = offset === undefined ? 'start' : { offset };
     const reading = log.read({ from, logId, forkSource, withBlanks, signal, ...(consistency && { consistency }) });
@@ -164,7 +167,11 @@ export class BackupLog {
     const end = reading.nextOffset ?? this.nextOffset;
     const [firstOffset, nextOffset] = this.isEmpty ? [end, end] : [this.firstOffset, this.nextOffset];
     const logStart = Math.min(reading.trimmedOffset ?? 0, nextOffset);
-    const counts = { added, records: nextOffset - firstOffset - blankOffsets, hasBlanks: blankOffsets > 0 };
+    const counts = {
+      added,
+      records: nextOffset - firstOffset - blankOffsets,
+      hasBlanks: hadBlanks || blankOffsets > 0,
+    };
     return { ...repair, ...counts, firstOffset, nextOffset, logStart, isClosed };
   }
 

@@ -13,7 +13,8 @@ export interface UpdatedLog extends Omit<Update, 'nextOffset' | 'isClosed' | 'lo
   readonly entry: BackedUpLog;
 }
 
-export interface LogToUpdate extends Omit<UpdateOptions, 'logId' | 'sourceId' | 'findStart' | 'isLastArchived'> {
+export interface LogToUpdate
+  extends Omit<UpdateOptions, 'logId' | 'sourceId' | 'findStart' | 'isLastArchived' | 'listedEnd'> {
   readonly log: LogDescription;
   /** Its last entry. */
   readonly old: BackedUpLog | undefined;
@@ -76,7 +77,8 @@ async function copyRecords(
     const isLastArchived = log.archive !== undefined && isSameLog && own.includes(directory);
     const attempt = async (): Promise<Update> => {
       const backup = await open(directory, toUpdate, components);
-      const options = { ...toUpdate, logId: log.id, findStart, isLastArchived };
+      const listedEnd = own.includes(directory) ? old?.nextOffset : undefined;
+      const options = { ...toUpdate, logId: log.id, findStart, isLastArchived, listedEnd };
       try {
         return await backup.update(source, options);
       } finally {

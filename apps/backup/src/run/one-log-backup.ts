@@ -45,6 +45,7 @@ export async function updateOneLog(place: BackupPlace, client: Commitlog, option
     const updating: UpdateOptions = {
       ...{ logId, sourceId: name === 'default' ? clusterId : logId, repairs, signal },
       isLastArchived: description?.archive !== undefined && before?.logs[0]?.id === logId,
+      listedEnd: before?.logs[0]?.nextOffset,
       onBatch: (_, left) => onProgress(name, left),
     };
     const attempt = (): Promise<Update> => copy(log, { place, change }, updating);
