@@ -1,4 +1,5 @@
 import type { groupsV1, logsV1, Partitioning, ServiceClient } from '@commitlog/api/client';
+import type { RecordInput } from '@commitlog/record';
 import type { Appender } from '../append/handover.js';
 import { KeyOrder } from '../append/key-order.js';
 import { hasGrownFrom } from '../append/key-router.js';
@@ -37,6 +38,8 @@ export interface LogScopeComponents extends ConnectionsComponents {
   readonly senderObserver?: (log: string) => SenderObserver;
   readonly consumerObserver?: (group: string) => ConsumerObserver;
   readonly readObserver?: ReadObserver;
+  /** Adds the caller's trace context to a record of a transaction. */
+  readonly withTrace?: (record: RecordInput) => RecordInput;
   readonly unknownOptions?: OptionWarnings;
   /** As `warn`, but ignores no message. For records that may be lost. */
   readonly warnAlways?: (problem: CommitlogError) => void;

@@ -10,8 +10,7 @@ import { findPartitioned } from '../logs/partitions-client.js';
 import { StrayDeletions } from '../logs/stray-deletions.js';
 import { wantedOf } from '../read/log-reading.js';
 import { BatchStream, type BatchStreamInit } from '../read/stream.js';
-import type { EncodedPart } from '../transaction/routed-parts.js';
-import { type ConsumerInput, transactorOf } from '../transaction/transactor.js';
+import { type Transactor, transactorOf } from '../transaction/transactor.js';
 import { nameLost } from './output-finder.js';
 import { afterUnblocked, SyncStream } from './sync-stream.js';
 import type { BatchSource, GroupProducer, GroupWorld, OutputLogs, ProducerOwner } from './world.js';
@@ -106,8 +105,8 @@ export class ConnectedWorld implements GroupWorld {
     };
   }
 
-  transact(parts: readonly EncodedPart[], input: ConsumerInput): Promise<unknown> {
-    return transactorOf(this.#scope).run(parts, { input });
+  get transactor(): Transactor {
+    return transactorOf(this.#scope);
   }
 
   async findOutput(name: string, id?: string): Promise<OutputLogs> {

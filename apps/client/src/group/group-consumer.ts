@@ -45,7 +45,7 @@ import {
 } from './settings.js';
 import { StepWriter } from './step-writer.js';
 import type { GroupSyncs } from './syncs.js';
-import { TransactProcessor } from './transact-processor.js';
+import { encodedResults, TransactProcessor } from './transact-processor.js';
 import { TransformProcessor } from './transform-processor.js';
 import { reportUnawaited } from './unawaited.js';
 import type { GroupWorld } from './world.js';
@@ -197,10 +197,15 @@ export class GroupConsumer<T> implements Consumer<T> {
     handler: (record: LogRecord<T>, context: HandlerContext) => TransactOutput<T> | Promise<TransactOutput<T>>,
   ): Promise<void> {
     const { codec, group } = this.#settings;
-    const init = { group, memberId: this.memberId, codec, handler: this.#observer.handler(handler) };
+    const { world } = this.#with;
+    // The results are encoded within the handler's span, so that they can carry its context.
+    const encoding = this.#observer.handler(async (record: LogRecord<T>, context) =>
+      encodedResults(await handler(record, context), codec, world),
+    );
+    const init = { group, memberId: this.memberId, codec, handler: encoding };
     const onError = (error: CommitlogError): void => this.#events.callFailed(error);
     const processorOf: ProcessorOf = (worker, attempts) =>
-      new TransactProcessor(init, worker, { attempts, world: this.#with.world, onError, fail: this.#fail });
+      new TransactProcessor(init, worker, { attempts, world, onError, fail: this.#fail });
     return this.#start('transact', () => requireHandler(handler), processorOf);
   }
 

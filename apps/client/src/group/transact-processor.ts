@@ -9,7 +9,7 @@ import type { LogRecord } from '../public/record.js';
 import type { TransactOutput } from '../public/transactions.js';
 import { decode, wantedOf } from '../read/log-reading.js';
 import type { StoredBatch } from '../read/stream.js';
-import { type EncodedPart, encodedParts } from '../transaction/routed-parts.js';
+import type { EncodedPart } from '../transaction/routed-parts.js';
 import { Changes } from '../waiting/changes.js';
 import type { Attempts } from './attempts.js';
 import type { LogWorker } from './log-worker.js';
@@ -20,14 +20,13 @@ import type { GroupWorld } from './world.js';
 export interface TransactProcessorInit<T> {
   readonly group: string;
   readonly memberId: string;
-  /** For the input, and for results without their own. */
   readonly codec: Codec<T>;
-  readonly handler: (record: LogRecord<T>, context: HandlerContext) => TransactOutput<T> | Promise<TransactOutput<T>>;
+  readonly handler: (record: LogRecord<T>, context: HandlerContext) => Promise<readonly EncodedPart[]>;
 }
 
 export interface TransactProcessorComponents {
   readonly attempts: Attempts;
-  readonly world: Pick<GroupWorld, 'clock' | 'random' | 'transact'>;
+  readonly world: Pick<GroupWorld, 'clock' | 'random' | 'transactor'>;
   readonly onError: (error: CommitlogError) => void;
   /** Stops the consumer. */
   readonly fail: (error: CommitlogError) => void;
@@ -88,7 +87,7 @@ export class TransactProcessor<T> implements Processor {
     let results: readonly EncodedPart[] = [];
     const transactor: RecordHandler<LogRecord<T>, readonly EncodedPart[]> = {
       decode: () => decode(view, batch, codec),
-      handler: async (record, context) => this.#encoded(await handler(record, context)),
+      handler,
       onResult: (encoded) => {
         results = encoded;
       },
@@ -96,13 +95,6 @@ export class TransactProcessor<T> implements Processor {
     const finish = untilFinished(recordAttemptOf(transactor, worker, this.#with.attempts), worker);
     while (!worker.isOpen) if (!(await worker.opened())) return undefined;
     return (await finish(view, batch)) === 'unfinished' ? undefined : results;
-  }
-
-  #encoded(output: TransactOutput<T>): readonly EncodedPart[] {
-    if (output === undefined || (Array.isArray(output) && output.length === 0)) return [];
-    const parts = encodedParts(output, this.#init.codec, this.#with.world.clock.wallMs());
-    if (parts.every(({ expectedOffset }) => expectedOffset === undefined)) return parts;
-    throw invalid('expectedOffset: expected none, because the results of several records share a transaction');
   }
 
   /** @returns false if the results cannot be committed */
@@ -154,7 +146,7 @@ export class TransactProcessor<T> implements Processor {
     };
     while (await worker.owned()) {
       try {
-        await world.transact!(parts, { cursor, goesOn });
+        await world.transactor!.run(parts, { input: { cursor, goesOn } });
         return true;
       } catch (cause) {
         const error = cause as CommitlogError;
@@ -169,4 +161,16 @@ export class TransactProcessor<T> implements Processor {
     }
     return false;
   }
+}
+
+/** Checks and copies what a handler has returned. @throws CommitlogError `INVALID_ARGUMENT` */
+export function encodedResults<T>(
+  output: TransactOutput<T>,
+  codec: Codec<T>,
+  { transactor }: Pick<GroupWorld, 'transactor'>,
+): readonly EncodedPart[] {
+  if (output === undefined || (Array.isArray(output) && output.length === 0)) return [];
+  const parts = transactor!.encode(output, codec);
+  if (parts.every(({ expectedOffset }) => expectedOffset === undefined)) return parts;
+  throw invalid('expectedOffset: expected none, because the results of several records share a transaction');
 }

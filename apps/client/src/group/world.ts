@@ -2,8 +2,7 @@ import type { groupsV1, PartitionHash } from '@commitlog/api/client';
 import type { RecordInput, RecordView } from '@commitlog/record';
 import type { Clock, Random } from '@commitlog/runtime';
 import type { StoredBatch } from '../read/stream.js';
-import type { EncodedPart } from '../transaction/routed-parts.js';
-import type { ConsumerInput } from '../transaction/transactor.js';
+import type { Transactor } from '../transaction/transactor.js';
 
 /**
  * What consumers need from the machine and the cluster. The simulation has its own implementation.
@@ -49,8 +48,8 @@ export interface GroupWorld {
   /** Reads one record. Fails with `LOG_NOT_FOUND` if the log has another id than `logId`. */
   get(log: string, offset: number, logId?: string): Promise<Pick<RecordView, 'headers'>>;
 
-  /** Appends in a transaction that moves a cursor. Only `transact` needs it. */
-  transact?(parts: readonly EncodedPart[], input: ConsumerInput): Promise<unknown>;
+  /** Only `transact` needs it. */
+  readonly transactor?: Pick<Transactor, 'encode' | 'run'>;
 
   /** Finds the logs that a name stands for. `id` is that of the log or the partitioned log. */
   findOutput(name: string, id?: string): Promise<OutputLogs>;

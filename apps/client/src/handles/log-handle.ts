@@ -50,7 +50,6 @@ import type { TransactionOptions, TransactionPart, Transactions } from '../publi
 import { LogReading } from '../read/log-reading.js';
 import { ConnectedLogs } from '../table/connected-logs.js';
 import { LogTable } from '../table/log-table.js';
-import { encodedParts } from '../transaction/routed-parts.js';
 import { transactorOf } from '../transaction/transactor.js';
 import {
   hasRecordOptions,
@@ -153,8 +152,8 @@ export class LogHandle<T> implements Commitlog<T> {
       const { components, isClosedToHandles } = this.#scope;
       components.unknownOptions?.check('transaction', options);
       if (isClosedToHandles) throw closed('the log', { outcome: 'not-applied' });
-      const encoded = encodedParts(parts, this.#codec, components.clock.wallMs());
-      const running = transactorOf(this.#scope).run(encoded, { signal: options.signal });
+      const transactor = transactorOf(this.#scope);
+      const running = transactor.run(transactor.encode(parts, this.#codec), { signal: options.signal });
       // Avoid an unhandled rejection when no caller awaits this promise.
       running.catch(() => {});
       return running;

@@ -22,7 +22,7 @@ import { UnknownOptions } from '../public/unknown-options.js';
 import { callerClock } from './clock.js';
 import { ConsumerObservation } from './consumer-observation.js';
 import { observeAppends, observeCluster, observeReads } from './observation.js';
-import { observeCalls } from './trace-context.js';
+import { observeCalls, tracedRecord } from './trace-context.js';
 import { WeakValues } from './weak-values.js';
 
 const requireConnectSettings = optionsCheck<Pick<ConnectSettings, 'log'>>('log');
@@ -88,6 +88,7 @@ export async function connect<T = Uint8Array>(settings: ConnectSettings<T>): Pro
       senderObserver: (name) => observeAppends(name, traceHeaders),
       consumerObserver: (group) => new ConsumerObservation(group, traceHeaders),
       readObserver: observeReads,
+      ...(traceHeaders && { withTrace: tracedRecord }),
       unknownOptions,
       warn,
       warnAlways,

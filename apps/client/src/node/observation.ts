@@ -3,7 +3,7 @@ import { type Context, context, ROOT_CONTEXT, type Span, SpanKind, SpanStatusCod
 import type { PendingBatch, SenderObserver } from '../append/pending-batch.js';
 import type { Directory } from '../cluster/directory.js';
 import type { ReadObserver } from '../read/stream.js';
-import { activeTrace, tracer, withTraceHeaders } from './trace-context.js';
+import { activeTrace, tracedRecord, tracer } from './trace-context.js';
 
 /**
  * Published when the outcome of a batch is known:
@@ -28,9 +28,7 @@ export function observeAppends(log: string, hasTraceHeaders: boolean): SenderObs
   const underWay = new WeakMap<PendingBatch, UnderWay>();
   return {
     activeTrace,
-    traced(record, active) {
-      return hasTraceHeaders ? { ...record, headers: withTraceHeaders(record.headers ?? [], active) } : record;
-    },
+    ...(hasTraceHeaders && { traced: tracedRecord }),
     inTrace: (active, append) => context.with(active ?? ROOT_CONTEXT, append),
     sent(batch) {
       const known = underWay.get(batch);

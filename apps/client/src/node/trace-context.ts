@@ -1,5 +1,5 @@
 import { type CallObserver, tracing } from '@commitlog/api/client';
-import type { RecordHeader } from '@commitlog/record';
+import type { RecordHeader, RecordInput } from '@commitlog/record';
 import { type Context, context, ROOT_CONTEXT, type SpanContext, type Tracer, trace } from '@opentelemetry/api';
 import type { LogRecord } from '../public/record.js';
 
@@ -37,6 +37,11 @@ export function withTraceHeaders(headers: readonly RecordHeader[], from: Context
   const parent = { key: 'traceparent', value: Buffer.from(`00-${span.traceId}-${span.spanId}-${flags}`) };
   const state = span.traceState?.serialize();
   return [...headers, parent, ...(state ? [{ key: 'tracestate', value: Buffer.from(state) }] : [])];
+}
+
+/** Returns the record with {@link withTraceHeaders}. */
+export function tracedRecord(record: RecordInput, from: Context = context.active()): RecordInput {
+  return { ...record, headers: withTraceHeaders(record.headers ?? [], from) };
 }
 
 /** Later versions may add fields. */

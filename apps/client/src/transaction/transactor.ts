@@ -7,9 +7,11 @@ import { isOfEarlierRelease } from '../earlier-releases.js';
 import { CommitlogError } from '../errors.js';
 import { toCommitlogError, tooLarge, tooLate } from '../failures.js';
 import { findPartitioned, type OpenPartitions } from '../logs/partitions-client.js';
+import type { Codec } from '../public/codec.js';
 import type { Appended } from '../public/record.js';
+import type { TransactionPart } from '../public/transactions.js';
 import { IdPool } from './id-pool.js';
-import { type EncodedPart, RoutedParts } from './routed-parts.js';
+import { type EncodedPart, encodedParts, RoutedParts } from './routed-parts.js';
 
 /** The records of a consumer whose results a transaction has. */
 export interface ConsumerInput {
@@ -54,7 +56,7 @@ export function transactorOf({ first }: LogScope): Transactor {
  * Sends each transaction as one request, and repeats that until it knows the outcome. Requests and
  * their attempts are numbered, so the coordinator commits each at most once.
  */
-class Transactor {
+export class Transactor {
   readonly #scope: LogScope;
   readonly #running = new TaskLimit(runningMax);
   /** Apart from the others, because they keep their turns beyond any deadline. */
@@ -65,6 +67,14 @@ class Transactor {
   constructor(scope: LogScope) {
     this.#scope = scope;
     this.#ids = new IdPool(scope.components.clock);
+  }
+
+  /** Call this in the span that the records belong to. @throws CommitlogError `INVALID_ARGUMENT` */
+  encode<T>(parts: readonly TransactionPart<T>[], codec: Codec<T>): EncodedPart[] {
+    const { clock, withTrace } = this.#scope.components;
+    const encoded = encodedParts(parts, codec, clock.wallMs());
+    if (withTrace === undefined) return encoded;
+    return encoded.map((part) => ({ ...part, records: part.records.map((record) => withTrace(record)) }));
   }
 
   /** @throws CommitlogError with an `outcome` */

@@ -114,3 +114,15 @@ test('a batch links to each valid origin once, and a given traceparent stays', a
   await consumer.runBatches(() => void consumer.close());
   expect(spans.find(({ name }) => name === 'process mails')!.links).toEqual(['b'.repeat(16), origin.spanId]);
 });
+
+test('the records of transactions carry the span of their caller or handler', async () => {
+  const { client, log } = await open('bills', true);
+  await client.logs.create('paid');
+  const origin = await request(() => client.transaction([{ log: 'bills', records: [{ value: 'tea' }] }]));
+  expect(`${(await log.get(0)).header('traceparent')}`).toBe(`00-${origin.traceId}-${origin.spanId}-01`);
+  const consumer = client.consumer({ group: 'pay', logs: 'bills' });
+  void consumer.transact(async ({ value }) => [{ log: 'paid', records: [{ value }] }]);
+  await until('the result is committed', () => consumer.logs[0]?.cursor === 1);
+  const { traceId, spanId } = spans.find(({ name }) => name === 'process bills')!;
+  expect(`${(await client.log('paid').get(0)).header('traceparent')}`).toBe(`00-${traceId}-${spanId}-01`);
+});
