@@ -1,5 +1,5 @@
 import type { ActionResults } from '../answers.js';
-import { commandText } from './command.js';
+import { commandAbout } from './command.js';
 import type { Field } from './fields.js';
 import type { Parameters, Server } from './server.js';
 
@@ -56,5 +56,5 @@ export function commandOf(action: Action): string {
     `--${option}`,
     ...(isFlag(option) ? [] : [value]),
   ]);
-  return commandText(kind, verb, subject === '' ? 'NAME' : subject, ...flags);
+  return commandAbout([kind, verb], subject === '' ? 'NAME' : subject, ...flags);
 }

@@ -6,6 +6,11 @@ export function commandText(...words: readonly string[]): string {
   return ['commitlog', ...words.map(shellWord)].join(' ');
 }
 
+/** The same with one argument. Kafka's clients may choose a name that looks like an option. */
+export function commandAbout(command: readonly string[], name: string, ...options: readonly string[]): string {
+  return commandText(...command, ...(name.startsWith('-') ? [...options, '--', name] : [name, ...options]));
+}
+
 /** A command with a button that copies it. */
 export function commandLine(text: string): HTMLElement {
   const code = element('code', {}, text);

@@ -1,7 +1,7 @@
 import type { GroupAnswer, ShownJob } from '../answers.js';
 import type { Action } from './action.js';
 import { type ActionDialogComponents, actionButton } from './action-dialog.js';
-import { commandText } from './command.js';
+import { commandAbout } from './command.js';
 import { element } from './dom.js';
 import { logLink } from './log-rows.js';
 import { bytesText, countText, timeText } from './shown.js';
@@ -21,7 +21,7 @@ export class GroupJobs {
   constructor(group: string, components: ActionDialogComponents) {
     this.#group = group;
     this.#with = components;
-    const command = element('code', {}, commandText('group', 'jobs', group));
+    const command = element('code', {}, commandAbout(['group', 'jobs'], group));
     this.#more = element('p', { class: 'hint' }, 'More jobs are waiting. List them with ', command, '.');
     const heading = element('h2', {}, 'Waiting jobs');
     this.root = element('div', { class: 'group-jobs', hidden: true }, heading, this.#table.root, this.#more);
@@ -82,7 +82,7 @@ function decisionOn(
   return {
     name: `${verb}-job`,
     subject: group,
-    command: () => commandText('group', verb, group, '--log', log, '--offset', `${offset}`),
+    command: () => commandAbout(['group', verb], group, '--log', log, '--offset', `${offset}`),
     run: async ({ server, signal }) => {
       await server.act(`${verb}-job`, { group, log, offset: `${offset}` }, signal);
       return done;
