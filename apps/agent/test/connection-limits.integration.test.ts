@@ -101,13 +101,7 @@ it('warns in the status before a limit is reached', async () => {
   const near = () => agent.node.alarms.filter(({ kind }) => kind === 'near-limit').map(({ message }) => message);
   await expect
     .poll(() => agent.node.limitUses().map(({ what }) => what))
-    .toEqual([
-      'logs',
-      'bytes in the catalog of logs',
-      'consumer groups and cursors',
-      'transactional ids',
-      'removed nodes',
-    ]);
+    .toEqual(['logs', 'bytes in the catalog of logs', 'consumer groups and cursors', 'removed nodes']);
   expect(near()).toEqual([]);
   for (let count = 0; count < 4; count += 1) {
     const socket = connect(Number(agent.kafkaAddress!.split(':').at(-1)), '127.0.0.1');

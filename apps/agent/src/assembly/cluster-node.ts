@@ -273,8 +273,7 @@ export class ClusterNode implements ClientServices {
   /** The limits of the whole cluster. Only the leader of the catalog reports them. @internal */
   limitUses(): LimitUse[] {
     if (!this.system.isLeader) return [];
-    const ofCoordinator = [this.groups.parts.rounds.limitUse, this.groups.transactionHealth.limitUse];
-    return [...this.logs.limitUses(), ...ofCoordinator, this.#local.removals.limitUse];
+    return [...this.logs.limitUses(), this.groups.parts.rounds.limitUse, this.#local.removals.limitUse];
   }
 
   /** @internal */

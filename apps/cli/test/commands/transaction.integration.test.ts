@@ -41,7 +41,6 @@ it('an operator lists transactions, aborts one, and finds them in the metrics an
   const metrics = await (await fetch(`http://${agent.adminAddress}/metrics`)).text();
   expect(metrics).toContain('commitlog_transactions_total{outcome="aborted"} 2\n');
   expect(metrics).toContain('commitlog_oldest_transaction_age_seconds 0\n');
-  expect(agent.node.limitUses()).toContainEqual(expect.objectContaining({ what: 'transactional ids', used: 3 }));
   const overdue = { kind: 'transaction-overdue', message: 'The transaction is overdue.' };
   vi.spyOn(agent.node.groups.transactionHealth, 'alarms').mockReturnValue([overdue]);
   const status = await typed(['cluster', 'status'], { environment });
