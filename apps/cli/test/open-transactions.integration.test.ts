@@ -374,6 +374,37 @@ it('a fork begins at or before the stable end, and keeps a deleted source open f
   expect(await valuesOf(node, 'fork')).toEqual(['before', 'own']);
 });
 
+it('a read that needs no confirmation ends before the first own record of a fork, if that is open', async () => {
+  const { node } = await blockedLog('trunk');
+  const headers = { 'stream-forked-from': '/streams/trunk' };
+  await fetch(`${node.agent.httpUrl}/streams/branch`, { method: 'PUT', headers });
+  const { mark, append } = await transactionIn('branch', node.agent);
+  await mark('begin');
+  await append('open');
+  const client = await hastyClient(node);
+  for (const from of ['start', { offset: 0 }, { last: 1 }] as const) {
+    const records = await all(client.log('branch').read({ from, consistency: 'committed' }));
+    expect(records.map(({ value }) => value)).toEqual(['before']);
+  }
+});
+
+it('a follower of an earlier release learns the confirmed end, and then that no record is due', async () => {
+  const { node } = await blockedLog('released');
+  const from = { $case: 'start', value: true } as const;
+  const request = { log: 'released', from, follow: true, consistency: logV1.Consistency.LINEARIZABLE };
+  const places: bigint[][] = [];
+  const responses = grpcOf(node).read(logV1.ReadRequest.fromPartial(request), { signal: AbortSignal.timeout(30_000) });
+  for await (const { nextOffset, endOffset } of responses) {
+    places.push([nextOffset, endOffset]);
+    // Until then, these clients take silence for a failure of the server.
+    if (nextOffset === endOffset) break;
+  }
+  expect(places.slice(-2)).toEqual([
+    [1n, 3n],
+    [1n, 1n],
+  ]);
+});
+
 it('`transform` finds its last result behind the transaction of another writer', async () => {
   const { node, mark } = await blockedLog('results');
   const { client } = node;

@@ -1,5 +1,6 @@
 import { ApiError, type logV1 } from '@commitlog/api';
 import type { Slice } from '@commitlog/broker';
+import { isBlocked } from '@commitlog/broker/internal';
 import {
   baseOffsetOf,
   batchBytesMaxLargest,
@@ -10,9 +11,12 @@ import {
   nextOffsetOf,
 } from '@commitlog/record';
 
-/* Clients of earlier releases would report a blank as damaged data, so they never get one. */
+/*
+ * Clients of earlier releases know no transactions. They would report a blank as damaged data, and
+ * the wait for an open transaction as a server that hangs.
+ */
 
-type Request = Pick<logV1.ReadRequest, 'log' | 'acceptsBlanks' | 'acceptsGaps' | 'forkSource' | 'withStubs'>;
+type Request = Pick<logV1.ReadRequest, 'log' | 'follow' | 'acceptsBlanks' | 'acceptsGaps' | 'forkSource' | 'withStubs'>;
 
 /**
  * The slices of a read, in a form that its client accepts.
@@ -36,8 +40,13 @@ async function* withoutBlanks(request: Request, slices: AsyncIterable<Slice>): A
     hasGaps ||= at !== undefined;
     // These clients accept a gap only in a response with `compaction`. Those of `e5a0065e` ignore
     // the offset of an empty response, so they meet the gap again in a later one.
-    if (at === undefined) yield hasGaps ? { ...slice, compaction } : slice;
-    else yield* withGaps({ ...slice, compaction });
+    const shown = hasGaps ? { ...slice, compaction } : slice;
+    if (at === undefined) yield shown;
+    else yield* withGaps(shown);
+    // They keep the highest end, but expect records only if the last response has a later one.
+    if (request.follow && isBlocked(slice) && slice.nextOffset < slice.endOffset) {
+      yield { ...shown, bytes: Buffer.alloc(0), endOffset: slice.nextOffset };
+    }
   }
 }
 

@@ -16,6 +16,7 @@ import { type RepeatComponents, repeatUntilDeadline } from '../routing/repeat.js
 import type { LocatedLog, Logs, WantedLog } from '../routing/routes.js';
 import { ForkRead } from './fork-reads.js';
 import { confirmedBounds, readReplica } from './replica-reads.js';
+import { isBlocked } from './stable-end.js';
 import { type Replica, StallWatch } from './stall-watch.js';
 
 export interface LogReaderComponents extends RepeatComponents {
@@ -92,6 +93,8 @@ export class LogReader {
       // The policy or the protocol number may have changed.
       requireVisible(slice);
       yield deadLetterSource === undefined ? slice : { ...slice, deadLetterSource };
+      // The read may have continued by offset, in a fork or on another node. Then it would wait.
+      if (isBlocked(slice) && !waitsAt(slice.nextOffset, options)) return;
     }
   }
 
@@ -229,6 +232,11 @@ export class LogReader {
 /** Where a read continues after a slice. One from a time has no offset until it finds a record. */
 function continuation(from: ReadFrom, { bytes, nextOffset, lineage }: Slice): ReadOptions['from'] {
   return bytes.length === 0 && typeof from === 'object' && 'time' in from ? from : { offset: nextOffset, lineage };
+}
+
+/** Whether a read waits for a transaction that holds back this offset. */
+function waitsAt(offset: number, { from, follow = false, linearizable = false }: ReadOptions): boolean {
+  return follow || linearizable || (typeof from === 'object' && 'offset' in from && from.offset >= offset);
 }
 
 function othersThan(tried: readonly string[], { nodes }: LocatedLog): readonly string[] {
