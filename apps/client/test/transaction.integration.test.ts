@@ -97,6 +97,14 @@ test('routes keys to their partitions, also after a growth and in a log that was
   await expectRouted();
 });
 
+test('accepts a condition for a log that has replaced a partitioned one', async () => {
+  await client.logs.create('joined', { partitions: 2 });
+  await client.transaction([part('joined', 'tea')]);
+  await client.logs.delete('joined');
+  await create('joined');
+  expect(await client.transaction([part('joined', 'milk', 0)])).toMatchObject([[{ offset: 0 }]]);
+});
+
 test.each(['before', 'after'] as const)('commits once if an attempt fails %s its commit', async (when) => {
   await create(when);
   failCommit(when);

@@ -99,6 +99,10 @@ export class Transactor {
     if (clock.monotonicMs() >= call.endMs) {
       throw tooLate(this.#scope.init.deadlineMs, 'not-applied', new Error(`${runningMax} transactions were running`));
     }
+    // Several partitions rule out a condition, so check that the log still has them.
+    for (const { log, expectedOffset } of parts) {
+      if (expectedOffset !== undefined && this.#partitioned.get(log)?.logs.length !== 1) this.#partitioned.delete(log);
+    }
     for (;;) {
       const known = new Map<string, OpenPartitions>();
       for (const { log } of parts) if (this.#partitioned.has(log)) known.set(log, this.#partitioned.get(log)!);
