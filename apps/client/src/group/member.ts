@@ -314,8 +314,9 @@ export class Member implements SyncedMember {
       return;
     }
     const wasWorking = holding.phase === 'working';
-    // With kept jobs, the release comes first, and its answer has the log again.
-    holding.next = holding.kept === undefined ? now : undefined;
+    // With kept jobs, the release comes first, and its answer has the log again. The same goes for
+    // a new name, because only a new epoch fences a transaction that may still move the cursor.
+    holding.next = holding.kept === undefined && now?.epoch !== epoch ? now : undefined;
     // A log that is asked back stays this member's until it is released, unless the member had
     // expired or a reset has moved the cursor.
     if (now !== undefined || mayHaveLost) {
