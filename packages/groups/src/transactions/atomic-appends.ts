@@ -84,8 +84,7 @@ export class AtomicAppends {
     const sender = { id, subject: subjectOf(caller.principal) };
     const request = { ...sender, number: requireInteger('number', number), attempt };
     const [found] = await Promise.allSettled([this.#partsOf(appends, cursor, session)]);
-    if (found.status === 'rejected' && attempt <= 1) throw aborted(found.reason);
-    // A retry that is refused must still learn whether an earlier attempt has committed.
+    // A refused attempt must still learn whether an earlier one, or a proxy's copy, has committed.
     const parts = found.status === 'fulfilled' ? found.value : [];
     const logs = parts.map(({ name, id }) => ({ name, id }));
     const started = await coordinator.start({ ...request, logs }).catch((error: unknown) => {

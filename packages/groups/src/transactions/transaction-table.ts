@@ -234,7 +234,7 @@ function idBytesOf(id: string, { subject, request }: StoredId): number {
 }
 
 function transactionBytesOf({ unfinished }: StoredId): number {
-  return jsonBytesOf(unfinished);
+  return unfinished === undefined ? 0 : jsonBytesOf(unfinished);
 }
 
 function addTo(sets: Map<string, Set<string>>, key: string, id: string): void {

@@ -1,3 +1,4 @@
+import { ApiError } from '@commitlog/api';
 import type { Caller, Session } from '@commitlog/broker';
 import { KvError } from '@commitlog/kv';
 import { expect, it, vi } from 'vitest';
@@ -50,19 +51,33 @@ it('refuses an attempt that arrives after a later one', async () => {
   expect(await test.result(Promise.all(late))).toEqual(['fenced', 'fenced', 'fenced']);
 });
 
-it('does not call a copy of the first attempt aborted while that can still commit', async () => {
-  const { test, id, begin } = await withId();
+/** Sends the first attempt again, as a proxy may. @returns the response or the error */
+function copyOfFirst({ test, id }: Awaited<ReturnType<typeof withId>>, refusal?: ApiError): Promise<unknown> {
   const session = {
-    ...{ locate: async () => [], close() {} },
+    ...{ locate: async () => [refusal], close() {} },
     ...{ permissions: { require: () => 'a' }, names: { ownerOf: async () => test.a } },
   } as unknown as Session;
   const broker = { session: () => session };
   const appends = new AtomicAppends({ broker, coordinator: () => test.calls, batchBytesMax: () => 1000 });
-  await begin(1, 1);
   const copy = { transactionalId: id, number: 1n, attempt: 1, appends: [{ log: 'a', batch: Buffer.alloc(0) }] };
   const caller = { principal: { kind: 'client', subject: 'alice' } } as unknown as Caller;
-  const { code, metadata } = await test.result(appends.append(copy, caller).catch((error) => error));
-  expect([code, metadata]).toEqual(['UNAVAILABLE', {}]);
+  return test.result(appends.append(copy, caller).catch(({ code, metadata }) => ({ code, metadata })));
+}
+
+it.each([
+  ['valid', undefined],
+  ['refused', new ApiError('LOG_NOT_FOUND', 'deleted')],
+])('does not call a %s copy of the first attempt aborted if that can commit', async (_, refusal) => {
+  const rig = await withId();
+  const claim = await rig.begin(1, 1);
+  expect(await copyOfFirst(rig, refusal)).toEqual({ code: 'UNAVAILABLE', metadata: {} });
+  await rig.commit(claim);
+  expect(await copyOfFirst(rig, refusal)).toMatchObject({ appended: [{ baseOffset: 7n }] });
+});
+
+it('tells a refused attempt its cause if the id has no unfinished transaction', async () => {
+  const answer = await copyOfFirst(await withId(), new ApiError('LOG_NOT_FOUND', 'deleted'));
+  expect(answer).toEqual({ code: 'LOG_NOT_FOUND', metadata: { aborted: 'true' } });
 });
 
 it('keeps the ids of the SDK from other subjects, and apart from those of Kafka', async () => {
