@@ -1,4 +1,4 @@
-import type { Alarm, LimitUse } from '@commitlog/cluster/internal';
+import type { Alarm } from '@commitlog/cluster/internal';
 import type { Clock } from '@commitlog/runtime';
 import type { StoredTransaction } from './transaction-records.js';
 import type { TransactionTable } from './transaction-table.js';
@@ -15,7 +15,7 @@ const namedMax = 3;
 
 /** What a coordinator tells monitoring about its transactions. */
 export class TransactionHealth {
-  readonly #table: Pick<TransactionTable, 'all' | 'unfinished' | 'idsMax'>;
+  readonly #table: Pick<TransactionTable, 'all' | 'unfinished'>;
   readonly #clock: Pick<Clock, 'wallMs'>;
   readonly #endings: Record<Ending, number> = { committed: 0, aborted: 0, timed_out: 0 };
 
@@ -33,12 +33,6 @@ export class TransactionHealth {
   get oldestAgeMs(): number {
     const wallMs = this.#clock.wallMs();
     return this.#unfinished().reduce((ageMs, { startedMs }) => Math.max(ageMs, wallMs - startedMs), 0);
-  }
-
-  get limitUse(): LimitUse {
-    const advice = (): string =>
-      'At the limit, the longest idle ids are forgotten, and their producers must be initialized again: find the programs that do not reuse their ids with `commitlog transaction list --all`.';
-    return { what: 'transactional ids', used: this.#table.all.size, max: this.#table.idsMax, advice };
   }
 
   /** Counts a transaction whose final markers are all committed. */

@@ -64,10 +64,6 @@ export class TransactionTable {
     return this.#ids;
   }
 
-  get idsMax(): number {
-    return this.#limits.ids;
-  }
-
   /** The ids with an unfinished transaction. */
   get unfinished(): readonly string[] {
     return [...this.#unfinished.keys()];

@@ -12,7 +12,6 @@ it('counts each outcome, and the ids', async () => {
   await test.init('replaced');
   await test.until('the timeout', () => health.oldestAgeMs === 0);
   expect(health.endings).toEqual({ committed: 1, aborted: 3, timed_out: 1 });
-  expect(health.limitUse).toMatchObject({ used: 5, max: 100_000 });
 });
 
 it('raises an alarm while a transaction is unfinished a minute after its deadline', async () => {
