@@ -37,16 +37,15 @@ interface Step {
   readonly parts: EncodedPart[];
   records: number;
   bytes: number;
-  /** An upper limit for the coordinator's list of its logs. */
-  listBytes: number;
   /** The next input offset to process. */
   nextOffset: number;
 }
 
-/** Well within the limits of a transaction, even if each record goes to another partition. */
-const stepMax = { records: 2048, bytes: 512 * 1024, listBytes: 240 * 1024 } as const;
-/** Size of a listed log without its name: a partition's number, the id, and JSON. */
-const listedLogBytes = 64;
+/**
+ * Each record may go to another log with a long name. Even then, a step stays within the size and
+ * the timeout of a transaction, which matters because a failed one is repeated as it is.
+ */
+const stepMax = { records: 400, bytes: 512 * 1024 } as const;
 
 /**
  * Commits the results of a handler together with the cursor. While one transaction runs, the next
@@ -105,19 +104,16 @@ export class TransactProcessor<T> implements Processor {
   async #add(parts: readonly EncodedPart[], offset: number): Promise<boolean> {
     const records = parts.flatMap((part) => part.records);
     const bytes = records.reduce((sum, record) => sum + sizeOf(record), 0);
-    const listBytes = parts.reduce((sum, part) => sum + part.records.length * (part.log.length + listedLogBytes), 0);
     const fitsInto = (step: Step): boolean =>
       step.records + records.length <= stepMax.records &&
       step.bytes + bytes <= stepMax.bytes &&
-      step.listBytes + listBytes <= stepMax.listBytes &&
       areNearInTime(step.parts[0]?.records[0], records);
     while (!this.#isOver && this.#next !== undefined && !fitsInto(this.#next)) await this.#changes.next();
     if (this.#isOver) return false;
-    this.#next ??= { parts: [], records: 0, bytes: 0, listBytes: 0, nextOffset: offset };
+    this.#next ??= { parts: [], records: 0, bytes: 0, nextOffset: offset };
     for (const part of parts) this.#next.parts.push(part);
     this.#next.records += records.length;
     this.#next.bytes += bytes;
-    this.#next.listBytes += listBytes;
     this.#next.nextOffset = offset + 1;
     if (!this.#isCommitting) void this.#commitAll();
     return true;

@@ -21,7 +21,7 @@ function worldWith(commitMs: number) {
 
 test('keeps the names of the logs in a step within the size of a transaction', async () => {
   const { world, committed } = worldWith(100);
-  const prefix = `${'x'.repeat(59)}/`.repeat(5);
+  const prefix = `${'x'.repeat(100)}/`.repeat(5);
   world.put('orders', ...Array.from({ length: 1000 }, (_, at) => `${at}`));
   void world.consumer().transact(({ value }) => [{ log: `${prefix}${value}`, records: [{ value }] }]);
   await world.pass(1000);

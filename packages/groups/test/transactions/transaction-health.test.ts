@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { TestTransactions } from './transactions.js';
 
-it('counts each outcome, and the ids', async () => {
+it('counts each outcome', async () => {
   const test = await TestTransactions.open();
   const health = test.groups.coordinator.transactionHealth;
   const producer = await test.begin('committed');
