@@ -34,7 +34,8 @@ export function transactionCommands(parent: Command, invocation: Invocation): vo
       withRequests(options, invocation, async ({ transactions }) => {
         const found: TransactionSummary[] = [];
         for await (const each of transactions.list({ all, ...(log !== undefined && { log }) })) found.push(each);
-        const none = `there are no ${all ? '' : 'unfinished '}transactions that you may see\n`;
+        const where = log === undefined ? '' : ` in "${visible(log)}"`;
+        const none = `there are no ${all ? '' : 'unfinished '}transactions${where} that you may see\n`;
         const text = found.length === 0 ? none : tableOf(found);
         invocation.print({ json: { transactions: found }, lines: found, text });
       }),

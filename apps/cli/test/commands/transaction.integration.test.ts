@@ -11,6 +11,7 @@ it('an operator lists transactions, aborts one, and finds them in the metrics an
   const { agent, client, environment } = node;
   const run = (...args: string[]) => typed(['transaction', ...args], { environment });
   expect((await run('list')).out).toBe('there are no unfinished transactions that you may see\n');
+  expect((await run('list', '--log', 'ordres')).out).toContain('transactions in "ordres" that');
   await client.logs.create('orders', { partitions: 2 });
   await client.log('orders/1').append('before');
   const reversing = 'shop\u202e1';
