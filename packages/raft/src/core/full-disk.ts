@@ -1,6 +1,7 @@
 import { hasQuorum, isVoter } from './configuration.js';
 import type { Entry } from './entry.js';
 import type { MemberId } from './member.js';
+import type { Progress } from './progress.js';
 import type { Raft } from './raft.js';
 import type { SnapshotMeta } from './snapshot-meta.js';
 
@@ -29,7 +30,7 @@ import type { SnapshotMeta } from './snapshot-meta.js';
  */
 const refusalsMin = 3;
 /**
- * While one voter refuses data, another counts as full if it gets no further for this number of
+ * While one voter refuses data, another counts as full if it is stuck for this number of
  * election timeouts. It may have no space for a snapshot or a repair, and then refuses no probe.
  */
 const stuckTimeouts = 4;
@@ -63,8 +64,13 @@ export function isHelpedBy(raft: Raft, { index }: SnapshotMeta): boolean {
 
 /** Rule 2. Called with each tick of a leader. */
 export function checkFollowersRoom(raft: Raft): void {
-  raft.refusedSinceMs = isDataRefused(raft) ? Math.min(raft.refusedSinceMs, raft.nowMs) : Number.POSITIVE_INFINITY;
-  raft.isQuorumFull = isQuorumFull(raft);
+  const isRefused = isDataRefused(raft);
+  for (const progress of raft.progress.values()) {
+    const isCounted = isRefused && mayBeStuck(raft, progress);
+    progress.stuckSinceMs = isCounted ? Math.min(progress.stuckSinceMs, raft.nowMs) : Number.POSITIVE_INFINITY;
+  }
+  raft.isQuorumFull =
+    isRefused && !hasQuorum(raft.configuration, (voter) => voter === raft.self || isTakingData(raft, voter));
   if (!raft.isQuorumFull) return;
   const askedAtMs = Math.max(...Array.from(raft.progress.values(), (each) => each.askedToLeadAtMs));
   if (raft.nowMs < askedAtMs + raft.settings.electionTimeoutMs) return;
@@ -78,11 +84,6 @@ export function checkFollowersRoom(raft: Raft): void {
   raft.send({ kind: 'timeout-now', term: raft.term }, successor);
 }
 
-function isQuorumFull(raft: Raft): boolean {
-  if (raft.refusedSinceMs > raft.nowMs) return false;
-  return !hasQuorum(raft.configuration, (voter) => voter === raft.self || isTakingData(raft, voter));
-}
-
 function isDataRefused(raft: Raft): boolean {
   if (raft.commitIndex === raft.lastIndex) return false;
   for (const [member, { refusals }] of raft.progress) {
@@ -91,11 +92,19 @@ function isDataRefused(raft: Raft): boolean {
   return false;
 }
 
+/**
+ * A member that is down or has a slow disk acknowledges nothing. It is not stuck: another leader
+ * would have to wait for it, too.
+ */
+function mayBeStuck(raft: Raft, progress: Progress): boolean {
+  if (!raft.isRecentlyHeard(progress)) return false;
+  return progress.state === 'snapshot' || raft.nowMs - progress.repeatedAtMs < raft.patience.recentMs;
+}
+
 function isTakingData(raft: Raft, voter: MemberId): boolean {
   if (!isHeard(raft, voter)) return false;
-  const { refusals, match, advancedAtMs } = raft.progress.get(voter)!;
-  const stuckMs = match > raft.commitIndex ? 0 : raft.nowMs - Math.max(raft.refusedSinceMs, advancedAtMs);
-  return refusals < refusalsMin && stuckMs < stuckTimeouts * raft.settings.electionTimeoutMs;
+  const { refusals, stuckSinceMs } = raft.progress.get(voter)!;
+  return refusals < refusalsMin && raft.nowMs - stuckSinceMs < stuckTimeouts * raft.settings.electionTimeoutMs;
 }
 
 /**

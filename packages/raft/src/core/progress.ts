@@ -52,6 +52,10 @@ export class Progress {
   isProbeLost = false;
   /** Number of consecutive probes that failed. */
   refusals = 0;
+  /** When it last acknowledged an append without getting further, as it does with a hole. */
+  repeatedAtMs: number = Number.NEGATIVE_INFINITY;
+  /** Since when it has been stuck while a voter refuses data (`full-disk.ts`), or `Infinity`. */
+  stuckSinceMs: number = Number.POSITIVE_INFINITY;
   /** Until when its disk counts as full: see `MemberStatus.isFull`. */
   fullUntilMs: number = Number.NEGATIVE_INFINITY;
   /** When it was last told to campaign because a quorum is full (`full-disk.ts`). */
@@ -66,7 +70,7 @@ export class Progress {
   /** When it began to respond without a pause. */
   #steadySinceMs: number;
   readonly #pauseMs: number;
-  /** When this member last acknowledged more entries, or more of a snapshot. */
+  /** When this member last acknowledged more entries. */
   advancedAtMs: number = Number.NEGATIVE_INFINITY;
   /** How much it has fallen behind while it was working (`lag.ts`). */
   lagBytes = 0;
@@ -161,6 +165,7 @@ export class Progress {
     if (match <= this.match) return false;
     this.match = match;
     this.refusals = 0;
+    this.stuckSinceMs = Number.POSITIVE_INFINITY;
     return true;
   }
 

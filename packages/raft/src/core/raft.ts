@@ -132,8 +132,6 @@ export class Raft {
   isCommitUntold = false;
   /** This member is the leader, and the disks of a quorum refuse data. */
   isQuorumFull = false;
-  /** Since when a voter has refused this leader's data. `Infinity` while none does. */
-  refusedSinceMs: number = Number.POSITIVE_INFINITY;
   /** When this follower next offers to lead, because its leader's disk may be full. */
   offerDueMs: number = Number.POSITIVE_INFINITY;
   /** The pause before that offer. It doubles with each offer. */

@@ -52,7 +52,10 @@ export function handleAppendAccepted(raft: Raft, message: AppendAccepted): void 
   // the probe (no space). Each response would trigger the next window, without end.
   const isProbeTaken =
     progress.state === 'probe' && message.match === progress.match && message.match >= progress.probeLast;
-  if (!isNews && !isProbeTaken) return;
+  if (!isNews && !isProbeTaken) {
+    progress.repeatedAtMs = raft.nowMs;
+    return;
+  }
   const sentBytes = progress.inflight.bytes;
   advance(raft, progress);
   if (isNews) reduceLag(raft, progress, sentBytes - progress.inflight.bytes);

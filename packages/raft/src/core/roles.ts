@@ -141,7 +141,6 @@ function resign(raft: Raft, isNewTerm: boolean): void {
   raft.uncommittedBytes = 0;
   raft.reads.clear();
   raft.isQuorumFull = false;
-  raft.refusedSinceMs = Number.POSITIVE_INFINITY;
   if (members.length > 0) raft.outbox.add({ kind: 'wake-others', members });
   endTransfer(raft, isNewTerm && raft.transfer?.isSent === true);
   requeueReads(raft);

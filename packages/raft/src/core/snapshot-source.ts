@@ -38,7 +38,7 @@ export function handleSnapshotWants(raft: Raft, message: SnapshotWants): void {
   // The same offset was requested twice because a message was duplicated, and the chunk is already
   // on its way.
   else if (!progress.pace.isOverdue(raft.nowMs)) return;
-  if (message.offset > progress.snapshotOffset) progress.advancedAtMs = raft.nowMs;
+  if (message.offset > progress.snapshotOffset) progress.stuckSinceMs = Number.POSITIVE_INFINITY;
   progress.snapshotOffset = message.offset;
   resumeSnapshot(raft, message.from, progress);
 }

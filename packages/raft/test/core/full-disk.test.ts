@@ -125,16 +125,53 @@ test('a follower that cannot store a repair does not pass for one with space', (
   expectTrimToCommit(net);
 });
 
+test('a follower whose hole has filled its window does not pass for one with space', () => {
+  const settings = { inflightCountMax: 1 };
+  const net = new LabNet([1, 2, 3].map((id) => new Lab({ id, voters: 3, format, settings })));
+  net.campaign(1);
+  net.isLost = ({ kind }) => kind === 'fetched';
+  net.lab(2).step({ kind: 'unreadable', indexes: [1] });
+  net.lab(1).propose();
+  net.settle();
+  for (const number of [2, 3]) net.lab(number).step({ kind: 'storage-full' });
+  net.lab(1).propose();
+  expectTrimToCommit(net);
+});
+
 test('a leader waits for a follower with a slow disk, although the other one is full', () => {
   const net = group(3);
   net.pass(1000);
   net.lab(2).isSyncing = false;
   net.lab(3).step({ kind: 'storage-full' });
   net.lab(1).propose();
-  net.pass(80);
+  net.pass(800);
+  expect(net.lab(1).status).toMatchObject({ role: 'leader', isRefusingData: false });
   net.lab(2).sync();
   net.settle();
   expect(net.lab(1).status).toMatchObject({ role: 'leader', commitIndex: 2 });
+});
+
+test('a leader waits for a follower that has just returned, although the other one is full', () => {
+  const net = group(3);
+  net.isolate(2);
+  net.lab(3).step({ kind: 'storage-full' });
+  net.lab(1).propose();
+  net.pass(1000);
+  net.recover();
+  net.lab(2).isSyncing = false;
+  net.pass(50);
+  net.lab(2).sync();
+  net.settle();
+  expect(net.lab(1).status).toMatchObject({ role: 'leader', commitIndex: 2, isRefusingData: false });
+});
+
+test('a leader waits for a snapshot that continues after an outage', () => {
+  const net = withSnapshotUnderWay();
+  net.isolate(2);
+  net.pass(1000);
+  net.recover();
+  net.pass(200);
+  expect(net.lab(1).status).toMatchObject({ role: 'leader', isRefusingData: false });
 });
 
 test('a longer log is not asked to campaign, even if the shortest that can win does not respond', () => {
