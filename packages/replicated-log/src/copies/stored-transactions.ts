@@ -95,7 +95,9 @@ export class StoredTransactions {
     const unknown: Offsets[] = firstOffset === undefined ? [] : [{ firstOffset, endOffset: Number.POSITIVE_INFINITY }];
     for (const page of pages) {
       try {
-        uncommitted.push(...(await pageAt(page.index)));
+        // A snapshot may tell of a page that has not arrived.
+        if (page.index > this.#state.applied.index) unknown.push(page);
+        else uncommitted.push(...(await pageAt(page.index)));
       } catch (error) {
         if (!(skipsDamage && error instanceof LogError && error.code === 'damaged')) throw error;
         unknown.push(page);

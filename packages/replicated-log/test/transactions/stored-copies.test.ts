@@ -129,3 +129,24 @@ describe.each(['own', 'carried'])('the stored copy of a log (%s)', (kind) => {
     });
   });
 });
+
+test('a member may have a snapshot with a page that has not arrived', async () => {
+  const logs = await new Logs('stored', { pageRanges: 1 }).startAll();
+  const at = await logs.leader();
+  const log = logs.logs[at]!;
+  const a = new Transactional(logs, log, 'a');
+  for (const text of ['p=trimmed', 'p=first']) await writePlain(logs, log, text);
+  for (const outcome of ['abort', 'commit'] as const) await a.run(outcome, `a=${outcome}`);
+  await logs.settled(log.trim(1));
+  await logs.pass(500);
+  await logs.stop();
+  const components = { files: logs.disks[at]!.files, clock: logs.clock };
+  const member = { dir: '/member', salvage: { ids: [] } };
+  const read = async () => {
+    const own = await openStoredLog(member, components);
+    await own.truncateAfter(own.start.index + 1);
+    await own.close();
+    return await storedExtent(member, components);
+  };
+  expect(await logs.settled(read())).toMatchObject({ nextOffset: 2, isPartial: true });
+});
