@@ -26,7 +26,7 @@ export interface CopyWriter {
   trimThrough(position: LogPosition): Promise<void>;
   /** Reads the batches from an offset on back, unless their upload has. Sync them first. */
   verify?(offset: number): Promise<void>;
-  /** Whether an entry from an offset on is a blank. An earlier one may count too. */
+  /** Whether a batch from an offset on is a blank. An earlier one may count too. */
   hasBlanksFrom(offset: number): Promise<boolean>;
   /** Describes the compacted copy that begins after `start`. Sync it first. */
   summary(start: LogPosition, options: CheckOptions): Promise<CopySummary>;

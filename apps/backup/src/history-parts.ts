@@ -4,6 +4,7 @@ import {
   batches,
   batchTypes,
   indexOf,
+  isBlank,
   keptBatchesOf,
   keptHeaderOf,
   typeOf,
@@ -33,6 +34,11 @@ export interface CopiedHistory {
 /** @param entry a kept entry that has passed `checkBatch` */
 export function keptBatchesIn(entry: Buffer): Buffer[] {
   return [...batches(keptBatchesOf(entry), { isChecked: true, batchBytesMax: batchBytesMaxLargest })];
+}
+
+/** Whether an intact entry is a blank, or a kept entry with one. */
+export function hasBlank(entry: Buffer): boolean {
+  return typeOf(entry) === batchTypes.kept ? keptBatchesIn(entry).some((batch) => isBlank(batch)) : isBlank(entry);
 }
 
 /** Number of parts that may wait in memory for one with lower offsets. */

@@ -357,6 +357,16 @@ it('a backup finds the blanks of a run that has not written its list', async () 
   expect((await run('backup PLACE --log small')).out).toMatch(/has at most 11 records/);
 });
 
+it('a backup finds the blanks that such a run has added to a compacted log', async () => {
+  const source = await restored(compactedLog());
+  const { place, run } = await newPlace('directory', source);
+  await run('backup PLACE');
+  for (const name of ['BACKUP.json', 'BACKUP.json.copy']) await rm(join(place, name));
+  await run('backup PLACE');
+  const { logs } = JSON.parse(await readFile(join(place, 'BACKUP.json'), 'utf8'));
+  expect(logs).toContainEqual(expect.objectContaining({ name: 'compacted', hasBlanks: true }));
+});
+
 it('`log restore` brings blanks to all replicas, and other nodes pass them on', async () => {
   const source = await restored(
     logOf('three', { settings: { replicas: 3, retention: {} } }),

@@ -8,10 +8,11 @@ import {
   urlOf,
 } from '@commitlog/bucket';
 import { LogError, type LogPosition, origin, positionAfter } from '@commitlog/log';
-import { baseOffsetOf, batchBytesMaxLargest, batches, indexOf, isBlank, nextOffsetOf, termOf } from '@commitlog/record';
+import { baseOffsetOf, batchBytesMaxLargest, batches, indexOf, nextOffsetOf, termOf } from '@commitlog/record';
 import { batchWithin } from '@commitlog/record/format';
 import { type CopySummary, isCompactedBackup, summaryOf } from '../compacted-copy.js';
 import type { CheckOptions, CopyWriter, DamagedFile } from '../copy-writer.js';
+import { hasBlank } from '../history-parts.js';
 import type { BackupBucket } from './backup-bucket.js';
 import { type CopyObject, endOfObjects, type ListedCopy } from './bucket-list.js';
 import { type OnDamage, readCopy } from './copy-reader.js';
@@ -73,7 +74,7 @@ export class BucketCopyWriter implements CopyWriter {
       const found = `index ${indexOf(entry)}, offset ${baseOffsetOf(entry)} and term ${termOf(entry)}`;
       throw new RangeError(`expected the entry after ${JSON.stringify(this.tail)}, found ${found}`);
     }
-    if (isBlank(entry)) this.#hasBlanks = true;
+    if (hasBlank(entry)) this.#hasBlanks = true;
     while (!this.#unwritten.add(entry)) await this.#startUpload([]);
     this.tail = positionAfter(entry);
     if (this.#isCompacted) await this.#summarize(entry);

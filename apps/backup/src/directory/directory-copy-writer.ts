@@ -1,9 +1,10 @@
 import { type CompleteLog, type LogPosition, openLog, positionAfter, slicesAndDamage } from '@commitlog/log';
-import { batchBytesMaxLargest, batches, batchTypes, indexOf, isBlank, nextOffsetOf, typeOf } from '@commitlog/record';
-import { type CopySummary, summaryOf } from '../compacted-copy.js';
+import { batchBytesMaxLargest, batches, batchTypes, indexOf, nextOffsetOf, typeOf } from '@commitlog/record';
+import { type CopySummary, isCompactedBackup, summaryOf } from '../compacted-copy.js';
 import type { BackupComponents } from '../components.js';
 import type { CheckOptions, CopyWriter, DamagedFile } from '../copy-writer.js';
 import { BackupError } from '../errors.js';
+import { hasBlank } from '../history-parts.js';
 import type { Draft } from './drafts.js';
 
 type Components = Pick<BackupComponents, 'files' | 'clock'>;
@@ -126,9 +127,12 @@ export class DirectoryCopyWriter implements CopyWriter {
 
   async hasBlanksFrom(offset: number): Promise<boolean> {
     const { start, tail, segments } = this.#log;
-    if (offset >= tail.nextOffset) return false;
+    const isCompacted = isCompactedBackup({ start, end: tail });
+    if (!isCompacted && offset >= tail.nextOffset) return false;
     const after = segments.findLast(({ base }) => base.index > start.index && base.nextOffset <= offset)?.base;
-    for await (const entry of this.#entriesAfter(after ?? start)) if (isBlank(entry)) return true;
+    for await (const entry of this.#entriesAfter(isCompacted ? start : (after ?? start))) {
+      if (hasBlank(entry)) return true;
+    }
     return false;
   }
 

@@ -53,6 +53,8 @@ export class CompactedBackup {
    */
   async update(log: Commitlog, options: Options): Promise<Update> {
     const old = this.#writer.isNew ? undefined : await this.#openCopy(options);
+    const { listedEnd = 0 } = options;
+    if (old && endOf(old) > listedEnd) this.#hasBlanks = await this.#writer.hasBlanksFrom(listedEnd);
     const extended = old && (await this.#extend(old, log, options));
     const { reading, summary: now, added } = extended ?? (await this.#replace(old, log, options));
     this.#isComplete = true;
