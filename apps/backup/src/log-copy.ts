@@ -18,6 +18,8 @@ export interface LogCopy extends Pick<ReplicaCopy, 'openOffsets' | 'undecidedOff
   /** The term of the last entry, which need not have records. */
   readonly term: number;
   readonly isClosed: boolean;
+  /** Set for a backup among the copies of nodes. It has only decided transactions. */
+  readonly isBackup?: true;
   /** The readable data batches. Damage leaves gaps. Each iteration reads them again. */
   readonly batches: AsyncIterable<Buffer>;
   /** Of a compacted log. It replaces the `batches` before its end. */

@@ -1,7 +1,16 @@
-import { baseOffsetOf, encodeBatch, records as recordsIn, stampBatch, termOf } from '@commitlog/record';
-import { expect, it } from 'vitest';
+import {
+  baseOffsetOf,
+  blankOf,
+  encodeBatch,
+  isBlank,
+  records as recordsIn,
+  stampBatch,
+  termOf,
+} from '@commitlog/record';
+import { describe, expect, it } from 'vitest';
 import type { LogCopy } from '../src/log-copy.js';
 import { intactRecords } from '../src/restore/intact-records.js';
+import { planRestore } from '../src/restore/restore-plan.js';
 
 /** Each digit is the term of a record, and `_` is a damaged one. The last term follows a space. */
 function copyOf(written: string): LogCopy {
@@ -43,6 +52,37 @@ it.each([
   ];
   const { losses } = await intactRecords(newest, [older], { keep: 'oldest', signal: new AbortController().signal });
   expect(losses.map(({ firstOffset }) => firstOffset)).toEqual(damaged);
+});
+
+const backupOf = (copy: LogCopy): LogCopy => ({ ...copy, isBackup: true });
+
+describe.each([false, true])('with trustsCopies %s', (trustsCopies) => {
+  it.each([
+    ['takes the records of an open transaction from a backup', backupOf(copyOf('111 1')), '111-'],
+    ['takes them from a compacted backup', backupOf(compactedCopyOf('.11|', 1)), '_11-'],
+    ['takes none from a backup that ends before it', backupOf(copyOf('1 1')), '1---'],
+    ['takes none from a replica, which may have lost its markers', copyOf('111 1'), '1---'],
+  ])('%s', async (_, other, expected) => {
+    const whole = copyOf('1111 1');
+    const batches = {
+      async *[Symbol.asyncIterator]() {
+        for await (const batch of whole.batches) yield baseOffsetOf(batch) < 1 ? batch : blankOf(batch);
+      },
+    };
+    const options = { keep: 'oldest', trustsCopies, signal: new AbortController().signal } as const;
+    const { records, losses } = await intactRecords({ ...whole, batches, openOffsets: [1] }, [other], options);
+    let found = '';
+    for await (const batch of records.batches)
+      found = `${found.padEnd(baseOffsetOf(batch), '_')}${isBlank(batch) ? '-' : 1}`;
+    expect([found, losses]).toEqual([expected, []]);
+  });
+});
+
+it('warns if a transaction may continue after the backup that has its outcome', async () => {
+  const first = { copies: [{ ...copyOf('1111 1'), openOffsets: [1] }, backupOf(copyOf('111 1'))] };
+  const options = { keep: 'oldest', signal: new AbortController().signal, onProgress: () => {} } as const;
+  const { warnings } = await planRestore({ first, others: [], groups: [], nodes: 1 }, options);
+  expect(warnings).toEqual([expect.stringContaining('from offset 3 on are restored as aborted')]);
 });
 
 it('begins inside a batch if the copy was trimmed there', async () => {

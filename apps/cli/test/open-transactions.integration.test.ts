@@ -1,14 +1,16 @@
 /** Markers and readers on three agents. `Broker.mark` stands in for the coordinator. */
 
+import { cp } from 'node:fs/promises';
+import { join } from 'node:path';
 import { type Agent, createTestCluster, type TestCluster } from '@commitlog/agent';
 import { ApiChannel, ChannelCredentials, logV1 } from '@commitlog/api';
 import { type Commitlog, connect, type LogSettings, text } from '@commitlog/client';
 import { encodeBatch, encodeControlBatch, recordsFrom } from '@commitlog/record';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { newPlace } from './backup-places.js';
-import { typed } from './command-line.js';
+import { scratch, typed } from './command-line.js';
 import { type ConnectedNode, connectedTo } from './one-node.js';
-import { valuesOf } from './restored-node.js';
+import { startedAt, valuesOf } from './restored-node.js';
 
 type Kind = 'begin' | 'commit' | 'abort';
 
@@ -455,4 +457,38 @@ it('a backup stores the records before the transaction, names it, and continues 
   await mark('abort');
   await json('backup PLACE');
   expect(await valuesOf(await restored(), 'orders')).toEqual(['before', 'behind']);
+});
+
+/** Stops a node whose log `default` has the records `before`, `open` and `behind`. */
+async function stoppedWhileOpen(beforeStop?: (node: ConnectedNode) => Promise<unknown>) {
+  const { dir } = await scratch();
+  const node = await startedAt(join(dir, 'old'), { bootstrap: true });
+  await node.client.append('before');
+  const { mark, append } = await transactionIn('default', node.agent);
+  await mark('begin');
+  await append('open');
+  await node.client.append('behind');
+  await beforeStop?.(node);
+  await node.stop();
+  return { dir, mark, restore: (line: string) => typed(`restore ${line} new --node-id n1`.split(' '), { cwd: dir }) };
+}
+
+it('a restore takes a commit that only the backup has', async () => {
+  const { dir, mark, restore } = await stoppedWhileOpen();
+  await cp(join(dir, 'old'), join(dir, 'later'), { recursive: true });
+  const later = await startedAt(join(dir, 'later'));
+  await mark('commit', later.agent);
+  await typed(['backup', 'backup'], { cwd: dir, environment: later.environment });
+  expect(await restore('old backup')).toMatchObject({ status: 0 });
+  expect(await valuesOf(await startedAt(join(dir, 'new')), 'default')).toEqual(['before', 'open', 'behind']);
+});
+
+it('a restore refuses the files of one replica, which may have no marker left', async () => {
+  const { restore } = await stoppedWhileOpen(({ client }) => client.logs.trim('default', { before: 1 }));
+  for (const source of ['old/logs/default', 'old/logs/default/log']) {
+    expect(await restore(source)).toMatchObject({
+      status: 2,
+      err: expect.stringContaining('name the right directory'),
+    });
+  }
 });

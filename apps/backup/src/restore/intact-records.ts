@@ -96,15 +96,27 @@ function oneSideOf(
   return { kept, losses: damaged.length === 0 ? [] : [{ ...lost, damaged }] };
 }
 
-/** @returns `undefined` for a compacted log whose last batch is unknown */
+/** @returns `undefined` for a compacted log whose last batch is unknown, or open transactions */
 function assumedRuns(copy: LogCopy): Pick<Survey, 'runs' | 'appendTime'> | undefined {
   const { firstOffset, nextOffset, history } = copy;
+  if (copy.openOffsets !== undefined) return undefined;
   if (history !== undefined && history.last?.nextOffset !== nextOffset) return undefined;
   const run = { copy, firstOffset, nextOffset, isHistory: history !== undefined, batchesEnd: nextOffset };
   return { runs: [run].filter(hasRecords), appendTime: history?.last?.appendTime ?? 0 };
 }
 
-/** Reads one copy after the other, until they have all offsets of the newest one together. */
+/**
+ * Whether a backup has the outcome of a transaction that is open in the newest copy. A marker takes
+ * no offset, so a replica may lack it although it has all records of the backup.
+ */
+export function hasLaterOutcome({ isBackup, nextOffset }: LogCopy, { openOffsets = [] }: LogCopy): boolean {
+  return isBackup === true && openOffsets.some((offset) => offset < nextOffset);
+}
+
+/**
+ * Reads one copy after the other, until they have all offsets of the newest one together. A copy
+ * with a later outcome is always read, and preferred.
+ */
 async function readableRuns(
   newest: LogCopy,
   others: readonly LogCopy[],
@@ -115,14 +127,17 @@ async function readableRuns(
   const isWhole = (runs: readonly Run[]): boolean => gapsIn(newest, runs).length === 0;
   let runs = joined(newest, newest, surveys);
   for (const other of others) {
-    if (isWhole(runs)) break;
+    const isPreferred = hasLaterOutcome(other, newest);
+    if (isWhole(runs) && !isPreferred) continue;
     const found = await survey(other, signal);
     // The newest copy may have the commit of a transaction for which an older one has blanks.
     const outdated = other.openOffsets?.filter((offset) => !newest.openOffsets?.includes(offset)) ?? [];
     const nextOffset = Math.min(commonEnd(first, found), ...outdated);
-    surveys.push({ ...found, runs: within({ firstOffset: 0, nextOffset }, found.runs) });
+    const usable = { ...found, runs: within({ firstOffset: 0, nextOffset }, found.runs) };
+    if (isPreferred) surveys.unshift(usable);
+    else surveys.push(usable);
     const choices = surveys.map(({ copy }) => joined(newest, copy, surveys));
-    runs = choices.find(isWhole) ?? choices[0]!;
+    runs = choices.find(isWhole) ?? choices[surveys.indexOf(first)]!;
   }
   return { runs, appendTime: Math.max(...surveys.map(({ appendTime }) => appendTime)) };
 }

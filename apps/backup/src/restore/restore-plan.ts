@@ -2,7 +2,7 @@ import type { LogToRestore, RecordsToRestore } from '@commitlog/agent';
 import type { OffsetRange } from '../history-parts.js';
 import { archiveProblemAt, type LogCopy } from '../log-copy.js';
 import type { FoundRecords } from './found-cluster.js';
-import { intactRecords, type Side } from './intact-records.js';
+import { hasLaterOutcome, intactRecords, type Side } from './intact-records.js';
 import { restorableLogs } from './restorable-logs.js';
 import type { RestoreSource } from './restore-source.js';
 
@@ -63,6 +63,12 @@ export async function planRestore(source: RestoreSource, options: Options): Prom
     }
     for (const warning of found.warnings ?? []) warnings.add(warning);
     for (const { message } of unreadable) warnings.add(`a copy is not used, and may have newer records: ${message}`);
+    const backup = older.find((copy) => hasLaterOutcome(copy, newest));
+    if (backup !== undefined && backup.nextOffset < newest.nextOffset) {
+      warnings.add(
+        `only the backup has the outcome of a transaction in the log "${log}". Any of its records from offset ${backup.nextOffset} on are restored as aborted: name more nodes to keep them`,
+      );
+    }
     const { records, losses } = await intactRecords(newest, older, { ...options, isCompacted });
     for (const loss of losses) {
       const { firstOffset } = loss.damaged[0]!;

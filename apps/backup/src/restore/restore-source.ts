@@ -95,7 +95,7 @@ function combined(inNodes: FoundRecords, inBackup: FoundRecords = { copies: [] }
   // backup without records is only an upper bound.
   const laterTerms = replica === undefined || copy.firstOffset === copy.nextOffset ? 0 : copy.term - replica.term;
   const isNewer = replica === undefined || (laterTerms || copy.nextOffset - replica.nextOffset) > 0;
-  if (!isNewer) return { ...found, copies: [...inNodes.copies, copy] };
+  if (!isNewer) return { ...found, copies: [...inNodes.copies, { ...copy, isBackup: true }] };
   const isEndLost = inNodes.isEndLost === true || inBackup.isEndLost === true;
   return { ...found, copies: [copy, ...inNodes.copies], isEndLost, warnings: inBackup.warnings ?? [] };
 }
