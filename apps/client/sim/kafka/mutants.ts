@@ -10,9 +10,9 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'state/classic-members.ts',
-        find: "    this.#current(claim, nowMs);\n    if (this.#phase === 'assigning')",
+        find: "    this.requireGeneration(claim, nowMs);\n    if (this.#phase === 'assigning')",
         replace:
-          "    if (claim.generation < 0 || claim.generation === this.#generation) return;\n    this.#current(claim, nowMs);\n    if (this.#phase === 'assigning')",
+          "    if (claim.generation < 0 || claim.generation === this.#generation) return;\n    this.requireGeneration(claim, nowMs);\n    if (this.#phase === 'assigning')",
       },
     ],
   },

@@ -175,13 +175,13 @@ export class ClassicMembers {
 
   /** Members may commit while joins are collected: they save their work before they join. */
   requireCommitter(claim: MemberClaim, nowMs: number): void {
-    if (claim.generation < 0 && this.#members.size === 0) return;
-    this.#current(claim, nowMs);
+    this.requireGeneration(claim, nowMs);
     if (this.#phase === 'assigning') throw rebalancing();
   }
 
   /** As {@link requireCommitter}, but in every phase. */
   requireGeneration(claim: MemberClaim, nowMs: number): void {
+    if (claim.generation < 0 && this.#members.size === 0) return;
     this.#current(claim, nowMs);
   }
 

@@ -118,6 +118,15 @@ it('checks the generation of a classic member, unless the client names none', as
   expect([await commitAs({ memberId: 'm', generation }), await commitAs(outsider)]).toEqual(['ok', 'ok']);
 });
 
+it('accepts the offsets of a consumer with an instance id that assigns its partitions itself', async () => {
+  const test = await TestTransactions.open();
+  const commitAs = await committerIn(test);
+  const consumer = { ...outsider, instanceId: 'host-1' };
+  expect(await commitAs(consumer)).toBe('ok');
+  await test.result(test.groups.coordinator.kafka.join('billing', joinRequest('m')));
+  expect(await commitAs(consumer)).toBe('UNKNOWN_MEMBER_ID');
+});
+
 it('refuses a stale epoch, and the partition of another member', async () => {
   const test = await TestTransactions.open();
   const join = (id: string, topic: string) =>
