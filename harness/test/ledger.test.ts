@@ -10,6 +10,7 @@ test.each<[Told, stored: number[], seen: number[], object]>([
   ['aborted', [], [], {}],
   ['committed', [], [], { lost: 1 }],
   ['committed', [0, 1, 1], [], { duplicated: 1 }],
+  ['committed', [0, 1], [0, 0], { duplicated: 1 }],
   ['unknown', [1], [], { torn: 1 }],
   ['unknown', [], [0], { abortedRead: 1 }],
   ['aborted', [0, 1], [], { abortedRead: 2 }],

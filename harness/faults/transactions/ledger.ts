@@ -15,7 +15,7 @@ export interface Transfer {
 export interface Verdict extends Readonly<Record<Told, number>> {
   /** Committed transfers that lack an entry, and entries that a journal lacks. */
   readonly lost: number;
-  /** Further copies of entries. */
+  /** Further copies of entries, in a log or for a reader. */
   readonly duplicated: number;
   /** Transfers with one of their two entries, with any outcome. */
   readonly torn: number;
@@ -29,6 +29,7 @@ const valueBytes = 1000;
 export class Ledger {
   readonly #transfers: { readonly transfer: Transfer; told: Told }[] = [];
   readonly #seen: Set<string> = new Set();
+  #seenAgain = 0;
 
   /** The next transfer, between two of these accounts. */
   begin(accounts: readonly string[]): Transfer {
@@ -49,8 +50,14 @@ export class Ledger {
     this.#transfers[number]!.told = told;
   }
 
+  /** Called by the one reader that follows the entry's account. */
   see(entry: Entry): void {
+    if (this.hasSeen(entry)) this.#seenAgain += 1;
     this.#seen.add(keyOf(entry));
+  }
+
+  hasSeen(entry: Entry): boolean {
+    return this.#seen.has(keyOf(entry));
   }
 
   /**
@@ -69,7 +76,7 @@ export class Ledger {
       if (told !== 'aborted' && found > 0) continue;
       verdict.abortedRead += keys.filter((key) => stored.has(key) || this.#seen.has(key)).length;
     }
-    let duplicated = final.length - stored.size;
+    let duplicated = final.length - stored.size + this.#seenAgain;
     for (const journal of journals) {
       const copied = new Set(journal.map(keyOf));
       duplicated += journal.length - copied.size;

@@ -78,8 +78,10 @@ export async function runTransactions(
   // Its calls end during a fault, with the outcome `unknown`.
   const impatient = (await connectSdk(cluster, { deadlineMs: requestTimeoutMs })).withCodec(text());
   const bank: Bank = { ledger: new Ledger(), accounts: [], committed: { sdk: 0, kafka: 0 }, isClosed: false };
+  const ended = new AbortController();
   cleanups.push(async () => {
     bank.isClosed = true;
+    ended.abort();
     await Promise.all([client.close(), impatient.close()]);
   });
   const all: string[] = [];
@@ -88,7 +90,7 @@ export async function runTransactions(
     await eventually(() => client.logs.create(account));
     all.push(account);
     bank.accounts = all.slice(-3);
-    void watch(client, account, bank);
+    void watch(client, account, bank.ledger, ended.signal);
   };
   for (const _ of [1, 2]) await openAccount();
   for (const journal of journals) await client.logs.create(journal);
@@ -120,6 +122,8 @@ export async function runTransactions(
     (await client.groups.describe('bookkeeping')).logs.filter(({ lag }) => lag === 0).length === all.length;
   if (hanging === 0)
     await until('the workers have copied all', hasCopied, { check: () => bookkeepers.requireRunning() });
+  // Otherwise a reader that skips entries, or fails at a blank, would pass.
+  await until('the readers have seen every entry', () => entries.every((entry) => bank.ledger.hasSeen(entry)));
   const copies = await Promise.all(journals.map((journal) => entriesOf(client, journal)));
   const verdict = bank.ledger.judge(entries, copies);
   const { committed, aborted, lost, duplicated, torn, abortedRead } = verdict;
@@ -134,11 +138,11 @@ async function progress({ committed }: Bank): Promise<void> {
 }
 
 /** Follows an account during the faults. Never rejects. */
-async function watch(client: Commitlog<string>, account: string, bank: Bank): Promise<void> {
-  for (let offset = 0; !bank.isClosed; await sleep(100)) {
+async function watch(client: Commitlog<string>, account: string, ledger: Ledger, ended: AbortSignal): Promise<void> {
+  for (let offset = 0; !ended.aborted; await sleep(100)) {
     try {
       for await (const record of client.log(account).read({ from: { offset }, follow: true })) {
-        bank.ledger.see({ account, value: record.value });
+        ledger.see({ account, value: record.value });
         offset = record.offset + 1;
       }
     } catch {
