@@ -14,7 +14,6 @@ export { type CoordinatorClientComponents, callCoordinator } from './kafka/coord
 export { type KafkaCoordinator, remoteKafkaCoordinator, type SendKafkaCall } from './kafka/kafka-calls.js';
 export type { Committed } from './kafka/kafka-groups.js';
 export { NodeGroups } from './node-groups.js';
-export { abortBeforeRecovery } from './recovery-aborts.js';
 export { cursorsAhead, rewindCursors } from './restore/cursor-rewind.js';
 export { beginEpoch, currentEpoch, endOfEpoch } from './restore/log-epochs.js';
 export type { GroupToRestore } from './restore/restored-cursors.js';
@@ -50,7 +49,7 @@ export {
   type Share,
 } from './state/kafka-protocol.js';
 export type { AtomicAppends } from './transactions/atomic-appends.js';
-export { storedOutcome } from './transactions/overdue-transactions.js';
+export { abortBeforeRecovery, storedOutcome } from './transactions/direct-aborts.js';
 export {
   type Added,
   type AddedLogs,

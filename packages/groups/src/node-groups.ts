@@ -28,7 +28,8 @@ export interface NodeGroupsInit {
   readonly transactionTimeoutMsMax: number;
 }
 
-export interface NodeGroupsComponents extends Pick<NodeParts, 'log' | 'system' | 'features' | 'wakeup' | 'forwarding'> {
+export interface NodeGroupsComponents
+  extends Pick<NodeParts, 'log' | 'system' | 'features' | 'wakeup' | 'forwarding' | 'hasFullDisk'> {
   readonly logs: Pick<NodeLogs, 'catalog' | 'replicas'>;
   readonly broker: Broker;
   /** The node that leads the system group, if this one knows it. */
@@ -81,6 +82,7 @@ export class NodeGroups {
         random,
         timeoutMsMax: transactionTimeoutMsMax,
         isUpgraded: () => features.has('transactions'),
+        hasFullDisk: components.hasFullDisk,
       },
     });
     this.deadLetters = new DeadLetters({

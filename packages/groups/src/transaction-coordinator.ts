@@ -1,13 +1,15 @@
 import { isAnyGroupName } from '@commitlog/api';
 import { upgradeAdvice } from '@commitlog/api/peer';
+import type { SystemStore } from '@commitlog/cluster';
 import { KvError } from '@commitlog/kv';
-import { randomProducerId } from '@commitlog/replicated-log';
+import { type Marker, randomProducerId } from '@commitlog/replicated-log';
 import type { Clock, Logger, Random, Timer } from '@commitlog/runtime';
 import { noteUse } from './kafka/kafka-expiry.js';
 import { acceptPending, commitGrowth } from './kafka/kafka-groups.js';
 import type { LogIndex } from './logs/log-index.js';
 import { cursorOf, notOwner } from './members/ownership.js';
 import type { FindGroup, Rounds, Step } from './rounds/rounds.js';
+import { abortDirectly } from './transactions/direct-aborts.js';
 import { type Markers, MarkerWriter, markerOf } from './transactions/markers.js';
 import {
   type Added,
@@ -36,7 +38,7 @@ import {
   initialized,
   isFinishing,
   isOpen,
-  logIdsOf,
+  notOpen,
   type OpenId,
   opened,
   requireProducer,
@@ -47,7 +49,7 @@ import {
   withLogs,
   withOffsets,
 } from './transactions/transaction-rules.js';
-import type { TransactionTable } from './transactions/transaction-table.js';
+import { TransactionTable } from './transactions/transaction-table.js';
 
 /** What a coordinator of groups needs in addition, to coordinate transactions. */
 export interface TransactionSupport {
@@ -57,12 +59,15 @@ export interface TransactionSupport {
   readonly timeoutMsMax: number;
   /** Whether all nodes know transactions. */
   readonly isUpgraded: () => boolean;
+  /** Whether any node has announced a full disk. Default: false. */
+  readonly hasFullDisk?: () => boolean;
 }
 
 export interface TransactionCoordinatorComponents {
   readonly transactions?: TransactionSupport | undefined;
   readonly table: TransactionTable;
   readonly rounds: Rounds;
+  readonly store: SystemStore;
   readonly index: Pick<LogIndex, 'loaded'>;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -162,14 +167,9 @@ export class TransactionCoordinator implements TransactionCalls, RequestCalls {
   }
 
   async addLogs(claim: ProducerClaim, logs: readonly TransactionLog[]): Promise<AddedLogs> {
-    const { clock } = this.#with;
-    const untilMs = clock.monotonicMs() + waitMsMax;
+    const untilMs = this.#with.clock.monotonicMs() + waitMsMax;
     const stored = await this.#add(claim, untilMs, (open) => withLogs(open, logs));
-    const written = this.#writer.write(logs, markerOf(claim.id, stored, 'begin'), () => clock.monotonicMs() < untilMs);
-    const refused = await new Promise<AddedLogs['refused'] | undefined>((resolve, reject) => {
-      const timer = clock.after(Math.max(untilMs - clock.monotonicMs(), 0), () => resolve(undefined));
-      written.finally(() => timer.cancel()).then(resolve, reject);
-    });
+    const refused = await this.#mark(logs, markerOf(claim.id, stored, 'begin'), untilMs);
     if (refused === undefined) throw busy(claim.id);
     return { number: stored.number, refused };
   }
@@ -202,12 +202,13 @@ export class TransactionCoordinator implements TransactionCalls, RequestCalls {
     return this.#decide(claim, (stored) => ended(stored, outcome, number));
   }
 
-  list(states?: readonly TransactionState[]): Promise<readonly TransactionStatus[]> {
-    return this.#run(() =>
-      Array.from(this.#with.table.all, ([id, stored]) => statusOf(id, stored)).filter(
-        ({ state }) => states?.includes(state) ?? true,
-      ),
-    );
+  async list(states?: readonly TransactionState[]): Promise<readonly TransactionStatus[]> {
+    const listed = ({ all }: TransactionTable): readonly TransactionStatus[] =>
+      Array.from(all, ([id, stored]) => statusOf(id, stored)).filter(({ state }) => states?.includes(state) ?? true);
+    if (!this.#hasFullDisk) return await this.#run(() => listed(this.#with.table));
+    const table = new TransactionTable();
+    await table.load(this.#with).catch(rethrow);
+    return listed(table);
   }
 
   describe(id: string): Promise<TransactionStatus | undefined> {
@@ -218,28 +219,21 @@ export class TransactionCoordinator implements TransactionCalls, RequestCalls {
   }
 
   async abort(id: string): Promise<TransactionStatus> {
-    const { table, clock } = this.#with;
+    const { table, store, clock } = this.#with;
     const untilMs = clock.monotonicMs() + waitMsMax;
-    const status = await this.#run(() => {
-      const stored = table.all.get(id);
-      if (stored === undefined)
-        throw new TransactionError('unknown-id', `there is no transactional id ${JSON.stringify(id)}`);
-      return statusOf(id, this.#timeOut(id, stored));
+    const answer = (stored: StoredId, isMarked: boolean): TransactionStatus => ({
+      ...statusOf(id, stored),
+      state: isMarked ? 'aborted' : 'aborting',
     });
-    return (await this.#finished(id, untilMs)) ? { ...status, state: 'aborted' } : status;
-  }
-
-  abortIn(logIds: readonly string[]): Promise<readonly string[]> {
-    const { table } = this.#with;
-    const wanted = new Set(logIds);
-    return this.#run(() => {
-      const affected = table.unfinished.filter((id) => {
-        const stored = table.all.get(id);
-        return isOpen(stored) && logIdsOf(stored).some((log) => wanted.has(log));
-      });
-      for (const id of affected) this.#timeOut(id, table.all.get(id)!);
-      return affected;
-    });
+    if (!this.#hasFullDisk) {
+      const stored = await this.#run(() => this.#timeOut(id, requireId(id, table.all.get(id))));
+      return answer(stored, await this.#finished(id, untilMs));
+    }
+    const { random } = this.#support;
+    const stored = requireId(id, await abortDirectly(id, () => true, { store, random }).catch(rethrow));
+    if (stored.unfinished?.outcome !== 'abort') throw notOpen(stored);
+    const written = await this.#mark(stored.unfinished.logs, markerOf(id, stored, 'abort'), untilMs);
+    return answer(stored, written !== undefined);
   }
 
   /** Continues the transactions of these ids, whose states in the table are stored. */
@@ -268,6 +262,14 @@ export class TransactionCoordinator implements TransactionCalls, RequestCalls {
   get #support(): TransactionSupport {
     if (this.#with.transactions === undefined) throw notUpgraded();
     return this.#with.transactions;
+  }
+
+  /**
+   * Full disks refuse the rounds. An operator must still be able to find and abort the transaction
+   * that keeps trims from freeing them, so these two calls then use the store directly.
+   */
+  get #hasFullDisk(): boolean {
+    return this.#with.transactions?.hasFullDisk?.() === true;
   }
 
   get #context(): { readonly wallMs: number; readonly newProducerId: () => number } {
@@ -318,6 +320,16 @@ export class TransactionCoordinator implements TransactionCalls, RequestCalls {
       if (added !== undefined) return added;
     } while ((await this.#finished(claim.id, untilMs)) && clock.monotonicMs() < untilMs);
     throw busy(claim.id);
+  }
+
+  /** Writes a marker for a call. @returns the refusals; `undefined` if a log was too slow */
+  #mark(logs: readonly TransactionLog[], marker: Marker, untilMs: number): Promise<AddedLogs['refused'] | undefined> {
+    const { clock } = this.#with;
+    const written = this.#writer.write(logs, marker, () => clock.monotonicMs() < untilMs);
+    return new Promise((resolve, reject) => {
+      const timer = clock.after(Math.max(untilMs - clock.monotonicMs(), 0), () => resolve(undefined));
+      written.finally(() => timer.cancel()).then(resolve, reject);
+    });
   }
 
   #timeOut(id: string, stored: StoredId): StoredId {
@@ -413,9 +425,18 @@ export class TransactionCoordinator implements TransactionCalls, RequestCalls {
     try {
       return await rounds.run({ ...step, isUrgent: true });
     } catch (error) {
-      throw error instanceof KvError ? new TransactionError('not-coordinator', error.message) : error;
+      return rethrow(error);
     }
   }
+}
+
+function rethrow(error: unknown): never {
+  throw error instanceof KvError ? new TransactionError('not-coordinator', error.message) : error;
+}
+
+function requireId(id: string, stored: StoredId | undefined): StoredId {
+  if (stored !== undefined) return stored;
+  throw new TransactionError('unknown-id', `there is no transactional id ${JSON.stringify(id)}`);
 }
 
 function stepOf<Answer>(change: () => Answer): Step<Answer> {

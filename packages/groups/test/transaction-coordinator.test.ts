@@ -3,6 +3,7 @@ import { KvError } from '@commitlog/kv';
 import { sleep } from '@commitlog/runtime';
 import { describe, expect, it, vi } from 'vitest';
 import { answerKafkaCall, remoteKafkaCoordinator } from '../src/kafka/kafka-calls.js';
+import { transactionKeys } from '../src/transactions/transaction-records.js';
 import { outsider, TestTransactions } from './transactions/transactions.js';
 
 describe('init', () => {
@@ -303,6 +304,27 @@ it('lets the leader of a log finish a committed transaction on full disks', asyn
   test.stall('b');
   await test.end(producer, 'commit');
   expect(await test.result(test.outcomeOf({ ...producer, number: 1 }, { hasFullDisk: true }))).toBe('commit');
+});
+
+it('lets an operator list and abort transactions on full disks', async () => {
+  const test = await TestTransactions.open();
+  const [open, decided] = [await test.begin('open'), await test.begin('decided')];
+  await test.addOffsets(open, 5);
+  const release = test.stall('b');
+  await test.end(decided, 'commit');
+  test.hasFullDisk = true;
+  test.beforeWrite = (keys) => {
+    if (!keys.includes(transactionKeys.essential)) throw new KvError('unavailable', 'the disks are full');
+  };
+  expect(await test.end(open, 'commit')).toBe('not-coordinator');
+  expect(await test.result(test.calls.list(['open']))).toMatchObject([{ id: 'open' }]);
+  expect(await test.codeOf(test.calls.abort('decided'))).toBe('invalid-state');
+  expect(await test.codeOf(test.calls.abort('absent'))).toBe('unknown-id');
+  expect(await test.result(test.calls.abort('open'))).toMatchObject({ state: 'aborting' });
+  release();
+  expect(await test.result(test.calls.abort('open'))).toMatchObject({ state: 'aborted' });
+  test.beforeWrite = () => {};
+  expect([await test.end(open, 'commit'), await test.offsets()]).toEqual(['fenced', [undefined, undefined]]);
 });
 
 it('answers forwarded calls as local ones', async () => {

@@ -150,6 +150,7 @@ export class ClusterNode implements ClientServices {
         forwarding,
         broker,
         coordinatorNode,
+        hasFullDisk: parts.hasFullDisk,
         batchBytesMax,
         security,
         clock,
@@ -210,10 +211,6 @@ export class ClusterNode implements ClientServices {
     this.systemService = system.service;
     this.requestService = requestService(broker, logs.seals);
     this.coordinatorService = this.#nodeGroups.service;
-    const leadingNode = (): string | undefined => {
-      const leader = system.opened?.member.leader ?? null;
-      return leader === null ? undefined : nodeOf(leader);
-    };
     const { inspector, replicasService } = recoveryServices({
       ...{ self: nodeId, forwarding, clock, random, logger, withCatalog },
       ...{ store: system.store, catalog: logs.catalog, replicas: logs.replicas },
@@ -221,13 +218,7 @@ export class ClusterNode implements ClientServices {
         if (!features.has('logRecovery')) throw needsUpgrade('the comparison and recovery of replicas');
       },
       cursorsAhead: (ends) => cursorsAhead(ends, { store: system.store, clock }),
-      abortTransactions: (logIds, context) =>
-        abortBeforeRecovery(logIds, context, {
-          system,
-          leadingNode,
-          forwarding,
-          transactions: this.groups.transactions,
-        }),
+      abortTransactions: (logIds) => abortBeforeRecovery(logIds, { store: system.store, clock, random }),
       isUp: (node) => node === nodeId || parts.mayAnswer(node),
     });
     this.replicasService = {

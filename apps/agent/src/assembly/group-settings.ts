@@ -140,7 +140,7 @@ function systemSettings(configuration: Configuration, identity: Identity): Syste
     prefixes: {
       // Cursors and transactions change often, and would displace the changes of the catalog.
       unwatchedPrefixes: [groupKeys.prefix, transactionKeys.prefix],
-      // Deleting, undeleting and purging a log change these keys. So does the abort of an overdue
+      // Deleting, undeleting and purging a log change these keys. So does the direct abort of a
       // transaction.
       essentialPrefixes: [prefixes.deleted, prefixes.seals, transactionKeys.essential],
       // For a log with many partitions, they begin with this key, and take several steps.

@@ -66,7 +66,7 @@ export function namedLogsOf(configuration: Configuration, parts: NodeParts, comp
       isClockTrusted: () => clocks.isTrusted,
       nodeCompaction: { features, onRun: metrics.observeCompaction },
       archive: archiveOf(configuration, parts, components, (other) => logs.isRemoved(other)),
-      rewindCursors: (ends) => rewindCursors(ends, { store: system.store, clock }),
+      rewindCursors: (ends) => rewindCursors(ends, { store: system.store, clock, random: components.random }),
       catalogClock: clocks.corrected,
       latestMs: () => clocks.latestMs,
       isUp: (other) => other === node || gossip.member(other)?.status === 'alive',

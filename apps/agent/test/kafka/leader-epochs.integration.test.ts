@@ -71,7 +71,8 @@ it('a recovery ends the epoch only of its partitions, at the lowest of their end
   const { agent, wire, epochOf, endOf } = await restored();
   for (const partition of [0, 1]) await wire.produce('orders', partition, ['a', 'b', 'c']);
   const { id } = (await sessionOn(agent).names.resolve('orders/1', 'current'))!;
-  const recover = (end: number) => rewindCursors(new Map([[id, end]]), { store: agent.node.system.store, clock });
+  const recover = (end: number) =>
+    rewindCursors(new Map([[id, end]]), { store: agent.node.system.store, clock, random });
   const first = await epochOf('orders');
   await recover(1);
   const second = await epochOf('orders');

@@ -1,4 +1,5 @@
 import { setImmediate } from 'node:timers/promises';
+import type { TransactionCalls } from '@commitlog/groups/internal';
 import { Sometimes } from '@commitlog/simulation';
 import { runWorld, World } from '@commitlog/simulation/cluster';
 import { expect, it } from 'vitest';
@@ -64,7 +65,7 @@ it.each([
 
 /** The disks fill up while a transaction is open, so the coordinator cannot store its timeout. */
 class FullDisksRun extends HealthyRun {
-  /** The number of open transactions in `default`, before and after a minute overdue. */
+  /** The number of open transactions in `default`, before and after {@link end}. */
   readonly open: number[] = [];
   /** What a commit gets once there is space again. */
   refusal: unknown;
@@ -72,34 +73,52 @@ class FullDisksRun extends HealthyRun {
   protected async exercise(): Promise<void> {
     const { world, fleet } = this;
     await this.form([]);
-    const calls = () => fleet.nodes.find(({ service }) => service!.system.isLeader)!.service!.node.groups.transactions;
     const request = { id: 'app', subject: 'app', timeoutMs: 20_000 };
-    const granted = calls().init(request);
+    const granted = this.calls().init(request);
     await this.untilAnswered(granted);
     const producer = { ...request, ...(await granted) };
-    await this.untilAnswered(calls().addLogs(producer, [{ name: 'default', id: 'default' }]));
+    await this.untilAnswered(this.calls().addLogs(producer, [{ name: 'default', id: 'default' }]));
     const capacities = fleet.nodes.map(({ disk }) => disk.capacityBytes);
     for (const { disk } of fleet.nodes) disk.capacityBytes = disk.usedBytes;
-    for (const waitMs of [60_000, 45_000]) {
-      await world.pass(waitMs);
+    for (const step of [() => world.pass(60_000), () => this.end()]) {
+      await step();
       const { log } = fleet.nodes.find(({ service }) => service!.node.log.member.isLeader)!.service!.node;
       this.open.push(log.openTransactions.length);
     }
     for (const [at, { disk }] of fleet.nodes.entries()) disk.capacityBytes = capacities[at]!;
     await world.pass(15_000);
-    const refusal = calls()
+    const refusal = this.calls()
       .end(producer, 'commit')
       .catch(({ code }) => code);
     await this.untilAnswered(refusal);
     this.refusal = await refusal;
   }
+
+  protected calls(): TransactionCalls {
+    return this.fleet.nodes.find(({ service }) => service!.system.isLeader)!.service!.node.groups.transactions;
+  }
+
+  /** Waits until the transaction is a minute overdue. */
+  protected end(): Promise<void> {
+    return this.world.pass(45_000);
+  }
 }
 
-it('aborts an overdue transaction on full disks, because it keeps trims from freeing them', async () => {
+class OperatorRun extends FullDisksRun {
+  protected override end(): Promise<void> {
+    const calls = this.calls();
+    return this.untilAnswered(calls.list(['open']).then(([open]) => calls.abort(open!.id)));
+  }
+}
+
+it.each([
+  ['when it is overdue', FullDisksRun],
+  ['for an operator', OperatorRun],
+])('aborts a transaction on full disks %s, so that trims can free them', async (_, Run) => {
   const { run, violation } = await runWorld(
     (others) => {
       const world = new World(drawHealthyPlan('1'), { random: randomOf('1'), ...others });
-      return { world, run: new FullDisksRun(world, new Sometimes(states)) };
+      return { world, run: new Run(world, new Sometimes(states)) };
     },
     { drain: () => setImmediate() },
   );

@@ -14,15 +14,12 @@ import { Inspection, type InspectionComponents, type Inspector } from './inspect
 import { LogRecovery, type LogRecoveryComponents } from './log-recovery.js';
 import { verifyLogs } from './verify-logs.js';
 
-export interface ReplicasServiceComponents
-  extends Omit<LogRecoveryComponents, 'inspectorOf' | 'abortTransactions' | 'signal'> {
+export interface ReplicasServiceComponents extends Omit<LogRecoveryComponents, 'inspectorOf' | 'signal'> {
   /** The id of this node. */
   readonly self: string;
   readonly replicas: InspectionComponents['replicas'];
   readonly catalog: Catalog;
   readonly forwarding: Pick<Forwarding, 'open'>;
-  /** As in {@link LogRecoveryComponents}, for a call. */
-  readonly abortTransactions: (logIds: readonly string[], context: CallContext) => Promise<readonly string[]>;
   /** Throws unless all nodes know these services. */
   readonly requireUpgraded: () => void;
   /** Converts the errors of the catalog to those that clients get. */
@@ -54,8 +51,7 @@ export function recoveryServices(components: ReplicasServiceComponents): {
     // Each request to another node listens.
     setMaxListeners(0, context.signal);
     const inspectorOf = (node: string): Inspector => (node === self ? inspector : remote(node, context, forwarding));
-    const abortTransactions = (logIds: readonly string[]) => components.abortTransactions(logIds, context);
-    return { ...components, inspectorOf, abortTransactions, signal: context.signal };
+    return { ...components, inspectorOf, signal: context.signal };
   };
   const recoveryOf = (name: string, context: CallContext): LogRecovery =>
     new LogRecovery(requireLogName(name), forCall(context));

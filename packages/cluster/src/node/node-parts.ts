@@ -93,6 +93,8 @@ export interface NodeParts {
   readonly system: SystemGroup;
   readonly housekeeper: Housekeeper;
   readonly diskBudget: DiskBudget;
+  /** Whether any node has announced a full disk. */
+  readonly hasFullDisk: () => boolean;
   readonly onProblem: (problem: Problem | ScrubProblem) => void;
   /** For the leaders of all logs, which end overdue transactions without a coordinator. */
   readonly outcomeOfOverdue: OutcomeOfOverdue;
@@ -264,6 +266,7 @@ export async function openParts(
     dialer,
     check,
     gossip,
+    hasFullDisk,
     roster,
     wakeup,
     clocks,

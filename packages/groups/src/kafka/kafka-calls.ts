@@ -155,7 +155,6 @@ const methods = {
   ),
   describeTransaction: method(z.object({ id: z.string() }), ({ transactions }, { id }) => transactions.describe(id)),
   abortTransaction: method(z.object({ id: z.string() }), ({ transactions }, { id }) => transactions.abort(id)),
-  abortTransactionsIn: method(logIds, ({ transactions }, { ids }) => transactions.abortIn(ids)),
 };
 
 type Name = keyof typeof methods;
@@ -227,7 +226,6 @@ export function remoteKafkaCoordinator(send: SendKafkaCall): KafkaCoordinator {
       list: (states) => ask('listTransactions', { states }),
       describe: (id) => ask('describeTransaction', { id }),
       abort: (id) => ask('abortTransaction', { id }),
-      abortIn: (ids) => ask('abortTransactionsIn', { ids: [...ids] }),
     },
   };
 }

@@ -9,6 +9,8 @@ import {
   lettersAhead,
   resetCursor,
 } from '../state/group-records.js';
+import { abortMatching, type ScanComponents } from '../transactions/direct-aborts.js';
+import type { StoredId } from '../transactions/transaction-records.js';
 import { beginEpoch } from './log-epochs.js';
 
 interface RewindComponents {
@@ -40,9 +42,12 @@ export async function cursorsAhead(ends: Ends, components: RewindComponents): Pr
  * which then join again. `OFFSET_OUT_OF_RANGE` would by default make them skip to the log's end.
  * Consumers without a group get a new epoch.
  *
+ * Transactions with offsets after the ends are aborted. That comes last, because members can add
+ * offsets until they are removed.
+ *
  * @throws an error if a cursor has changed meanwhile: call this again
  */
-export async function rewindCursors(ends: Ends, components: RewindComponents): Promise<void> {
+export async function rewindCursors(ends: Ends, components: ScanComponents): Promise<void> {
   await beginEpoch([...ends], components);
   for await (const page of cursorPages(ends, components)) {
     const puts = page.map(({ key, log, stored }) => {
@@ -56,8 +61,19 @@ export async function rewindCursors(ends: Ends, components: RewindComponents): P
       // The coordinator has the cursors in memory. It reads them again when its key has changed.
       do: [...puts, ...rosters, { kind: 'put', key: groupKeys.coordinator, value: Buffer.alloc(0) }],
     });
-    if (!succeeded) throw new Error('a consumer group has changed its cursor during the recovery');
+    if (!succeeded) throw changed();
   }
+  const isAhead = ({ unfinished }: StoredId): boolean =>
+    (unfinished?.groups ?? []).some(({ commits }) =>
+      commits.some(({ log, offset }) => offset > (ends.get(log) ?? offset)),
+    );
+  const states = await abortMatching(isAhead, components);
+  // One may have committed first. Then its offsets are still in its key, or have become cursors.
+  if ([...states.values()].some(isAhead) || (await cursorsAhead(ends, components)).length > 0) throw changed();
+}
+
+function changed(): Error {
+  return new Error('a consumer group has changed its cursor during the recovery');
 }
 
 async function* cursorPages(

@@ -157,18 +157,11 @@ export interface TransactionCalls {
   /** @returns `undefined` for an unknown id */
   describe(id: string): Promise<TransactionStatus | undefined>;
   /**
-   * For an operator: aborts the open transaction as its timeout would.
+   * For an operator: aborts the open transaction as its timeout would, also on full disks.
    *
    * @throws TransactionError `unknown-id`; `invalid-state` if none is open, or it is decided
    */
   abort(id: string): Promise<TransactionStatus>;
-  /**
-   * For the recovery of logs without a quorum: aborts all open transactions with records or cursors
-   * in them. Resolves when the decisions are stored, because these logs cannot store markers yet.
-   *
-   * @returns the transactional ids
-   */
-  abortIn(logIds: readonly string[]): Promise<readonly string[]>;
 }
 
 /** An attempt at a transaction that is one request. */

@@ -9,7 +9,7 @@ export const transactionKeys = {
   prefix: 'transactions/',
   id: (id: string): string => `transactions/${id}`,
   /** Never stored. A write that deletes it may use the reserve of full disks. */
-  essential: 'overdue-transaction',
+  essential: 'aborted-transaction',
 } as const;
 
 /** A transactional id. */

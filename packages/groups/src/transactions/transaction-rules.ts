@@ -32,11 +32,6 @@ export function isFinishing(stored: StoredId | undefined): boolean {
   return stored?.unfinished?.outcome !== undefined;
 }
 
-/** The logs in which a transaction appends, or moves a cursor. */
-export function logIdsOf({ unfinished: { logs, groups } }: OpenId): readonly string[] {
-  return [...logs.map(({ id }) => id), ...groups.flatMap(({ commits }) => commits.map(({ log }) => log))];
-}
-
 /** Gives the id to a producer, and aborts the open transaction of the former one. */
 export function initialized(
   stored: StoredId | undefined,
@@ -201,7 +196,7 @@ function fenced(id: string, stored: StoredId, { epoch }: ProducerEpoch): Transac
   return new TransactionError('fenced', message);
 }
 
-function notOpen(stored: StoredId): TransactionError {
+export function notOpen(stored: StoredId): TransactionError {
   const state = stateOf(stored);
   const found = state === 'empty' ? 'its producer has not begun one' : `the latest one is ${state}`;
   return new TransactionError('invalid-state', `expected an open transaction of this id, but ${found}`);

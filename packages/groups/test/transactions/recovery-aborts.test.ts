@@ -1,25 +1,12 @@
-import { notLeader } from '@commitlog/api';
-import { ofThisNode } from '@commitlog/cluster/internal';
-import { expect, it } from 'vitest';
-import { answerKafkaCall } from '../../src/kafka/kafka-calls.js';
-import { abortBeforeRecovery, type RecoveryAbortsComponents } from '../../src/recovery-aborts.js';
+import { KvError } from '@commitlog/kv';
+import { describe, expect, it } from 'vitest';
+import { rewindCursors } from '../../src/restore/cursor-rewind.js';
+import { groupKeys } from '../../src/state/group-records.js';
+import { abortBeforeRecovery } from '../../src/transactions/direct-aborts.js';
+import { transactionKeys } from '../../src/transactions/transaction-records.js';
 import { TestTransactions } from './transactions.js';
 
-/** Recovers the log `b` on the coordinator's node, or on another one. */
-function recover(test: TestTransactions, { isLeader = false, answer = answerKafkaCall } = {}) {
-  async function* callKafkaGroups({ call }: { call: Uint8Array }) {
-    yield { part: await answer(call, test.groups.coordinator, ofThisNode.signal) };
-  }
-  const components = {
-    system: { store: test.groups.system.store, isLeader },
-    leadingNode: () => 'n1',
-    transactions: isLeader ? test.calls : undefined,
-    forwarding: { open: () => ({ channel: { client: () => ({ callKafkaGroups }) }, release() {} }) },
-  };
-  return test.result(abortBeforeRecovery([test.b.id], ofThisNode, components as unknown as RecoveryAbortsComponents));
-}
-
-it.each([true, false])('aborts the undecided transactions of a stopped log (leader: %s)', async (isLeader) => {
+it('aborts the undecided transactions of a stopped log', async () => {
   const test = await TestTransactions.open();
   const [open, decided, elsewhere] = [
     await test.begin('open'),
@@ -29,26 +16,68 @@ it.each([true, false])('aborts the undecided transactions of a stopped log (lead
   await test.result(test.calls.addLogs(elsewhere, [test.a]));
   test.stall('b');
   await test.end(decided, 'commit');
-  expect(await recover(test, { isLeader })).toEqual(['open']);
+  expect(await test.result(abortBeforeRecovery([test.b.id], test.groups.system))).toEqual(['open']);
+  await test.until('the coordinator has continued', () => test.marked.includes('a abort 1'));
   const states = [await test.stateOf('open'), await test.stateOf('decided'), await test.stateOf('elsewhere')];
   expect(states).toEqual(['aborting', 'committing', 'open']);
   expect(await test.end(open, 'commit')).toBe('fenced');
 });
 
-it('needs the coordinator only in a cluster with transactions', async () => {
+it('aborts a transaction that grows while the recovery reads it', async () => {
   const test = await TestTransactions.open();
-  const answer = (): Promise<never> => Promise.reject(notLeader(undefined, 100));
-  expect(await recover(test, { answer })).toEqual([]);
-  await test.begin();
-  const message = expect.stringContaining('recovery has not begun');
-  await expect(recover(test, { answer })).rejects.toMatchObject({ code: 'UNAVAILABLE', message });
+  const producer = await test.begin();
+  const { store, clock, random } = test.groups.system;
+  const transact: typeof store.transact = async (transaction) => {
+    await test.calls.addGroup(producer, 'billing');
+    return await store.transact(transaction);
+  };
+  const aborted = abortBeforeRecovery([test.b.id], { store: { ...store, transact }, clock, random });
+  expect(await test.result(aborted)).toEqual(['app']);
+  await test.until('the markers', () => test.marked.includes('b abort 1'));
 });
 
-it('aborts a transaction that would move a cursor in a recovered log', async () => {
-  const test = await TestTransactions.open();
-  const producer = await test.init();
-  await test.result(test.calls.addLogs(producer, [test.a]));
-  await test.addOffsets(producer, 5);
-  expect(await test.result(test.calls.abortIn([test.b.id]))).toEqual([producer.id]);
-  expect([await test.end(producer, 'commit'), await test.offsets()]).toEqual(['fenced', [undefined, undefined]]);
+describe('a cursor beyond the end of a recovered log', () => {
+  /** The log `b` now ends at 3. */
+  const rewind = (test: TestTransactions, store = test.groups.system.store) => {
+    const { clock, random } = test.groups.system;
+    return rewindCursors(new Map([[test.b.id, 3]]), { store, clock, random });
+  };
+
+  it.each([
+    [4, 'fenced', undefined],
+    [3, 'ok', 3],
+  ])('aborts a transaction that has added the offset %i during the recovery', async (offset, code, cursor) => {
+    const test = await TestTransactions.open();
+    const producer = await test.init();
+    await test.addOffsets(producer, offset);
+    await test.result(rewind(test));
+    await test.groups.system.pass(500);
+    expect([await test.end(producer, 'commit'), await test.offsets()]).toEqual([code, [cursor, cursor]]);
+  });
+
+  it('is moved back by another attempt if its transaction commits first', async () => {
+    const test = await TestTransactions.open();
+    const producer = await test.init();
+    await test.addOffsets(producer, 4);
+    const { store } = test.groups.system;
+    const range: typeof store.range = async (options) => {
+      if (options?.prefix === transactionKeys.prefix) await test.calls.end(producer, 'commit');
+      return await store.range(options);
+    };
+    await expect(test.result(rewind(test, { ...store, range }))).rejects.toThrow('has changed its cursor');
+    await test.result(rewind(test));
+    await test.groups.system.pass(500);
+    expect(await test.offsets()).toEqual([4, 3]);
+  });
+
+  it('fails the attempt until the coordinator has stored the cursors of a commit', async () => {
+    const test = await TestTransactions.open({ writeOperationsMax: 1 });
+    const producer = await test.init();
+    await test.addOffsets(producer, 4);
+    test.beforeWrite = (keys) => {
+      if (keys[0]!.startsWith(groupKeys.prefix)) throw new KvError('unknown', 'lost');
+    };
+    await test.end(producer, 'commit');
+    await expect(test.result(rewind(test))).rejects.toThrow('has changed its cursor');
+  });
 });

@@ -2,7 +2,7 @@ import type { SystemStore } from '@commitlog/cluster';
 import type { Transaction } from '@commitlog/kv';
 import type { Marker } from '@commitlog/replicated-log';
 import { GroupCoordinator, type GroupCoordinatorComponents } from '../../src/coordinator.js';
-import { storedOutcome } from '../../src/transactions/overdue-transactions.js';
+import { storedOutcome } from '../../src/transactions/direct-aborts.js';
 import type {
   InitRequest,
   Outcome,
@@ -31,6 +31,7 @@ export class TestTransactions {
   beforeWrite: (keys: readonly string[]) => unknown = () => {};
   leader = '';
   isUpgraded = true;
+  hasFullDisk = false;
   #nodes = 0;
 
   private constructor(groups: TestGroups, a: TransactionLog, b: TransactionLog) {
@@ -69,6 +70,7 @@ export class TestTransactions {
       transactions: {
         ...{ markers: { mark }, random: system.random.fork(node), timeoutMsMax: 60_000 },
         isUpgraded: () => this.isUpgraded,
+        hasFullDisk: () => this.hasFullDisk,
       },
       ...components,
     });
