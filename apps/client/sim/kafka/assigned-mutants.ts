@@ -72,8 +72,8 @@ export const assignedMutants: readonly Mutant[] = [
     patches: [
       {
         file: members,
-        find: '    member.epoch = this.#generation;\n    this.#isChanged = true;',
-        replace: '    member.epoch = this.#generation;',
+        find: '    member.granted = this.#holdings.takeGranted(member);\n    this.#isChanged = true;',
+        replace: '    member.granted = this.#holdings.takeGranted(member);',
       },
     ],
   },
