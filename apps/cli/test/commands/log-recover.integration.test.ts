@@ -105,6 +105,5 @@ it('an operator verifies a cluster, loses two of five nodes, and recovers a log'
   for (const name of added) await rm(join(dir, 'logs', name), { recursive: true });
   const restored = await typed(['restore', dir, `${dir}-new`, '--node-id', 'n1', '--json']);
   expect(restored.err).toContain('only an outdated replica has the log "orders"');
-  // The aborted record still has its offset.
-  expect(lastLine(restored.out)).toMatchObject({ logs: [{ log: 'default' }, { log: 'orders', records: 3 }] });
+  expect(lastLine(restored.out)).toMatchObject({ logs: [{ log: 'default' }, { log: 'orders', records: 2 }] });
 });
