@@ -154,6 +154,9 @@ test('does not let a log without its final marker delay the transactions of othe
     });
   }
   await expect(impatient.transaction([part('stalled', 'tea')])).rejects.toMatchObject({ outcome: 'unknown' });
+  // A refusal is fast although the marker is still missing.
+  const refused = impatient.transaction([part('stalled', 'tea'), part('missing', 'tea')]);
+  await expect(refused).rejects.toMatchObject({ code: 'LOG_NOT_FOUND' });
   const [settled] = await Promise.allSettled([impatient.transaction([part('healthy', 'milk')])]);
   mended.abort();
   await impatient.close();

@@ -5,13 +5,13 @@ export interface Slot {
   readonly id: string;
   /** The number of its last request. */
   number: number;
+  /** The logs of an earlier request, if one of them may still lack the final marker. */
+  lateLogs: readonly string[];
 }
 
 interface IdleSlot {
   readonly slot: Slot;
   readonly sinceMs: number;
-  /** The logs of its last request, if one of them may still lack the final marker. */
-  readonly lateLogs: readonly string[];
 }
 
 /** With this many idle ids, the client creates no further one. */
@@ -40,15 +40,14 @@ export class IdPool {
     const oldestMs = this.#clock.monotonicMs() - idleMsMax;
     this.#idle = this.#idle.filter(({ sinceMs }) => sinceMs > oldestMs);
     const needed = new Set(logs);
-    const fitting = this.#idle.filter(({ lateLogs }) => lateLogs.every((log) => needed.has(log)));
+    const fitting = this.#idle.filter(({ slot }) => slot.lateLogs.every((log) => needed.has(log)));
     const oldest = this.#idle.length >= idleMax ? this.#idle[0] : undefined;
-    const chosen = fitting.find(({ lateLogs }) => lateLogs.length > 0) ?? fitting.at(-1) ?? oldest;
+    const chosen = fitting.find(({ slot }) => slot.lateLogs.length > 0) ?? fitting.at(-1) ?? oldest;
     this.#idle = this.#idle.filter((each) => each !== chosen);
     return chosen?.slot;
   }
 
-  /** @param lateLogs see {@link IdleSlot.lateLogs} */
-  put(slot: Slot, lateLogs: readonly string[]): void {
-    this.#idle.push({ slot, sinceMs: this.#clock.monotonicMs(), lateLogs });
+  put(slot: Slot): void {
+    this.#idle.push({ slot, sinceMs: this.#clock.monotonicMs() });
   }
 }

@@ -158,6 +158,7 @@ export class Transactor {
     const slot = this.#ids.take(logs) ?? {
       id: (await this.#ask(call, (how) => groups.createTransactionalId({}, how))).transactionalId,
       number: 0,
+      lateLogs: [],
     };
     slot.number += 1;
     const request = { transactionalId: slot.id, number: BigInt(slot.number), appends, cursor: call.input?.cursor };
@@ -184,15 +185,17 @@ export class Transactor {
     };
     try {
       const { appended } = await untilSettled();
+      // Only a commit shows that the earlier markers are written. A refusal does not wait for them.
+      slot.lateLogs = [];
       return appended.map(({ baseOffset, term, appendTimeMs }) => ({
         offset: Number(baseOffset),
         term: Number(term),
         timeMs: Number(appendTimeMs),
       }));
     } finally {
-      const mayLackMarkers = call.isInDoubt || components.clock.monotonicMs() - startedMs >= lateMs;
+      if (call.isInDoubt || components.clock.monotonicMs() - startedMs >= lateMs) slot.lateLogs = logs;
       // Its next request also aborts this one, if that is still open.
-      if (!isForgotten) this.#ids.put(slot, mayLackMarkers ? logs : []);
+      if (!isForgotten) this.#ids.put(slot);
     }
   }
 
