@@ -49,6 +49,13 @@ export async function cursorsAhead(ends: Ends, components: RewindComponents): Pr
  */
 export async function rewindCursors(ends: Ends, components: ScanComponents): Promise<void> {
   await beginEpoch([...ends], components);
+  await rewindOnce(ends, components);
+  // A transaction may have committed before its abort. One more pass is enough for that. Further
+  // ones might never end, because a consumer outside its group can commit after each of them.
+  if ((await cursorsAhead(ends, components)).length > 0) await rewindOnce(ends, components);
+}
+
+async function rewindOnce(ends: Ends, components: ScanComponents): Promise<void> {
   for await (const page of cursorPages(ends, components)) {
     const puts = page.map(({ key, log, stored }) => {
       const value = encodeCursor(resetCursor(stored, Math.min(stored.cursor, ends.get(log)!), lettersAhead(stored)));
@@ -68,8 +75,8 @@ export async function rewindCursors(ends: Ends, components: ScanComponents): Pro
       commits.some(({ log, offset }) => offset > (ends.get(log) ?? offset)),
     );
   const states = await abortMatching(isAhead, components);
-  // One may have committed first. Then its offsets are still in its key, or have become cursors.
-  if ([...states.values()].some(isAhead) || (await cursorsAhead(ends, components)).length > 0) throw changed();
+  // The offsets of a committed one stay in its key until they have become cursors.
+  if ([...states.values()].some(isAhead)) throw changed();
 }
 
 function changed(): Error {

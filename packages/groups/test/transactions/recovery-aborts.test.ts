@@ -1,10 +1,11 @@
 import { KvError } from '@commitlog/kv';
+import { sleep } from '@commitlog/runtime';
 import { describe, expect, it } from 'vitest';
 import { rewindCursors } from '../../src/restore/cursor-rewind.js';
 import { groupKeys } from '../../src/state/group-records.js';
 import { abortBeforeRecovery } from '../../src/transactions/direct-aborts.js';
 import { transactionKeys } from '../../src/transactions/transaction-records.js';
-import { TestTransactions } from './transactions.js';
+import { outsider, TestTransactions } from './transactions.js';
 
 it('aborts the undecided transactions of a stopped log', async () => {
   const test = await TestTransactions.open();
@@ -55,19 +56,35 @@ describe('a cursor beyond the end of a recovered log', () => {
     expect([await test.end(producer, 'commit'), await test.offsets()]).toEqual([code, [cursor, cursor]]);
   });
 
-  it('is moved back by another attempt if its transaction commits first', async () => {
+  it('is moved back if its transaction commits first', async () => {
     const test = await TestTransactions.open();
     const producer = await test.init();
     await test.addOffsets(producer, 4);
     const { store } = test.groups.system;
+    let committed: Promise<void> | undefined;
     const range: typeof store.range = async (options) => {
-      if (options?.prefix === transactionKeys.prefix) await test.calls.end(producer, 'commit');
+      if (options?.prefix === transactionKeys.prefix) committed ??= test.calls.end(producer, 'commit');
+      await committed;
       return await store.range(options);
     };
-    await expect(test.result(rewind(test, { ...store, range }))).rejects.toThrow('has changed its cursor');
-    await test.result(rewind(test));
+    await test.result(rewind(test, { ...store, range }));
     await test.groups.system.pass(500);
     expect(await test.offsets()).toEqual([4, 3]);
+  });
+
+  it('does not delay the recovery if a consumer outside the group keeps committing it', async () => {
+    const test = await TestTransactions.open();
+    const { store, clock } = test.groups.system;
+    const commit = () =>
+      test.groups.coordinator.kafka.commit('billing', outsider, [{ log: test.b.id, offset: 4, metadata: '' }]);
+    await test.result(commit());
+    const range: typeof store.range = async (options) => {
+      // A scan of a large store takes longer than the pause between two commits.
+      await sleep(500, clock);
+      await commit();
+      return await store.range(options);
+    };
+    await expect(test.result(rewind(test, { ...store, range }))).resolves.toBeUndefined();
   });
 
   it('fails the attempt until the coordinator has stored the cursors of a commit', async () => {
