@@ -18,7 +18,7 @@ interface Damage {
   readonly change: (file: Buffer, at: number) => void;
 }
 
-const flipped = (text: string): Damage => ({ text, change: (file, at) => void (file[at]! ^= 1) });
+const flipped = (text: string): Damage => ({ text, change: (file, at) => void file.writeUInt8(file[at]! ^ 1, at) });
 /** The text must be the beginning of a marker's body. */
 const erased = (text: string): Damage => ({ text, change: (file, at) => void file.fill(0, at - headerBytes, at) });
 
