@@ -124,7 +124,11 @@ test('appends no blank that the leader of another term may have appended', async
   const append = vi.fn<() => never>();
   const restoration = new Restoration({
     ...{ group, state: new LogState(), appender: { append }, format: { keepTime: () => {} } },
-    ...{ clock: { wallMs: () => 0 }, bytesMax: () => 1000, confirm: async () => void (group.term = 3) },
+    ...{
+      clock: { wallMs: () => 0 },
+      bytesMax: () => 1000,
+      confirm: async () => void Object.assign(group, { term: 3 }),
+    },
   });
   const step = restoration.step({ batches: blankOf(stamped(0)), fromOffset: 0, endOffset: 2 });
   await expect(step).rejects.toMatchObject({ code: 'not-leader' });
