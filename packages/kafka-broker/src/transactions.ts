@@ -48,7 +48,7 @@ export function transactionHandlers(client: KafkaClient, components: Transaction
  * its EndTxn cannot end a later transaction. librdkafka uses the same version, but names itself.
  */
 function looksLikeKafkajs({ version, softwareName }: RequestContext): boolean {
-  return version === 1 && softwareName === '';
+  return version === 1 && softwareName === undefined;
 }
 
 class TransactionRequests {

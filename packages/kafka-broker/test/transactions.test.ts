@@ -155,9 +155,9 @@ describe('EndTxn', () => {
   );
 
   it.each([
-    [{ version: 1, softwareName: '' }, []],
+    [{ version: 1 }, []],
     [{ version: 1, softwareName: 'librdkafka' }, ['CONCURRENT_TRANSACTIONS']],
-    [{ version: 3, softwareName: '' }, ['CONCURRENT_TRANSACTIONS']],
+    [{ version: 3 }, ['CONCURRENT_TRANSACTIONS']],
   ])('succeeds at once on a new connection only for kafkajs: %j', async (context, codes) => {
     expect(codesIn(await nodeWith().ask('EndTxn', requests.EndTxn, context))).toEqual(codes);
   });

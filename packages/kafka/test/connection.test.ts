@@ -577,3 +577,11 @@ describe('SASL', () => {
     expect(peer.last('SaslHandshake', 1)).toMatchObject({ errorCode: 34 });
   });
 });
+
+it('tells handlers the software that the client has named', async () => {
+  const peer = new Peer();
+  await peer.send(request('ApiVersions', 2), produce(1));
+  peer.calls[0]!.resolve({});
+  await peer.send(request('ApiVersions', 3, { clientSoftwareName: 'librdkafka' }), produce(2));
+  expect(peer.calls.map(({ context }) => context.softwareName)).toEqual([undefined, 'librdkafka']);
+});

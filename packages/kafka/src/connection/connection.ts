@@ -108,7 +108,7 @@ export class KafkaConnection {
   #awaitedIntervals = 0;
   /** Calls of `closeIfStalled` that have found no request since the client last sent something. */
   #idleChecks = 0;
-  #softwareName = '';
+  #softwareName: string | undefined;
 
   /** @throws RangeError for a limit that is not a positive integer */
   constructor(
@@ -321,7 +321,7 @@ export class KafkaConnection {
     const request = decodeRequest(frame, this.#limits.elementsMax);
     this.#grow(call, request.elements * elementBytes);
     if (request.name === 'ApiVersions') {
-      this.#softwareName = request.body.clientSoftwareName ?? '';
+      this.#softwareName = request.body.clientSoftwareName || undefined;
       return answerApiVersions(request, this.#handlers);
     }
     if (request.name === 'SaslHandshake') return this.#sasl.handshake(request);

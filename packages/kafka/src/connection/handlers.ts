@@ -33,8 +33,8 @@ export interface RequestContext {
   readonly version: number;
   /** Chosen by the client, and possibly empty. */
   readonly clientId: string;
-  /** The library that ApiVersions has named on this connection (KIP-511), or empty. */
-  readonly softwareName: string;
+  /** The library that ApiVersions has named on this connection (KIP-511), if any. */
+  readonly softwareName?: string | undefined;
   /** Aborts when the connection closes. All its requests share it, so remove your listeners. */
   readonly signal: AbortSignal;
   /** To pass to `fromKafkaBatch`. */
