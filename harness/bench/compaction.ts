@@ -17,7 +17,7 @@ import { readFlags } from '../../scripts/kit/flags.js';
 import { integerFlag } from '../../scripts/kit/integer-flag.mjs';
 import { percentile, rounded, sum } from '../../scripts/kit/statistics.js';
 import { exitOnInterrupt } from '../cluster/interrupt.js';
-import { installedProgram, ProcessCluster } from '../cluster/process-cluster.js';
+import { ProcessCluster } from '../cluster/process-cluster.js';
 import { peakRssMbOf } from '../cluster/process-use.js';
 import { connectSdk } from '../cluster/sdk.js';
 
@@ -53,10 +53,8 @@ const warmUpMs = 5000;
 const baselineMs = 15_000;
 /** The files have settled if their size stays the same for this time. */
 const settledMs = 5000;
-// Avoid elections when the machine is busy.
-const flags = ['--raft-election-timeout', '3 s'];
-/** A run that starts by itself while the log is filled cannot finish at this rate. */
-const withoutRuns = ['--compaction-rate', '1 KiB'];
+// Avoid elections when the machine is busy, and a copy of the first records in a carrier's files.
+const flags = ['--raft-election-timeout', '3 s', '--small-log-max-bytes', '0'];
 
 const { records: sizes, json } = readFlags('pnpm bench compaction', {
   records: {
@@ -71,10 +69,9 @@ for (const records of sizes.length > 0 ? sizes : [1_000_000, 10_000_000]) cases.
 console.log(json ? JSON.stringify({ cases }) : cases);
 
 async function measure(records: number): Promise<Case> {
-  const cluster = await ProcessCluster.launch({ flags, program: [...installedProgram, ...withoutRuns] });
+  const cluster = await ProcessCluster.launch({ flags });
   const last = await fill(cluster, records);
   await Promise.all(cluster.nodes.map((node) => cluster.signal(node, 'SIGTERM')));
-  for (const node of cluster.nodes) node.program = installedProgram;
   await cluster.start(...cluster.nodes);
   const result = await measureRun(cluster, records, last);
   await cluster.stop();
@@ -89,7 +86,7 @@ async function measure(records: number): Promise<Case> {
 async function fill(cluster: ProcessCluster, records: number): Promise<Uint32Array> {
   const beganMs = performance.now();
   const sdk = await connectSdk(cluster, { deadlineMs: 120_000 });
-  await sdk.logs.create(log, { compact: true });
+  await sdk.logs.create(log);
   const writer = sdk.log(log);
   const last = new Uint32Array(Math.floor(records / 10));
   let next = 0;
@@ -118,6 +115,8 @@ async function measureRun(cluster: ProcessCluster, records: number, last: Uint32
   await append();
   await p99While(append, sleep(warmUpMs));
   const bytesBefore = await settledBytes(cluster, 1000);
+  // Only now, because a run that starts by itself could end before the measured one.
+  await sdk.logs.change(log, { compact: true });
   const beganMs = performance.now();
   const compacting = sdk.logs.compact(log);
   const during = await p99While(append, compacting);
