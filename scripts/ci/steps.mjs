@@ -396,7 +396,7 @@ const unstaged = [
   },
   {
     name: 'compatibility',
-    what: 'the declarations, RPCs, commands, settings, error codes and metrics of each release still exist',
+    what: 'all that each release has made public still exists, and nothing else is public by accident',
     command: `${pnpm} test:compatibility --json`,
     judged: noReleaseBreaks,
     isBackground: true,

@@ -2,7 +2,7 @@ import { commandBreaks } from './commands.js';
 import { Declarations } from './declarations.js';
 import { metricBreaks, metricsOf } from './metrics.js';
 import { protoBreaks } from './protos.js';
-import { Sources } from './sources.js';
+import type { Sources } from './sources.js';
 import { newlyReachableWiring } from './wiring.js';
 
 /**
@@ -10,15 +10,16 @@ import { newlyReachableWiring } from './wiring.js';
  * Settings and error codes are unions of literals, so the declarations include them. Wiring that
  * has become public counts against the newest release.
  *
+ * @param sources has the releases and the current tree
  * @param releases directories, oldest first
  * @param onlyWeImplement interfaces that may gain required members
  */
 export async function findBreaks(
+  sources: Sources,
   releases: readonly string[],
   current: string,
   onlyWeImplement: readonly string[],
 ): Promise<string[][]> {
-  const sources = new Sources([...releases, current]);
   const metrics = metricsOf(sources, current);
   const found: string[][] = [];
   for (const release of releases) {

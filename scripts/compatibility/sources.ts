@@ -14,6 +14,9 @@ export interface Export {
 /** The exports by name, for each entry point. */
 export type Exports = ReadonlyMap<string, ReadonlyMap<string, Export>>;
 
+export const symbolsOf = (exports: Exports): Set<ts.Symbol> =>
+  new Set([...exports.values()].flatMap((each) => [...each.values()].map(({ symbol }) => symbol)));
+
 /** Scripts see the error codes and the exit statuses of the command line, which exports nothing. */
 const commandLine = { file: 'apps/cli/src/errors.ts', names: ['CommandErrorCode', 'exitStatus'] };
 
@@ -69,7 +72,7 @@ export class Sources {
     const exports = new Map<string, Export>();
     for (const each of this.checker.getExportsOfModule(module)) {
       const symbol = this.resolve(each);
-      if (symbol.declarations?.some(isHidden)) continue;
+      if (symbol.declarations?.some(isHidden) || each.declarations?.some(isHidden)) continue;
       if (symbol.declarations?.some(ts.isSourceFile)) {
         for (const [name, inner] of this.#exportsOfModule(symbol)) exports.set(`${each.name}.${name}`, inner);
       } else exports.set(each.name, { symbol, isValue: values.getProperty(each.name) !== undefined });
@@ -88,8 +91,13 @@ export function isPrivate(node: ts.Node): boolean {
 }
 
 /** Whether a declaration is private, or marked as internal. */
-export const isHidden = (node: ts.Node): boolean =>
-  isPrivate(node) || node.getSourceFile().text.slice(node.pos, node.getStart()).includes('@internal');
+export function isHidden(node: ts.Node): boolean {
+  const isMarked = (commented: ts.Node): boolean =>
+    commented.getSourceFile().text.slice(commented.pos, commented.getStart()).includes('@internal');
+  // The comment of a constant or of a re-export usually precedes the whole statement.
+  const isInList = ts.isVariableDeclaration(node) || ts.isExportSpecifier(node);
+  return isPrivate(node) || isMarked(node) || (isInList && isMarked(node.parent.parent));
+}
 
 /** The names of a declaration and of those around it, such as `Log.append.options`. */
 export function nameOf(node: ts.Node): string {

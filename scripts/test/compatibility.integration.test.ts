@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { findBreaks } from '../compatibility/breaks.js';
 import { commandBreaks } from '../compatibility/commands.js';
+import { Sources } from '../compatibility/sources.js';
 import { checkOut } from '../compatibility/tree.js';
 
 /** A release, so that the texts below stay as they are. */
@@ -194,7 +195,7 @@ beforeAll(async () => {
     if (changed === text) throw new Error(`expected ${from} in ${file}`);
     writeFileSync(join(planted, file), changed);
   }
-  found = (await findBreaks([release], planted, ['TestCluster']))[0]!;
+  found = (await findBreaks(new Sources([release, planted]), [release], planted, ['TestCluster']))[0]!;
 }, 300_000);
 
 test.each(changes.filter(({ breaks }) => breaks.length > 0))('reports $what', ({ breaks }) => {
