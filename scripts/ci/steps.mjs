@@ -105,7 +105,16 @@ const gossipSeeds = 15;
  */
 const faults = ['pause-leader', 'total-power-loss', 'one-way-partition', 'wipe-disk', 'flip-byte'];
 
-const installIproute = '[ $(id -u) != 0 ] || command -v ip >&2 || (apt-get update && apt-get install -y iproute2) >&2;';
+/**
+ * A prefix for a command. As root, it installs a Debian package unless its program is there. If it
+ * cannot, the checks that need the program report that they are skipped.
+ *
+ * @type {(program: string, name: string) => string}
+ */
+const install = (program, name) =>
+  `[ $(id -u) != 0 ] || command -v ${program} >&2 || (apt-get update && apt-get install -y --no-install-recommends ${name}) >&2;`;
+const installIproute = install('ip', 'iproute2');
+const installChromium = install('chromium', 'chromium');
 
 const released = JSON.parse(readFileSync(join(root, 'scripts/released.json'), 'utf8'));
 /** The nightly workflow upgrades from all releases. */
@@ -160,9 +169,9 @@ const testsAndBuild = [
   { name: 'test', what: 'the quick tests of every package', command: 'npm test', judged: 'tests' },
   {
     name: 'integration',
-    what: 'the tests that need sockets, processes or time',
+    what: 'the tests that need sockets, processes, a browser or time',
     // The npm scripts of this step and the next would run the setup again.
-    command: 'node scripts/test-runner/main.mjs --tier integration',
+    command: `${installChromium} node scripts/test-runner/main.mjs --tier integration`,
     tested: withIntegrationTests,
     judged: 'tests',
   },

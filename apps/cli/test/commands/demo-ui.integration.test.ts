@@ -62,7 +62,6 @@ class WatchedDemo {
 }
 
 const browserPath = '/usr/bin/chromium';
-/** Without a browser, a program watches the nodes, and the page itself is not tested. */
 const isBrowserHere = existsSync(browserPath);
 if (!isBrowserHere)
   console.warn(`The page of the demo is not tested: ${browserPath} is missing. Install Debian's package chromium`);
@@ -97,7 +96,7 @@ async function ended(demo: WatchedDemo): Promise<void> {
   expect(await processesOf(demo.place.temporary)).toEqual([]);
 }
 
-it.skipIf(isBrowserHere)('--ui waits for a viewer of all three nodes and runs until Ctrl-C', async () => {
+it('--ui waits for a viewer of all three nodes and runs until Ctrl-C', async () => {
   const demo = await WatchedDemo.start();
   const link = await demo.link();
   const origins = link.searchParams.get('watch')!.split(',');
