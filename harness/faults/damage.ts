@@ -17,6 +17,10 @@ export interface Damage {
 
 export const logOf = (dataDir: string): string => join(dataDir, 'logs', 'default', 'log');
 
+export async function hasJournal(dataDir: string): Promise<boolean> {
+  return (await readFile(join(dataDir, 'IDENTITY'), 'utf8')).includes('"hasJournal":true');
+}
+
 /**
  * Flips a bit in the middle of a sealed segment. The node must be down.
  *

@@ -9,7 +9,8 @@
  * installs their S3 server. Without it, a line reports them as skipped.
  *
  * From release 0.3.0 on, all nodes are also upgraded and rolled back once. With --short, as in CI,
- * they only get appends and a worker's progress in between.
+ * they only get appends and unfinished work in between. From 0.4.0 on, each release also replays
+ * the journals that the other has left in a crash.
  *
  * With --json the last line of standard output is `{ "upgrades": [{ "from", "acknowledged", "lost",
  * "duplicated", "reordered", "longestPauseMs", "wayBack": { "duringUpgrade", "afterUpgrade" },

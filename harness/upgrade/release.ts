@@ -9,6 +9,16 @@ import { cached, runTool } from '../tools/cache.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
+/** Data that one release writes, and another one continues with. */
+export interface Handover {
+  /** Of its logs and its group. */
+  readonly name: string;
+  /** The directory of the release that writes it. All nodes run it. */
+  readonly from: string;
+  /** The directory of the release that continues. */
+  readonly to: string;
+}
+
 /**
  * Makes a released commit runnable, once: its files, dependencies and bundles, in a cache directory
  * outside the source tree.
@@ -59,6 +69,18 @@ export function connectRelease(
   settings: { readonly deadlineMs?: number } = { deadlineMs: 60_000 },
 ): Promise<Commitlog> {
   return connectSdk(cluster, settings, sdkUrlOf(release));
+}
+
+/** The values of all records that a reader gets from a log now, as text. */
+export async function valuesOf(
+  client: Commitlog,
+  log: string,
+  consistency: 'committed' | 'linearizable' = 'committed',
+): Promise<string[]> {
+  const values: string[] = [];
+  for await (const { value } of client.log(log).read({ from: 'start', consistency }))
+    values.push(`${Buffer.from(value)}`);
+  return values;
 }
 
 /** Runs the command line of a runnable release, and returns its output. */

@@ -22,8 +22,15 @@ export async function replace(
   await requireWhole(cluster, node, written);
 }
 
+/** Starts all nodes, which must be down, with a release. */
+export async function startAllWith(cluster: ProcessCluster, release: string): Promise<void> {
+  for (const node of cluster.nodes) node.program = programOf(release);
+  await cluster.startAll();
+  for (const node of cluster.nodes) await untilAnswers(cluster, node);
+}
+
 /** The connection from before a restart waits a moment before it tries again. */
-export async function untilAnswers(cluster: ProcessCluster, node: NodeProcess): Promise<void> {
+async function untilAnswers(cluster: ProcessCluster, node: NodeProcess): Promise<void> {
   const client = cluster.client(node, logV1.LogDefinition);
   await until(`${node.name} answers`, () => client.getServers({}).then(() => true));
 }

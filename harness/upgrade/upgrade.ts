@@ -16,10 +16,14 @@ import { MixedGroup } from './mixed-group.js';
 import { NamedLogs } from './named-logs.js';
 import { type BackedUpData, backUp, requireRestored } from './old-backup.js';
 import { PartitionedLog } from './partitioned-log.js';
+import { Quotas } from './quotas.js';
 import { currentRelease, programOf, protocolOf, runnableRelease, runRelease } from './release.js';
 import { replace, statusOf } from './replacement.js';
+import { RestorePoints } from './restore-points.js';
 import { upgradeAndRollBack } from './rollback.js';
 import { SdkClient } from './sdk-client.js';
+import { SharedKeys } from './shared-keys.js';
+import { Transactions } from './transactions.js';
 import { WorkerProgress } from './worker-progress.js';
 import { requireProducersKnown, type WrittenData, writeData } from './written-data.js';
 
@@ -231,12 +235,26 @@ async function writeAndBackUp(
     say('workers of the old release save their progress');
     backedUp.push(await WorkerProgress.write(cluster, { name: 'jobs', from: release, to: currentRelease }));
   }
+  let transactions: Transactions | undefined;
+  if (protocol >= protocolNumbers.transactions) {
+    say('the old release writes transactions, shared keys, quotas and restore points');
+    const forward = { from: release, to: currentRelease };
+    transactions = await Transactions.write(cluster, { name: 'transfers', ...forward });
+    backedUp.push(
+      // They end before the restore points continue, because a backup waits for open ones.
+      transactions,
+      await SharedKeys.write(cluster, { name: 'shares', ...forward }),
+      await Quotas.write(cluster, release),
+      await RestorePoints.write(cluster, release),
+    );
+  }
   if (server !== undefined) {
     say('the old release archives a log, and backs up to the bucket');
     bucket = await BucketData.write(cluster, release, server);
   }
   say('the old release backs up to a directory');
   await backUp(cluster, release);
+  await transactions?.open();
   return { backedUp, carrier, bucket };
 }
 

@@ -3,22 +3,13 @@ import type { Commitlog, GroupLogDescription } from '@commitlog/client';
 import type { ProcessCluster } from '../cluster/process-cluster.js';
 import { eventually } from '../cluster/waiting.js';
 import type { BackedUpData } from './old-backup.js';
-import { connectRelease, currentRelease, sdkOf } from './release.js';
+import { connectRelease, currentRelease, type Handover, sdkOf } from './release.js';
 
 /** No delay of this length ends during the test. */
 const hourMs = 3_600_000;
 
 /** What a worker does with a job, which is named `<key>/<number>`. It fails by throwing. */
 type Handler = (job: string, attempt: number) => void;
-
-export interface Handover {
-  /** Of the log and of the group. */
-  readonly name: string;
-  /** The directory of the release that saves the progress. All nodes run it. */
-  readonly from: string;
-  /** The directory of the release that continues. */
-  readonly to: string;
-}
 
 /**
  * A consumer group whose saved progress has finished jobs after its cursor, a job with failed

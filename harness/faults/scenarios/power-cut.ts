@@ -1,11 +1,11 @@
-import { readdir, readFile, stat } from 'node:fs/promises';
+import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { inspectLog, readJournal, readLog } from '@commitlog/log';
 import { directBlockBytes } from '@commitlog/runtime';
 import { nodeFiles as files } from '@commitlog/runtime/node';
 import type { NodeProcess } from '../../cluster/process-cluster.js';
 import { until } from '../../cluster/waiting.js';
-import { logOf } from '../damage.js';
+import { hasJournal, logOf } from '../damage.js';
 import type { Scenario, Stage } from '../stage.js';
 
 /** Jepsen on NATS 2.12.1: acknowledged records must be on the disks, not only in the page cache. */
@@ -64,10 +64,6 @@ export const journalPowerCut: Scenario = {
     await manyLogs!.acknowledgeAll();
   },
 };
-
-async function hasJournal(dataDir: string): Promise<boolean> {
-  return (await readFile(join(dataDir, 'IDENTITY'), 'utf8')).includes('"hasJournal":true');
-}
 
 /** Whether the segments of `default` lack batches that the journal of a stopped node has. */
 async function needsJournal(dataDir: string): Promise<boolean> {

@@ -1,0 +1,102 @@
+import { deepStrictEqual } from 'node:assert';
+import { readdir, readFile, truncate, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Commitlog } from '@commitlog/client';
+import { inspectLog, readJournal, readLog } from '@commitlog/log';
+import { nodeFiles as files } from '@commitlog/runtime/node';
+import type { ProcessCluster } from '../cluster/process-cluster.js';
+import { until } from '../cluster/waiting.js';
+import { hasJournal } from '../faults/damage.js';
+import { connectRelease, currentRelease, valuesOf } from './release.js';
+import { startAllWith } from './replacement.js';
+
+/** A node begins its journal only when several Raft groups wait for their fsyncs at once. */
+const logCount = 8;
+const attemptsMax = 3;
+
+/**
+ * Kills all nodes while the last acknowledged records of some logs are only in their journals, and
+ * starts them with another release, which must replay those.
+ *
+ * @param from the directory of the release that all nodes run
+ * @param to the directory of the release that they run afterwards
+ */
+export async function crashAndReplace(cluster: ProcessCluster, from: string, to: string): Promise<void> {
+  for (let attempt = 1; attempt <= attemptsMax; attempt += 1) {
+    const { names, values } = await appendUntilJournaled(cluster);
+    await Promise.all(cluster.nodes.map((node) => cluster.signal(node, 'SIGKILL')));
+    const last = Buffer.from(values.at(-1)!);
+    const cuts = await Promise.all(cluster.nodes.map(({ name }) => cutSegments(cluster.dataDir(name), last)));
+    // A kill just after the segments were synced proves nothing, so it is repeated.
+    const isJournalNeeded = cuts.flat().length > 0 && cuts.flat().every(Boolean);
+    await startAllWith(cluster, isJournalNeeded ? to : from);
+    await using client = await connectRelease(currentRelease, cluster);
+    for (const name of names) {
+      deepStrictEqual(await valuesOf(client, name, 'linearizable'), values, `${name} has changed in the crash`);
+      await client.logs.delete(name);
+    }
+    if (isJournalNeeded) return;
+  }
+  throw new Error(`expected the last records in the journals, but they were not there in ${attemptsMax} crashes`);
+}
+
+/** Appends the same values to new logs. The last one is appended while all nodes have a journal. */
+async function appendUntilJournaled(cluster: ProcessCluster): Promise<{ names: string[]; values: string[] }> {
+  await using client = await connectRelease(currentRelease, cluster);
+  const names = await createLogs(client);
+  const values: string[] = [];
+  const append = async (): Promise<void> => {
+    // No other log has this value, not even a deleted one.
+    const value = `<${names[0]} ${values.length}>`;
+    await Promise.all(names.map((name) => client.log(name).append(Buffer.from(value))));
+    values.push(value);
+  };
+  const dataDirs = cluster.nodes.map(({ name }) => cluster.dataDir(name));
+  const areJournaled = async (): Promise<boolean> => {
+    await append();
+    return (await Promise.all(dataDirs.map(hasJournal))).every(Boolean);
+  };
+  await until('all nodes use their journals', areJournaled, { pauseMs: 0 });
+  await append();
+  return { names, values };
+}
+
+let createdSets = 0;
+
+async function createLogs(client: Commitlog): Promise<string[]> {
+  createdSets += 1;
+  const names = Array.from({ length: logCount }, (_, at) => `journaled/${createdSets}/${at}`);
+  // With 3 replicas, a log is in a shared group. With 5, it has its own.
+  await Promise.all(names.map((name, at) => client.logs.create(name, { replicas: at === 0 ? 3 : 5 })));
+  return names;
+}
+
+/**
+ * Cuts a value and all that follows it off the segments of a killed node. A power cut does the same
+ * to writes that were not synced, whereas a kill leaves them in the page cache.
+ *
+ * @returns for each segment with the value, whether it was cut. It stays whole if the journal
+ * cannot restore it
+ */
+async function cutSegments(dataDir: string, value: Buffer): Promise<boolean[]> {
+  const journal = await readJournal({ dir: dataDir }, { files });
+  const cuts: boolean[] = [];
+  for (const group of await readdir(join(dataDir, 'logs'))) {
+    const dir = join(dataDir, 'logs', group, 'log');
+    // A replica that is being created or removed has no such directory.
+    const segment = (await readdir(dir).catch(() => [])).sort().findLast((name) => name.endsWith('.log'));
+    if (segment === undefined) continue;
+    const path = join(dir, segment);
+    const bytes = await readFile(path);
+    if (!bytes.includes(value)) continue;
+    const place = { dir, cluster: (await inspectLog({ dir }, { files })).identity.cluster };
+    const endIndex = async (): Promise<number> => (await readLog(place, { files, journal })).end.index;
+    const before = await endIndex();
+    await truncate(path, bytes.indexOf(value));
+    // The cut is reported as damage if these bytes were synced.
+    const isRestored = (await endIndex().catch(() => undefined)) === before;
+    if (!isRestored) await writeFile(path, bytes);
+    cuts.push(isRestored);
+  }
+  return cuts;
+}
