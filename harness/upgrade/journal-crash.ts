@@ -84,7 +84,8 @@ async function cutSegments(dataDir: string, value: Buffer): Promise<boolean[]> {
   for (const group of await readdir(join(dataDir, 'logs'))) {
     const dir = join(dataDir, 'logs', group, 'log');
     // A replica that is being created or removed has no such directory.
-    const segment = (await readdir(dir).catch(() => [])).sort().findLast((name) => name.endsWith('.log'));
+    const names = await readdir(dir).catch((): string[] => []);
+    const segment = names.sort().findLast((name) => name.endsWith('.log'));
     if (segment === undefined) continue;
     const path = join(dir, segment);
     const bytes = await readFile(path);
