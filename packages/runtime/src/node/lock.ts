@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { type FileHandle, link, open, readdir, readFile, unlink } from 'node:fs/promises';
+import { type FileHandle, link, open, readdir, readFile, stat, unlink } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { hasErrorCode, type Lock, LockedError } from '../files.js';
 import { bindLivenessPort, isPortFree } from './liveness-port.js';
@@ -8,6 +8,9 @@ import { bindLivenessPort, isPortFree } from './liveness-port.js';
  * Node has no flock(2), so the lock is a file that names its holder: the boot id of the machine,
  * the process id, and the start time of the process. Without /proc, a port that the process keeps
  * bound replaces the start time. A process that has ended holds no lock, even if its id was reused.
+ *
+ * It also names its directory, by device and inode. So a copy or a snapshot of the directory is
+ * free, although the holder still runs.
  *
  * The file is called LOCK-<generation>, and the highest generation counts. A contender takes over
  * by creating the next generation with link(2), which only one of several contenders can do. The
@@ -28,6 +31,12 @@ interface Holder {
   readonly port: number | undefined;
 }
 
+/** The content of a lock file. */
+interface Claim extends Holder {
+  /** From {@link idOf}. Missing from releases up to 0.4.0. */
+  readonly directory: string | undefined;
+}
+
 /** This process as a holder. It may lock thousands of directories. */
 let thisProcess: Holder | undefined;
 let livenessPort: Promise<number | undefined> | undefined;
@@ -43,12 +52,13 @@ export async function lockDirectory(directory: string): Promise<Lock> {
   const generation = newest + 1;
   const path = lockPath(wanted, generation);
   thisProcess ??= await describeThisProcess();
+  const claim: Claim = { ...thisProcess, directory: await idOf(wanted) };
   const draft = `${path}.${randomUUID()}.new`;
   const file = await open(draft, 'wx');
   try {
     // Synced before it gets its final name, so that a power failure never leaves an unreadable
     // lock.
-    await file.writeFile(`${JSON.stringify(thisProcess)}\n`);
+    await file.writeFile(`${JSON.stringify(claim)}\n`);
     await file.datasync();
     await link(draft, path);
   } catch (error) {
@@ -167,13 +177,14 @@ async function refuseIfHeld(directory: string, generation: number): Promise<void
   }
   // A longer old content may follow the new one.
   if (text.startsWith(released)) return;
-  const holder = parseHolder(text);
+  const holder = parseClaim(text);
   if (holder === undefined) {
     throw new LockedError(
       directory,
       `an unknown process (${path} is damaged; if nothing uses the directory, remove that file)`,
     );
   }
+  if (holder.directory !== undefined && holder.directory !== (await idOf(directory))) return;
   const state = await stateOf(holder);
   if (state === 'ended') return;
   const advice = state === 'alive' ? '' : ` (if another program has that id now, remove ${path})`;
@@ -186,12 +197,20 @@ async function describeThisProcess(): Promise<Holder> {
   return { boot: await bootId(), pid: process.pid, started, port: await livenessPort };
 }
 
-function parseHolder(text: string): Holder | undefined {
+/** It does not change while a file in the directory is open, even if the directory moves. */
+async function idOf(directory: string): Promise<string> {
+  const { dev, ino } = await stat(directory, { bigint: true });
+  return `${dev}:${ino}`;
+}
+
+function parseClaim(text: string): Claim | undefined {
   try {
-    const { boot, pid, started, port } = JSON.parse(text) as Record<string, unknown>;
+    const { boot, pid, started, port, directory } = JSON.parse(text) as Record<string, unknown>;
     const isHolder = typeof boot === 'string' && typeof started === 'string' && Number.isInteger(pid);
     const isPort = typeof port === 'number' && Number.isInteger(port) && port > 0 && port < 2 ** 16;
-    return isHolder ? { boot, pid: pid as number, started, port: isPort ? port : undefined } : undefined;
+    if (!isHolder) return undefined;
+    const place = typeof directory === 'string' ? directory : undefined;
+    return { boot, pid: pid as number, started, port: isPort ? port : undefined, directory: place };
   } catch {
     return undefined;
   }
@@ -227,11 +246,11 @@ async function bootId(): Promise<string> {
  * show.
  */
 async function startOf(pid: number): Promise<string | undefined> {
-  const stat = await readFileIfThere(`/proc/${pid}/stat`);
-  if (stat === '') return undefined;
+  const line = await readFileIfThere(`/proc/${pid}/stat`);
+  if (line === '') return undefined;
   // The second field is the program's name in parentheses, which may contain spaces and parentheses
   // (proc(5)).
-  const [state, ...rest] = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+  const [state, ...rest] = line.slice(line.lastIndexOf(')') + 2).split(' ');
   const isDead = state === 'Z' || state === 'X';
   return isDead ? '' : (rest[18] ?? '');
 }

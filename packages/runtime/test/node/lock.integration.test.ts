@@ -91,6 +91,22 @@ describe('an owner in this process', () => {
     await next.release();
   });
 
+  test('holds its directory under any name, but not a copy of it', async () => {
+    const [first, copy, moved] = ['first', 'copy', 'moved'].map((name) => join(directory, name)) as [
+      string,
+      string,
+      string,
+    ];
+    await fs.mkdir(first);
+    const lock = await nodeFiles.lock(first);
+    await fs.cp(first, copy, { recursive: true });
+    await requireUnlocked(copy);
+    await (await nodeFiles.lock(copy)).release();
+    await fs.rename(first, moved);
+    await expect(nodeFiles.lock(moved)).rejects.toThrow(LockedError);
+    await lock.release();
+  });
+
   test('leaves one small file after locking and releasing a hundred times', async () => {
     for (let count = 0; count < 100; count++) await (await nodeFiles.lock(directory)).release();
     expect(await readdir(directory)).toEqual(['LOCK-100']);
