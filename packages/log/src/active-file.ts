@@ -40,7 +40,7 @@ export class ActiveFile {
   /** @param onFlushed called when batches that only the journal had are synced in the file */
   constructor({ directory, journal: log }: SegmentHome, segment: Segment, file: OpenFile, onFlushed: () => void) {
     const durableEnd = (): SyncedMark => segment.durableEnd;
-    this.#journaled = log && new JournaledSegment(segment.file, { log, directory, file, durableEnd, onFlushed });
+    this.#journaled = log && new JournaledSegment(segment, { log, directory, file, durableEnd, onFlushed });
     this.#directory = directory;
     this.#segment = segment;
     this.#file = file;

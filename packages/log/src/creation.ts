@@ -13,10 +13,11 @@ import { SyncedFile } from './synced-file.js';
 /**
  * Creates a new log in a directory. The manifest is written last: a directory without one holds an
  * unfinished creation, which starts again from the beginning.
+ *
+ * @param firstId the id of its first segment
  */
-export async function createLog(home: SegmentHome, settings: ResolvedSettings): Promise<void> {
+export async function createLog(home: SegmentHome, settings: ResolvedSettings, firstId = 1): Promise<void> {
   const { directory, identity } = home;
-  const firstId = 1;
   await HardStateFile.create(directory, { ...initialHardState, storageId: settings.storageId });
   const { segment, file } = await createSegment(home, firstId, origin);
   await file.close();

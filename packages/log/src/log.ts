@@ -260,4 +260,11 @@ export interface CompleteLog extends Log {
   rest(): Promise<void>;
   /** Replaces a segment with a copy without its trimmed batches. @throws LogError as `mend` does */
   shorten(segmentId: number): Promise<void>;
+  /**
+   * Syncs the durable batches in the log's own files, so that they outlive damage to the journal.
+   *
+   * @internal
+   * @throws LogError `fenced`, `closed`
+   */
+  syncSegments(): Promise<void>;
 }

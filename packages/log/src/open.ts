@@ -69,7 +69,7 @@ async function openLocked(
   const found = await directory.files.list(directory.path);
   if (!found.includes(names.manifest)) {
     await requireFreshDirectory(directory, found);
-    await createLog(bare, settings);
+    await createLog(bare, settings, shared?.unusedSegmentId);
   }
   // Check the identity first: files of another log must not be touched.
   const manifest = await readManifest(bare);

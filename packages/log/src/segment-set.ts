@@ -237,8 +237,10 @@ export class SegmentSet {
    * removed later: see `removal`.
    */
   async trimBefore(start: LogPosition): Promise<void> {
+    // The last batches may be copies of the dropped ones, and must not depend on the journal.
+    await this.flush();
     // Recovery may cut back to the position in SYNCED, which must not be before the start.
-    if (start.index > this.active.base.index) await this.flush().then(() => this.#synced.syncBoth(this.mark));
+    if (start.index > this.active.base.index) await this.#synced.syncBoth(this.mark);
     const kept = this.#segments.filter((segment) => segment === this.active || segment.end.index > start.index);
     const dropped = await this.#commit({ start, segments: kept });
     const oldest = kept[0]!.base.index;

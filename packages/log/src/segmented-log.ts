@@ -192,6 +192,11 @@ export class SegmentedLog implements CompleteLog {
     await this.#parts.writer.sealActive();
   }
 
+  async syncSegments(): Promise<void> {
+    this.#requireWritable();
+    await this.#parts.segments.flush();
+  }
+
   async truncateAfter(index: number): Promise<void> {
     this.#requireWritable();
     const { segments, writer } = this.#parts;

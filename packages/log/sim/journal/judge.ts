@@ -8,8 +8,9 @@ import {
   type Sometimes,
 } from '@commitlog/simulation';
 import { Violation } from '@commitlog/simulation/cluster';
+import { damageJournal } from './damage.js';
 import { valuesOf } from './log-user.js';
-import { batchOf, differenceOf, type KnownLog, valuesIn, wordOf } from './model.js';
+import { batchOf, differenceOf, type KnownLog, valuesIn, withEarlierEnds, wordOf } from './model.js';
 import { dir, journalPath } from './plan.js';
 
 /** What a process leaves behind, and what its users know. */
@@ -21,8 +22,6 @@ export interface Remains {
   /** Whether it has closed the journal without an error. */
   readonly isStopped: boolean;
 }
-
-const blockBytes = 4096;
 
 /** Cuts the power of copies of a disk, and checks what programs find on them. */
 export class Judge {
@@ -47,8 +46,9 @@ export class Judge {
     this.crashStates += 1;
     if (remains.isStopped) await this.#checkWithoutJournal(disk, remains);
     else if (percent < 15) await this.#checkReadOnly(disk, remains);
-    else if (percent < 35) await this.#checkDamage(disk, remains);
-    else if (percent < 40) await this.#checkOtherReplica(disk, remains);
+    else if (percent < 55) await this.#checkDamage(disk, remains);
+    else if (percent < 60) await this.#checkOtherReplica(disk, remains);
+    else if (percent < 70) await this.#checkFullDisk(disk, remains);
     else await this.#checkStart(disk, remains);
   }
 
@@ -59,7 +59,7 @@ export class Judge {
   }
 
   async #checkWithoutJournal(disk: SimulatedDisk, { logs, isExpected }: Remains): Promise<void> {
-    const isEmpty = !disk.paths().includes(journalPath) || disk.bytesOf(journalPath).every((byte) => byte === 0);
+    const isEmpty = !disk.paths().includes(journalPath) || !Buffer.from(disk.bytesOf(journalPath)).includes('<value');
     if (!isEmpty || isExpected) throw new Violation('a clean stop empties the journal', `${journalPath} is in use`);
     await requireLogs(disk, logs);
   }
@@ -79,20 +79,35 @@ export class Judge {
     }
   }
 
-  /** The newest round is left alone, because its decay cannot be told from a torn write. */
   async #checkDamage(disk: SimulatedDisk, remains: Remains): Promise<void> {
-    if (!disk.paths().includes(journalPath)) return;
-    const bytes = Buffer.from(disk.bytesOf(journalPath));
-    const starts = Array.from({ length: Math.floor(bytes.length / blockBytes) }, (_, at) => at * blockBytes);
-    const sequenceAt = (start: number): number => bytes.readUInt32LE(start + 8);
-    // A torn round may have a header, but no valid block.
-    const newest = Math.max(...starts.map(sequenceAt)) - 1;
-    const older = starts.filter((start) => sequenceAt(start) > 0 && sequenceAt(start) < newest);
-    if (older.length === 0 || this.#random.chance(0.2)) await disk.files.remove(journalPath);
-    else disk.flipBit(journalPath, 8 * this.#random.pick(older) + this.#random.below(8 * 200));
-    if ((await replay(disk, remains)) === undefined) return await requireLogs(disk, remains.logs, 'damage is reported');
+    if (!disk.paths().includes(journalPath)) return await this.#checkStart(disk, remains);
+    const cause = `a power cut and damage: ${await damageJournal(disk, this.#random)}`;
+    if ((await replay(disk, remains)) === undefined) {
+      const logs = remains.logs.map((known) => withEarlierEnds(known, known.oldCount));
+      return await requireLogs(disk, logs, 'a loss of more than the last second is reported', cause);
+    }
     this.#sometimes.reached('damage is reported');
-    await requireLogs(disk, remains.logs.map(withEarlierEnds), 'a log without its journal only ends earlier');
+    const logs = remains.logs.map((known) => withEarlierEnds(known, known.syncedCount));
+    await requireLogs(disk, logs, 'damage only shortens a log, and spares what its segments have', cause);
+  }
+
+  /** Another program has taken all free space. The power may fail again during the start. */
+  async #checkFullDisk(disk: SimulatedDisk, remains: Remains): Promise<void> {
+    let { isExpected } = remains;
+    const moments: Remains[] = [];
+    disk.onOperation = ({ method, path, bytes = 0 }) => {
+      if (method === 'resize' && path === journalPath && bytes > 4096) this.#sometimes.reached('a replay frees space');
+      moments.push({ ...remains, image: disk.image(), isExpected });
+    };
+    disk.capacityBytes = disk.usedBytes;
+    const onUse = async (isInUse: boolean): Promise<void> => {
+      isExpected = isInUse;
+    };
+    await replay(disk, remains, onUse).catch((error: unknown) => {
+      throw error instanceof LogError ? new Violation('a replay needs no free space', error.message) : error;
+    });
+    const again = this.#random.pick([...moments, { ...remains, image: disk.image(), isExpected }]);
+    await this.#checkStart(this.crashed(again), again);
   }
 
   /** An operator has put another replica in the place of one. */
@@ -101,7 +116,7 @@ export class Judge {
     const { path } = this.#random.pick(remains.logs);
     await files.makeDirectory(path);
     for (const name of await files.list(path)) await files.remove(`${path}/${name}`);
-    const other: KnownLog = { path, storageId: 'f'.repeat(32), allowed: [[wordOf(0)]] };
+    const other: KnownLog = { path, storageId: 'f'.repeat(32), allowed: [[wordOf(0)]], syncedCount: 1, oldCount: 1 };
     const log = await openLog({ dir: path, storageId: other.storageId }, { files, clock: new SimulatedClock() });
     await log.append(batchOf(wordOf(0), 10_000));
     await log.close();
@@ -110,20 +125,17 @@ export class Judge {
   }
 }
 
-function withEarlierEnds(known: KnownLog): KnownLog {
-  return {
-    ...known,
-    allowed: known.allowed.flatMap((values) => [values, ...values.map((_, end) => values.slice(0, end))]),
-  };
-}
-
 /** @returns the damage that the journal has reported */
-async function replay({ files }: SimulatedDisk, { isExpected }: Remains): Promise<string | undefined> {
+async function replay(
+  { files }: SimulatedDisk,
+  { isExpected }: Remains,
+  onUse: (isInUse: boolean) => Promise<void> = async () => {},
+): Promise<string | undefined> {
   let damage: string | undefined;
   const onDamage = async (found: string): Promise<void> => {
     damage = found;
   };
-  await openJournal({ dir, isExpected }, { files, clock: new SimulatedClock(), onDamage });
+  await openJournal({ dir, isExpected }, { files, clock: new SimulatedClock(), onDamage, onUse });
   return damage;
 }
 
@@ -131,12 +143,13 @@ async function requireLogs(
   { files }: SimulatedDisk,
   logs: readonly KnownLog[],
   invariant = 'acknowledged batches stay',
+  cause = 'a power cut',
 ): Promise<void> {
   for (const known of logs.filter(({ allowed }) => allowed.length > 0)) {
     try {
       const log = await openLog({ dir: known.path, create: false }, { files, clock: new SimulatedClock() });
       const difference = differenceOf(known, await valuesOf(log));
-      if (difference !== undefined) throw new Violation(invariant, `after a power cut, ${difference}`);
+      if (difference !== undefined) throw new Violation(invariant, `after ${cause}, ${difference}`);
     } catch (error) {
       throw error instanceof LogError ? new Violation(invariant, error.message) : error;
     }

@@ -1,6 +1,7 @@
 import { type Journal, type LogComponents, LogError, openJournal } from '@commitlog/log';
 import { type Operation, type SeededRandom, SimulatedClock, type SimulatedDisk } from '@commitlog/simulation';
 import { Violation } from '@commitlog/simulation/cluster';
+import { blockBytes, markBlocks } from '../../src/journal/format.js';
 import type { Remains } from './judge.js';
 import { LogUser, type Process } from './log-user.js';
 import { type DiskFault, dir, journalPath, type LifePlan } from './plan.js';
@@ -30,7 +31,8 @@ export class Life {
   #isExpected: boolean;
   #isStopping = false;
   #hasBegunFault = false;
-  #hasFailed = false;
+  /** When the journal has failed, which ends its process like a crash. */
+  #failedAtMs: number | undefined;
   #pausedUntilMs = 0;
   #operations = 0;
   #lastRoundAt = 0;
@@ -80,7 +82,7 @@ export class Life {
     this.#users = this.#before.logs.map((known, at) => new LogUser(known, process, random.fork(at)));
     await Promise.all(this.#users.map((user) => user.run()));
     const isClean = await journal.close().then(
-      () => !this.#hasFailed,
+      () => this.#failedAtMs === undefined,
       (error: unknown) => {
         if (!(error instanceof LogError && error.code === 'fenced')) throw error;
         return false;
@@ -112,7 +114,7 @@ export class Life {
         onFailed: () => {
           if (this.#remains !== undefined) return;
           sometimes.reached('the journal fails');
-          this.#hasFailed = true;
+          this.#failedAtMs = clock.monotonicMs();
           // The users go on until the process has noticed.
           clock.after(random.pick([0, 300, 40_000]), () => this.#end());
           this.#pausedUntilMs = random.chance(0.3) ? clock.monotonicMs() + 35_000 : 0;
@@ -128,7 +130,8 @@ export class Life {
     const isReplaying = this.#users.length === 0;
     if (random.chance(isReplaying ? 10 * plan.crashShare : plan.crashShare)) onCrashPoint(this.#now());
     if (method === 'write' && path === journalPath) {
-      if (position === plan.journalBytes / 2 && this.#lastRoundAt < position) sometimes.reached('the halves change');
+      const isSecondHalf = position === markBlocks * blockBytes + plan.journalBytes / 2;
+      if (isSecondHalf && this.#lastRoundAt < position) sometimes.reached('the halves change');
       this.#lastRoundAt = position;
     }
     if (!isReplaying && this.#operations >= this.#plan.faultAfter && !this.#hasBegunFault)
@@ -178,7 +181,8 @@ export class Life {
   }
 
   #now(): Remains {
-    const logs = this.#users.length === 0 ? this.#before.logs : this.#users.map(({ known }) => known);
+    const nowMs = this.#failedAtMs ?? this.simulatedMs;
+    const logs = this.#users.length === 0 ? this.#before.logs : this.#users.map((user) => user.knownAt(nowMs));
     return { image: this.#with.disk.image(), logs, isExpected: this.#isExpected, isStopped: false };
   }
 }

@@ -18,24 +18,36 @@ export interface Process {
   onAcknowledged(): void;
 }
 
+/** A batch of this size is too large for the journal. */
+const largeBytes = 66_000;
+
 /**
- * Uses one log as a replica does: appends, truncates for a new leader, rests, opens the log again
- * after an error, and deletes and creates it again.
+ * Uses one log as a replica does: appends, truncates for a new leader, compacts, rests, opens the
+ * log again after an error, and deletes and creates it again.
  */
 export class LogUser {
-  known: KnownLog;
+  #known: KnownLog;
+  /** When each value was acknowledged that the log has got in this process. */
+  readonly #acknowledgedMs = new Map<string, number>();
   readonly #process: Process;
   readonly #random: SeededRandom;
 
   constructor(known: KnownLog, process: Process, random: SeededRandom) {
-    this.known = known;
+    this.#known = known;
     this.#process = process;
     this.#random = random;
   }
 
+  /** What a crash at this time must leave. */
+  knownAt(nowMs: number): KnownLog {
+    const [values = []] = this.#known.allowed;
+    const isOld = (value: string): boolean => (this.#acknowledgedMs.get(value) ?? nowMs) < nowMs - 1000;
+    return { ...this.#known, oldCount: Math.max(this.#known.oldCount, values.findLastIndex(isOld) + 1) };
+  }
+
   /** Each check reads all batches, so logs must stay short. */
   get #isLong(): boolean {
-    return (this.known.allowed[0]?.length ?? 0) > 30;
+    return (this.#known.allowed[0]?.length ?? 0) > 30;
   }
 
   async run(): Promise<void> {
@@ -53,28 +65,30 @@ export class LogUser {
 
   async #open(): Promise<CompleteLog> {
     const { plan, components } = this.#process;
-    const { path, storageId } = this.known;
-    const isNew = this.known.allowed.length === 0;
+    const { path, storageId } = this.#known;
+    const isNew = this.#known.allowed.length === 0;
     if (isNew) await this.#delete();
     const directBytesPerSecond = this.#random.pick([0, 0, 20_000]);
     const settings = { dir: path, storageId, create: isNew, segmentBytes: plan.segmentBytes, directBytesPerSecond };
     const log = await openLog(settings, components);
     const values = await valuesOf(log);
-    const difference = isNew ? undefined : differenceOf(this.known, values);
+    const difference = isNew ? undefined : differenceOf(this.#known, values);
     if (difference !== undefined) throw new Violation('acknowledged batches stay', `after an opening, ${difference}`);
     this.#allow(values);
+    this.#synced(values.length);
     return log;
   }
 
   async #use(log: CompleteLog): Promise<void> {
-    const { components, sometimes } = this.#process;
+    const { plan, components, sometimes } = this.#process;
     const random = this.#random;
     try {
       while (!this.#process.isStopping() && !this.#isLong && !random.chance(0.02)) {
         if (random.chance(0.04)) await this.#truncate(log);
-        else if (random.chance(0.03)) await log.rest();
+        else if (random.chance(0.03)) await this.#rest(log);
+        else if (random.chance(0.05)) await this.#compact(log);
         else await this.#append(log);
-        if (random.chance(0.5)) await sleep(random.below(10), components.clock);
+        if (random.chance(0.5)) await sleep(random.below(plan.pauseMsMax), components.clock);
         const pauseMs = this.#process.pausedUntilMs() - components.clock.monotonicMs();
         if (pauseMs > 0) await sleep(pauseMs, components.clock);
       }
@@ -85,41 +99,72 @@ export class LogUser {
     // With the same storage id, as after a copy that was interrupted.
     sometimes.reached('a log is created again');
     this.#allow();
+    this.#synced(0);
   }
 
-  async #append(log: CompleteLog): Promise<void> {
-    const { plan } = this.#process;
+  async #append(log: CompleteLog, count = 1 + this.#random.below(3)): Promise<void> {
+    const { plan, components } = this.#process;
     const random = this.#random;
-    const [before = []] = this.known.allowed;
-    const values = Array.from({ length: 1 + random.below(3) }, () => this.#process.nextValue());
+    const [before = []] = this.#known.allowed;
+    const values = Array.from({ length: count }, () => this.#process.nextValue());
     this.#allow(before, ...values.map((_, at) => [...before, ...values.slice(0, at + 1)]));
-    const bytesOf = (): number => (random.chance(plan.largeShare) ? 66_000 : random.pick([20, 20, 300, 2000, 5000]));
+    const bytesOf = (): number =>
+      random.chance(plan.largeShare) ? largeBytes : random.pick([20, 20, 300, 2000, 5000]);
     const appends = values.map(async (value, at) => {
-      await log.append(batchOf(value, bytesOf()));
-      this.#allow(...this.known.allowed.filter(({ length }) => length > before.length + at));
+      const bytes = bytesOf();
+      await log.append(batchOf(value, bytes));
+      this.#acknowledgedMs.set(value, components.clock.monotonicMs());
+      if (bytes === largeBytes) this.#synced(before.length + at + 1);
+      this.#allow(...this.#known.allowed.filter(({ length }) => length > before.length + at));
       this.#process.onAcknowledged();
     });
     for (const append of await Promise.allSettled(appends)) if (append.status === 'rejected') throw append.reason;
   }
 
   async #truncate(log: CompleteLog): Promise<void> {
-    const [before = []] = this.known.allowed;
+    const [before = []] = this.#known.allowed;
     const kept = before.slice(0, Math.max(0, before.length - 1 - this.#random.below(5)));
     this.#allow(before, kept);
-    await log.truncateAfter(kept.length);
+    await log.truncateAfter(log.start.index + kept.length);
     this.#allow(kept);
+    if (kept.length < before.length) this.#synced(kept.length);
+  }
+
+  async #rest(log: CompleteLog): Promise<void> {
+    await log.rest();
+    this.#synced(this.#known.allowed[0]!.length);
+  }
+
+  /** As compaction and cleaning do: new values stand for copies, and a trim removes all others. */
+  async #compact(log: CompleteLog): Promise<void> {
+    const { length: originals } = this.#known.allowed[0]!;
+    if (originals < 2) return;
+    await log.seal();
+    this.#synced(originals);
+    await this.#append(log, 2);
+    const all = this.#known.allowed[0]!;
+    // A log without the originals must have both copies, because two values count as synced.
+    this.#allow(all, all.slice(originals));
+    await log.trimBefore(log.start.index + originals + 1);
+    this.#allow(all.slice(originals));
+    this.#synced(2);
+    this.#process.sometimes.reached('copies replace their originals');
   }
 
   async #delete(): Promise<void> {
     const { files } = this.#process.components;
-    const { path } = this.known;
+    const { path } = this.#known;
     await files.makeDirectory(path);
     for (const name of await files.list(path)) await files.remove(`${path}/${name}`);
     await files.syncDirectory(path);
   }
 
   #allow(...allowed: KnownLog['allowed']): void {
-    this.known = { ...this.known, allowed };
+    this.#known = { ...this.#known, allowed };
+  }
+
+  #synced(count: number): void {
+    this.#known = { ...this.#known, syncedCount: count, oldCount: count };
   }
 }
 

@@ -10,10 +10,26 @@ export interface KnownLog {
    * with a change whose outcome is unknown. Empty while the log is created or deleted.
    */
   readonly allowed: readonly (readonly string[])[];
+  /** Number of its first values that are known to be synced in their segments. */
+  readonly syncedCount: number;
+  /** Number of its first values that are synced, or were acknowledged over a second ago. */
+  readonly oldCount: number;
 }
 
 export function unknownLog(number: number, storage: number): KnownLog {
-  return { path: `${dir}/logs/${number}`, storageId: String(storage).padStart(32, '0'), allowed: [] };
+  return {
+    path: `${dir}/logs/${number}`,
+    storageId: String(storage).padStart(32, '0'),
+    allowed: [],
+    syncedCount: 0,
+    oldCount: 0,
+  };
+}
+
+/** The log may also have lost its end, except for this many values. */
+export function withEarlierEnds(known: KnownLog, keptCount: number): KnownLog {
+  const prefixesOf = (values: readonly string[]) => values.map((_, end) => values.slice(0, end)).slice(keptCount);
+  return { ...known, allowed: [...known.allowed, ...known.allowed.flatMap(prefixesOf)] };
 }
 
 /** A value is a unique word. Its record repeats it, so that any part can be searched for. */

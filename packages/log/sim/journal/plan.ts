@@ -11,6 +11,8 @@ export interface Plan {
   readonly segmentBytes: number;
   /** Maximum duration of an fsync. */
   readonly syncMsMax: number;
+  /** Maximum pause between two calls of a user. Long ones let batches age in the journal. */
+  readonly pauseMsMax: number;
   /** Share of the appends that are too large for the journal. */
   readonly largeShare: number;
   /** Share of the operations at which a power cut is tried; ten times that in a replay. */
@@ -54,6 +56,8 @@ export const states = [
   'a write of the journal fails',
   'an append finds the disk full',
   'damage is reported',
+  'a replay frees space',
+  'copies replace their originals',
   'a log is created again',
   'another replica takes a directory',
   'an idle journal is erased',
@@ -65,6 +69,7 @@ export function drawPlan(random: SeededRandom): Plan {
     journalBytes: random.pick([6, 12, 24, 120]) * 4096,
     segmentBytes: random.pick([8192, 65_536, 1 << 20]),
     syncMsMax: random.pick([1, 10, 50]),
+    pauseMsMax: random.pick([10, 1500]),
     largeShare: random.pick([0, 0, 0.05]),
     crashShare: random.chance(0.05) ? 1 : 0.02,
   };

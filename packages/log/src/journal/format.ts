@@ -10,15 +10,27 @@ import { readU64, writeU64 } from '../format/number.js';
 
 export const journalName = 'JOURNAL';
 export const blockBytes = 4096;
+/** The file begins with this many slots for the mark. */
+export const markBlocks = 2;
+/** Release 0.4.0 counts from 1, so a single round shows whether its file must have a mark. */
+export const firstSequence: number = 2 ** 48;
+/**
+ * The length of a journal whose segments are all synced. Cutting a file needs no disk space, and
+ * unlike 0, this is no length that an interrupted copy or a repair of the file system leaves.
+ */
+export const emptiedBytes = 23;
 
-const magic = 0x314e524a; // "JRN1"
+const roundMagic = 0x314e524a; // "JRN1"
+const markMagic = 0x314d524a; // "JRM1"
+/** Release 0.4.0 leaves this many zeros if it is killed before its first round. */
+const unusedOldBytes = 2 ** 25;
 const headerBytes = 32;
 const contentBytes = blockBytes - headerBytes;
 const entryHeaderBytes = 14;
 
-/** The header of each block of a round. */
+/** The header of each block of a round. The **mark** repeats that of a durable round. */
 export interface RoundHeader {
-  /** Counts the rounds from 1. */
+  /** Counts the rounds. */
   readonly sequence: number;
   /** The oldest round that a replay needs. The segments of all earlier ones are synced. */
   readonly floor: number;
@@ -38,6 +50,8 @@ export interface JournalContent {
   readonly logs: ReadonlyMap<string, LogWrites>;
   /** What is wrong, if a round is unreadable that was durable. */
   readonly damage: string | undefined;
+  /** The file has no valid block from this position on. */
+  readonly usedBytes: number;
 }
 
 /** @param path of the log's directory below the journal's, with `/` between its parts */
@@ -89,7 +103,7 @@ export class RoundEncoder {
   }
 
   /** Returns the blocks of the round, which are valid until the next call, and begins another. */
-  take({ sequence, floor }: RoundHeader): Buffer {
+  take(header: RoundHeader): Buffer {
     const memory = this.#memory;
     const bytes = this.#bytes;
     const blocks = blocksOf(bytes);
@@ -99,16 +113,26 @@ export class RoundEncoder {
       const length = Math.min(contentBytes, bytes - from);
       memory.copyWithin(at + headerBytes, from, from + length);
       memory.fill(0, at + headerBytes + length, at + blockBytes);
-      memory.writeUInt32LE(magic, at + 4);
-      writeU64(memory, sequence, at + 8);
-      writeU64(memory, floor, at + 16);
       memory.writeUInt32LE(bytes, at + 24);
       memory.writeUInt32LE(part, at + 28);
-      memory.writeUInt32LE(crc32(memory.subarray(at + 4, at + blockBytes)), at);
+      sealBlock(memory, at, roundMagic, header);
     }
     this.#bytes = 0;
     return memory.subarray(0, blocks * blockBytes);
   }
+}
+
+export function encodeMark(durable: RoundHeader): Buffer {
+  const block = Buffer.alloc(blockBytes);
+  sealBlock(block, 0, markMagic, durable);
+  return block;
+}
+
+function sealBlock(memory: Buffer, at: number, magic: number, { sequence, floor }: RoundHeader): void {
+  memory.writeUInt32LE(magic, at + 4);
+  writeU64(memory, sequence, at + 8);
+  writeU64(memory, floor, at + 16);
+  memory.writeUInt32LE(crc32(memory.subarray(at + 4, at + blockBytes)), at);
 }
 
 /** The valid blocks of a round. */
@@ -117,37 +141,62 @@ interface FoundRound extends RoundHeader {
   readonly parts: Map<number, Buffer>;
 }
 
+/** The valid blocks of a file. */
+interface FoundBlocks {
+  /** Oldest first. */
+  readonly rounds: readonly FoundRound[];
+  /** The newer of the two. */
+  readonly mark: RoundHeader | undefined;
+  readonly usedBytes: number;
+}
+
 /**
- * Finds the writes that a replay must repeat. A round begins only when the one before it is
- * durable. So the newest round may be torn, but any other incomplete one is damage.
+ * Finds the writes that a replay must repeat. A round was durable if the mark names it or a later
+ * one, or if a later round has begun. If such a round is incomplete, the file is damaged. Any other
+ * round may have been torn by the crash.
+ *
+ * @param isExpected whether the file was in use. Otherwise its creation may be unfinished
  */
-export function decodeJournal(file: Buffer): JournalContent {
-  const rounds = [...roundsIn(file).values()].sort((a, b) => a.sequence - b.sequence);
+export function decodeJournal(file: Buffer, isExpected = false): JournalContent {
+  const { rounds, mark, usedBytes } = blocksIn(file);
   const logs = new Map<string, LogWrites>();
   const newest = rounds.at(-1);
-  if (newest === undefined) return { logs, damage: undefined };
-  let missing = newest.sequence - newest.floor;
+  if (newest === undefined && mark === undefined) {
+    const isDamaged = isExpected && ![emptiedBytes, unusedOldBytes].includes(file.length);
+    return { logs, usedBytes, damage: isDamaged ? `its ${file.length} bytes have no valid block` : undefined };
+  }
+  const floor = Math.max(newest?.floor ?? 0, mark?.floor ?? 0);
+  const lastDurable = Math.max((newest?.sequence ?? 0) - 1, mark?.sequence ?? 0);
+  const needed = lastDurable + 1 - floor;
+  let missing = needed;
   for (const { sequence, bytes, parts } of rounds) {
-    if (sequence < newest.floor || parts.size < blocksOf(bytes)) continue;
-    if (sequence < newest.sequence) missing -= 1;
+    if (sequence < floor || parts.size < blocksOf(bytes)) continue;
+    if (sequence <= lastDurable) missing -= 1;
     const inOrder = Array.from({ length: parts.size }, (_, part) => parts.get(part)!);
     decodeEntries(Buffer.concat(inOrder, bytes), logs);
   }
-  const damage = `${missing} of its rounds ${newest.floor} to ${newest.sequence} cannot be read`;
-  return { logs, damage: missing > 0 ? damage : undefined };
+  if (missing > 0) return { logs, usedBytes, damage: `${missing} of its last ${needed} writes cannot be read` };
+  const isEndUnknown = mark === undefined && floor >= firstSequence;
+  return { logs, usedBytes, damage: isEndUnknown ? 'the blocks that say where it ends cannot be read' : undefined };
 }
 
-function roundsIn(file: Buffer): Map<number, FoundRound> {
+function blocksIn(file: Buffer): FoundBlocks {
   const rounds = new Map<number, FoundRound>();
+  let mark: RoundHeader | undefined;
+  let usedBytes = 0;
   for (let at = 0; at + blockBytes <= file.length; at += blockBytes) {
     const block = file.subarray(at, at + blockBytes);
-    if (block.readUInt32LE(4) !== magic || block.readUInt32LE(0) !== crc32(block.subarray(4))) continue;
+    const magic = block.readUInt32LE(4);
+    if ((magic !== roundMagic && magic !== markMagic) || block.readUInt32LE(0) !== crc32(block.subarray(4))) continue;
     const [sequence = 0, floor = 0] = [readU64(block, 8), readU64(block, 16)];
-    const round = rounds.get(sequence) ?? { sequence, floor, bytes: block.readUInt32LE(24), parts: new Map() };
-    round.parts.set(block.readUInt32LE(28), block.subarray(headerBytes));
-    rounds.set(sequence, round);
+    usedBytes = at + blockBytes;
+    if (magic === roundMagic) {
+      const round = rounds.get(sequence) ?? { sequence, floor, bytes: block.readUInt32LE(24), parts: new Map() };
+      round.parts.set(block.readUInt32LE(28), block.subarray(headerBytes));
+      rounds.set(sequence, round);
+    } else if (sequence > (mark?.sequence ?? 0)) mark = { sequence, floor };
   }
-  return rounds;
+  return { rounds: [...rounds.values()].sort((a, b) => a.sequence - b.sequence), mark, usedBytes };
 }
 
 function decodeEntries(round: Buffer, logs: Map<string, LogWrites>): void {

@@ -5,18 +5,21 @@ import { fileError, LogError, undefinedIfMissing } from '../errors.js';
 import { Fence } from '../fence.js';
 import { letGo, reclaim } from '../reclaim.js';
 import { integer, invalid, requireClock, requireDir, requireFiles } from '../settings.js';
-import { blockBytes, journalName, logKey } from './format.js';
+import { blockBytes, emptiedBytes, journalName, logKey, markBlocks } from './format.js';
 import { JournaledLog, type JournalLink } from './journaled-log.js';
 import { RoundWriter } from './round-writer.js';
 import { type JournalPlace, StoredJournal } from './stored-journal.js';
 
-/** The journal takes at most this part of the free space. */
+/** The halves of the journal take at most this part of the free space. */
 const freeShareMax = 1 / 8;
 /** The pause after an attempt to create the file, or after a failed write. */
 const retryMs = 30_000;
 
 export interface JournalSettings extends JournalPlace {
-  /** Size of the file in bytes, 24 KiB to 1 GiB. Default: 32 MiB. */
+  /**
+   * Space for copies of writes in bytes, 24 KiB to 1 GiB. The file is twice as large: a replay on a
+   * full disk frees the rest for the segments. Default: 32 MiB.
+   */
   readonly bytes?: number | undefined;
   /**
    * The file is created once this many small groups have needed an fsync while another log waited
@@ -37,7 +40,8 @@ export interface JournalComponents {
   readonly onUse?: (isInUse: boolean) => Promise<void>;
   /**
    * Awaited if acknowledged batches may be lost, before the journal is emptied. It must store that
-   * durably, or throw. Default: `openJournal` fails with `corrupt`.
+   * durably, or throw. It may move the file away, whose batches after the damage the logs drop.
+   * Default: `openJournal` fails with `corrupt`.
    */
   readonly onDamage?: (damage: string) => Promise<void>;
   /** Called when the file cannot be created or written. Each log syncs its own segment then. */
@@ -60,6 +64,8 @@ export class Journal {
   readonly #with: JournalComponents;
   readonly #link: JournalLink;
   #rounds: RoundWriter | undefined;
+  /** The same, but also while the file is being emptied. */
+  #lastRounds: RoundWriter | undefined;
   /** Set while the file is being created or emptied. It never rejects. */
   #changing: Promise<void> | undefined;
   #missedSyncs = 0;
@@ -91,6 +97,16 @@ export class Journal {
   requireUsableFor(logPath: string): void {
     this.#pathBelow(logPath);
     this.#directory.fence.check();
+  }
+
+  /**
+   * The id for the first segment of a new log. The journal may have batches of a deleted log in the
+   * same directory, and damage may hide their release. They must not fit the new files.
+   *
+   * @internal
+   */
+  get unusedSegmentId(): number {
+    return (this.#lastRounds?.segmentIdMax ?? 0) + 1;
   }
 
   /** @internal */
@@ -159,16 +175,17 @@ export class Journal {
     const blocks = 2 * this.#halfBlocks;
     const freeBytes = (await files.freeBytes?.(directory.path)) ?? Number.POSITIVE_INFINITY;
     requireSpace(blocks * blockBytes, freeBytes, directory.path);
-    // The owner may still expect the file, so an empty one is not removed first.
-    const left = await directory.open(journalName, 'write').catch(undefinedIfMissing);
-    const file = left ?? (await directory.open(journalName, 'create'));
+    // The owner may still expect an emptied file, and would take an unfinished one for damage.
+    if ((await directory.sizeOf(journalName).catch(undefinedIfMissing)) !== undefined) await onUse?.(false);
+    const file = await directory.create(journalName);
     const empty = (): Promise<void> => emptyJournal(directory, file, this.#with);
     try {
-      await RoundWriter.allocate(directory, file, blocks);
+      // No round uses the second half of the file. It is the space that a replay may need.
+      await RoundWriter.allocate(directory, file, markBlocks + 2 * blocks);
       await files.syncDirectory(directory.path);
       await onUse?.(true);
     } catch (error) {
-      // It has only zeros, which may stay.
+      // It has no batches, so it may stay.
       await reclaim(empty);
       await letGo(file);
       throw error;
@@ -180,6 +197,7 @@ export class Journal {
     };
     const rounds: RoundWriter = new RoundWriter(this.#halfBlocks, { directory, file, clock, empty, onWriteFailed });
     this.#rounds = rounds;
+    this.#lastRounds = rounds;
   }
 
   #report(error: unknown): void {
@@ -231,7 +249,7 @@ async function emptyJournal(
   file: OpenFile | undefined,
   { onUse }: JournalComponents,
 ): Promise<void> {
-  await file?.resize(0);
+  await file?.resize(emptiedBytes);
   await file?.sync();
   await reclaim(async () => {
     await onUse?.(false);

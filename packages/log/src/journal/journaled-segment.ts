@@ -22,6 +22,7 @@ export interface JournaledSegmentComponents {
 /** Makes the groups of an active segment durable: through the journal, or by its own fsync. */
 export class JournaledSegment implements JournaledFile {
   readonly name: Buffer;
+  readonly segmentId: number;
   readonly #fileName: string;
   readonly #with: JournaledSegmentComponents;
   /** Number of groups in the journal, and of those that an fsync of the segment has covered. */
@@ -31,9 +32,10 @@ export class JournaledSegment implements JournaledFile {
   #lastSync: Promise<void> = Promise.resolve();
   #isClosed = false;
 
-  constructor(fileName: string, components: JournaledSegmentComponents) {
-    this.name = entryName(components.log.key, fileName);
-    this.#fileName = fileName;
+  constructor({ id, file }: { readonly id: number; readonly file: string }, components: JournaledSegmentComponents) {
+    this.name = entryName(components.log.key, file);
+    this.segmentId = id;
+    this.#fileName = file;
     this.#with = components;
   }
 

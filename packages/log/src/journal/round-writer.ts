@@ -1,12 +1,14 @@
 import { Buffer } from 'node:buffer';
 import { type Clock, type OpenFile, TaskLimit, type Timer } from '@commitlog/runtime';
 import type { LogDirectory } from '../directory.js';
-import { blockBytes, journalName, RoundEncoder } from './format.js';
+import { blockBytes, encodeMark, firstSequence, journalName, markBlocks, RoundEncoder } from './format.js';
 
 /** Maximum size of a round: 1 MiB. */
 const roundBlocksMax = 256;
 /** A half that is not full is retired after this time, so that removed records leave the disk. */
 const retireAfterMs = 15_000;
+/** The mark must name a round within a second, and it waits for up to two fsyncs. */
+const markAfterMs = 500;
 /** Number of segments that are synced at a time. More would delay the journal's own fsyncs. */
 const flushesMax = 3;
 /** Zeros are written in pieces of this size, because a round may share the fsync of one. */
@@ -16,6 +18,7 @@ const zeros = Buffer.alloc(128 * blockBytes);
 export interface JournaledFile {
   /** The name of its entries. */
   readonly name: Buffer;
+  readonly segmentId: number;
   /** Syncs these writes in the segment itself. If that fails, the journal's fence is closed. */
   flush(): Promise<void>;
 }
@@ -23,7 +26,7 @@ export interface JournaledFile {
 export interface RoundWriterComponents {
   /** Its fence is closed once it is unknown what is durable. */
   readonly directory: LogDirectory;
-  /** Has the size of both halves, and only zeros. */
+  /** As `allocate` has left it. */
   readonly file: OpenFile;
   readonly clock: Clock;
   /** Removes the content of the file durably. */
@@ -55,6 +58,9 @@ interface Waiting {
  * Rounds fill one half of the file, and then the other. Meanwhile the first half is **retired**:
  * its segments are synced, a round says that it is no longer needed, and only then is it
  * overwritten. An append never waits for that. If there is no room, it syncs its own segment.
+ *
+ * Twice a second, the **mark** at the start of the file gets the last durable round. Without it, a
+ * file that has lost its end would look like one that was never longer.
  */
 export class RoundWriter {
   readonly #with: RoundWriterComponents;
@@ -64,9 +70,14 @@ export class RoundWriter {
   readonly #flushes = new TaskLimit(flushesMax);
   #current: Half;
   #other: Half;
-  #sequence = 1;
+  #sequence = firstSequence;
   /** The floor of the next round, of the last written one, and of a durable one. */
-  readonly #floor = { next: 1, written: 1, durable: 1 };
+  readonly #floor = { next: firstSequence, written: firstSequence, durable: firstSequence };
+  #segmentIdMax = 0;
+  /** The slots take turns, so that a torn write leaves the mark before it. */
+  #markSlot = 0;
+  #isMarkDue = false;
+  #markTimer: Timer | undefined;
   #waiting: Waiting | undefined;
   #syncing: Promise<void> | undefined;
   #retiring: Promise<void> | undefined;
@@ -78,22 +89,30 @@ export class RoundWriter {
     this.#halfBlocks = halfBlocks;
     this.#roundBlocksMax = Math.min(roundBlocksMax, halfBlocks - 1);
     this.#round = new RoundEncoder(this.#roundBlocksMax);
-    this.#current = { firstBlock: 0, blocks: 0, recordBlocks: 0, files: new Set() };
-    this.#other = { firstBlock: halfBlocks, blocks: 0, recordBlocks: 0, files: new Set() };
+    this.#current = { firstBlock: markBlocks, blocks: 0, recordBlocks: 0, files: new Set() };
+    this.#other = { firstBlock: markBlocks + halfBlocks, blocks: 0, recordBlocks: 0, files: new Set() };
   }
 
-  /** Fills a file with zeros, so that the fsync of a round need not allocate blocks. */
+  /** Writes the whole file, so that the fsync of a round need not allocate blocks. */
   static async allocate(directory: LogDirectory, file: OpenFile, blocks: number): Promise<void> {
     for (const { piece, position } of zerosFor(0, blocks)) {
       directory.write(file, journalName, [piece], position);
       // Nothing depends on these bytes yet, so an error need not close the fence.
       await file.sync();
     }
+    const mark = encodeMark({ sequence: firstSequence - 1, floor: firstSequence });
+    directory.write(file, journalName, new Array<Buffer>(markBlocks).fill(mark), 0);
+    await file.sync();
   }
 
   /** The number of the round that gets the next entry. */
   get sequence(): number {
     return this.#sequence;
+  }
+
+  /** No entry names a segment with a higher id. */
+  get segmentIdMax(): number {
+    return this.#segmentIdMax;
   }
 
   /**
@@ -105,6 +124,7 @@ export class RoundWriter {
     if (!this.#makeRoom(file.name, bytes)) return undefined;
     this.#round.add(file.name, batches, position);
     this.#current.files.add(file);
+    this.#segmentIdMax = Math.max(this.#segmentIdMax, file.segmentId);
     return this.#nextSync();
   }
 
@@ -142,6 +162,7 @@ export class RoundWriter {
   async #end(): Promise<void> {
     const { directory, file, empty } = this.#with;
     this.#timer?.cancel();
+    this.#markTimer?.cancel();
     try {
       await this.#syncing;
       directory.fence.check();
@@ -180,6 +201,7 @@ export class RoundWriter {
   readonly #commit = (): void => {
     const { directory, file } = this.#with;
     if (this.#ending !== undefined) return;
+    if (this.#isMarkDue && !this.#writeMark()) return;
     const hasNews = !this.#round.isEmpty || this.#floor.next > this.#floor.written;
     if (hasNews && !this.#writeRound()) return;
     const synced = directory.sync(file, journalName);
@@ -202,9 +224,27 @@ export class RoundWriter {
     this.#sequence += 1;
     this.#floor.written = this.#floor.next;
     half.blocks += blocks.length / blockBytes;
-    if (hasRecords) half.recordBlocks = Math.max(half.recordBlocks, half.blocks);
+    if (hasRecords) {
+      half.recordBlocks = Math.max(half.recordBlocks, half.blocks);
+      this.#markTimer ??= this.#with.clock.after(markAfterMs, this.#markSoon);
+    }
     this.#retireLater();
     return this.#write(blocks, position);
+  }
+
+  readonly #markSoon = (): void => {
+    this.#markTimer = undefined;
+    this.#isMarkDue = true;
+    // The fence has the error.
+    this.#nextSync().catch(() => {});
+  };
+
+  /** Call this between two fsyncs, when all written rounds are durable. */
+  #writeMark(): boolean {
+    this.#isMarkDue = false;
+    this.#markSlot = (this.#markSlot + 1) % markBlocks;
+    const mark = encodeMark({ sequence: this.#sequence - 1, floor: this.#floor.written });
+    return this.#write(mark, this.#markSlot * blockBytes);
   }
 
   /** A file system that copies on write needs space even for blocks that the file has. */

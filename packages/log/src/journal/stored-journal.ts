@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { type Files, type OpenFile, TaskLimit } from '@commitlog/runtime';
 import { LogDirectory } from '../directory.js';
-import { fileError, LogError, undefinedIfMissing } from '../errors.js';
+import { fileError, isNoSpace, LogError, undefinedIfMissing } from '../errors.js';
 import { HardStateFile, newestOf } from '../hard-state-file.js';
 import { identify } from '../layout.js';
 import { letGo } from '../reclaim.js';
@@ -15,7 +15,7 @@ const replayedAtOnce = 16;
 export interface JournalPlace {
   /** The directory of the file `JOURNAL`. The directories of its logs are below it. */
   readonly dir: string;
-  /** Whether the journal was in use, so that a missing file is damage. Default: false. */
+  /** Whether the journal was in use, so that a missing or blank file is damage. Default: false. */
   readonly isExpected?: boolean | undefined;
 }
 
@@ -25,24 +25,37 @@ interface StoredLog {
   readonly writes: LogWrites;
 }
 
+/** What was found in the place of a journal. */
+interface Found {
+  /** By the absolute path of the log's directory. */
+  readonly logs?: ReadonlyMap<string, readonly StoredLog[]>;
+  /** The part of the file that a replay needs. */
+  readonly usedBytes?: number;
+  readonly damage?: string | undefined;
+  readonly skipped?: string;
+}
+
 /** What a crash has left in a journal: acknowledged batches that their segments may lack. */
 export class StoredJournal {
   /** Set if some of these batches are lost. They may belong to any log. */
   readonly damage: string | undefined;
-  readonly #files: Files;
-  /** By the absolute path of the log's directory. */
+  /** Why the journal is not applied, if a running program seems to use it. */
+  readonly skipped?: string | undefined;
+  readonly #directory: LogDirectory;
   readonly #logs: ReadonlyMap<string, readonly StoredLog[]>;
+  readonly #usedBytes: number;
 
   /** @internal */
-  constructor(files: Files, logs: ReadonlyMap<string, readonly StoredLog[]> = new Map(), damage?: string) {
-    this.#files = files;
+  constructor(directory: LogDirectory, { logs = new Map(), usedBytes = 0, damage, skipped }: Found = {}) {
+    this.#directory = directory;
     this.#logs = logs;
+    this.#usedBytes = usedBytes;
     this.damage = damage;
+    this.skipped = skipped;
   }
 
   /** @internal @returns `undefined` if there is no journal, and none is expected */
   static async load(directory: LogDirectory, isExpected: boolean): Promise<StoredJournal | undefined> {
-    const { files } = directory;
     const path = directory.pathOf(journalName);
     let readError: LogError | undefined;
     const bytes = await directory.readWhole(journalName).catch(async (error: unknown) => {
@@ -51,8 +64,9 @@ export class StoredJournal {
       readError = error;
       return await directory.readAround(journalName);
     });
-    if (bytes === undefined) return isExpected ? new StoredJournal(files, new Map(), `${path} is missing`) : undefined;
-    const content = decodeJournal(bytes);
+    if (bytes === undefined)
+      return isExpected ? new StoredJournal(directory, { damage: `${path} is missing` }) : undefined;
+    const content = decodeJournal(bytes, isExpected);
     const logs = new Map<string, StoredLog[]>();
     for (const [key, writes] of content.logs) {
       const { storageId, path: below } = splitLogKey(key);
@@ -61,34 +75,54 @@ export class StoredJournal {
       const dir = join(directory.path, below);
       logs.set(dir, [...(logs.get(dir) ?? []), { storageId, writes }]);
     }
-    return new StoredJournal(
-      files,
-      logs,
-      readError?.message ?? (content.damage && `${path} is damaged: ${content.damage}`),
-    );
+    const damage = readError?.message ?? (content.damage && `${path} is damaged: ${content.damage}`);
+    return new StoredJournal(directory, { logs, usedBytes: content.usedBytes, damage });
   }
 
   /**
-   * Writes the batches to their segments again, and syncs those. The journal stays as it is, so
-   * this can be repeated. None of the logs may be open.
+   * Writes the batches to their segments again, and syncs those. The journal keeps its batches,
+   * so this can be repeated. None of the logs may be open.
    *
    * @throws LogError `no-space`, `permission`, `read-only`, `io`, `fenced`
    */
   async replay(): Promise<void> {
+    await this.#replayAll().catch(async (error: unknown) => {
+      if (!isNoSpace(error)) throw error;
+      await this.#freeUnusedPart();
+      await this.#replayAll();
+    });
+  }
+
+  /** @internal A log's directory as it would be after the replay, for reading only. */
+  async directoryAt(path: string): Promise<LogDirectory> {
+    const directory = new LogDirectory(path, this.#directory.files);
+    const writes = await this.#writesTo(directory);
+    return writes === undefined ? directory : new ReplayedDirectory(directory, writes);
+  }
+
+  async #replayAll(): Promise<void> {
     const limit = new TaskLimit(replayedAtOnce);
     const replays = [...this.#logs.keys()].map((path) => limit.run(() => this.#replayLog(path)));
     for (const replay of await Promise.allSettled(replays)) if (replay.status === 'rejected') throw replay.reason;
   }
 
-  /** @internal A log's directory as it would be after the replay, for reading only. */
-  async directoryAt(path: string): Promise<LogDirectory> {
-    const directory = new LogDirectory(path, this.#files);
-    const writes = await this.#writesTo(directory);
-    return writes === undefined ? directory : new ReplayedDirectory(directory, writes);
+  /** A power cut frees the space of unsynced batches, and another program may have taken it. */
+  async #freeUnusedPart(): Promise<void> {
+    const directory = this.#directory;
+    const file = await directory.open(journalName, 'write');
+    try {
+      await file.resize(this.#usedBytes);
+      // Some file systems free the blocks of a file only with its next sync.
+      await directory.sync(file, journalName);
+    } catch (error) {
+      throw fileError(error, `shorten ${journalName}`, directory.path);
+    } finally {
+      await letGo(file);
+    }
   }
 
   async #replayLog(path: string): Promise<void> {
-    const directory = new LogDirectory(path, this.#files);
+    const directory = new LogDirectory(path, this.#directory.files);
     for (const [name, writes] of (await this.#writesTo(directory)) ?? []) {
       if (identify(name)?.kind !== 'segment') continue;
       // A trim or a truncation has removed it.
@@ -115,7 +149,7 @@ export class StoredJournal {
 /**
  * Reads a journal without changing it, for a tool that works on the logs of a stopped program. Pass
  * the result to `readLog` and `verifyLog`, or replay it before `openLog`. While a program has
- * locked the directory, the segments lack nothing, and the result is empty.
+ * locked the directory, the segments lack nothing. Then the result is empty, and has `skipped`.
  *
  * @throws LogError `settings`, `permission`, `io`
  */
@@ -129,11 +163,11 @@ export async function readJournal(
   try {
     const stored = await StoredJournal.load(directory, isExpected);
     if (stored !== undefined) await files.requireUnlocked?.(directory.path);
-    return stored ?? new StoredJournal(files);
+    return stored ?? new StoredJournal(directory);
   } catch (cause) {
     const error = fileError(cause, `read ${journalName}`, directory.path);
     if (error.code !== 'locked') throw error;
-    return new StoredJournal(files);
+    return new StoredJournal(directory, { skipped: error.message });
   }
 }
 

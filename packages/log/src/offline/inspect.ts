@@ -1,4 +1,4 @@
-import type { Files } from '@commitlog/runtime';
+import type { LogDirectory } from '../directory.js';
 import { undefinedIfMissing } from '../errors.js';
 import { type CheckpointKey, checkpointsOf } from '../format/checkpoint.js';
 import type { HardState } from '../format/hard-state.js';
@@ -7,8 +7,10 @@ import { markOfActive, type SyncedMark } from '../format/synced.js';
 import { HardStateFile, newestOf } from '../hard-state-file.js';
 import { identify, names } from '../layout.js';
 import type { LogPosition } from '../position.js';
+import { letGo } from '../reclaim.js';
+import { scan } from '../scan.js';
 import { SyncedFile } from '../synced-file.js';
-import { type OfflineLog, whileUnchanged } from './files-of-log.js';
+import { type OfflineComponents, type OfflineLog, whileUnchanged } from './files-of-log.js';
 
 /** What the files of a log say about it, without reading its batches. */
 export interface LogDescription {
@@ -17,6 +19,8 @@ export interface LogDescription {
   readonly start: LogPosition;
   /** In log order. `end` and `bytes` of the last one are the synced part; there may be more. */
   readonly segments: readonly SegmentDescription[];
+  /** With a `journal`: where the log ends after a replay, if that is beyond the synced part. */
+  readonly replayedEnd?: LogPosition;
   /** `undefined` if the file cannot be read. */
   readonly hardState: HardState | undefined;
   readonly synced: SyncedMark | undefined;
@@ -43,9 +47,26 @@ export interface SegmentDescription {
  */
 export async function inspectLog(
   settings: { readonly dir: string },
-  components: { readonly files: Files },
+  components: OfflineComponents,
 ): Promise<LogDescription> {
-  return await whileUnchanged(settings?.dir, components, describe);
+  return await whileUnchanged(settings?.dir, components, async (log) => {
+    const description = await describe(log);
+    const replayedEnd = components.journal && (await endAfter(description.segments.at(-1)!, log.directory));
+    return { ...description, ...(replayedEnd && { replayedEnd }) };
+  });
+}
+
+/** The end of the valid batches behind the synced part of a segment; `undefined` without any. */
+async function endAfter(synced: SegmentDescription, directory: LogDirectory): Promise<LogPosition | undefined> {
+  const file = await directory.open(synced.file, 'read').catch(undefinedIfMissing);
+  if (file === undefined) return undefined;
+  try {
+    const from = { position: synced.bytes, previous: synced.end };
+    const { position, previous } = await scan(file, from, { until: await file.size(), checkBodies: true });
+    return position > synced.bytes ? previous : undefined;
+  } finally {
+    await letGo(file);
+  }
 }
 
 async function describe({ directory, manifest, found }: OfflineLog): Promise<LogDescription> {

@@ -1,6 +1,15 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { blockBytes, decodeJournal, entryName, logKey, RoundEncoder } from '../../src/journal/format.js';
+import {
+  blockBytes,
+  decodeJournal,
+  emptiedBytes,
+  encodeMark,
+  entryName,
+  firstSequence,
+  logKey,
+  RoundEncoder,
+} from '../../src/journal/format.js';
 
 const key = logKey('a1'.repeat(16), 'logs/with space/log');
 
@@ -42,8 +51,23 @@ it('takes an incomplete round for torn if it is the newest, and otherwise for da
   expect(positionsIn(first, torn)).toEqual({ positions: [10], damage: undefined });
   expect(positionsIn(first, torn, round(3, 1, [30, short]))).toEqual({
     positions: [10, 30],
-    damage: '1 of its rounds 1 to 3 cannot be read',
+    damage: '1 of its last 2 writes cannot be read',
   });
+});
+
+it('needs every round up to the mark, and a mark unless release 0.4.0 wrote the file', () => {
+  const [first, second] = [0, 1].map((at) => round(firstSequence + at, firstSequence, [10 * at, short]));
+  const mark = encodeMark({ sequence: firstSequence + 1, floor: firstSequence });
+  expect(positionsIn(mark, first!, second!)).toEqual({ positions: [0, 10], damage: undefined });
+  expect(positionsIn(mark, first!)).toEqual({ positions: [0], damage: '1 of its last 2 writes cannot be read' });
+  expect(positionsIn(first!, second!).damage).toContain('where it ends');
+  expect(positionsIn(round(1, 1, [10, short])).damage).toBeUndefined();
+});
+
+it('takes a blank file for damage, unless it is emptied, unfinished, or unused by release 0.4.0', () => {
+  const isDamaged = (bytes: number, isExpected = true) => !!decodeJournal(Buffer.alloc(bytes), isExpected).damage;
+  expect([0, 1, blockBytes].map((bytes) => isDamaged(bytes))).toEqual([true, true, true]);
+  expect([isDamaged(emptiedBytes), isDamaged(blockBytes, false), isDamaged(2 ** 25)]).toEqual([false, false, false]);
 });
 
 it('never takes the value of a record for a round', () => {

@@ -1,4 +1,13 @@
-import { type JournalComponents, type JournalSettings, openJournal, openLog } from '@commitlog/log';
+import {
+  inspectLog,
+  type JournalComponents,
+  type JournalSettings,
+  LogError,
+  openJournal,
+  openLog,
+  readJournal,
+} from '@commitlog/log';
+import { LockedError } from '@commitlog/runtime';
 import { SeededRandom } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
 import { runSeed } from '../../sim/journal/run.js';
@@ -143,6 +152,46 @@ it('refuses to start without an expected journal, or with an unreadable one', as
   killed.inject({ method: 'read', path: journalPath, code: 'EIO' });
   expect((await refused(node({}, {}, new World(killed)), 'corrupt')).message).toContain('EIO');
   expect(killed.paths()).toContain(journalPath);
+});
+
+it('leaves a log alone that has taken the place of a closed one', async () => {
+  const { disk, clock, logs, append, settle } = await busyNode();
+  await append('second');
+  const closing = logs[0]!.close();
+  await settle();
+  await closing;
+  for (const name of await disk.files.list('/node/a')) await disk.files.remove(`/node/a/${name}`);
+  const successor = await openLog({ dir: '/node/a' }, { files: disk.files, clock });
+  await successor.append(batchOf('x'.repeat(500)));
+  await successor.close();
+  const after = await node({}, {}, new World(disk.crash('lost', new SeededRandom(1))));
+  expect(await valuesOf(after.logs[0]!)).toEqual(['x'.repeat(500)]);
+});
+
+it('tells its owner not to expect an emptied file before it fills that again', async () => {
+  const uses: boolean[] = [];
+  const onUse = async (isInUse: boolean) => {
+    if (uses.push(isInUse) === 2) throw new LogError('no-space', 'the disk is full');
+  };
+  const { disk, clock, append } = await busyNode({ onUse });
+  disk.inject({ method: 'write', path: journalPath, code: 'ENOSPC' });
+  await append('second');
+  const restarted = await node({ isExpected: true }, {}, new World(disk.crash('lost', new SeededRandom(1))));
+  expect(await valuesOf(restarted.logs[0]!)).toEqual(['first', 'second']);
+  clock.advance(30_000);
+  await append('third');
+  expect(uses).toEqual([true, false, false, true]);
+});
+
+it('shows a tool where a log ends with the journal, or why that is not applied', async () => {
+  const { disk, append } = await busyNode();
+  await append('second');
+  const { files } = disk.crash('lost', new SeededRandom(1));
+  const journal = await readJournal({ dir: '/node' }, { files });
+  expect((await inspectLog({ dir: '/node/a' }, { files, journal })).replayedEnd?.nextOffset).toBe(2);
+  const requireUnlocked = () => Promise.reject(new LockedError('/node', 'process 7'));
+  const { skipped } = await readJournal({ dir: '/node' }, { files: Object.assign(files, { requireUnlocked }) });
+  expect([journal.skipped, skipped]).toEqual([undefined, expect.stringContaining('process 7')]);
 });
 
 it('refuses a log outside its directory, and settings out of range', async () => {
