@@ -60,7 +60,7 @@ export {
   storedCopy,
   storedExtent,
 } from './copies/stored-log.js';
-export { continueAlone, type SurvivingEnds, type SurvivorSettings } from './copies/survivor.js';
+export { closedMember, continueAlone, type SurvivingEnds, type SurvivorSettings } from './copies/survivor.js';
 export * from './deprecated-paces.js';
 export { BatchFormat, type BatchFormatComponents } from './entries/batch-format.js';
 export type { CompactionRun } from './entries/switch-batch.js';

@@ -1,6 +1,6 @@
 import type { Buffer } from 'node:buffer';
 import type { LogPosition } from '@commitlog/log';
-import { type Entry, type EntryType, encodeConfiguration, memberId } from '@commitlog/raft';
+import { type Configuration, type Entry, type EntryType, encodeConfiguration, memberId } from '@commitlog/raft';
 import { batchBytesMaxLargest, batches } from '@commitlog/record';
 import type { Random } from '@commitlog/runtime';
 import { CarriedLogs } from '../carried/carried-logs.js';
@@ -39,8 +39,8 @@ const writeEntriesMax = 1024;
  * Makes a closed member the only voter, after its group has lost the quorum for good. All of its
  * entries are kept: the lost members may have acknowledged them. After a crash, call this again.
  *
- * From the first call on, open the member only under a new group id. The other members may have
- * committed other entries at the same indexes.
+ * From the first call on, open the member only under a new group id, unless it was the only voter.
+ * The other members may have committed other entries at the same indexes.
  *
  * @throws ReplicatedLogError `damaged` if the member lacks entries; errors of `LogStorage.open`
  */
@@ -91,6 +91,33 @@ export async function survivingEnds(storage: LogStorage, carriesLogs: boolean): 
   // No header has the offsets of carried logs.
   const carried = carriesLogs ? endsOf((await finalState(storage)).carried) : new Map();
   return { own: storage.log.durable, carried };
+}
+
+/** Where a closed member ends, and with which group. @internal */
+export interface ClosedMember {
+  readonly ends: SurvivingEnds;
+  /** The latest one, which may not be committed; `undefined` if the member has no entry. */
+  readonly configuration: Configuration | undefined;
+}
+
+/**
+ * Like {@link survivingEnds}, for a member that is not open.
+ *
+ * @internal
+ * @throws ReplicatedLogError `damaged` if the member lacks entries; errors of `LogStorage.open`
+ */
+export async function closedMember(
+  settings: Omit<SurvivorSettings, 'node'>,
+  components: LogStorageComponents,
+): Promise<ClosedMember> {
+  const storage = await LogStorage.open({ ...settings, create: false }, components);
+  try {
+    const { configurations, snapshot } = await storage.load();
+    const ends = await survivingEnds(storage, settings.carriesLogs === true);
+    return { ends, configuration: (configurations.at(-1) ?? snapshot)?.configuration };
+  } finally {
+    await storage.close();
+  }
 }
 
 /** No other member is left from which missing entries could be fetched. */

@@ -7,6 +7,7 @@ import {
   encodeControlBatch,
   headerBytes,
   lengthOf,
+  typeOf,
 } from '@commitlog/record';
 
 /*
@@ -77,6 +78,13 @@ export function encodeCarried(record: CarriedRecord, limits?: BatchLimits): Buff
   const parts: Buffer[] = [Buffer.from([kinds[record.kind], id.length]), id];
   if ('batch' in record) parts.push(record.batch);
   return encodeControlBatch(batchTypes.carried, Buffer.concat(parts), limits);
+}
+
+/** Whether a batch of type `carried` appends records. Much cheaper than decoding it. */
+export function isPlainAppend(batch: Buffer): boolean {
+  return (
+    batch[headerBytes] === kinds.append && typeOf(batch, headerBytes + 2 + batch[headerBytes + 1]!) === batchTypes.data
+  );
 }
 
 /**

@@ -2,8 +2,9 @@ import type { Buffer } from 'node:buffer';
 import type { Entry, EntryType } from '@commitlog/raft';
 import { batches, batchTypes, indexOf, keptHeaderOf, termOf, typeOf } from '@commitlog/record';
 import { bufferOf } from '@commitlog/runtime';
+import { isShared } from '../producers/producer.js';
 import { decodeMarker } from '../transactions/marker.js';
-import { decodeCarried } from './carried-batch.js';
+import { decodeCarried, isPlainAppend } from './carried-batch.js';
 import { controlRecordOf } from './control-batches.js';
 
 /** Type of a batch for Raft. All types that Raft does not create itself are data. */
@@ -42,6 +43,21 @@ export function isEssential(batch: Buffer): boolean {
 /** Readers wait for such a marker, and so does a trim that would free the disk. */
 function endsTransaction(batch: Buffer): boolean {
   return typeOf(batch) === batchTypes.marker && decodeMarker(batch).kind !== 'begin';
+}
+
+/**
+ * Whether damage to the journal must undo neither an entry nor those before it. After a change of
+ * members, a former one deletes its replica. A frozen log continues in its own group. And if a
+ * producer's epoch were given out twice, a new batch could pass for a retry.
+ */
+export function mustOutliveJournal(batch: Buffer): boolean {
+  const type = typeOf(batch);
+  if (type === batchTypes.carried && !isPlainAppend(batch)) {
+    const record = decodeCarried(batch);
+    return record.kind === 'freezing' || (record.kind === 'append' && mustOutliveJournal(record.batch));
+  }
+  const record = type === batchTypes.producer ? controlRecordOf(batch) : undefined;
+  return type === batchTypes.configuration || (record?.kind === 'registration' && isShared(record.registration));
 }
 
 export function isKept(batch: Buffer): boolean {

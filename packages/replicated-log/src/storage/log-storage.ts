@@ -25,7 +25,15 @@ import { batchBytesMaxDefault, indexOf, termOf } from '@commitlog/record';
 import { bufferOf, type Clock, type Files, removeIfThere } from '@commitlog/runtime';
 import { CarriedLogs } from '../carried/carried-logs.js';
 import { BatchFormat, type BatchFormatComponents } from '../entries/batch-format.js';
-import { beginsCopy, entriesOf, entryOf, isCopy, isKept, trimmedThrough } from '../entries/entries.js';
+import {
+  beginsCopy,
+  entriesOf,
+  entryOf,
+  isCopy,
+  isKept,
+  mustOutliveJournal,
+  trimmedThrough,
+} from '../entries/entries.js';
 import { stateFrom } from '../state/derived-state.js';
 import { awaitedHistory } from '../state/history.js';
 import { LogState } from '../state/log-state.js';
@@ -361,6 +369,7 @@ export class LogStorage implements RaftStorage {
    */
   async write(operations: readonly StorageOperation[]): Promise<void> {
     const appends = new Appends(this.log, this.#reserve, (batch) => this.format.isEssential(batch));
+    let needsSegmentSync = false;
     try {
       for (const operation of operations) {
         if (!isAppend(operation)) {
@@ -380,8 +389,10 @@ export class LogStorage implements RaftStorage {
           await this.#reserve.spend(() => this.#configurations.add(entries));
         }
         appends.add(entries);
+        needsSegmentSync ||= entries.some(({ data }) => mustOutliveJournal(bufferOf(data)));
       }
       await appends.flush();
+      if (needsSegmentSync) await this.log.syncSegments();
     } catch (error) {
       if (!isNoSpace(error)) throw error;
       this.#isFull = true;

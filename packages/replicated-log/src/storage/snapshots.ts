@@ -1,4 +1,4 @@
-import { isNoSpace, type Log, LogError, type LogPosition } from '@commitlog/log';
+import { type CompleteLog, isNoSpace, type Log, LogError, type LogPosition } from '@commitlog/log';
 import { type Index, RaftError, type SnapshotMeta } from '@commitlog/raft';
 import { type DerivedState, decodeState, encodeState, stateFrom } from '../state/derived-state.js';
 import type { LogState } from '../state/log-state.js';
@@ -19,7 +19,7 @@ export interface SnapshotsSettings {
 }
 
 export interface SnapshotsComponents {
-  readonly log: Log;
+  readonly log: CompleteLog;
   readonly state: LogState;
   readonly file: SnapshotFile;
   readonly marks: StateMarks;
@@ -36,7 +36,7 @@ const forgotten = 'the producers, the metadata and a closing from before its sta
 /** Stores the snapshots of a member, and removes the entries that they replace from its log. */
 export class Snapshots {
   #settings: SnapshotsSettings;
-  readonly #log: Log;
+  readonly #log: CompleteLog;
   readonly #state: LogState;
   readonly #file: SnapshotFile;
   readonly #marks: StateMarks;
@@ -111,7 +111,7 @@ export class Snapshots {
     if (start === undefined) return await this.#store(snapshot);
     const isWorthReserve = this.#isWorthReserve(snapshot, logStart);
     try {
-      await (isWorthReserve ? this.#store(snapshot) : this.#reserve.protectFrom(() => this.#file.save(snapshot)));
+      await (isWorthReserve ? this.#store(snapshot) : this.#reserve.protectFrom(() => this.#write(snapshot)));
     } catch (error) {
       if (!isNoSpace(error) || !isWorthReserve || !(await this.#mayTrimFirst(logStart))) throw error;
       await this.#mark(state);
@@ -208,12 +208,21 @@ export class Snapshots {
 
   async #store(snapshot: Snapshot, { isUrgent = false } = {}): Promise<void> {
     try {
-      await this.#reserve.spendOnFile(snapshot.data.length, () => this.#file.save(snapshot), { isUrgent });
+      await this.#reserve.spendOnFile(snapshot.data.length, () => this.#write(snapshot), { isUrgent });
     } catch (error) {
       // The attempts may have released a part of the reserve.
       if (isNoSpace(error)) await this.#reserve.fill();
       throw error;
     }
+  }
+
+  /**
+   * The state refers to later entries, such as the copies of a compaction, and the next start trims
+   * their originals. So those entries must not depend on the journal.
+   */
+  async #write(snapshot: Snapshot): Promise<void> {
+    await this.#log.syncSegments();
+    await this.#file.save(snapshot);
   }
 
   async #mark(state: DerivedState): Promise<void> {

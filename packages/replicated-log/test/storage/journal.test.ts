@@ -1,0 +1,49 @@
+import { setImmediate } from 'node:timers/promises';
+import { openJournal } from '@commitlog/log';
+import { encodeConfiguration } from '@commitlog/raft';
+import { batchTypes, encodeControlBatch, stampBatch } from '@commitlog/record';
+import { SeededRandom, SimulatedClock, SimulatedDisk } from '@commitlog/simulation';
+import { expect, it } from 'vitest';
+import { encodeCarried } from '../../src/entries/carried-batch.js';
+import { encodeRegistration } from '../../src/entries/control-batches.js';
+import { entryOf } from '../../src/entries/entries.js';
+import { LogStorage } from '../../src/index.js';
+import { batchOf } from '../logs.js';
+import { founders, open, persist } from './member-storage.js';
+
+const named = () => encodeRegistration({ id: 1, epoch: 2, subject: 'shop', name: 'billing' });
+const drawn = () => encodeRegistration({ id: 1, epoch: 2, subject: 'shop', name: 'a'.repeat(32) });
+const carried = (batch: Buffer) => encodeCarried({ kind: 'append', log: 'small', batch });
+const members = encodeConfiguration({ ...founders, outgoing: [] });
+
+/** Writes a batch while the journal is in use. @returns whether it outlives the journal */
+async function isInSegment(batch: Buffer): Promise<boolean> {
+  const [disk, clock] = [new SimulatedDisk(), new SimulatedClock()];
+  const { files } = disk;
+  const journal = await openJournal({ dir: '/', bytes: 1 << 20, overlapsMin: 0 }, { files, clock });
+  const storage = await LogStorage.open({ dir: '/member', founders }, { files, clock, journal });
+  while (!journal.isInUse) await setImmediate();
+  stampBatch(batch, { index: 2, term: 1, baseOffset: 0, appendTime: storage.log.tail.appendTime });
+  const writing = storage.write([persist({ entries: [entryOf(batch)] })]);
+  await setImmediate();
+  clock.advance(0);
+  await writing;
+  return (await open(disk.crash('lost', new SeededRandom(1)))).log.durable.index === 2;
+}
+
+it.each([
+  ['a change of members', encodeControlBatch(batchTypes.configuration, Buffer.from(members))],
+  ['the freezing of a small log', encodeCarried({ kind: 'freezing', log: 'small' })],
+  ['the epoch of a named producer', named()],
+  ['the epoch of a named producer of a small log', carried(named())],
+])('syncs %s in its segment', async (_, batch) => {
+  expect(await isInSegment(batch)).toBe(true);
+});
+
+it.each([
+  ['records', batchOf(['tea'])],
+  ['records of a small log', carried(batchOf(['tea']))],
+  ['a producer without a name', drawn()],
+])('leaves %s to the journal', async (_, batch) => {
+  expect(await isInSegment(batch)).toBe(false);
+});
