@@ -8,6 +8,7 @@ import type { Service } from '@commitlog/simulation/cluster';
 import { ClusterNode, type ClusterNodeComponents } from '../src/assembly/cluster-node.js';
 import { resolveConfiguration } from '../src/configuration/configuration.js';
 import type { Configuration } from '../src/configuration/settings.js';
+import { listStoredLogs } from '../src/offline/stored-ends.js';
 import { insecurePeers } from '../src/security/peer-tls.js';
 import { clusterName, type Server } from './network/channels.js';
 import { addressesOf } from './network/gossip.js';
@@ -70,6 +71,7 @@ export class NodeService implements Service {
       if (directory.identity === undefined) await directory.save(newIdentity(init, components));
       quarantine = await Quarantine.open(directory, components);
       journal = await openNodeJournal(init.plan.journal, { ...components, directory, quarantine, metrics });
+      await quarantine.reportLogs(() => listStoredLogs(directory, components));
       await quarantine.untilReleased(new AbortController().signal);
       const opened = { ...components, directory, quarantine, journal };
       const node = await ClusterNode.open(configurationOf(init), {

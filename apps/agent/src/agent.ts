@@ -32,6 +32,7 @@ import { LimitWatch } from './observability/limit-watch.js';
 import { LogActivity } from './observability/log-activity.js';
 import { Metrics } from './observability/metrics.js';
 import { TraceStreams } from './observability/trace-streams.js';
+import { listStoredLogs } from './offline/stored-ends.js';
 import { ExpiryWatch } from './security/expiry-watch.js';
 import { HttpAccess, httpCaller } from './security/http-access.js';
 import { kafkaSecurity } from './security/kafka-security.js';
@@ -245,6 +246,7 @@ export class Agent {
     const onFailed = (error: unknown): void => this.#failed(error);
     const journal = await openNodeJournal({}, { ...this.#with, directory, quarantine, metrics, onFailed });
     this.#closing.add('the journal', () => journal.close());
+    await quarantine.reportLogs(() => listStoredLogs(directory, this.#with));
     await quarantine.untilReleased(this.#abort.signal);
     const bucket = this.#with.openBucket?.();
     this.#closing.add('the bucket', () => bucket?.close?.());

@@ -9,9 +9,14 @@ export { AgentError, type AgentErrorCode, type Identity } from '@commitlog/clust
 export {
   type DecidedFinding,
   decideQuarantine,
+  isOnlyNode,
+  type NodeJournal,
   type QuarantineAction,
+  type QuarantinedLog,
   readIdentity,
+  readNodeJournal,
   readQuarantine,
+  readQuarantinedLogs,
 } from '@commitlog/cluster/internal';
 export type { GroupToRestore } from '@commitlog/groups/internal';
 export {

@@ -10,7 +10,7 @@ export { isCompactedBackup } from './compacted-copy.js';
 export { readContents } from './directory/list-files.js';
 export { backupError } from './errors.js';
 export { copyInBackup, storedIn } from './log-copy.js';
-export { isDataDirectory, logDirectoryIn } from './log-directory.js';
+export { dataDirectoryOf, isDataDirectory, logDirectoryIn } from './log-directory.js';
 export { missingInWords } from './restore/losses.js';
 export { BackupLog } from './run/backup-log.js';
 export { identify } from './run/log-identity.js';

@@ -1,4 +1,4 @@
-import { join } from 'node:path';
+import { join, sep } from 'node:path';
 import { type Files, hasErrorCode } from '@commitlog/runtime';
 
 /**
@@ -22,6 +22,12 @@ export async function logDirectoryIn(dir: string, { files }: { readonly files: F
     }
   }
   return dir;
+}
+
+/** The data directory of an agent that has a log at this absolute path, if it is in one. */
+export function dataDirectoryOf(logDirectory: string): string | undefined {
+  const isInOne = /\/(logs\/[^/]+|system\/raft)\/log$/.test(logDirectory.replaceAll(sep, '/'));
+  return isInOne ? join(logDirectory, '../../..') : undefined;
 }
 
 /** Whether `dir` is the data directory of an agent whose log is at `logDirectory`. */

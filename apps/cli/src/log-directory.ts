@@ -1,17 +1,18 @@
-import { join, sep } from 'node:path';
-import { type OfflineComponents, readJournal } from '@commitlog/log';
+import { join } from 'node:path';
+import type { NodeJournal } from '@commitlog/agent';
+import { dataDirectoryOf } from '@commitlog/backup/internal';
 import type { Files } from '@commitlog/runtime';
 
-/** Adds the journal of its agent, if the log is in a data directory. It has the last batches. */
-export async function withJournalOf(logDirectory: string, { files }: OfflineComponents): Promise<OfflineComponents> {
-  const path = files.absolute(logDirectory);
-  if (!/\/(logs\/[^/]+|system\/raft)\/log$/.test(path.replaceAll(sep, '/'))) return { files };
-  const dir = join(path, '../../..');
+/** The journal of its agent, if the log is in a data directory. It has the last batches. */
+export async function journalOf(
+  logDirectory: string,
+  { files }: { readonly files: Files },
+): Promise<Partial<NodeJournal>> {
+  const dir = dataDirectoryOf(files.absolute(logDirectory));
+  if (dir === undefined) return {};
   // Loaded late: the agent's package takes longer to load than all others together.
-  const { readIdentity } = await import('@commitlog/agent');
-  // The log may be a copy without that file, and `verify` reports a damaged one.
-  const identity = await readIdentity(dir, { files }).catch(() => undefined);
-  return { files, journal: await readJournal({ dir, isExpected: identity?.hasJournal }, { files }) };
+  const { readNodeJournal } = await import('@commitlog/agent');
+  return await readNodeJournal(dir, { files });
 }
 
 /** One of several logs in a directory. */

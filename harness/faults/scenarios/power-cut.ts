@@ -65,15 +65,16 @@ export const journalPowerCut: Scenario = {
   },
 };
 
-/** Whether the segments of `default` lack batches that the journal of a stopped node has. */
+/** Whether any segment lacks batches that the journal of a stopped node has. */
 async function needsJournal(dataDir: string): Promise<boolean> {
-  const place = {
-    dir: logOf(dataDir),
-    cluster: (await inspectLog({ dir: logOf(dataDir) }, { files })).identity.cluster,
-  };
-  const { end } = await readLog(place, { files, journal: await readJournal({ dir: dataDir }, { files }) });
-  const alone = await readLog(place, { files });
-  return alone.end.index < end.index;
+  const journal = await readJournal({ dir: dataDir }, { files });
+  for (const replica of await readdir(join(dataDir, 'logs'))) {
+    const dir = join(dataDir, 'logs', replica, 'log');
+    const place = { dir, cluster: (await inspectLog({ dir }, { files })).identity.cluster };
+    const [whole, alone] = [await readLog(place, { files, journal }), await readLog(place, { files })];
+    if (alone.end.index < whole.end.index) return true;
+  }
+  return false;
 }
 
 /** Whether a node's last segment ends with a whole block, as it does after a direct write. */

@@ -16,7 +16,7 @@ export { searchNames } from './logs/name-search.js';
 export { partitionNames } from './logs/partitions.js';
 export { RestoredReplicas } from './offline/restored-replicas.js';
 export { logsIn } from './offline/stored-logs.js';
-export { groupOf } from './placement/logs-health.js';
+export { groupOf, isOnlyOn } from './placement/logs-health.js';
 export { preferredLeader } from './placement/preferred-leader.js';
 export {
   decodeLog,
@@ -37,6 +37,7 @@ export {
 } from './records/partitioned-records.js';
 export { transact } from './records/transact.js';
 export { recoveryServices } from './recovery/replicas-service.js';
+export { memberAsker } from './replicas/ask-member.js';
 export { enforcedPartitioning } from './replicas/fence.js';
 export { LogChanges } from './replicas/log-changes.js';
 export type { SharedLogSettings, SmallLogLimits } from './replicas/replica-opener.js';

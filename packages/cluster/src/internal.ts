@@ -20,14 +20,23 @@ export { ClusterView } from './node/cluster-view.js';
 export { joinIfNew } from './node/joining.js';
 export { LocalNode } from './node/local-node.js';
 export { MemberService, type MemberServiceComponents } from './node/member-service.js';
-export { openNodeJournal } from './node/node-journal.js';
+export { type NodeJournal, openNodeJournal, readNodeJournal } from './node/node-journal.js';
 export type { NodeComponents, NodeParts, NodeSettings } from './node/node-parts.js';
 export { ofThisNode } from './peers/forwarding.js';
 export { GossipExchanges, type GossipExchangesComponents } from './peers/gossip-exchanges.js';
 export { KeyringFile } from './peers/keyring-file.js';
 export type { PeerCredentials } from './peers/peer-credentials.js';
 export { type Follower, isReplaced, PendingAnswers } from './peers/pending-answers.js';
-export { type DecidedFinding, decideQuarantine, type QuarantineAction, readQuarantine } from './quarantine/findings.js';
+export type { AcceptedMark } from './quarantine/accepted-mark.js';
+export {
+  type DecidedFinding,
+  decideQuarantine,
+  type QuarantineAction,
+  type QuarantinedLog,
+  readQuarantine,
+  readQuarantinedLogs,
+} from './quarantine/findings.js';
+export { isOnlyNode } from './quarantine/only-node.js';
 export { decisionEveryMs, Quarantine } from './quarantine/quarantine.js';
 export { budgets } from './system/budgets.js';
 export { inUseMs } from './system/last-uses.js';

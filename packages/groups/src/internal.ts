@@ -14,7 +14,7 @@ export { type CoordinatorClientComponents, callCoordinator } from './kafka/coord
 export { type KafkaCoordinator, remoteKafkaCoordinator, type SendKafkaCall } from './kafka/kafka-calls.js';
 export type { Committed } from './kafka/kafka-groups.js';
 export { NodeGroups } from './node-groups.js';
-export { cursorsAhead, rewindCursors } from './restore/cursor-rewind.js';
+export { cursorsAhead, rewindLogs } from './restore/cursor-rewind.js';
 export { beginEpoch, currentEpoch, endOfEpoch } from './restore/log-epochs.js';
 export type { GroupToRestore } from './restore/restored-cursors.js';
 export { groupsIn, RestoredGroups } from './restore/restored-groups.js';

@@ -242,8 +242,9 @@ export class ClusterNode implements ClientServices {
   /** @internal Opens this node's log. The node takes part in the cluster after `start`. */
   static async open(configuration: Configuration, components: ClusterNodeComponents): Promise<ClusterNode> {
     const dir = components.directory.logPath(defaultLog);
+    const { journal: _, ...ofOwnGroups } = components;
     const local = await LocalNode.open((identity) => nodeSettings(configuration, identity, dir), {
-      ...components,
+      ...ofOwnGroups,
       storedOutcome,
       newLogs: (parts) => namedLogsOf(configuration, parts, components),
       toCallError: (error, view) => withAddress(toApiError(error), (node) => view.addressOf(node)),

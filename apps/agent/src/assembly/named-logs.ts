@@ -3,13 +3,15 @@ import { NodeLogs } from '@commitlog/catalog';
 import {
   ClusterArchive,
   type ClusterNode,
+  memberAsker,
   probeSender,
   type SharedLogSettings,
   type SmallLogLimits,
   sealSender,
 } from '@commitlog/catalog/internal';
 import type { NodeComponents, NodeParts } from '@commitlog/cluster/internal';
-import { rewindCursors } from '@commitlog/groups/internal';
+import { rewindLogs } from '@commitlog/groups/internal';
+import type { Journal } from '@commitlog/log';
 import { type MemberId, nodeOf } from '@commitlog/raft';
 import { retentionIn } from '../configuration/retention.js';
 import type { Configuration } from '../configuration/settings.js';
@@ -31,6 +33,13 @@ export interface NamedLogsComponents extends NodeComponents {
   readonly archiveRoundMs?: number | undefined;
   /** The bucket of the archive. @internal */
   readonly bucket?: Bucket | undefined;
+  /**
+   * For these logs only. `default` and `system` have the state of the cluster, by which replicas
+   * are deleted and cursors are moved back, so damage to the journal must not reach them.
+   *
+   * @internal
+   */
+  readonly journal?: Journal | undefined;
 }
 
 /** The logs besides `default`. */
@@ -66,11 +75,16 @@ export function namedLogsOf(configuration: Configuration, parts: NodeParts, comp
       isClockTrusted: () => clocks.isTrusted,
       nodeCompaction: { features, onRun: metrics.observeCompaction },
       archive: archiveOf(configuration, parts, components, (other) => logs.isRemoved(other)),
-      rewindCursors: (ends) => rewindCursors(ends, { store: system.store, clock, random: components.random }),
+      rewindCursors: (ends) => rewindLogs(ends, { store: system.store, clock, random: components.random }),
       catalogClock: clocks.corrected,
       latestMs: () => clocks.latestMs,
       isUp: (other) => other === node || gossip.member(other)?.status === 'alive',
       sendSeal: sealSender(forwarding),
+      acceptance: {
+        mark: components.quarantine.accepted,
+        askMember: memberAsker(forwarding),
+        mayAnswer: parts.mayAnswer,
+      },
       announceDisk: (isFull) => gossip.announceDisk(isFull),
     },
   );

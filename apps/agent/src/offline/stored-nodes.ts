@@ -1,8 +1,8 @@
 import { defaultLog } from '@commitlog/api';
 import type { CatalogLog, PartitionedLog } from '@commitlog/catalog';
-import { logOfSetAside, setAsidePath } from '@commitlog/cluster/internal';
+import { logOfSetAside, readNodeJournal, setAsidePath } from '@commitlog/cluster/internal';
 import type { GroupToRestore } from '@commitlog/groups/internal';
-import { LogError, readJournal } from '@commitlog/log';
+import { LogError } from '@commitlog/log';
 import { StoredCarrier, storedExtent } from '@commitlog/replicated-log';
 import { type Clock, type Files, hasErrorCode, LockedError } from '@commitlog/runtime';
 import { type CopyChoice, chooseCopies, type ReplicaCopy } from './copy-choice.js';
@@ -138,13 +138,13 @@ async function replayJournals(nodes: readonly StoredNode[], components: Componen
     // A node that is starting has not locked its logs yet, but may be replaying.
     if (identity.hasJournal) await components.files.requireUnlocked?.(dir).catch(inUse(dir));
     try {
-      const journal = await readJournal({ dir, isExpected: identity.hasJournal }, components);
+      const { journal, loss } = await readNodeJournal(dir, components);
       await journal.replay();
-      if (journal.damage !== undefined) damage.push(journal.damage);
+      if (loss !== undefined) damage.push(loss);
     } catch (error) {
       // Other nodes may have intact copies.
       if (!(error instanceof LogError && ['io', 'fenced'].includes(error.code))) throw error;
-      damage.push(`the journal of ${dir} cannot be replayed: ${error.message}`);
+      damage.push(`the journal of ${dir} cannot be replayed, so any log may lack its last records: ${error.message}`);
     }
   }
   return damage;

@@ -1,5 +1,5 @@
-import { readIdentity } from '@commitlog/cluster/internal';
-import { readJournal, type StoredJournal, verifyLog } from '@commitlog/log';
+import { readIdentity, readNodeJournal } from '@commitlog/cluster/internal';
+import { type StoredJournal, verifyLog } from '@commitlog/log';
 import { FileStore } from '@commitlog/membership';
 import { SideFile } from '@commitlog/replicated-log';
 import { type Files, hasErrorCode } from '@commitlog/runtime';
@@ -31,14 +31,12 @@ export async function verifyDataDirectory(dir: string, { files }: { readonly fil
       damaged.push({ file, message: message.replace(`${dir}/${file} `, '') });
     }
   };
-  let isExpected: boolean | undefined;
   let journal: StoredJournal | undefined;
-  await check('IDENTITY', async () => {
-    isExpected = (await readIdentity(dir, { files }))?.hasJournal;
-  });
+  await check('IDENTITY', () => readIdentity(dir, { files }));
   await check('JOURNAL', async () => {
-    journal = await readJournal({ dir, isExpected }, { files });
-    if (journal.damage !== undefined) throw new Error(`${journal.damage}, so any log may lack its last records`);
+    const found = await readNodeJournal(dir, { files });
+    journal = found.journal;
+    if (found.loss !== undefined) throw new Error(found.loss);
   });
   await check('MEMBERSHIP', () => new FileStore({ directory: dir }, { files }).load());
   const replicas = (await namesIn(`${dir}/logs`, files)).map((log) => `logs/${log}`);

@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { rewindCursors } from '@commitlog/groups/internal';
+import { rewindLogs } from '@commitlog/groups/internal';
 import { errorCodes } from '@commitlog/kafka';
 import { encodeBatch, stampBatch } from '@commitlog/record';
 import { nodeClock as clock, nodeFiles as files, nodeRandom as random } from '@commitlog/runtime/node';
@@ -71,8 +71,7 @@ it('a recovery ends the epoch only of its partitions, at the lowest of their end
   const { agent, wire, epochOf, endOf } = await restored();
   for (const partition of [0, 1]) await wire.produce('orders', partition, ['a', 'b', 'c']);
   const { id } = (await sessionOn(agent).names.resolve('orders/1', 'current'))!;
-  const recover = (end: number) =>
-    rewindCursors(new Map([[id, end]]), { store: agent.node.system.store, clock, random });
+  const recover = (end: number) => rewindLogs(new Map([[id, end]]), { store: agent.node.system.store, clock, random });
   const first = await epochOf('orders');
   await recover(1);
   const second = await epochOf('orders');

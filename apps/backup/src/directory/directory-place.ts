@@ -15,7 +15,7 @@ import type { BackupComponents } from '../components.js';
 import { BackupError } from '../errors.js';
 import { unreadable, whileLocked } from '../files.js';
 import { storedIn } from '../log-copy.js';
-import { logDirectoryIn } from '../log-directory.js';
+import { dataDirectoryOf, logDirectoryIn } from '../log-directory.js';
 import { DirectoryChange } from './directory-change.js';
 import { readList, salvageContents } from './list-files.js';
 
@@ -79,6 +79,11 @@ export class DirectoryPlace implements BackupPlace {
   async read(copy: string): Promise<StoredCopy | undefined> {
     // The directory of a replica also serves as the backup of its log.
     const dir = copy === onlyCopy ? await logDirectoryIn(this.name, this.#with) : this.pathOf(copy);
+    const node = dataDirectoryOf(this.#with.files.absolute(dir));
+    if (node !== undefined && (await this.#namesIn(node)).includes('JOURNAL')) {
+      const message = `${dir} may lack its last records, which are in the journal of ${node}: name that directory instead, or stop its node cleanly first`;
+      throw new BackupError('wrong-file', message, { path: dir });
+    }
     return (await this.#namesIn(dir)).includes('MANIFEST') ? await storedIn(dir, this.#with) : undefined;
   }
 

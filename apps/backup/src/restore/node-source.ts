@@ -71,7 +71,7 @@ export async function clusterInNodes(
     first: recordsOf({ id: 'default', name: 'default' }, first),
     others: logs.map(({ log, stored }) => ({ log, found: recordsOf(log, stored) })),
     warnings: [
-      ...journalDamage.map((damage) => `${damage}. That node may lack the last records of any log`),
+      ...journalDamage,
       ...unreadableCatalogs.map(({ message }) => `a copy of the catalog is not used: ${message}`),
       ...unusedSetAside.map((dir) =>
         paths.includes(dir)

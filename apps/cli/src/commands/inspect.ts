@@ -1,13 +1,18 @@
 import { basename, dirname, join } from 'node:path';
 import type { SavedRanges } from '@commitlog/agent';
-import type { OffsetRange } from '@commitlog/backup';
 import { copyInBackup, isCompactedBackup, logDirectoryIn, readContents, storedIn } from '@commitlog/backup/internal';
 import { inspectLog, type LogDescription, LogError } from '@commitlog/log';
 import type { Command } from 'commander';
 import type { Invocation } from '../invocation.js';
+import { journalOf } from '../log-directory.js';
 import { filesTable, segmentsTable } from '../presentation/log-files.js';
 import { count, range } from '../presentation/quantity.js';
 import type { World } from '../world.js';
+
+interface Report extends LogDescription, SavedRanges {
+  /** Why the log may have had more records than the report shows. */
+  readonly journalProblem: string | undefined;
+}
 
 export function inspectCommand(parent: Command, { world, pathOf, print }: Invocation): void {
   parent
@@ -16,14 +21,17 @@ export function inspectCommand(parent: Command, { world, pathOf, print }: Invoca
     .argument('<dir>', 'directory of a log, or data directory of an agent; the agent must be stopped')
     .action(async (named: string) => {
       const dir = await logDirectoryIn(pathOf(named), world);
-      const description = await inspectLog({ dir }, world).catch(async (cause: unknown) => {
+      const { journal, loss } = await journalOf(dir, world);
+      const journalProblem = loss ?? (journal?.skipped && `not applied: ${journal.skipped}`);
+      const description = await inspectLog({ dir }, { files: world.files, journal }).catch(async (cause: unknown) => {
         const isNoLog = cause instanceof LogError && cause.code === 'wrong-directory';
         if (!isNoLog || (await readContents(dir, world).catch(() => undefined)) === undefined) throw cause;
         const message = `${dir} is the backup of a cluster: name the directory of one log in ${join(dir, 'logs')}. BACKUP.json lists the directory of each log`;
         throw new LogError('wrong-directory', message, { path: dir, cause });
       });
       const { compacted, archived } = await earlierRanges(description, world);
-      print({ json: { ...description, compacted, archived }, text: inWords(description, compacted, archived) });
+      const report = { ...description, compacted, archived, journalProblem };
+      print({ json: report, text: inWords(report) });
     });
 }
 
@@ -40,12 +48,9 @@ async function earlierRanges({ dir, start, segments }: LogDescription, world: Wo
   return { compacted: summary?.last && { firstOffset, nextOffset } };
 }
 
-function inWords(
-  { dir, identity, start, segments, hardState, synced, checkpoints, files }: LogDescription,
-  compacted: OffsetRange | undefined,
-  archived: OffsetRange | undefined,
-): string {
-  const { end } = segments.at(-1)!;
+function inWords(report: Report): string {
+  const { dir, identity, start, segments, hardState, synced, checkpoints, files } = report;
+  const { compacted, archived, journalProblem, replayedEnd: end = segments.at(-1)!.end } = report;
   const facts = [
     ['directory', dir],
     ['log', `${identity.log} of cluster ${identity.cluster}`],
@@ -55,6 +60,7 @@ function inWords(
       : []),
     ...(archived ? [['archived', `offsets ${range(archived.firstOffset, archived.nextOffset - 1)}`]] : []),
     ['end', `index ${count(end.index)}, next offset ${count(end.nextOffset)}, term ${end.term}; there may be more`],
+    ...(journalProblem ? [['journal', journalProblem]] : []),
     [
       'synced',
       synced === undefined

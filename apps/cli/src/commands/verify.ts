@@ -1,12 +1,12 @@
 import { verifyBackup } from '@commitlog/backup';
 import { isDataDirectory, logDirectoryIn, verifyEach } from '@commitlog/backup/internal';
-import { type Finding, type StoredJournal, type Verification, type VerifySettings, verifyLog } from '@commitlog/log';
+import { type Finding, type Verification, type VerifySettings, verifyLog } from '@commitlog/log';
 import type { Files } from '@commitlog/runtime';
 import type { Command } from 'commander';
 import { type PlaceOptions, placeOf, requireBucketForFlags, withPlaceOptions } from '../backup/place-options.js';
 import { exitStatus } from '../errors.js';
 import type { Invocation } from '../invocation.js';
-import { otherLogsIn, withJournalOf } from '../log-directory.js';
+import { journalOf, otherLogsIn } from '../log-directory.js';
 import { Progress } from '../presentation/progress.js';
 import { duration, range, size, some } from '../presentation/quantity.js';
 
@@ -58,17 +58,19 @@ async function verifyDirectory(
   const first = await logDirectoryIn(named, components);
   const isOfAgent = isDataDirectory(named, first);
   const logs = [{ dir: first, path: '' }, ...(isOfAgent ? await otherLogsIn(named, components) : [])];
-  const withJournal = await withJournalOf(first, components);
+  const { journal, loss } = await journalOf(first, components);
+  const withJournal = { files: components.files, journal };
   const { sum } = await verifyEach(
     logs.map(({ dir, path }) => ({ path, verify: () => verifyLog({ dir, progress }, withJournal) })),
   );
-  const damaged = isOfAgent ? await damagedFiles(named, components) : damageOf(withJournal.journal);
-  return { dir: first, ...sum, isSound: sum.isSound && damaged.length === 0, findings: [...damaged, ...sum.findings] };
+  const damaged = isOfAgent ? await damagedFiles(named, components) : ofJournal('damage', loss);
+  const skipped = ofJournal('note', journal?.skipped && `not checked or applied: ${journal.skipped}`);
+  const findings = [...damaged, ...skipped, ...sum.findings];
+  return { dir: first, ...sum, isSound: sum.isSound && damaged.length === 0, findings };
 }
 
-function damageOf(journal: StoredJournal | undefined): Finding[] {
-  if (journal?.damage === undefined) return [];
-  return [{ severity: 'damage', file: 'JOURNAL', message: `${journal.damage}, so this log may lack its last records` }];
+function ofJournal(severity: Finding['severity'], message: string | undefined): Finding[] {
+  return message === undefined ? [] : [{ severity, file: 'JOURNAL', message }];
 }
 
 /** Files that an agent keeps next to its log, such as `IDENTITY`. */

@@ -64,6 +64,8 @@ it('a node repairs a damaged replica by itself, and an older copy waits for a de
   });
 
   const starting = start('n3');
+  const shown = async () => (await typed(['quarantine', 'show', dir])).out;
+  await expect.poll(shown, patiently).toMatch(/orders ends at offset [01]\n/);
   expect(await typed(['quarantine', 'discard', dir])).toMatchObject({ status: 0 });
   expect((await starting).node.log.member.self).not.toBe(self);
   await healthy();

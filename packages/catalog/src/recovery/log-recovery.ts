@@ -122,7 +122,7 @@ export class LogRecovery {
     }
   }
 
-  /** A later transaction gets no batch into these logs before they are recovered. */
+  /** They could commit before the survivor, which may be slow or down, has rewound the logs. */
   async #abortTransactions(owner: CatalogLog): Promise<void> {
     const { abortTransactions, logger } = this.#with;
     const { logs } = await logsInGroup(owner, this.#with);

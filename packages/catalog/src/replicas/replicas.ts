@@ -24,11 +24,13 @@ import {
 } from '../records/catalog-records.js';
 import type { Catalog, CatalogEntry, CatalogLog } from '../records/catalog-types.js';
 import { ReplicaRegister } from '../records/replica-register.js';
+import { Acceptance, type AcceptanceComponents } from './acceptance.js';
 import { CarriedIndex } from './carried-index.js';
 import { HostedLog, type HostedLogComponents, type ReplicaQuarantine } from './hosted-log.js';
 import type { LogChanges } from './log-changes.js';
 import { MoveRules, moveLimits } from './move-rules.js';
 import { type HostedLogInit, ReplicaOpener, type ReplicaOpenerComponents } from './replica-opener.js';
+import { replicaSettings } from './replica-settings.js';
 
 export interface ReplicasComponents
   extends Omit<
@@ -52,6 +54,8 @@ export interface ReplicasComponents
     >,
     Required<Pick<ReplicatedLogComponents, 'onProblem'>> {
   readonly quarantine: ReplicaQuarantine;
+  /** Without it, accepted replicas open as they are. @internal */
+  readonly acceptance?: Pick<AcceptanceComponents, 'mark' | 'askMember' | 'mayAnswer'>;
   readonly catalog: Pick<Catalog, 'watch' | 'entries'>;
   /** Awaited before the catalog learns that a replica of this node is lost. */
   readonly beforeLoss?: () => Promise<void>;
@@ -99,6 +103,7 @@ export class Replicas {
   readonly #logs: Map<string, HostedLog> = new Map();
   readonly #carried = new CarriedIndex();
   readonly #closed = new AbortController();
+  readonly #acceptance: Acceptance | undefined;
   #following: Promise<void> | undefined;
   #pruning: Promise<unknown> | undefined;
 
@@ -131,6 +136,16 @@ export class Replicas {
         successorOf: (id) => this.#successorOf(id),
       },
     };
+    this.#acceptance =
+      components.acceptance &&
+      new Acceptance(init, {
+        ...{ ...this.#with, ...shared, ...components.acceptance },
+        settingsOf: (log, { id }) => ({
+          ...replicaSettings(log, init.settings, this.#carried),
+          ...{ node: init.node, dir: `${init.dir}/${id}`, storageId: id },
+        }),
+        signal: this.#closed.signal,
+      });
     const register = new ReplicaRegister(this.#with);
     const ofOpeners: ReplicaOpenerComponents = {
       ...this.#with,
@@ -313,12 +328,14 @@ export class Replicas {
   async close(): Promise<void> {
     this.#closed.abort(new Error('this node stops'));
     await Promise.all([this.#following, this.#pruning]);
+    await this.#acceptance?.stopped();
     await Promise.all([...this.#logs.values()].map((log) => log.close()));
   }
 
   async #follow(): Promise<void> {
     const { catalog, changes, logger, clock } = this.#with;
     const { signal } = this.#closed;
+    if (this.#acceptance?.isHolding) await this.#acceptance.carryOut();
     while (!signal.aborted) {
       try {
         for await (const entry of catalog.watch({ signal })) {
@@ -410,6 +427,7 @@ export class Replicas {
 
   async #settle(entry: CatalogEntry): Promise<void> {
     if (this.#closed.signal.aborted || !this.#isOurs(entry)) return;
+    if (this.#acceptance?.isHolding) throw new Error('this node is still preparing the data that was accepted');
     const { id } = entry.log;
     let hosted = this.#logs.get(id);
     if (hosted === undefined) {

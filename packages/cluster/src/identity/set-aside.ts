@@ -39,6 +39,12 @@ export async function setReplicaAside(
   await move(directory.logPath(storageId), `${setAsidePath(directory)}/replica-${storageId}-of-${log}`, files);
 }
 
+/** Its intact batches behind the damage are in no segment. Does nothing without a journal. */
+export async function setJournalAside(directory: DataDirectory, { files, random }: SetAsideComponents): Promise<void> {
+  if (!(await files.list(directory.path)).includes('JOURNAL')) return;
+  await move(`${directory.path}/JOURNAL`, `${setAsidePath(directory)}/journal-${newId(random)}`, files);
+}
+
 /** The id of the log whose replica has this name in `set-aside/`; `undefined` for other data. */
 export function logOfSetAside(name: string): string | undefined {
   return name.startsWith('default-') ? 'default' : /^replica-\w+-of-(.+)$/.exec(name)?.[1];

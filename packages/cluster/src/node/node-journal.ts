@@ -1,8 +1,17 @@
 import { protocolNumbers } from '@commitlog/api/peer';
-import { inspectLog, type Journal, type JournalSettings, LogError, openJournal } from '@commitlog/log';
+import {
+  inspectLog,
+  type Journal,
+  type JournalSettings,
+  LogError,
+  openJournal,
+  readJournal,
+  type StoredJournal,
+} from '@commitlog/log';
 import { Reserve } from '@commitlog/replicated-log';
 import { type Files, hasErrorCode, readIfThere } from '@commitlog/runtime';
-import { type DataDirectory, type NodeGroup, storageIdIn } from '../identity/data-directory.js';
+import { type DataDirectory, type NodeGroup, readIdentity, storageIdIn } from '../identity/data-directory.js';
+import { readQuarantine } from '../quarantine/findings.js';
 import type { NodeComponents } from './node-parts.js';
 
 export type NodeJournalComponents = Pick<
@@ -11,8 +20,8 @@ export type NodeJournalComponents = Pick<
 >;
 
 /**
- * Opens the journal that all logs of a node share, and replays what a crash has left in it. Call
- * this before any log is opened or set aside.
+ * Opens the journal that the named logs of a node share, and replays what a crash has left in it.
+ * Call this before any log is opened or set aside.
  *
  * A damaged journal makes the directory an older copy of itself: any replica may lack entries that
  * it has acknowledged, so none may vote. Quarantine has the rules for that.
@@ -35,7 +44,7 @@ export async function openNodeJournal(
         onFailed,
         // Until `IDENTITY` has this number, an older release may start here, and would not replay.
         isAllowed: () => directory.identity!.protocol >= protocolNumbers.journal,
-        onDamage: (damage) => quarantine.addLoss(`${damage}, so any log may lack its last records`),
+        onDamage: (damage) => quarantine.addLoss(lossBy(damage)),
         onProblem: (error) => {
           metrics.problem('journal-unavailable');
           logger.warn({ error }, 'cannot use the journal: each log syncs its own file, which is slower');
@@ -44,6 +53,32 @@ export async function openNodeJournal(
     );
   await requireLogs(directory, files);
   return await new Reserve(directory.path, files).spend(open);
+}
+
+/** The journal of a node, for a tool. @internal */
+export interface NodeJournal {
+  readonly journal: StoredJournal;
+  /** Why logs may lack records, also after a start has set the damaged journal aside. */
+  readonly loss: string | undefined;
+}
+
+/**
+ * Reads the journal of a data directory, and changes nothing.
+ *
+ * @internal
+ * @throws LogError as `readJournal` does
+ */
+export async function readNodeJournal(dir: string, { files }: { readonly files: Files }): Promise<NodeJournal> {
+  // The logs may be a copy without these files, and tools report damaged ones themselves.
+  const identity = await readIdentity(dir, { files }).catch(() => undefined);
+  const findings = await readQuarantine(dir, { files }).catch(() => []);
+  const journal = await readJournal({ dir, isExpected: identity?.hasJournal }, { files });
+  const found = findings.find(({ isJournalLoss }) => isJournalLoss);
+  return { journal, loss: journal.damage === undefined ? found?.message : lossBy(journal.damage) };
+}
+
+function lossBy(damage: string): string {
+  return `${damage}, so any log may lack its last records`;
 }
 
 /** A replay skips missing files and foreign logs. After a wrong mount, it would drop batches. */

@@ -1,5 +1,4 @@
 import { checkHandshake, type Features, featuresOf, type peerV1 } from '@commitlog/api/peer';
-import type { Journal } from '@commitlog/log';
 import { memberId, membersOf, nodeOf, type Problem, type RaftHost } from '@commitlog/raft';
 import {
   DiskBudget,
@@ -57,8 +56,6 @@ export interface NodeComponents {
   readonly logger: Logger;
   readonly directory: DataDirectory;
   readonly quarantine: Quarantine;
-  /** @internal */
-  readonly journal?: Journal;
   readonly peers: PeerCredentials;
   readonly keyring: KeyringFile | undefined;
   readonly metrics: { problem(kind: string): void };

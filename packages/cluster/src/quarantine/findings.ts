@@ -1,5 +1,5 @@
 import { SideFile } from '@commitlog/replicated-log';
-import type { Files } from '@commitlog/runtime';
+import { type Files, removeIfThere } from '@commitlog/runtime';
 import { AgentError } from '../errors.js';
 import type { NodeGroup } from '../identity/data-directory.js';
 
@@ -22,7 +22,17 @@ export type QuarantineFinding = Suspect & {
   readonly foundMs: number;
   /** What was found, for people. */
   readonly message: string;
+  /** Set if the journal is missing or damaged. Otherwise another node has shown it. @internal */
+  readonly isJournalLoss?: true;
 };
+
+/** A log with a replica in a directory that is in quarantine as a whole. @internal */
+export interface QuarantinedLog {
+  readonly name: string;
+  /** The offset after its last record on this node; missing if the replica cannot be read. */
+  readonly endOffset?: number;
+  readonly hasOtherReplica: boolean;
+}
 
 /** `discard`: set the data aside, and copy it from other nodes. `accept`: use it as it is. */
 export type QuarantineAction = 'discard' | 'accept';
@@ -34,9 +44,10 @@ interface Components {
   readonly files: Files;
 }
 
-// Only the node writes the first file, and only the command writes the second. So the command needs
-// no lock, and works while the node runs.
+// Only the node writes the first two files, and only the command writes the third. So the command
+// needs no lock, and works while the node runs.
 const findingsIn = (dir: string, files: Files): SideFile => new SideFile(dir, 'QUARANTINE', files);
+const logsIn = (dir: string, files: Files): SideFile => new SideFile(dir, 'QUARANTINE-LOGS', files);
 const decisionIn = (dir: string, files: Files): SideFile => new SideFile(dir, 'QUARANTINE-DECISION', files);
 
 /**
@@ -77,6 +88,23 @@ export async function readDecision(dir: string, { files }: Components): Promise<
   return JSON.parse(`${(await decisionIn(dir, files).load()) ?? '{}'}`);
 }
 
+/** `undefined` unless the node has listed them, which it does when it starts. @internal */
+export async function readQuarantinedLogs(
+  dir: string,
+  { files }: Components,
+): Promise<readonly QuarantinedLog[] | undefined> {
+  const content = await logsIn(dir, files).load();
+  return content && JSON.parse(`${content}`);
+}
+
+export async function saveQuarantinedLogs(
+  dir: string,
+  logs: readonly QuarantinedLog[],
+  { files }: Components,
+): Promise<void> {
+  await logsIn(dir, files).save(Buffer.from(`${JSON.stringify(logs)}\n`));
+}
+
 export async function saveFindings(
   dir: string,
   findings: readonly QuarantineFinding[],
@@ -84,6 +112,6 @@ export async function saveFindings(
 ): Promise<void> {
   const file = findingsIn(dir, files);
   if (findings.length > 0) return await file.save(Buffer.from(`${JSON.stringify(findings)}\n`));
-  for (const each of [file, decisionIn(dir, files)]) if (await each.exists()) await files.remove(each.path);
+  for (const each of [logsIn(dir, files), file, decisionIn(dir, files)]) await removeIfThere(files, each.path);
   await files.syncDirectory(dir);
 }

@@ -10,14 +10,26 @@ import {
   listSetAside,
   setAsidePath,
   setDirectoryAside,
+  setJournalAside,
   setMemberAside,
   setReplicaAside,
 } from '../identity/set-aside.js';
+import { AcceptedMark } from './accepted-mark.js';
 import { CommitFile } from './commit-file.js';
-import { type QuarantineFinding, readDecision, readQuarantine, type Suspect, saveFindings } from './findings.js';
+import {
+  type QuarantinedLog,
+  type QuarantineFinding,
+  readDecision,
+  readQuarantine,
+  type Suspect,
+  saveFindings,
+  saveQuarantinedLogs,
+} from './findings.js';
 
 /** How often a node looks for an operator's decision, while it needs one. */
 export const decisionEveryMs = 1000;
+/** Maximum number of logs in one line of the node's log. */
+const loggedMax = 100;
 export const seeQuarantineDocs = 'See "A node was started from an older copy" in docs/recover.md';
 
 /**
@@ -34,6 +46,8 @@ export class Quarantine {
     set: (group, member, hint) => this.#commits.set(group, member, hint),
     isInDoubt: (group, member) => this.#commits.isInDoubt(group, member) && !this.#wasAccepted(group, member),
   };
+  /** @internal */
+  readonly accepted: AcceptedMark;
   readonly #commits: CommitFile;
   readonly #directory: DataDirectory;
   readonly #with: GenerationsComponents;
@@ -52,22 +66,29 @@ export class Quarantine {
 
   private constructor(
     directory: DataDirectory,
-    stored: { generations: Generations; commits: CommitFile; findings: readonly QuarantineFinding[] },
+    stored: {
+      generations: Generations;
+      commits: CommitFile;
+      accepted: AcceptedMark;
+      findings: readonly QuarantineFinding[];
+    },
     components: GenerationsComponents,
   ) {
     this.#directory = directory;
     this.#findings = stored.findings;
     this.generations = stored.generations;
     this.#commits = stored.commits;
+    this.accepted = stored.accepted;
     this.#with = components;
   }
 
   /** @throws AgentError `quarantined` if the list of findings is damaged */
   static async open(directory: DataDirectory, components: GenerationsComponents): Promise<Quarantine> {
     const findings = await readQuarantine(directory.path, components);
+    const accepted = await AcceptedMark.open(directory, components);
     const commits = await CommitFile.open(directory.path, components);
     const generations = await Generations.open(directory, { ...components, onBranch: () => quarantine.#onBranch() });
-    const quarantine: Quarantine = new Quarantine(directory, { findings, generations, commits }, components);
+    const quarantine: Quarantine = new Quarantine(directory, { findings, generations, commits, accepted }, components);
     return quarantine;
   }
 
@@ -133,12 +154,37 @@ export class Quarantine {
     this.watch();
   }
 
-  /** Any replica may lack entries that it has acknowledged. Resolves when that is stored. */
+  /**
+   * The journal is missing or damaged, so any replica may lack entries that it has acknowledged.
+   * Resolves when that is stored, and the journal is set aside.
+   */
   async addLoss(message: string): Promise<void> {
     const { storageId } = this.#directory.identity!;
-    this.add({ scope: 'directory', storageId, count: this.generations.current?.count ?? 0 }, message);
+    const count = this.generations.current?.count ?? 0;
+    const suspect = { scope: 'directory', storageId, count, isJournalLoss: true } as const;
+    this.add(suspect, message);
     await this.#work;
     await this.#save();
+    await setJournalAside(this.#directory, this.#with);
+  }
+
+  /**
+   * Tells the operator which logs a decision about the whole directory concerns. Call this before
+   * the logs are opened. A failure is only logged, because the decision must stay possible.
+   *
+   * @internal
+   */
+  async reportLogs(list: () => Promise<readonly QuarantinedLog[]>): Promise<void> {
+    if (!this.#findings.some(({ scope }) => scope === 'directory')) return;
+    const { logger } = this.#with;
+    try {
+      const logs = await list();
+      const fields = { count: logs.length, logs: logs.slice(0, loggedMax) };
+      logger.error(fields, `quarantine: these logs may lack their last records. ${this.#advice}`);
+      await saveQuarantinedLogs(this.#directory.path, logs, this.#with);
+    } catch (error) {
+      logger.error({ error }, 'quarantine: cannot list the logs of this node');
+    }
   }
 
   /**
@@ -201,7 +247,7 @@ export class Quarantine {
       for (const finding of this.#findings.filter((each) => each.id in actions && isSelected(each))) {
         const action = actions[finding.id];
         if (action === 'discard') await this.#discard(finding);
-        else if (finding.scope === 'directory') await this.#withSpace(() => this.generations.accept(finding.count));
+        else if (finding.scope === 'directory') await this.#withSpace(() => this.#acceptDirectory(finding.count));
         else this.#accepted.add(`${finding.scope} ${this.#memberOf(finding.storageId)}`);
         logger.warn({ finding: finding.message }, `quarantine: ended by the decision "${action}"`);
         this.#findings = this.#findings.filter((each) => each !== finding);
@@ -215,6 +261,11 @@ export class Quarantine {
       this.#lastProblem = `${error}`;
     });
     return this.#work;
+  }
+
+  async #acceptDirectory(count: number): Promise<void> {
+    await this.accepted.set();
+    await this.generations.accept(count);
   }
 
   /** After a crash, the data may have been replaced already. Then it has another storage id. */

@@ -9,7 +9,7 @@ import {
   lettersAhead,
   resetCursor,
 } from '../state/group-records.js';
-import { abortMatching, type ScanComponents } from '../transactions/direct-aborts.js';
+import { abortBeforeRecovery, abortMatching, type ScanComponents } from '../transactions/direct-aborts.js';
 import type { StoredId } from '../transactions/transaction-records.js';
 import { beginEpoch } from './log-epochs.js';
 
@@ -34,9 +34,11 @@ export async function cursorsAhead(ends: Ends, components: RewindComponents): Pr
 }
 
 /**
- * Moves cursors back to the ends of logs that have lost records. Otherwise groups would skip the
- * new records at those offsets. Cursors before the end are reset in place, because their owners
- * may have read further.
+ * Call this whenever logs end earlier than they did, before they take new records. It aborts their
+ * open transactions, which could otherwise commit without their lost records.
+ *
+ * It moves cursors back to the ends, or groups would skip the new records at those offsets. Cursors
+ * before the end are reset in place, because their owners may have read further.
  *
  * Kafka's clients read a cursor only when they get its partition, so their groups lose all members,
  * which then join again. `OFFSET_OUT_OF_RANGE` would by default make them skip to the log's end.
@@ -47,7 +49,8 @@ export async function cursorsAhead(ends: Ends, components: RewindComponents): Pr
  *
  * @throws an error if a cursor has changed meanwhile: call this again
  */
-export async function rewindCursors(ends: Ends, components: ScanComponents): Promise<void> {
+export async function rewindLogs(ends: Ends, components: ScanComponents): Promise<void> {
+  await abortBeforeRecovery([...ends.keys()], components);
   await beginEpoch([...ends], components);
   await rewindOnce(ends, components);
   // A transaction may have committed before its abort. One more pass is enough for that. Further

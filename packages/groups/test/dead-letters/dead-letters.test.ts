@@ -3,7 +3,7 @@ import type { Session } from '@commitlog/broker';
 import { deadLetterHeaders, encodeBatch, stampBatch } from '@commitlog/record';
 import { expect, it, vi } from 'vitest';
 import { DeadLetters } from '../../src/dead-letters/dead-letters.js';
-import { rewindCursors } from '../../src/restore/cursor-rewind.js';
+import { rewindLogs } from '../../src/restore/cursor-rewind.js';
 import { TestGroups } from '../groups.js';
 
 function letterOf(offset: number, group?: string): Buffer {
@@ -66,7 +66,7 @@ async function open() {
   };
   const recover = async (endOffset: number) => {
     const found = await system.result(catalog.find('orders'));
-    await system.result(rewindCursors(new Map([[found!.log.id, endOffset]]), system));
+    await system.result(rewindLogs(new Map([[found!.log.id, endOffset]]), system));
   };
   const replay = (group: string) =>
     system.result(letters.replay({ group, log: 'orders', isToSource: false, after: '' }, caller));

@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest';
 import { GroupCoordinator } from '../../src/coordinator.js';
-import { rewindCursors } from '../../src/restore/cursor-rewind.js';
+import { rewindLogs } from '../../src/restore/cursor-rewind.js';
 import { KeyCount } from '../../src/rounds/key-count.js';
 import { TestGroups } from '../groups.js';
 import { joinRequest } from '../kafka-requests.js';
@@ -146,9 +146,9 @@ it('makes members join again at the new end after a recovery of their log', asyn
   const commit = (offset: number) =>
     system.result(kafka.commit('billing', joined, [{ log: ids[0]!, offset, metadata: '' }]));
   await commit(8);
-  await system.result(rewindCursors(new Map([[ids[1]!, 0]]), system));
+  await system.result(rewindLogs(new Map([[ids[1]!, 0]]), system));
   await commit(9);
-  await system.result(rewindCursors(new Map([[ids[0]!, 5]]), system));
+  await system.result(rewindLogs(new Map([[ids[0]!, 5]]), system));
   // The coordinator notices the change, and reads the groups again.
   await expect(commit(12)).rejects.toThrow('try again');
   await expect(system.result(kafka.heartbeat('billing', joined))).rejects.toMatchObject({ code: 'UNKNOWN_MEMBER_ID' });

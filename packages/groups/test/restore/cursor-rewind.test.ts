@@ -2,7 +2,7 @@ import { LogRecovery } from '@commitlog/catalog/test/internals.js';
 import { inspecting } from '@commitlog/catalog/test/recovery/inspected-nodes.js';
 import { LogNodes } from '@commitlog/catalog/test/replicas/log-nodes.js';
 import { expect, it, onTestFinished } from 'vitest';
-import { cursorsAhead, rewindCursors } from '../../src/restore/cursor-rewind.js';
+import { cursorsAhead, rewindLogs } from '../../src/restore/cursor-rewind.js';
 import { CoordinatorFence } from '../../src/rounds/coordinator-fence.js';
 import { decodeCursor, encodeCursor, encodeLatest, firstCursor, groupKeys } from '../../src/state/group-records.js';
 
@@ -12,7 +12,7 @@ it.each([
 ])('moves cursors back when %s is recovered, and tells the coordinator', async (_, smallBytesMax) => {
   const nodes = await LogNodes.open('recovery', 'abc', smallBytesMax);
   onTestFinished(() => nodes.stop());
-  nodes.rewindCursors = (ends) => rewindCursors(ends, nodes.system);
+  nodes.rewindCursors = (ends) => rewindLogs(ends, nodes.system);
   const result = <T>(promise: Promise<T>) => nodes.system.result(promise);
   const cut = async (names: string) => {
     await nodes.system.pass(200);

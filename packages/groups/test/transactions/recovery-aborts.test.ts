@@ -1,7 +1,7 @@
 import { KvError } from '@commitlog/kv';
 import { sleep } from '@commitlog/runtime';
 import { describe, expect, it } from 'vitest';
-import { rewindCursors } from '../../src/restore/cursor-rewind.js';
+import { rewindLogs } from '../../src/restore/cursor-rewind.js';
 import { groupKeys } from '../../src/state/group-records.js';
 import { abortBeforeRecovery } from '../../src/transactions/direct-aborts.js';
 import { transactionKeys } from '../../src/transactions/transaction-records.js';
@@ -41,7 +41,7 @@ describe('a cursor beyond the end of a recovered log', () => {
   /** The log `b` now ends at 3. */
   const rewind = (test: TestTransactions, store = test.groups.system.store) => {
     const { clock, random } = test.groups.system;
-    return rewindCursors(new Map([[test.b.id, 3]]), { store, clock, random });
+    return rewindLogs(new Map([[test.b.id, 3]]), { store, clock, random });
   };
 
   it.each([

@@ -1,0 +1,20 @@
+import { membersOf, nodeOf } from '@commitlog/raft';
+import { storedConfiguration } from '@commitlog/replicated-log';
+import type { Files } from '@commitlog/runtime';
+import type { QuarantineFinding } from './findings.js';
+
+/**
+ * Whether a node in quarantine has no other node from which it could copy its data. An older copy
+ * may know none, but then another node has made the finding.
+ *
+ * @internal
+ */
+export async function isOnlyNode(
+  dir: string,
+  findings: readonly QuarantineFinding[],
+  { files }: { readonly files: Files },
+): Promise<boolean> {
+  if (findings.length === 0 || !findings.every(({ isJournalLoss }) => isJournalLoss)) return false;
+  const members = await storedConfiguration(`${dir}/logs/default`, files);
+  return members !== undefined && new Set([...membersOf(members)].map(nodeOf)).size === 1;
+}
