@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { type FileHandle, link, open, readdir, readFile, stat, unlink } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import { hasErrorCode, type Lock, LockedError } from '../files.js';
 import { bindLivenessPort, isPortFree } from './liveness-port.js';
 
@@ -10,7 +10,8 @@ import { bindLivenessPort, isPortFree } from './liveness-port.js';
  * bound replaces the start time. A process that has ended holds no lock, even if its id was reused.
  *
  * It also names its directory, by device and inode. So a copy or a snapshot of the directory is
- * free, although the holder still runs.
+ * free, although the holder still runs. A second mount of one directory can look like a snapshot,
+ * so a contender also checks that its new file does not appear under the holder's path.
  *
  * The file is called LOCK-<generation>, and the highest generation counts. A contender takes over
  * by creating the next generation with link(2), which only one of several contenders can do. The
@@ -35,6 +36,8 @@ interface Holder {
 interface Claim extends Holder {
   /** From {@link idOf}. Missing from releases up to 0.4.0. */
   readonly directory: string | undefined;
+  /** Of the directory, as the holder has named it. */
+  readonly path: string | undefined;
 }
 
 /** This process as a holder. It may lock thousands of directories. */
@@ -48,14 +51,15 @@ const tookItJustNow = 'another owner that has just locked it';
 export async function lockDirectory(directory: string): Promise<Lock> {
   const wanted = resolve(directory);
   const newest = newestGeneration(await readdir(wanted));
-  if (newest > 0) await refuseIfHeld(wanted, newest);
+  const isCopy = newest > 0 && (await refuseIfHeld(wanted, newest)) === 'copied';
   const generation = newest + 1;
   const path = lockPath(wanted, generation);
   thisProcess ??= await describeThisProcess();
-  const claim: Claim = { ...thisProcess, directory: await idOf(wanted) };
+  const claim: Claim = { ...thisProcess, directory: await idOf(wanted), path: wanted };
   const draft = `${path}.${randomUUID()}.new`;
   const file = await open(draft, 'wx');
   try {
+    if (isCopy) await refuseIfHeld(wanted, newest, basename(draft));
     // Synced before it gets its final name, so that a power failure never leaves an unreadable
     // lock.
     await file.writeFile(`${JSON.stringify(claim)}\n`);
@@ -166,7 +170,8 @@ async function sweep(path: string): Promise<void> {
   await unlink(path).catch(() => {});
 }
 
-async function refuseIfHeld(directory: string, generation: number): Promise<void> {
+/** @param probe the name of a file that this process has just created in the directory */
+async function refuseIfHeld(directory: string, generation: number, probe?: string): Promise<'free' | 'copied'> {
   const path = lockPath(directory, generation);
   let text: string;
   try {
@@ -176,7 +181,7 @@ async function refuseIfHeld(directory: string, generation: number): Promise<void
     throw error;
   }
   // A longer old content may follow the new one.
-  if (text.startsWith(released)) return;
+  if (text.startsWith(released)) return 'free';
   const holder = parseClaim(text);
   if (holder === undefined) {
     throw new LockedError(
@@ -184,9 +189,9 @@ async function refuseIfHeld(directory: string, generation: number): Promise<void
       `an unknown process (${path} is damaged; if nothing uses the directory, remove that file)`,
     );
   }
-  if (holder.directory !== undefined && holder.directory !== (await idOf(directory))) return;
   const state = await stateOf(holder);
-  if (state === 'ended') return;
+  if (state === 'ended') return 'free';
+  if (await isCopied(holder, directory, probe)) return 'copied';
   const advice = state === 'alive' ? '' : ` (if another program has that id now, remove ${path})`;
   throw new LockedError(directory, `process ${holder.pid}${advice}`);
 }
@@ -197,6 +202,14 @@ async function describeThisProcess(): Promise<Holder> {
   return { boot: await bootId(), pid: process.pid, started, port: await livenessPort };
 }
 
+/** Whether a lock file was copied to this directory from another one. */
+async function isCopied(claim: Claim, directory: string, probe: string | undefined): Promise<boolean> {
+  if (claim.directory === undefined || claim.directory === (await idOf(directory))) return false;
+  if (probe === undefined || claim.path === undefined) return true;
+  // The holder's directory may be gone, or hidden from this user.
+  return (await stat(join(claim.path, probe)).catch(() => undefined)) === undefined;
+}
+
 /** It does not change while a file in the directory is open, even if the directory moves. */
 async function idOf(directory: string): Promise<string> {
   const { dev, ino } = await stat(directory, { bigint: true });
@@ -205,12 +218,13 @@ async function idOf(directory: string): Promise<string> {
 
 function parseClaim(text: string): Claim | undefined {
   try {
-    const { boot, pid, started, port, directory } = JSON.parse(text) as Record<string, unknown>;
+    const { boot, pid, started, port, directory, path } = JSON.parse(text) as Record<string, unknown>;
     const isHolder = typeof boot === 'string' && typeof started === 'string' && Number.isInteger(pid);
     const isPort = typeof port === 'number' && Number.isInteger(port) && port > 0 && port < 2 ** 16;
     if (!isHolder) return undefined;
-    const place = typeof directory === 'string' ? directory : undefined;
-    return { boot, pid: pid as number, started, port: isPort ? port : undefined, directory: place };
+    const textOf = (value: unknown): string | undefined => (typeof value === 'string' ? value : undefined);
+    const holder = { boot, pid: pid as number, started, port: isPort ? port : undefined };
+    return { ...holder, directory: textOf(directory), path: textOf(path) };
   } catch {
     return undefined;
   }

@@ -107,6 +107,14 @@ describe('an owner in this process', () => {
     await lock.release();
   });
 
+  test('holds its directory also under a mount with another device number', async () => {
+    const lock = await nodeFiles.lock(directory);
+    await editHolder((holder) => ({ ...holder, directory: '0:0' }));
+    await fs.symlink(directory, join(directory, 'mounted'));
+    await expect(nodeFiles.lock(join(directory, 'mounted'))).rejects.toThrow(LockedError);
+    await lock.release();
+  });
+
   test('leaves one small file after locking and releasing a hundred times', async () => {
     for (let count = 0; count < 100; count++) await (await nodeFiles.lock(directory)).release();
     expect(await readdir(directory)).toEqual(['LOCK-100']);
