@@ -74,8 +74,11 @@ export class RoundWriter {
   /** The floor of the next round, of the last written one, and of a durable one. */
   readonly #floor = { next: firstSequence, written: firstSequence, durable: firstSequence };
   #segmentIdMax = 0;
-  /** The slots take turns, so that a torn write leaves the mark before it. */
-  #markSlot = 0;
+  /**
+   * Number of written marks. The slots take turns, so that a torn write leaves the mark before it.
+   * The first block comes first, because a shortened file may have only that.
+   */
+  #marks = 0;
   #isMarkDue = false;
   #markTimer: Timer | undefined;
   #waiting: Waiting | undefined;
@@ -242,9 +245,9 @@ export class RoundWriter {
   /** Call this between two fsyncs, when all written rounds are durable. */
   #writeMark(): boolean {
     this.#isMarkDue = false;
-    this.#markSlot = (this.#markSlot + 1) % markBlocks;
     const mark = encodeMark({ sequence: this.#sequence - 1, floor: this.#floor.written });
-    return this.#write(mark, this.#markSlot * blockBytes);
+    const slot = this.#marks++ % markBlocks;
+    return this.#write(mark, slot * blockBytes);
   }
 
   /** A file system that copies on write needs space even for blocks that the file has. */

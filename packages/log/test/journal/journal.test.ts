@@ -194,6 +194,18 @@ it('shows a tool where a log ends with the journal, or why that is not applied',
   expect([journal.skipped, skipped]).toEqual([undefined, expect.stringContaining('process 7')]);
 });
 
+it('reports a journal that is cut anywhere before its only round, a second later', async () => {
+  const { disk, clock, append, settle } = await busyNode();
+  await append('second');
+  clock.advance(1000);
+  await settle();
+  for (const bytes of [0, 100, 4096, 8192, 12_000]) {
+    const crashed = disk.crash('lost', new SeededRandom(1));
+    crashed.place(journalPath, crashed.bytesOf(journalPath).subarray(0, bytes));
+    await refused(node({ isExpected: true }, {}, new World(crashed)), 'corrupt');
+  }
+});
+
 it('refuses a log outside its directory, and settings out of range', async () => {
   const { open } = await node();
   expect((await refused(open('../other'), 'settings')).message).toContain('below that of the journal');
