@@ -47,8 +47,9 @@ function endsTransaction(batch: Buffer): boolean {
 
 /**
  * Whether damage to the journal must undo neither an entry nor those before it. After a change of
- * members, a former one deletes its replica. A frozen log continues in its own group. And if a
- * producer's epoch were given out twice, a new batch could pass for a retry.
+ * members, a former one deletes its replica. A frozen log continues in its own group. Restored
+ * records with gaps are readable only after their switch. And if a producer's epoch were given out
+ * twice, a new batch could pass for a retry.
  */
 export function mustOutliveJournal(batch: Buffer): boolean {
   const type = typeOf(batch);
@@ -56,8 +57,9 @@ export function mustOutliveJournal(batch: Buffer): boolean {
     const record = decodeCarried(batch);
     return record.kind === 'freezing' || (record.kind === 'append' && mustOutliveJournal(record.batch));
   }
-  const record = type === batchTypes.producer ? controlRecordOf(batch) : undefined;
-  return type === batchTypes.configuration || (record?.kind === 'registration' && isShared(record.registration));
+  if (type !== batchTypes.producer) return type === batchTypes.configuration || type === batchTypes.switch;
+  const record = controlRecordOf(batch);
+  return record?.kind === 'registration' && isShared(record.registration);
 }
 
 export function isKept(batch: Buffer): boolean {

@@ -392,11 +392,13 @@ export class LogStorage implements RaftStorage {
         needsSegmentSync ||= entries.some(({ data }) => mustOutliveJournal(bufferOf(data)));
       }
       await appends.flush();
-      if (needsSegmentSync) await this.log.syncSegments();
     } catch (error) {
       if (!isNoSpace(error)) throw error;
       this.#isFull = true;
       throw new NoSpaceError(appends.done, { cause: error });
+    } finally {
+      // Also on a full disk, because Raft acknowledges the operations that are done.
+      if (needsSegmentSync) await this.log.syncSegments();
     }
   }
 

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import { openJournal } from '@commitlog/log';
-import { encodeConfiguration } from '@commitlog/raft';
+import { encodeConfiguration, type NoSpaceError } from '@commitlog/raft';
 import { batchTypes, encodeControlBatch, stampBatch } from '@commitlog/record';
 import { SeededRandom, SimulatedClock, SimulatedDisk } from '@commitlog/simulation';
 import { expect, it } from 'vitest';
@@ -15,24 +15,41 @@ const named = () => encodeRegistration({ id: 1, epoch: 2, subject: 'shop', name:
 const drawn = () => encodeRegistration({ id: 1, epoch: 2, subject: 'shop', name: 'a'.repeat(32) });
 const carried = (batch: Buffer) => encodeCarried({ kind: 'append', log: 'small', batch });
 const members = encodeConfiguration({ ...founders, outgoing: [] });
+const configuration = () => encodeControlBatch(batchTypes.configuration, Buffer.from(members));
 
-/** Writes a batch while the journal is in use. @returns whether it outlives the journal */
-async function isInSegment(batch: Buffer): Promise<boolean> {
+/**
+ * Writes a batch while the journal is in use.
+ *
+ * @param isFull whether a large batch follows, for which the disk has no space
+ * @returns whether the batch outlives the journal
+ */
+async function isInSegment(batch: Buffer, isFull = false): Promise<boolean> {
   const [disk, clock] = [new SimulatedDisk(), new SimulatedClock()];
   const { files } = disk;
   const journal = await openJournal({ dir: '/', bytes: 1 << 20, overlapsMin: 0 }, { files, clock });
   const storage = await LogStorage.open({ dir: '/member', founders }, { files, clock, journal });
   while (!journal.isInUse) await setImmediate();
-  stampBatch(batch, { index: 2, term: 1, baseOffset: 0, appendTime: storage.log.tail.appendTime });
-  const writing = storage.write([persist({ entries: [entryOf(batch)] })]);
-  await setImmediate();
-  clock.advance(0);
-  await writing;
+  if (isFull) disk.capacityBytes = disk.usedBytes + 500;
+  const operations = [batch, ...(isFull ? [batchOf(['x'.repeat(50_000)])] : [])].map((each, at) => {
+    stampBatch(each, { index: 2 + at, term: 1, baseOffset: 0, appendTime: storage.log.tail.appendTime });
+    return persist({ entries: [entryOf(each)] });
+  });
+  let done: number | undefined;
+  storage.write(operations).then(
+    () => (done = operations.length),
+    (error: NoSpaceError) => (done = error.done),
+  );
+  for (; done === undefined; clock.advance(0)) await setImmediate();
+  expect(done).toBe(1);
   return (await open(disk.crash('lost', new SeededRandom(1)))).log.durable.index === 2;
 }
 
+it('syncs a change of members also if the next batch finds the disk full', async () => {
+  expect(await isInSegment(configuration(), true)).toBe(true);
+});
+
 it.each([
-  ['a change of members', encodeControlBatch(batchTypes.configuration, Buffer.from(members))],
+  ['a change of members', configuration()],
   ['the freezing of a small log', encodeCarried({ kind: 'freezing', log: 'small' })],
   ['the epoch of a named producer', named()],
   ['the epoch of a named producer of a small log', carried(named())],
