@@ -27,7 +27,7 @@ export { GossipExchanges, type GossipExchangesComponents } from './peers/gossip-
 export { KeyringFile } from './peers/keyring-file.js';
 export type { PeerCredentials } from './peers/peer-credentials.js';
 export { type Follower, isReplaced, PendingAnswers } from './peers/pending-answers.js';
-export type { AcceptedMark } from './quarantine/accepted-mark.js';
+export { AcceptedMark } from './quarantine/accepted-mark.js';
 export {
   type DecidedFinding,
   decideQuarantine,

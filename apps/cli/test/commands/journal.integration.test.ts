@@ -100,8 +100,7 @@ it('finds the records that only the journal has, in a start and in each tool', a
 
   for (const name of ['logs', 'logs/default', 'system']) {
     const path = join(crashed, name);
-    const expectRefusal = () =>
-      expect(startedAt(crashed, ownGroups)).rejects.toThrow('the journal has its last records');
+    const expectRefusal = () => expect(startedAt(crashed, ownGroups)).rejects.toThrow('the journal has records');
     await rename(path, join(root, 'unmounted'));
     await expectRefusal();
     await mkdir(path);

@@ -2,7 +2,7 @@ import { ApiError } from '@commitlog/api';
 import { inspectionV1 } from '@commitlog/api/peer';
 import type { Forwarding } from '@commitlog/cluster';
 import { ofThisNode } from '@commitlog/cluster/internal';
-import type { AskMember } from './acceptance.js';
+import type { AskMember } from './shortened-logs.js';
 
 /** Long, because cursors move back further than needed if a busy node does not answer. */
 const timeoutMs = 15_000;

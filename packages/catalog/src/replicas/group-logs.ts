@@ -1,5 +1,6 @@
 import type { SystemStore } from '@commitlog/cluster';
 import { pagesOf } from '@commitlog/cluster/internal';
+import type { ReadOptions } from '@commitlog/kv';
 import type { LogPosition } from '@commitlog/log';
 import type { SurvivingEnds } from '@commitlog/replicated-log';
 import type { Clock } from '@commitlog/runtime';
@@ -14,20 +15,31 @@ export interface GroupLogs {
   readonly forks: readonly CatalogLog[];
 }
 
+interface SearchComponents {
+  readonly store: SystemStore;
+  readonly clock: Clock;
+}
+
 /**
  * Searches the current catalog for the logs of a Raft group.
  *
  * @param owner a carrier, or a log with a group of its own
  */
-export async function logsInGroup(
-  owner: CatalogLog,
-  components: { readonly store: SystemStore; readonly clock: Clock },
+export function logsInGroup(owner: CatalogLog, components: SearchComponents): Promise<GroupLogs> {
+  return logsInGroups(new Set([owner.id]), components);
+}
+
+/** The same for several groups, by the ids of their owners. */
+export async function logsInGroups(
+  owners: ReadonlySet<string>,
+  components: SearchComponents,
+  options: Pick<ReadOptions, 'consistency'> = {},
 ): Promise<GroupLogs> {
   const [logs, forks]: [CatalogLog[], CatalogLog[]] = [[], []];
-  for await (const { entries } of pagesOf({ prefix: prefixes.logs }, components)) {
+  for await (const { entries } of pagesOf({ prefix: prefixes.logs, ...options }, components)) {
     for (const log of entries.map(decodeLog)) {
       if (log.isCarrier || log.state === 'purged') continue;
-      if ((log.carrier ?? log.id) === owner.id) logs.push(log);
+      if (owners.has(log.carrier ?? log.id)) logs.push(log);
       if (log.stream?.fork !== undefined && log.state !== 'deleted') forks.push(log);
     }
   }

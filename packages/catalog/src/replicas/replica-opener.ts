@@ -91,6 +91,16 @@ export interface ReplicaOwner {
   readonly onFailed: (replica: CatalogReplica, error: unknown) => void;
 }
 
+/** The settings of a log's replica on this node. */
+export function placedSettings(
+  log: CatalogLog,
+  { id }: CatalogReplica,
+  { node, dir, settings }: HostedLogInit,
+  carried: CarriedIndex,
+): ReplicatedLogSettings {
+  return { ...replicaSettings(log, settings, carried), node, dir: `${dir}/${id}`, storageId: id };
+}
+
 /** Opens the replicas of one log: a new one, a copy from its carrier, or one that the disk has. */
 export class ReplicaOpener {
   readonly arrival: Arrival;
@@ -111,7 +121,7 @@ export class ReplicaOpener {
 
   async open(replica: CatalogReplica, isNew: boolean): Promise<void> {
     const { shared, register, carried } = this.#with;
-    const { node, disk, dir, settings } = this.#init;
+    const { disk, dir } = this.#init;
     const log = await this.#logOf(replica, isNew);
     const founders = log.founders?.includes(memberOf(replica)) === true ? log.founders : undefined;
     const isCopied = isNew && log.carrier !== undefined;
@@ -133,10 +143,7 @@ export class ReplicaOpener {
     };
     const replicated = await ReplicatedLog.open(
       {
-        ...replicaSettings(log, settings, carried),
-        node,
-        dir: this.directoryOf(replica),
-        storageId: replica.id,
+        ...placedSettings(log, replica, this.#init, carried),
         create: isNew,
         ...(isNew && !isCopied && founders && { founders: { voters: founders, learners: [] } }),
       },
@@ -204,8 +211,7 @@ export class ReplicaOpener {
     const seen = await this.arrival.logOf(replica, this.#owner.entry().log);
     if (isNew) return seen;
     const { shared, carried, store, rewindCursors, logger } = this.#with;
-    const place = { node: this.#init.node, dir: this.directoryOf(replica), storageId: replica.id };
-    const settings = { ...replicaSettings(seen, this.#init.settings, carried), ...place };
+    const settings = placedSettings(seen, replica, this.#init, carried);
     return await continuedLog({ seen, replica, settings }, { ...shared, store, rewindCursors, logger });
   }
 

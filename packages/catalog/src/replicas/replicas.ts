@@ -29,8 +29,7 @@ import { CarriedIndex } from './carried-index.js';
 import { HostedLog, type HostedLogComponents, type ReplicaQuarantine } from './hosted-log.js';
 import type { LogChanges } from './log-changes.js';
 import { MoveRules, moveLimits } from './move-rules.js';
-import { type HostedLogInit, ReplicaOpener, type ReplicaOpenerComponents } from './replica-opener.js';
-import { replicaSettings } from './replica-settings.js';
+import { type HostedLogInit, placedSettings, ReplicaOpener, type ReplicaOpenerComponents } from './replica-opener.js';
 
 export interface ReplicasComponents
   extends Omit<
@@ -140,10 +139,7 @@ export class Replicas {
       components.acceptance &&
       new Acceptance(init, {
         ...{ ...this.#with, ...shared, ...components.acceptance },
-        settingsOf: (log, { id }) => ({
-          ...replicaSettings(log, init.settings, this.#carried),
-          ...{ node: init.node, dir: `${init.dir}/${id}`, storageId: id },
-        }),
+        settingsOf: (log, replica) => placedSettings(log, replica, init, this.#carried),
         signal: this.#closed.signal,
       });
     const register = new ReplicaRegister(this.#with);

@@ -11,7 +11,7 @@ import type { NodeState } from '../../src/placement/placement.js';
 import { Placer } from '../../src/placer.js';
 import type { CatalogEntry, CatalogLog } from '../../src/records/catalog-types.js';
 import type { SmallLogLimits } from '../../src/replicas/replica-opener.js';
-import { Replicas } from '../../src/replicas/replicas.js';
+import { Replicas, type ReplicasComponents } from '../../src/replicas/replicas.js';
 import { defaultEntry, TestSystem } from '../logs/test-system.js';
 
 interface RunningNode {
@@ -41,6 +41,8 @@ export class LogNodes {
   readonly runs: string[] = [];
   /** By node, for its next start. Default: findings only go to `quarantined`. */
   readonly quarantines: Map<string, Quarantine> = new Map();
+  /** By node, for its next start. */
+  readonly acceptances: Map<string, NonNullable<ReplicasComponents['acceptance']>> = new Map();
   readonly #violations: string[] = [];
   #settings = {};
   #limits: SmallLogLimits = {};
@@ -110,6 +112,7 @@ export class LogNodes {
           features: featuresOf(() => this.protocol),
           onRun: (outcome) => this.runs.push(outcome),
         },
+        ...(this.acceptances.has(name) && { acceptance: this.acceptances.get(name)! }),
         rewindCursors: (ends) => this.rewindCursors(ends),
         changes: { ring: (id) => this.rung.push(`${name} ${id}`) },
         defaultLog: { id: defaultEntry.log.id, log: undefined as never },

@@ -90,7 +90,7 @@ async function requireLogs(directory: DataDirectory, files: Files): Promise<void
   if (identity.hasSystem) paths.set('system', `${directory.systemPath}/raft`);
   for (const [group, path] of paths) {
     if (await hasLogOf(storageIdIn(group, identity), `${path}/log`, files)) continue;
-    const message = `${path} is missing or from another disk, and the journal has its last records: mount or restore it before the next start. If it is lost, join again with an empty directory`;
+    const message = `${path} is missing or from another disk, so the logs for which the journal has records may be too: mount or restore it before the next start. If it is lost, join again with an empty directory`;
     throw new LogError('wrong-directory', message, { path });
   }
 }

@@ -33,7 +33,7 @@ const loggedMax = 100;
 export const seeQuarantineDocs = 'See "A node was started from an older copy" in docs/recover.md';
 
 /**
- * Keeps data that is an older copy, or that conflicts with its leader, unused and unchanged until
+ * Keeps data that is an older copy, or that conflicts with its leader, out of the cluster until
  * an operator decides. A node cannot run without its directory, `default` or `system`. It runs
  * without the replicas of other logs.
  */

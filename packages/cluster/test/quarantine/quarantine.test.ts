@@ -46,6 +46,27 @@ it('keeps a node from starting until its directory is accepted', async () => {
   expect(await readQuarantine('/data', disk)).toEqual([]);
 });
 
+it('remembers an accepted directory with the lowest ends, until it is discarded', async () => {
+  const disk = await diskWith({ scope: 'directory', storageId, count: 3 });
+  await decideQuarantine('/data', 'accept', disk);
+  const { quarantine: first } = await open(disk);
+  await first.untilReleased(signal);
+  await first.accepted.addEnds(new Map([['a', 5]]));
+
+  const crashed = disk.crash('lost', random);
+  const { quarantine } = await open(crashed);
+  expect([quarantine.accepted.isSet, quarantine.accepted.hasEnds]).toEqual([true, true]);
+  await quarantine.accepted.set();
+  expect(quarantine.accepted.hasEnds).toBe(false);
+  await quarantine.accepted.addEnds(new Map(Object.entries({ a: 9, b: 2 })));
+  expect(Object.fromEntries(quarantine.accepted.ends)).toEqual({ a: 5, b: 2 });
+
+  await quarantine.addLoss('lost again');
+  await decideQuarantine('/data', 'discard', crashed);
+  await quarantine.untilReleased(signal);
+  expect([quarantine.accepted.isSet, quarantine.accepted.ends.size]).toEqual([false, 0]);
+});
+
 it('doubts all replicas after a conflict, except for an accepted one', async () => {
   const disk = await newDisk();
   const { quarantine } = await open(disk);
