@@ -30,6 +30,8 @@ export function handleAppend(raft: Raft, message: Append): void {
   const lastNew = message.prevIndex + message.entries.length;
   const fresh = firstConflict(raft, message.entries);
   if (!isRoomFor(raft, message.entries.slice(fresh))) {
+    // After a restart, nothing else tells this member that its own entries are committed.
+    raft.commitTo(Math.min(message.commit, message.prevIndex), 'append');
     // Do not acknowledge the part before: the leader would take that as a sign that appends succeed
     // here, and send a full window for each. Heartbeats show that this member is alive, and after
     // each the leader tries one append.

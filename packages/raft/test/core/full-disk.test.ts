@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { Lab, LabNet } from '../../sim/scenarios/lab.js';
+import { entry, Lab, LabNet } from '../../sim/scenarios/lab.js';
 import { type EntryFormat, plainFormat } from '../../src/core/entry-format.js';
 
 const trim = 'trim';
@@ -185,4 +185,12 @@ test('a longer log is not asked to campaign, even if the shortest that can win d
   };
   net.pass(1000);
   expect([...asked]).toEqual([3, 4, 5].map((number) => net.lab(number).self));
+});
+
+test('a restarted full follower commits what precedes the entries that it refuses', () => {
+  const follower = new Lab({ id: 2, voters: 3, log: [1, 1, 1], term: 2 });
+  follower.step({ kind: 'storage-full' });
+  follower.append(1, { term: 2, prevIndex: 2, prevTerm: 1, entries: [entry(3, 2)], commit: 3 });
+  // Its own third entry is not the leader's.
+  expect(follower.status).toMatchObject({ commitIndex: 2, lastIndex: 3 });
 });
