@@ -166,6 +166,8 @@ export class LogAdministration {
     const name = this.#permissions.requireAny(call.log);
     return await this.#with.router.read<LogInfo>(name, this.#caller, {
       ...call,
+      // `commitlog log trim` trims the log whose id it finds here.
+      freesSpace: true,
       here: async (replica, { id, settings }) => ({
         ...replica.describe(),
         ...(settings.compaction && { isCompacted: true }),

@@ -359,7 +359,7 @@ export const mutants: readonly Mutant[] = [
     patches: [
       {
         file: 'packages/broker/src/routing/log-router.ts',
-        find: 'const found = await this.locate(name, caller, { logId, isCurrent: true });',
+        find: 'const found = await this.locate(name, caller, { logId, isCurrent: true, freesSpace: true });',
         replace: 'const found = await this.locate(name, caller, { logId });',
       },
     ],

@@ -79,7 +79,7 @@ export class LogRouter {
   async locate(
     name: string,
     caller: Caller,
-    { logId, entry: found, isCurrent = false, hasForksOnly = false }: WantedLog = {},
+    { logId, entry: found, isCurrent = false, freesSpace = false, hasForksOnly = false }: WantedLog = {},
   ): Promise<LocatedLog> {
     const local = this.known(name);
     if (local !== undefined) return { ...local, nodes: this.#otherMembersOf(local.replica) };
@@ -87,9 +87,11 @@ export class LogRouter {
     if (logs === undefined) throw await missingLog(name, caller);
     if (found !== undefined) return await this.#located(found, logs);
     const { catalog } = logs;
+    const asksLeader = freesSpace && logs.isFullFollower === true && logs.hasCatalogLeader === true;
+    const current = { isCurrent: true, asksLeader, hasForksOnly };
     return await withCatalog(async () => {
-      const known = isCurrent ? undefined : await catalog.find(name, { hasForksOnly });
-      const entry = isEnough(known, logId) ? known : await catalog.find(name, { isCurrent: true, hasForksOnly });
+      const known = isCurrent || asksLeader ? undefined : await catalog.find(name, { hasForksOnly });
+      const entry = isEnough(known, logId) ? known : await catalog.find(name, current);
       if (entry === undefined) throw await missingLog(name, caller, catalog);
       if (!isMeant(entry, logId)) {
         const message = `the log "${name}" has the id "${entry.log.id}", expected "${logId}": it was created again, or restored from a backup`;
@@ -228,7 +230,7 @@ export class LogRouter {
    */
   async lead<T>(name: string, caller: Caller, answers: Answers<T>): Promise<T> {
     const { here, there, empty, logId } = answers;
-    const found = await this.locate(name, caller, { logId, isCurrent: true });
+    const found = await this.locate(name, caller, { logId, isCurrent: true, freesSpace: true });
     if (found.log.state === 'created') return await empty(found.log);
     const { replica, node } = this.knownAppender(name, caller, answers) ?? this.appenderAt(found, caller, answers);
     return await (replica === undefined ? this.passOn(node, caller, there) : here(replica, found.log));

@@ -64,6 +64,13 @@ export type Appender = (LocalAppender & { readonly node?: undefined }) | (Target
 export interface WantedLog extends Omit<Call, 'log'> {
   /** Whether the leader of the catalog confirms the name. Default: only if there is a doubt. */
   readonly isCurrent?: boolean;
+  /**
+   * Whether the call is needed to free disk space. Then a node whose disk is too full to follow the
+   * catalog asks the catalog's leader. Default: false.
+   *
+   * @internal
+   */
+  readonly freesSpace?: boolean;
   /** Whether a deleted log that forks still read is found. Default: false. */
   readonly hasForksOnly?: boolean;
 }

@@ -127,7 +127,7 @@ export class ClusterArchive {
    */
   componentsOf({ id, group }: Pick<CatalogLog, 'id' | 'group'>, described: () => CatalogLog): ArchiveComponents {
     const current = async (): Promise<LogArchive | undefined> => {
-      const log = await readCurrentLog(this.#store, id);
+      const log = (await readCurrentLog(this.#store, id))?.log;
       return log?.group === group ? policyOf(log) : undefined;
     };
     return {

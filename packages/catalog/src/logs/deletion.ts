@@ -10,6 +10,7 @@ import {
   readDeadLetterLogs,
   readEntry,
   type StoredEntry,
+  type StoredLog,
 } from '../records/catalog-records.js';
 import type { CatalogLog } from '../records/catalog-types.js';
 import { type PendingSeal, putSeal, sealKey } from '../records/pending-seals.js';
@@ -121,7 +122,7 @@ export async function release(store: SystemStore, { id, name, stream }: CatalogL
 }
 
 /** Plans to replace the record of a log, unless it has changed. */
-export function rewriting({ revision }: StoredEntry, log: CatalogLog): Part {
+export function rewriting({ revision }: StoredLog, log: CatalogLog): Part {
   return { conditions: [{ key: keys.log(log.id), modRevision: revision }], operations: [putLog(log)] };
 }
 

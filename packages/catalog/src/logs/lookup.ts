@@ -1,7 +1,8 @@
-import { defaultLog } from '@commitlog/api';
+import { defaultLog, isLogName } from '@commitlog/api';
 import type { SystemStore } from '@commitlog/cluster';
 import type { Clock } from '@commitlog/runtime';
 import {
+  currentRecord,
   decodeLog,
   entryOf,
   findStored,
@@ -10,9 +11,11 @@ import {
   isHidden,
   keys,
   ownCopy,
+  readCurrentLog,
   readEntry,
-  type StoredEntry,
+  type StoredLog,
   servedEntry,
+  textOf,
 } from '../records/catalog-records.js';
 import type { CatalogEntry, CatalogLog, FindOptions } from '../records/catalog-types.js';
 
@@ -22,9 +25,6 @@ export interface LookupComponents {
   /** Describes `default`, which is not in the store. Without it, the name is only reserved. */
   readonly defaultEntry?: () => CatalogEntry;
 }
-
-/** A log, and the revision that last changed it. */
-type RecentLog = Pick<StoredEntry, 'log' | 'revision'>;
 
 /** After this time without an answer, the leader of the catalog may be out of reach. */
 const inTouchMs = 1000;
@@ -39,7 +39,7 @@ export class Lookup {
   /** When the leader of the catalog last confirmed a read. */
   #confirmedMs = Number.NEGATIVE_INFINITY;
   /** The logs that were found last, by name. */
-  readonly #recent: Map<string, RecentLog> = new Map();
+  readonly #recent: Map<string, StoredLog> = new Map();
   #cached: { readonly version: symbol; readonly entries: Map<string, CatalogEntry> } | undefined;
 
   constructor(components: LookupComponents) {
@@ -48,9 +48,10 @@ export class Lookup {
 
   async find(name: string, options: FindOptions = {}): Promise<CatalogEntry | undefined> {
     if (name === defaultLog) return this.#with.defaultEntry?.();
-    const { isCurrent = false } = options;
-    const entry = (isCurrent ? undefined : this.#cache()?.get(name)) ?? (await this.#read(name, isCurrent));
-    return this.#visible(entry, options);
+    const { isCurrent = false, asksLeader = false } = options;
+    const cached = isCurrent ? undefined : this.#cache()?.get(name);
+    const entry = asksLeader ? await this.#askLeader(name) : cached;
+    return this.#visible(entry ?? (await this.#read(name, isCurrent)), options);
   }
 
   cached(name: string): CatalogEntry | undefined {
@@ -115,6 +116,22 @@ export class Lookup {
     return entry;
   }
 
+  /**
+   * The log that has a name now, with the replicas that this node's copy knows. `undefined` if
+   * there is no such log, or if the copy does not tell where it is stored.
+   */
+  async #askLeader(name: string): Promise<CatalogEntry | undefined> {
+    const { store } = this.#with;
+    // The store refuses a very long key.
+    const id = isLogName(name) ? await store.get(keys.name(name), currentRecord) : undefined;
+    const log = id && (await readCurrentLog(store, textOf(id.value)))?.log;
+    // It may have been deleted or renamed between the two reads.
+    if (log?.name !== name || log.state !== 'active') return undefined;
+    const known = await readEntry(store, log.id, { isCurrent: false });
+    const entry = await servedEntry(store, { log, replicas: known === undefined ? [] : entryOf(known).replicas });
+    return entry.replicas.length > 0 ? entry : undefined;
+  }
+
   /** The entries that were read since this node's copy last changed, by name. */
   #cache(): Map<string, CatalogEntry> | undefined {
     const version = this.#with.store.version?.();
@@ -124,7 +141,7 @@ export class Lookup {
   }
 
   /** Keeps the result of a read that the leader of the catalog has confirmed. */
-  #remember(name: string, found: RecentLog | undefined): void {
+  #remember(name: string, found: StoredLog | undefined): void {
     this.#confirmedMs = this.#with.clock.monotonicMs();
     this.#recent.delete(name);
     if (found === undefined || !this.#isInUse(found.log)) return;

@@ -45,6 +45,9 @@ export interface StoredEntry {
   readonly replicas: readonly StoredReplica[];
 }
 
+/** The same without the replicas. */
+export type StoredLog = Pick<StoredEntry, 'log' | 'revision'>;
+
 export interface StoredReplica {
   readonly replica: CatalogReplica;
   readonly revision: number;
@@ -238,13 +241,10 @@ export async function readEntry(
   };
 }
 
-/**
- * The present settings and state of a log. A job that frees space asks this before it removes
- * records, so it also works on a node whose disk is too full to follow the catalog.
- */
-export async function readCurrentLog(store: SystemStore, id: string): Promise<CatalogLog | undefined> {
-  const found = await store.get(keys.log(id), { mayAskLeader: true });
-  return found && decodeLog(found);
+/** Reads a log without its replicas, as {@link currentRecord} describes. */
+export async function readCurrentLog(store: SystemStore, id: string): Promise<StoredLog | undefined> {
+  const found = await store.get(keys.log(id), currentRecord);
+  return found && { log: decodeLog(found), revision: found.modRevision };
 }
 
 /**
@@ -273,13 +273,13 @@ export async function readDeadLetterLogs(store: SystemStore, source: CatalogLog)
   return found.flatMap((entry) => (entry === undefined || entry.log.state === 'purged' ? [] : [entry]));
 }
 
-/** Reads one replica. `isCurrent`: as in {@link readEntry}. */
+/** Reads one replica. `isCurrent`: as {@link currentRecord} describes. */
 export async function readReplica(
   store: SystemStore,
   which: Pick<CatalogReplica, 'log' | 'id'>,
   { isCurrent }: { readonly isCurrent: boolean } = { isCurrent: true },
 ): Promise<StoredReplica | undefined> {
-  const found = await store.get(keys.replica(which), isCurrent ? {} : ownCopy);
+  const found = await store.get(keys.replica(which), isCurrent ? currentRecord : ownCopy);
   return found && { replica: decodeReplica(found), revision: found.modRevision };
 }
 
@@ -309,6 +309,12 @@ export function memberOf({ node, id }: Pick<CatalogReplica, 'node' | 'id'>): Mem
 
 /** Reads this node's copy of the store, without asking the leader. */
 export const ownCopy: Pick<ReadOptions, 'consistency'> = { consistency: 'serializable' };
+
+/**
+ * Reads one key with every change that was answered before the call. On a node whose disk is too
+ * full to follow the catalog, the leader answers. So this node's copy may still be old afterwards.
+ */
+export const currentRecord: { readonly mayAskLeader: true } = { mayAskLeader: true };
 
 export function textOf(value: Uint8Array): string {
   return bufferOf(value).toString();

@@ -209,6 +209,13 @@ export interface FindOptions {
    * may be a little older.
    */
   readonly isCurrent?: boolean;
+  /**
+   * With `isCurrent`, for a node whose disk is too full to follow the catalog: the leader tells
+   * which log has the name. The replicas are from this node's copy, which stays old.
+   *
+   * @internal
+   */
+  readonly asksLeader?: boolean;
   /** Also finds a deleted log that forks still read. Default: false. */
   readonly hasForksOnly?: boolean;
   /** Also finds an expired log, which forks may still read. Default: as `hasForksOnly`. */

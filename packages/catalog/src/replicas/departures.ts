@@ -1,9 +1,9 @@
 import type { SystemStore } from '@commitlog/cluster';
 import { newId } from '@commitlog/cluster/internal';
-import type { Operation } from '@commitlog/kv';
 import { nodeOf } from '@commitlog/raft';
 import type { ReplicatedLog } from '@commitlog/replicated-log';
 import type { Clock, Logger, Random, Timer } from '@commitlog/runtime';
+import { rewriting } from '../logs/deletion.js';
 import { defaultSettings } from '../logs/log-settings.js';
 import { type Nodes, promisedVoters } from '../placement/placement.js';
 import {
@@ -12,10 +12,12 @@ import {
   keys,
   memberOf,
   putReplica,
+  readCurrentLog,
   readEntry,
   type StoredEntry,
 } from '../records/catalog-records.js';
 import type { CatalogLog, CatalogReplica } from '../records/catalog-types.js';
+import { transactionOf } from '../records/transact.js';
 import type { CarriedIndex } from './carried-index.js';
 import type { MoveReason, MoveRules } from './move-rules.js';
 
@@ -155,20 +157,29 @@ export class Departures {
     const { log: group, carried, store } = this.#with;
     const removal = this.#erasing.get(id);
     if (removal !== undefined && !group.eraseRemoved(removal)) return;
-    const known = await readEntry(store, id, { isCurrent: false });
-    if (known?.log.carrier !== undefined && known.log.state !== 'purged' && !this.#needsFounders(known)) return;
-    const stored = await readEntry(store, id, { isCurrent: true });
+    if ((carried.get(id)?.state ?? 'purged') !== 'purged') return await this.#stepOfMove(id);
+    // This frees space, so it reads nothing that a node with a full disk cannot read.
+    const stored = await readCurrentLog(store, id);
     if (stored === undefined) carried.forget(id);
     if (stored?.log.carrier === undefined) return await group.carried(id).release();
-    if (stored.log.state === 'purged') {
-      await group.carried(id).freeze();
-      // The catalog names the carrier until the records are erased, so that any leader continues.
-      if (stored.log.isUrgent && removal === undefined) return await this.#beginErasing(id);
-      const { carrier: _, ...log } = stored.log;
-      await this.#change(stored, [{ kind: 'put', key: keys.log(id), value: encodeLog(log) }]);
-    } else if (this.#needsFounders(stored)) {
-      await this.#chooseFounders(stored);
-    }
+    if (stored.log.state !== 'purged') return;
+    await group.carried(id).freeze();
+    // The catalog names the carrier until the records are erased, so that any leader continues.
+    if (stored.log.isUrgent && removal === undefined) return await this.#beginErasing(id);
+    const { carrier: _, ...log } = stored.log;
+    await store.transact(transactionOf(rewriting(stored, log)));
+  }
+
+  async #stepOfMove(id: string): Promise<void> {
+    const { carried, store } = this.#with;
+    const isDue = (entry: StoredEntry | undefined): entry is StoredEntry =>
+      entry?.log.carrier !== undefined && entry.log.state !== 'purged' && this.#needsFounders(entry);
+    const known = await readEntry(store, id, { isCurrent: false });
+    if (known !== undefined && !isDue(known)) return;
+    const stored = await readEntry(store, id, { isCurrent: true });
+    // A watch reports the end of a move and a purge, but not that a log has disappeared.
+    if (stored === undefined) carried.forget(id);
+    if (isDue(stored)) await this.#chooseFounders(stored);
   }
 
   async #beginErasing(id: string): Promise<void> {
@@ -202,7 +213,7 @@ export class Departures {
    * have served nothing, because the catalog still names the carrier.
    */
   async #chooseFounders(stored: StoredEntry): Promise<void> {
-    const { log: group, random, logger } = this.#with;
+    const { log: group, store, random, logger } = this.#with;
     const { id, name, founders } = stored.log;
     const reason = founders === undefined ? this.#reasonFor(stored.log)?.name : 'new-founders';
     const replicas = [...this.#nodes].map(
@@ -210,19 +221,14 @@ export class Departures {
     );
     const earlier = stored.replicas.filter(({ replica }) => replica.state !== 'left');
     const log = { ...stored.log, group: newId(random), founders: replicas.map(memberOf) };
-    const isChanged = await this.#change(stored, [
+    const change = entryChange(stored, [
       { kind: 'put', key: keys.log(id), value: encodeLog(log) },
       ...earlier.map(({ replica }) => putReplica({ ...replica, state: 'left' })),
       ...replicas.map(putReplica),
     ]);
-    if (!isChanged) return;
+    if (!(await store.transact(change)).succeeded) return;
     this.#moving.add(id);
     logger.info({ log: name, reason, bytes: group.carriedSize(id)?.bytes ?? 0 }, 'a log moves to a group of its own');
-  }
-
-  /** @returns whether the log and its replicas were still the same */
-  async #change(stored: StoredEntry, operations: readonly Operation[]): Promise<boolean> {
-    return (await this.#with.store.transact(entryChange(stored, operations))).succeeded;
   }
 
   #sweepLater(): void {

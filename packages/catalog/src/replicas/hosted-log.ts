@@ -75,6 +75,11 @@ export class HostedLog {
     return this.#entry.log;
   }
 
+  /** The log with its replicas, as this node has last seen them. @internal */
+  get entry(): CatalogEntry {
+    return this.#entry;
+  }
+
   /** Whether this node has nothing to do with the log any more. */
   get isGone(): boolean {
     return this.#open === undefined && this.#own.length === 0;
@@ -230,6 +235,9 @@ export class HostedLog {
       }
     }
     if (replica.state === 'lost') return;
+    // This node's copy of the catalog may be older than a deletion that the node has carried out.
+    const current = await register.current(replica);
+    if (current === undefined || current.state === 'left') return;
     metrics.problem('replica-lost');
     logger.error({ error: cause, log: this.#entry.log.name }, 'the data of a replica is lost: it is replaced');
     await register.setLost(replica, { isDeleted: isMissing(cause) });

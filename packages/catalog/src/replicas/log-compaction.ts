@@ -39,7 +39,7 @@ export function logCompaction(
       // This node's copy may have ages that were raised long ago.
       isCurrent: async (policy) => {
         const current = await readCurrentLog(store, described().id);
-        return current !== undefined && hasCompaction(current, policy);
+        return current !== undefined && hasCompaction(current.log, policy);
       },
       onRun: (outcome, error) => {
         onRun(outcome);

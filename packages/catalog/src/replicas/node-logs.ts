@@ -406,6 +406,7 @@ export class NodeLogs {
     this.#timer = this.#clock.after(checkEveryMs, () => {
       this.#announceDisk();
       this.#refresh();
+      if (this.isFullFollower) void this.replicas.pollLeader();
       // The leader of a log carries out that a replica leaves. A removed node that leads one
       // cannot, because it does not see the catalog any more. So it hands over the leadership.
       void (this.#mustHandOver() ? this.#handOver() : Promise.resolve()).then(() => {

@@ -223,7 +223,7 @@ export class ReplicaOpener {
     if (log.isCarrier && id === log.id) return true;
     try {
       const current = await readCurrentLog(store, id);
-      return current !== undefined && hasRetention(current, policy);
+      return current !== undefined && hasRetention(current.log, policy);
     } catch (error) {
       metrics.problem('retention-paused');
       logger.warn({ error, log: log.name }, 'retention pauses until the catalog confirms the limit');

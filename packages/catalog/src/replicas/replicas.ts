@@ -27,6 +27,7 @@ import { ReplicaRegister } from '../records/replica-register.js';
 import { Acceptance, type AcceptanceComponents } from './acceptance.js';
 import { CarriedIndex } from './carried-index.js';
 import { HostedLog, type HostedLogComponents, type ReplicaQuarantine } from './hosted-log.js';
+import { LeaderPoll } from './leader-poll.js';
 import type { LogChanges } from './log-changes.js';
 import { MoveRules, moveLimits } from './move-rules.js';
 import { type HostedLogInit, placedSettings, ReplicaOpener, type ReplicaOpenerComponents } from './replica-opener.js';
@@ -101,9 +102,11 @@ export class Replicas {
   readonly #ofLogs: HostedLogComponents;
   readonly #logs: Map<string, HostedLog> = new Map();
   readonly #carried = new CarriedIndex();
+  readonly #poll: LeaderPoll;
   readonly #closed = new AbortController();
   readonly #acceptance: Acceptance | undefined;
   #following: Promise<void> | undefined;
+  #polling: Promise<void> | undefined;
   #pruning: Promise<unknown> | undefined;
 
   constructor(init: HostedLogInit, components: ReplicasComponents) {
@@ -167,6 +170,12 @@ export class Replicas {
       limit: new TaskLimit(openingMax),
       newLimit: new TaskLimit(creatingMax),
     };
+    this.#poll = new LeaderPoll(init.node, {
+      store: this.#with.store,
+      hosted: this.#logs,
+      carried: this.#carried,
+      apply: (entry) => this.#apply(entry),
+    });
   }
 
   start(): void {
@@ -175,6 +184,22 @@ export class Replicas {
       this.#repeat(pruneEveryMs, () => this.#pruneCarried()),
       this.#repeat(closeForgottenEveryMs, () => this.#closeForgotten()),
     ]);
+  }
+
+  /**
+   * Asks the catalog's leader about this node's logs. Call it at intervals while the disk is too
+   * full to follow the catalog. Never rejects.
+   *
+   * @internal
+   */
+  pollLeader(): Promise<void> {
+    this.#polling ??= this.#poll
+      .round()
+      .catch((error: unknown) => this.#with.logger.debug({ error }, 'could not ask the leader of the catalog'))
+      .finally(() => {
+        this.#polling = undefined;
+      });
+    return this.#polling;
   }
 
   /** This node's member in the own Raft group of a log or carrier, if it is open. */
@@ -323,35 +348,18 @@ export class Replicas {
 
   async close(): Promise<void> {
     this.#closed.abort(new Error('this node stops'));
-    await Promise.all([this.#following, this.#pruning]);
+    await Promise.all([this.#following, this.#polling, this.#pruning]);
     await this.#acceptance?.stopped();
     await Promise.all([...this.#logs.values()].map((log) => log.close()));
   }
 
   async #follow(): Promise<void> {
-    const { catalog, changes, logger, clock } = this.#with;
+    const { catalog, logger, clock } = this.#with;
     const { signal } = this.#closed;
     if (this.#acceptance?.isHolding) await this.#acceptance.carryOut();
     while (!signal.aborted) {
       try {
-        for await (const entry of catalog.watch({ signal })) {
-          const ring = (): void => changes.ring(entry.log.id);
-          this.#noteCarried(entry.log);
-          this.#with.onLog?.(entry.log);
-          // Most logs have no replicas of their own.
-          if (!this.#isOurs(entry)) {
-            ring();
-            continue;
-          }
-          // The next logs do not wait until this one is open. Its readers do, but not for long.
-          const late = clock.after(readersWaitMs, ring);
-          void this.#settle(entry)
-            .catch(() => {})
-            .finally(() => {
-              late.cancel();
-              ring();
-            });
-        }
+        for await (const entry of catalog.watch({ signal })) this.#apply(entry);
       } catch (error) {
         if (signal.aborted) return;
         // The system group does not exist yet, or this node is not a member yet.
@@ -360,6 +368,27 @@ export class Replicas {
       }
       await sleep(watchAgainMs, clock, signal);
     }
+  }
+
+  /** Acts on a log that is new or has changed. */
+  #apply(entry: CatalogEntry): void {
+    const { changes, clock, onLog } = this.#with;
+    const ring = (): void => changes.ring(entry.log.id);
+    this.#noteCarried(entry.log);
+    onLog?.(entry.log);
+    // Most logs have no replicas of their own.
+    if (!this.#isOurs(entry)) {
+      ring();
+      return;
+    }
+    // The next logs do not wait until this one is open. Its readers do, but not for long.
+    const late = clock.after(readersWaitMs, ring);
+    void this.#settle(entry)
+      .catch(() => {})
+      .finally(() => {
+        late.cancel();
+        ring();
+      });
   }
 
   async #repeat(everyMs: number, work: () => Promise<void>): Promise<void> {

@@ -87,3 +87,18 @@ it('does not fork a log that was purged since it was found', async () => {
   const created = nodes.system.catalog.openStream('fork', { contentType: 'text/plain', fork });
   await expect(nodes.system.result(created)).rejects.toMatchObject({ code: 'not-found' });
 });
+
+it('reports no loss of a purged replica when it starts with an older copy of the catalog', async () => {
+  nodes = await LogNodes.open('restart');
+  const log = await nodes.create('orders');
+  await nodes.settled(log, ['a wanted', 'b wanted', 'c wanted']);
+  await nodes.system.pass(2000);
+  const older = await nodes.withOldCopy();
+  await purge('orders');
+  await untilErased(log);
+  await nodes.cutPower('a');
+  await nodes.start('a', older);
+  await nodes.system.pass(5000);
+  expect([...nodes.problems, ...nodes.complaints]).toEqual([]);
+  expect(await nodes.replicasOn('a')).toEqual([]);
+});

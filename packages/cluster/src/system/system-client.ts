@@ -54,13 +54,11 @@ export class SystemClient implements SystemStore {
 
   get(key: string, options: SystemReadOptions = {}): Promise<KeyValue | undefined> {
     const { leader, isFullFollower } = this.#with;
-    const own = this.#read(() => requireOpen(this.#with.store()).get(key, options), options.signal);
-    if (options.mayAskLeader !== true) return own;
-    return own.catch((error: unknown) => {
-      if (!(error instanceof KvError) || !isFullFollower?.() || leader.get === undefined) throw error;
-      // The first error says why, also if the leader's release does not know this call.
-      return leader.get(key, options.signal).catch(() => Promise.reject(error));
-    });
+    const own = (): Promise<KeyValue | undefined> =>
+      this.#read(() => requireOpen(this.#with.store()).get(key, options), options.signal);
+    if (options.mayAskLeader !== true || !isFullFollower?.() || leader.get === undefined) return own();
+    // The leader's release may not know this call, and this member may still be current.
+    return leader.get(key, options.signal).catch(own);
   }
 
   range(options: RangeOptions = {}): Promise<Page> {

@@ -92,7 +92,10 @@ it('asks the leader if a full disk keeps its member behind, and the caller allow
     key === 'a' ? member.get(key) : Promise.reject(new KvError('unknown', 'an old leader'));
   const leader = { get } as unknown as SystemLeader;
   const client = new SystemClient({ store, isFullFollower: () => true, leader, clock, wakeup: new Wakeup({ clock }) });
+  const beganMs = clock.monotonicMs();
   expect(await system.result(client.get('a', { mayAskLeader: true }))).toMatchObject({ key: 'a', modRevision: 1 });
+  // It has not waited for its own member first.
+  expect(clock.monotonicMs() - beganMs).toBeLessThan(500);
   await expect(system.result(client.get('a'))).rejects.toThrow('the disk of this node is full');
   await expect(system.result(client.get('b', { mayAskLeader: true }))).rejects.toThrow('the disk of this node is full');
 });
