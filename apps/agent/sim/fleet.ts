@@ -32,7 +32,7 @@ export class Fleet {
   readonly #with: FleetComponents;
 
   constructor(components: FleetComponents) {
-    const { world, mayBeGone = (group) => !this.#serves(group) } = components;
+    const { world, mayBeGone = (group) => !this.serves(group) } = components;
     this.#with = components;
     this.gossip = new Gossip(world, () => this.nodes);
     this.bucket = new SimulatedBucket(this.bucketSettings, world);
@@ -119,7 +119,7 @@ export class Fleet {
   }
 
   /** The group of a move serves nothing until the move ends, so the move can be given up. */
-  #serves(group: string): boolean {
+  serves(group: string): boolean {
     const served = this.nodes.flatMap(({ service }) => [...(service?.logs.replicas.groups() ?? [])]);
     return served.some(([, { member }]) => member.id === group);
   }

@@ -29,7 +29,7 @@ export abstract class HealthyRun {
   protected readonly sometimes: Sometimes;
 
   constructor(world: World<Plan>, sometimes: Sometimes) {
-    this.fleet = new Fleet({ world, sometimes, onStarted: () => {} });
+    this.fleet = new Fleet({ world, sometimes, mayBeGone: (group) => this.mayBeGone(group), onStarted: () => {} });
     this.world = world;
     this.sometimes = sometimes;
   }
@@ -40,6 +40,11 @@ export abstract class HealthyRun {
   }
 
   protected abstract exercise(): Promise<void>;
+
+  /** Whether a group may delete the data of its voters. */
+  protected mayBeGone(group: string): boolean {
+    return !this.fleet.serves(group);
+  }
 
   /** Starts the nodes, and gives each log its first record. */
   protected async form(writers: readonly Writer[]): Promise<void> {

@@ -52,6 +52,8 @@ export class SimulatedNode extends SimulatedMember<NodeService, Plan> {
   readonly zone: string | undefined;
   /** For the calls of clients. */
   readonly channel: ApiChannel;
+  /** The messages that its processes have logged as errors. */
+  readonly errors: Set<string> = new Set();
   readonly #isFounder: boolean;
   /** No fault loses them, so that each one is compared with the later leaders. */
   readonly #hints = new Map<string, CommitHint>();
@@ -140,6 +142,7 @@ export class SimulatedNode extends SimulatedMember<NodeService, Plan> {
       this.world.trace(level, { node: this.node, message, ...fields, ...told });
       const state = 'reason' in fields ? `${message}: ${String(fields.reason)}` : message;
       if (loggedStates.includes(state)) this.#with.sometimes.reached(state);
+      if (level === 'error') this.errors.add(message);
       // No simulated fault makes an older copy, and the quarantine logs each finding.
       const finding = level === 'error' ? this.service?.finding : undefined;
       if (finding !== undefined) this.world.violated('no quarantine', `${this.node}: ${finding}`);

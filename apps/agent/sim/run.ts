@@ -19,6 +19,7 @@ import { drawSlowDisksPlan, SlowDisksRun } from './overload/slow-disks-run.js';
 import { drawPlan, type Plan, randomOf } from './plan.js';
 import { Sleepers } from './sleepers.js';
 import { AgeingRun, ageingStates, drawAgeingPlan } from './space/ageing-run.js';
+import { drawFullNodePlan, FullNodeRun, fullNodeStates } from './space/full-node-run.js';
 import { drawSpacePlan, SpaceRun } from './space/space-run.js';
 import { states } from './states.js';
 import { drawTransactionsPlan, TransactionsRun, transactionStates } from './transactions/transactions-run.js';
@@ -42,9 +43,17 @@ const absentMs = 5000;
 
 /** One run of a cluster. `seed` determines everything that happens in it. */
 export async function runSeed(seed: string, components: RunComponents): Promise<RunResult> {
-  const sometimes = new Sometimes([...states, ...statusStates, ...growthStates, ...ageingStates, ...transactionStates]);
+  const sometimes = new Sometimes([
+    ...states,
+    ...statusStates,
+    ...growthStates,
+    ...ageingStates,
+    ...transactionStates,
+    ...fullNodeStates,
+  ]);
   // These have small clusters of their own.
   const sideRuns = [
+    { name: 'full node', plan: drawFullNodePlan(seed), Run: FullNodeRun },
     { name: 'transactions', plan: drawTransactionsPlan(seed), Run: TransactionsRun },
     { name: 'copies', plan: drawArchivePlan(seed), Run: CopiesRun },
     { name: 'archive', plan: drawArchivePlan(seed), Run: ArchiveRun },

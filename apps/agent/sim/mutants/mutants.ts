@@ -1,5 +1,6 @@
 import type { Mutant } from '@commitlog/simulation/mutants';
 import { archiveMutants } from './archive-mutants.js';
+import { fullNodeMutants } from './full-node-mutants.js';
 import { growthMutants } from './growth-mutants.js';
 import { transactionMutants } from './transaction-mutants.js';
 
@@ -9,6 +10,7 @@ import { transactionMutants } from './transaction-mutants.js';
  */
 export const mutants: readonly Mutant[] = [
   ...archiveMutants,
+  ...fullNodeMutants,
   ...growthMutants,
   ...transactionMutants,
   {
