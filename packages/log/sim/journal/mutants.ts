@@ -8,12 +8,15 @@ const stored = 'journal/stored-journal.ts';
 
 /** These take 10 seeds or more. */
 const rare = new Set([
-  'old-rounds-replayed',
   'half-erased-early',
   'sealed-unsynced',
-  'removed-segment-needed',
-  'failed-round-repeated',
+  'mark-not-needed',
+  'blank-file-ignored',
+  'emptied-to-zero',
+  'segment-id-reused',
+  'failed-segment-forgotten',
   'begins-after-failure',
+  'emptied-unsynced',
   'earlier-use-not-erased',
 ]);
 
