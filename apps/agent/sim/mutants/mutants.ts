@@ -362,7 +362,7 @@ export const mutants: readonly Mutant[] = [
       {
         file: 'packages/broker/src/routing/log-router.ts',
         find: 'const found = await this.locate(name, caller, { logId, isCurrent: true, freesSpace: true });',
-        replace: 'const found = await this.locate(name, caller, { logId });',
+        replace: 'const found = await this.locate(name, caller, { logId, freesSpace: true });',
       },
     ],
   },
