@@ -135,6 +135,11 @@ export class Fleet {
   }
 }
 
+/** For a call that is not repeated, and that a fault may interrupt. */
+export function ignoreRefusal(error: unknown): void {
+  if (!(error instanceof ApiError)) throw error;
+}
+
 function isMember(fate: Fate): boolean {
   return fate === 'member' || fate === 'drained';
 }

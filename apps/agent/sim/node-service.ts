@@ -35,7 +35,7 @@ export interface NodeServiceComponents
 type Opened = NodeServiceComponents &
   Pick<ClusterNodeComponents, 'directory' | 'quarantine'> & { readonly journal: Journal };
 
-const dataPath = '/data';
+export const dataPath = '/data';
 /** The directory that contains the replicas of logs. */
 export const logsPath = `${dataPath}/logs`;
 /** The manifests of the groups that every node has. */

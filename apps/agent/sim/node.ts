@@ -45,6 +45,8 @@ export class SimulatedNode extends SimulatedMember<NodeService, Plan> {
   fate: Fate = 'member';
   /** Whether it was removed and added again. Its fate stays `member` meanwhile. */
   hasReturned = false;
+  /** Set once a journal in its cluster is damaged. Its run then judges quarantines by itself. */
+  expectsDamage = false;
   /** When its next process starts, on the world's clock; `undefined` if none is planned. */
   startsAtMs: number | undefined;
   /** The bucket in the settings of its next process. */
@@ -55,7 +57,7 @@ export class SimulatedNode extends SimulatedMember<NodeService, Plan> {
   /** The messages that its processes have logged as errors. */
   readonly errors: Set<string> = new Set();
   readonly #isFounder: boolean;
-  /** No fault loses them, so that each one is compared with the later leaders. */
+  /** No other fault loses them, so that each one is compared with the later leaders. */
   readonly #hints = new Map<string, CommitHint>();
   readonly #with: NodeComponents;
 
@@ -96,7 +98,7 @@ export class SimulatedNode extends SimulatedMember<NodeService, Plan> {
       newTransport: (...args) => transportOver(raftLinks.limit(transport), ...args),
       newChannel: (target) => channels.open(target, endpoint),
       newHost: (init, ofHost) => {
-        const commits = this.#remembering(ofHost.commits!);
+        const commits = this.expectsDamage ? ofHost.commits! : this.#remembering(ofHost.commits!);
         host = new ObservedHost(init, { ...ofHost, commits }, (group, member) => quorums.opened(group, member));
         return host;
       },
@@ -143,8 +145,8 @@ export class SimulatedNode extends SimulatedMember<NodeService, Plan> {
       const state = 'reason' in fields ? `${message}: ${String(fields.reason)}` : message;
       if (loggedStates.includes(state)) this.#with.sometimes.reached(state);
       if (level === 'error') this.errors.add(message);
-      // No simulated fault makes an older copy, and the quarantine logs each finding.
-      const finding = level === 'error' ? this.service?.finding : undefined;
+      // No other simulated fault makes an older copy, and the quarantine logs each finding.
+      const finding = level === 'error' && !this.expectsDamage ? this.service?.finding : undefined;
       if (finding !== undefined) this.world.violated('no quarantine', `${this.node}: ${finding}`);
     };
     return { debug: () => {}, info: at('info'), warn: at('warn'), error: at('error') };

@@ -5,6 +5,7 @@ import { Administrator } from './administrator.js';
 import { ArchiveRun, drawArchivePlan } from './archive/archive-run.js';
 import { CopiesRun } from './archive/copies-run.js';
 import { Checks } from './checks.js';
+import { DamageRun, damageStates, drawDamagePlan } from './damage/damage-run.js';
 import { Faults } from './faults.js';
 import { Fleet } from './fleet.js';
 import { drawGrowthPlan, GrowthRun, growthStates } from './growth/growth-run.js';
@@ -49,11 +50,14 @@ export async function runSeed(seed: string, components: RunComponents): Promise<
     ...growthStates,
     ...ageingStates,
     ...transactionStates,
+    ...damageStates,
     ...fullNodeStates,
   ]);
   // These have small clusters of their own.
   const sideRuns = [
     { name: 'full node', plan: drawFullNodePlan(seed), Run: FullNodeRun },
+    { name: 'damage to the only node', plan: drawDamagePlan(seed, 1), Run: DamageRun },
+    { name: 'damage', plan: drawDamagePlan(seed, 3), Run: DamageRun },
     { name: 'transactions', plan: drawTransactionsPlan(seed), Run: TransactionsRun },
     { name: 'copies', plan: drawArchivePlan(seed), Run: CopiesRun },
     { name: 'archive', plan: drawArchivePlan(seed), Run: ArchiveRun },

@@ -1,5 +1,6 @@
 import type { Mutant } from '@commitlog/simulation/mutants';
 import { archiveMutants } from './archive-mutants.js';
+import { damageMutants } from './damage-mutants.js';
 import { fullNodeMutants } from './full-node-mutants.js';
 import { growthMutants } from './growth-mutants.js';
 import { transactionMutants } from './transaction-mutants.js';
@@ -10,6 +11,7 @@ import { transactionMutants } from './transaction-mutants.js';
  */
 export const mutants: readonly Mutant[] = [
   ...archiveMutants,
+  ...damageMutants,
   ...fullNodeMutants,
   ...growthMutants,
   ...transactionMutants,

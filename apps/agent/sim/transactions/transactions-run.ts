@@ -1,8 +1,9 @@
-import { type ApiChannel, ApiError, groupsV1, logV1 } from '@commitlog/api';
+import { type ApiChannel, groupsV1, logV1 } from '@commitlog/api';
 import { batches, isBlank, records } from '@commitlog/record';
 import type { ServedLog } from '@commitlog/replicated-log';
 import { Violation } from '@commitlog/simulation/cluster';
 import { Faults } from '../faults.js';
+import { ignoreRefusal } from '../fleet.js';
 import { drawHealthyPlan, HealthyRun } from '../healthy-run.js';
 import { Writer } from '../operations/writer.js';
 import { type Plan, randomOf } from '../plan.js';
@@ -153,8 +154,4 @@ export class TransactionsRun extends HealthyRun {
       ...Array.from(service!.logs.replicas.open(), ([, log]) => log),
     ]);
   }
-}
-
-function ignoreRefusal(error: unknown): void {
-  if (!(error instanceof ApiError)) throw error;
 }
