@@ -3,7 +3,7 @@ import type { CatalogReplica } from '@commitlog/catalog';
 import { isOnlyOn } from '@commitlog/catalog/internal';
 import type { DataDirectory } from '@commitlog/cluster';
 import type { QuarantinedLog } from '@commitlog/cluster/internal';
-import { membersOf, nodeOf } from '@commitlog/raft';
+import { type Configuration, membersOf, nodeOf } from '@commitlog/raft';
 import { storedConfiguration } from '@commitlog/replicated-log';
 import type { Clock, Files } from '@commitlog/runtime';
 import { readCatalogs } from './stored-catalog.js';
@@ -32,10 +32,20 @@ export async function listStoredLogs(
   const listed = [described(defaultLog, first, hasOtherNode)];
   for (const { log, stored } of logs) {
     const replicas = replicasOf.get(catalog!.logs.get(log.id)!.carrier ?? log.id) ?? [];
-    const isHere = replicas.some(({ disk, state }) => disk === identity.storageId && state !== 'left');
-    if (isHere) listed.push(described(log.name, stored, !isOnlyOn(identity.nodeId, replicas)));
+    const own = replicas.find(({ disk, state }) => disk === identity.storageId && state !== 'left');
+    if (own === undefined) continue;
+    // The catalog learns of a move only after the group has made it.
+    const configuration = await storedConfiguration(directory.logPath(own.id), components.files);
+    const isOnlyHere = isOnlyOn(identity.nodeId, replicas) || isOnlyVoter(identity.nodeId, configuration);
+    listed.push(described(log.name, stored, !isOnlyHere));
   }
   return listed.sort((a, b) => Number(a.hasOtherReplica) - Number(b.hasOtherReplica) || (a.name < b.name ? -1 : 1));
+}
+
+/** During a change of members, the group needs a majority of the old and of the new voters. */
+function isOnlyVoter(node: string, configuration: Configuration | undefined): boolean {
+  const { voters = [], outgoing = [] } = configuration ?? {};
+  return [voters, outgoing].some((side) => side.length > 0 && side.every((voter) => nodeOf(voter) === node));
 }
 
 function described(name: string, { copies: [newest] }: StoredCopies, hasOtherReplica: boolean): QuarantinedLog {
