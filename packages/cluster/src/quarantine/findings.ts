@@ -60,6 +60,8 @@ export async function readQuarantine(dir: string, { files }: Components): Promis
   if (!(await file.exists())) return [];
   const content = await file.load();
   if (content === undefined) {
+    // The node has ended its quarantine meanwhile.
+    if (!(await file.exists())) return [];
     const message = `${file.path} is damaged, so it is unknown which data is in quarantine: remove the file while all other nodes run, and this node checks its data again`;
     throw new AgentError('quarantined', message);
   }
