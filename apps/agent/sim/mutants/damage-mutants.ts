@@ -25,7 +25,7 @@ export const damageMutants: readonly Mutant[] = [
   {
     name: 'freezing-only-in-the-journal',
     trap: 'a carrier forgets that a log has left it',
-    patches: [{ file: entries, find: "record.kind === 'freezing' || ", replace: '' }],
+    patches: [{ file: entries, find: "record.kind === 'freezing' ?", replace: 'false ?' }],
   },
   {
     name: 'system-in-the-journal',

@@ -46,20 +46,27 @@ function endsTransaction(batch: Buffer): boolean {
 }
 
 /**
- * Whether damage to the journal must undo neither an entry nor those before it. After a change of
- * members, a former one deletes its replica. A frozen log continues in its own group. Restored
- * records with gaps are readable only after their switch. And if a producer's epoch were given out
- * twice, a new batch could pass for a retry.
+ * When an entry and those before it must be synced in their segment, because older records depend
+ * on them and the journal may be damaged. `undefined` for most entries.
+ *
+ * `now`: after a change of members, a former one deletes its replica. A frozen log continues in its
+ * own group. Restored records with gaps are readable only after their switch. And if a producer's
+ * epoch were given out twice, a new batch could pass for a retry.
+ *
+ * `soon`: without its last marker, a committed transaction counts as aborted. One fsync for each
+ * would undo the gain of the journal, and a segment does not protect its last second either.
  */
-export function mustOutliveJournal(batch: Buffer): boolean {
+export function segmentSyncOf(batch: Buffer): 'now' | 'soon' | undefined {
   const type = typeOf(batch);
+  if (type === batchTypes.configuration || type === batchTypes.switch) return 'now';
+  if (type === batchTypes.marker) return 'soon';
   if (type === batchTypes.carried && !isPlainAppend(batch)) {
     const record = decodeCarried(batch);
-    return record.kind === 'freezing' || (record.kind === 'append' && mustOutliveJournal(record.batch));
+    if (record.kind === 'append') return segmentSyncOf(record.batch);
+    return record.kind === 'freezing' ? 'now' : undefined;
   }
-  if (type !== batchTypes.producer) return type === batchTypes.configuration || type === batchTypes.switch;
-  const record = controlRecordOf(batch);
-  return record?.kind === 'registration' && isShared(record.registration);
+  const record = type === batchTypes.producer ? controlRecordOf(batch) : undefined;
+  return record?.kind === 'registration' && isShared(record.registration) ? 'now' : undefined;
 }
 
 export function isKept(batch: Buffer): boolean {

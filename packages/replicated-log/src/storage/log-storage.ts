@@ -25,15 +25,7 @@ import { batchBytesMaxDefault, indexOf, termOf } from '@commitlog/record';
 import { bufferOf, type Clock, type Files, removeIfThere } from '@commitlog/runtime';
 import { CarriedLogs } from '../carried/carried-logs.js';
 import { BatchFormat, type BatchFormatComponents } from '../entries/batch-format.js';
-import {
-  beginsCopy,
-  entriesOf,
-  entryOf,
-  isCopy,
-  isKept,
-  mustOutliveJournal,
-  trimmedThrough,
-} from '../entries/entries.js';
+import { beginsCopy, entriesOf, entryOf, isCopy, isKept, trimmedThrough } from '../entries/entries.js';
 import { stateFrom } from '../state/derived-state.js';
 import { awaitedHistory } from '../state/history.js';
 import { LogState } from '../state/log-state.js';
@@ -45,6 +37,7 @@ import { foundingBatch } from './founding.js';
 import { Repairs } from './repairs.js';
 import { Reserve } from './reserve.js';
 import { newestState } from './saved-state.js';
+import { SegmentSyncs } from './segment-syncs.js';
 import { type Snapshot, SnapshotFile } from './snapshot-file.js';
 import {
   completeInstallation,
@@ -131,6 +124,7 @@ interface Parts extends Omit<SnapshotsComponents, 'isFull'> {
   readonly format: BatchFormat;
   readonly carried: CarriedLogs;
   readonly clock: Clock;
+  readonly journal: Journal | undefined;
 }
 
 /**
@@ -185,6 +179,7 @@ export class LogStorage implements RaftStorage {
   readonly #repairs: Repairs;
   readonly #reserve: Reserve;
   readonly #staged: StagedSnapshot;
+  readonly #segmentSyncs: SegmentSyncs | undefined;
   readonly #clock: Clock;
   readonly #roomBytes: number;
   readonly #carriesLogs: boolean;
@@ -211,6 +206,7 @@ export class LogStorage implements RaftStorage {
     this.#repairs = parts.repairs;
     this.#reserve = parts.reserve;
     this.#staged = parts.staged;
+    this.#segmentSyncs = parts.journal && new SegmentSyncs(parts.log, parts.clock);
     this.#snapshots = new Snapshots(settings, { ...parts, isFull: () => this.#isFull });
   }
 
@@ -281,7 +277,20 @@ export class LogStorage implements RaftStorage {
       );
       const storage = new LogStorage(
         { segmentBytes, isDerivable: isSnapshotDerivable, carriesLogs, isCompacted },
-        { log, format, state, carried, clock, configurations, file: snapshot, marks, repairs, reserve, staged },
+        {
+          log,
+          format,
+          state,
+          carried,
+          clock,
+          journal,
+          configurations,
+          file: snapshot,
+          marks,
+          repairs,
+          reserve,
+          staged,
+        },
       );
       storage.#snapshotProblem = await storage.#snapshots.rederive();
       state.resume(await newestState(log, snapshot.newest?.data));
@@ -369,7 +378,6 @@ export class LogStorage implements RaftStorage {
    */
   async write(operations: readonly StorageOperation[]): Promise<void> {
     const appends = new Appends(this.log, this.#reserve, (batch) => this.format.isEssential(batch));
-    let needsSegmentSync = false;
     try {
       for (const operation of operations) {
         if (!isAppend(operation)) {
@@ -389,7 +397,7 @@ export class LogStorage implements RaftStorage {
           await this.#reserve.spend(() => this.#configurations.add(entries));
         }
         appends.add(entries);
-        needsSegmentSync ||= entries.some(({ data }) => mustOutliveJournal(bufferOf(data)));
+        this.#segmentSyncs?.note(entries);
       }
       await appends.flush();
     } catch (error) {
@@ -398,7 +406,8 @@ export class LogStorage implements RaftStorage {
       throw new NoSpaceError(appends.done, { cause: error });
     } finally {
       // Also on a full disk, because Raft acknowledges the operations that are done.
-      if (needsSegmentSync) await this.log.syncSegments();
+      const syncing = this.#segmentSyncs?.afterWrite();
+      if (syncing !== undefined) await syncing;
     }
   }
 
@@ -476,6 +485,7 @@ export class LogStorage implements RaftStorage {
 
   /** Closes the log, and releases the directory. Stop the member first. */
   async close(): Promise<void> {
+    this.#segmentSyncs?.stop();
     await this.#staged.close();
     await this.#repairs.close();
     await this.log.close();
