@@ -1,6 +1,6 @@
 import type { Mutant } from '@commitlog/simulation/mutants';
 
-const acceptance = 'packages/catalog/src/replicas/acceptance.ts';
+const accepted = 'packages/catalog/src/replicas/accepted-replicas.ts';
 const shortened = 'packages/catalog/src/replicas/shortened-logs.ts';
 const entries = 'packages/replicated-log/src/entries/entries.ts';
 
@@ -48,7 +48,7 @@ export const damageMutants: readonly Mutant[] = [
     trap: 'a cursor stays beyond the end of its log, and the group skips new records',
     patches: [
       {
-        file: acceptance,
+        file: accepted,
         find: 'await rewindCursors(mark.ends);',
         replace: 'await rewindCursors(new Map([...mark.ends.keys()].map((id) => [id, 2 ** 40])));',
       },
@@ -80,7 +80,7 @@ export const damageMutants: readonly Mutant[] = [
     trap: 'the mark is cleared before the cursors are moved back, and the node loses power again',
     patches: [
       {
-        file: acceptance,
+        file: accepted,
         find: 'await rewindCursors(mark.ends);',
         replace: 'const { ends } = mark;\nawait mark.clear();\nawait rewindCursors(ends);',
       },

@@ -80,7 +80,7 @@ export function namedLogsOf(configuration: Configuration, parts: NodeParts, comp
       latestMs: () => clocks.latestMs,
       isUp: (other) => other === node || gossip.member(other)?.status === 'alive',
       sendSeal: sealSender(forwarding),
-      acceptance: {
+      accepted: {
         mark: components.quarantine.accepted,
         askMember: memberAsker(forwarding),
         mayAnswer: parts.mayAnswer,

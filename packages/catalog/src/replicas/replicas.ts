@@ -24,7 +24,7 @@ import {
 } from '../records/catalog-records.js';
 import type { Catalog, CatalogEntry, CatalogLog } from '../records/catalog-types.js';
 import { ReplicaRegister } from '../records/replica-register.js';
-import { Acceptance, type AcceptanceComponents } from './acceptance.js';
+import { AcceptedReplicas, type AcceptedReplicasComponents } from './accepted-replicas.js';
 import { CarriedIndex } from './carried-index.js';
 import { HostedLog, type HostedLogComponents, type ReplicaQuarantine } from './hosted-log.js';
 import { LeaderPoll } from './leader-poll.js';
@@ -55,7 +55,7 @@ export interface ReplicasComponents
     Required<Pick<ReplicatedLogComponents, 'onProblem'>> {
   readonly quarantine: ReplicaQuarantine;
   /** Without it, accepted replicas open as they are. @internal */
-  readonly acceptance?: Pick<AcceptanceComponents, 'mark' | 'askMember' | 'mayAnswer'>;
+  readonly accepted?: Pick<AcceptedReplicasComponents, 'mark' | 'askMember' | 'mayAnswer'>;
   readonly catalog: Pick<Catalog, 'watch' | 'entries'>;
   /** Awaited before the catalog learns that a replica of this node is lost. */
   readonly beforeLoss?: () => Promise<void>;
@@ -104,7 +104,7 @@ export class Replicas {
   readonly #carried = new CarriedIndex();
   readonly #poll: LeaderPoll;
   readonly #closed = new AbortController();
-  readonly #acceptance: Acceptance | undefined;
+  readonly #accepted: AcceptedReplicas | undefined;
   #following: Promise<void> | undefined;
   #polling: Promise<void> | undefined;
   #pruning: Promise<unknown> | undefined;
@@ -138,10 +138,10 @@ export class Replicas {
         successorOf: (id) => this.#successorOf(id),
       },
     };
-    this.#acceptance =
-      components.acceptance &&
-      new Acceptance(init, {
-        ...{ ...this.#with, ...shared, ...components.acceptance },
+    this.#accepted =
+      components.accepted &&
+      new AcceptedReplicas(init, {
+        ...{ ...this.#with, ...shared, ...components.accepted },
         settingsOf: (log, replica) => placedSettings(log, replica, init, this.#carried),
         signal: this.#closed.signal,
       });
@@ -349,14 +349,14 @@ export class Replicas {
   async close(): Promise<void> {
     this.#closed.abort(new Error('this node stops'));
     await Promise.all([this.#following, this.#polling, this.#pruning]);
-    await this.#acceptance?.stopped();
+    await this.#accepted?.stopped();
     await Promise.all([...this.#logs.values()].map((log) => log.close()));
   }
 
   async #follow(): Promise<void> {
     const { catalog, logger, clock } = this.#with;
     const { signal } = this.#closed;
-    if (this.#acceptance?.isHolding) await this.#acceptance.carryOut();
+    if (this.#accepted?.isHolding) await this.#accepted.carryOut();
     while (!signal.aborted) {
       try {
         for await (const entry of catalog.watch({ signal })) this.#apply(entry);
@@ -452,7 +452,7 @@ export class Replicas {
 
   async #settle(entry: CatalogEntry): Promise<void> {
     if (this.#closed.signal.aborted || !this.#isOurs(entry)) return;
-    if (this.#acceptance?.isHolding) throw new Error('this node is still preparing the data that was accepted');
+    if (this.#accepted?.isHolding) throw new Error('this node is still preparing the data that was accepted');
     const { id } = entry.log;
     let hosted = this.#logs.get(id);
     if (hosted === undefined) {

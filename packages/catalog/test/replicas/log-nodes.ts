@@ -42,7 +42,7 @@ export class LogNodes {
   /** By node, for its next start. Default: findings only go to `quarantined`. */
   readonly quarantines: Map<string, Quarantine> = new Map();
   /** By node, for its next start. */
-  readonly acceptances: Map<string, NonNullable<ReplicasComponents['acceptance']>> = new Map();
+  readonly accepted: Map<string, NonNullable<ReplicasComponents['accepted']>> = new Map();
   readonly #violations: string[] = [];
   #settings = {};
   #limits: SmallLogLimits = {};
@@ -112,7 +112,7 @@ export class LogNodes {
           features: featuresOf(() => this.protocol),
           onRun: (outcome) => this.runs.push(outcome),
         },
-        ...(this.acceptances.has(name) && { acceptance: this.acceptances.get(name)! }),
+        ...(this.accepted.has(name) && { accepted: this.accepted.get(name)! }),
         rewindCursors: (ends) => this.rewindCursors(ends),
         changes: { ring: (id) => this.rung.push(`${name} ${id}`) },
         defaultLog: { id: defaultEntry.log.id, log: undefined as never },

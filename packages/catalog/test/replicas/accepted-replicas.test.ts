@@ -22,7 +22,7 @@ async function startWithMark(nodes: LogNodes, name: string, { isNew = true, aliv
   const mark = await AcceptedMark.open(directory, nodes.disks.get(name)!);
   if (isNew) await mark.set();
   const { inspectorOf } = inspecting(nodes);
-  nodes.acceptances.set(name, {
+  nodes.accepted.set(name, {
     mark,
     mayAnswer: (node) => alive.includes(node),
     askMember: (node, logId) =>

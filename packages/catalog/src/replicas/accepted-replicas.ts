@@ -3,7 +3,9 @@ import { sleep, untilAborted } from '@commitlog/runtime';
 import type { ContinuationComponents } from './continuation.js';
 import { ShortenedLogs, type ShortenedLogsComponents } from './shortened-logs.js';
 
-export interface AcceptanceComponents extends ShortenedLogsComponents, Pick<ContinuationComponents, 'rewindCursors'> {
+export interface AcceptedReplicasComponents
+  extends ShortenedLogsComponents,
+    Pick<ContinuationComponents, 'rewindCursors'> {
   readonly mark: Pick<AcceptedMark, 'isSet' | 'hasEnds' | 'ends' | 'addEnds' | 'clear'>;
 }
 
@@ -16,13 +18,13 @@ const waitMsMax = 10_000;
  * Where they decide how a log continues, it ends earlier than it did. This treats such logs as a
  * recovery does, for all of them at once, and before the replicas open.
  */
-export class Acceptance {
+export class AcceptedReplicas {
   readonly #shortened: ShortenedLogs;
-  readonly #with: AcceptanceComponents;
+  readonly #with: AcceptedReplicasComponents;
   #isHolding: boolean;
   #rewinding: Promise<void> | undefined;
 
-  constructor(init: { readonly disk: string }, components: AcceptanceComponents) {
+  constructor(init: { readonly disk: string }, components: AcceptedReplicasComponents) {
     this.#shortened = new ShortenedLogs(init, components);
     this.#with = components;
     this.#isHolding = components.mark.isSet;
