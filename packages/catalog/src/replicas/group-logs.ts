@@ -29,7 +29,11 @@ export function logsInGroup(owner: CatalogLog, components: SearchComponents): Pr
   return logsInGroups(new Set([owner.id]), components);
 }
 
-/** The same for several groups, by the ids of their owners. */
+/**
+ * The same for several groups, by the ids of their owners.
+ *
+ * @param options may choose this node's copy of the catalog instead
+ */
 export async function logsInGroups(
   owners: ReadonlySet<string>,
   components: SearchComponents,

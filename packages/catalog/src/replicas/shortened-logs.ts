@@ -1,5 +1,6 @@
 import { defaultLog } from '@commitlog/api';
 import type { inspectionV1 } from '@commitlog/api/peer';
+import { revisionOf } from '@commitlog/cluster/internal';
 import { memberId, nodeOf } from '@commitlog/raft';
 import { closedMember, continueAlone, type SurvivorSettings } from '@commitlog/replicated-log';
 import { sleep, TaskLimit } from '@commitlog/runtime';
@@ -61,9 +62,8 @@ export class ShortenedLogs {
    * @throws KvError; the signal's reason
    */
   async find(): Promise<ReadonlyMap<string, number>> {
-    const { store, catalog, logger, signal } = this.#with;
-    // Afterwards this node's copy of the catalog is as current as its disk allows.
-    await readCurrentLog(store, defaultLog);
+    const { catalog, logger, signal } = this.#with;
+    const isCurrent = await this.#catchUp();
     const groups: (readonly [CatalogLog, CatalogReplica])[] = [];
     for await (const { log, carrier, replicas } of catalog.entries()) {
       const replica = replicas.find(({ disk, state }) => disk === this.#disk && state !== 'left');
@@ -81,12 +81,40 @@ export class ShortenedLogs {
     signal.throwIfAborted();
     const { logs, forks } = await logsInGroups(new Set(continued.keys()), this.#with, ownCopy);
     const ends = new Map(logs.map(({ id, carrier }) => [id, continued.get(carrier ?? id)!.ends.get(id) ?? 0]));
+    if (!isCurrent) await this.#addUnlisted(continued, ends);
     const ahead = forks.filter(({ stream }) => stream!.fork!.offset > ends.get(stream!.fork!.source)!);
     if (ahead.length > 0) {
       const message = 'forks begin after the new end of their source, so they show its new records: delete them';
       logger.error({ forks: ahead.map(({ name }) => name) }, message);
     }
     return ends;
+  }
+
+  /**
+   * Waits for this node's copy of the catalog.
+   *
+   * @returns false if a full disk keeps it behind. Then the leader answers reads of single logs
+   */
+  async #catchUp(): Promise<boolean> {
+    const { store } = this.#with;
+    const isCurrent = (): Promise<boolean> =>
+      revisionOf(store).then(
+        () => true,
+        () => false,
+      );
+    if (await isCurrent()) return true;
+    await readCurrentLog(store, defaultLog);
+    // The leader may have been found only now, and the copy may still be applying what it has.
+    return await isCurrent();
+  }
+
+  /** A carrier can take new logs on a disk that is too full for the catalog. */
+  async #addUnlisted(continued: ReadonlyMap<string, VoterLog>, ends: Map<string, number>): Promise<void> {
+    for (const [owner, least] of continued) {
+      for (const [id, end] of least.ends) {
+        if (!ends.has(id) && (await readCurrentLog(this.#with.store, id))?.log.carrier === owner) ends.set(id, end);
+      }
+    }
   }
 
   /** The least with which a group continues; `undefined` if it does not depend on this replica. */

@@ -1,4 +1,4 @@
-import type { DataDirectory } from '@commitlog/cluster';
+import type { DataDirectory, SystemStore } from '@commitlog/cluster';
 import { AcceptedMark } from '@commitlog/cluster/internal';
 import { expect, it } from 'vitest';
 import type { CatalogLog } from '../../src/records/catalog-types.js';
@@ -17,7 +17,11 @@ async function started(names: string, smallBytesMax = 0) {
 }
 
 /** Starts a node with the mark on its disk. @param alive the nodes that gossip sees */
-async function startWithMark(nodes: LogNodes, name: string, { isNew = true, alive = '' } = {}): Promise<AcceptedMark> {
+async function startWithMark(
+  nodes: LogNodes,
+  name: string,
+  { isNew = true, alive = '', store = nodes.system.store } = {},
+): Promise<AcceptedMark> {
   const directory = { path: '/data', identity: { storageId: name } } as DataDirectory;
   const mark = await AcceptedMark.open(directory, nodes.disks.get(name)!);
   if (isNew) await mark.set();
@@ -30,7 +34,7 @@ async function startWithMark(nodes: LogNodes, name: string, { isNew = true, aliv
         .getMember({ logId })
         .catch(() => undefined),
   });
-  await nodes.start(name);
+  await nodes.start(name, store);
   return mark;
 }
 
@@ -70,6 +74,25 @@ it('rewinds a deleted small log, which may be undeleted', async () => {
   await nodes.system.result(nodes.system.catalog.delete('orders'));
   await nodes.cutPower('a');
   await accept(nodes, 'a');
+  expect(rewound).toEqual([1]);
+  await nodes.stop();
+});
+
+it('rewinds a small log that the catalog of a full node lacks', async () => {
+  const { nodes } = await started('a', 100_000);
+  const [old, current] = [await nodes.withOldCopy(), nodes.system.store];
+  const late = await nodes.create('late');
+  const rewound: (number | undefined)[] = [];
+  nodes.rewindCursors = async (ends) => void rewound.push(ends.get(late.id));
+  await nodes.cutPower('a');
+  const store: SystemStore = {
+    ...old,
+    get: (key, options) => (options?.mayAskLeader ? current : old).get(key, options),
+    range: (options) =>
+      options?.consistency === 'serializable' ? old.range(options) : Promise.reject(new Error('the disk is full')),
+  };
+  const mark = await startWithMark(nodes, 'a', { store });
+  await nodes.system.until('the mark is gone', () => !mark.isSet);
   expect(rewound).toEqual([1]);
   await nodes.stop();
 });
