@@ -1,6 +1,7 @@
 import { cp, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { crc32 } from 'node:zlib';
 import { createTestCluster } from '@commitlog/agent';
 import { connect, text } from '@commitlog/client';
 import { expect, it, onTestFinished } from 'vitest';
@@ -12,6 +13,15 @@ async function newDirectory(): Promise<string> {
   const root = await mkdtemp(join(tmpdir(), 'commitlog-quarantine-'));
   onTestFinished(() => rm(root, { recursive: true, force: true }));
   return root;
+}
+
+/** Changes `IDENTITY` as if the node had crashed with a journal, which is then missing. */
+async function expectJournal(dir: string): Promise<void> {
+  const stored = await readFile(join(dir, 'IDENTITY'));
+  const identity = { ...JSON.parse(stored.toString('utf8', 8)), hasJournal: true };
+  const changed = Buffer.concat([stored.subarray(0, 8), Buffer.from(JSON.stringify(identity))]);
+  changed.writeUInt32LE(crc32(changed.subarray(4)), 0);
+  await writeFile(join(dir, 'IDENTITY'), changed);
 }
 
 it('a node repairs a damaged replica by itself, and an older copy waits for a decision', async () => {
@@ -73,6 +83,36 @@ it('a node repairs a damaged replica by itself, and an older copy waits for a de
   const kept = join(dir, 'set-aside', `data-${node.identity.storageId}`);
   expect(await typed(['restore', kept, join(root, 'rescued'), '--node-id', 'n1'])).toMatchObject({ status: 0 });
 }, 180_000);
+
+it('names the logs without another replica when it discards a node, and goes on', async () => {
+  const root = await newDirectory();
+  const dir = join(root, 'n2');
+  const cluster = await createTestCluster({ nodes: 1 });
+  onTestFinished(() => cluster.stop());
+  const { node } = await cluster.startNode('n2', { 'data-dir': dir });
+  const client = await connect({ servers: [...cluster.addresses], insecure: true, codec: text() });
+  onTestFinished(() => client.close());
+  let name = '';
+  const isOnSecondNode = async () => {
+    name += 'x';
+    await client.logs.create(name, { replicas: 1 });
+    await client.log(name).append('tea');
+    return [...node.logs.replicas.open()].some(([log]) => log.name === name);
+  };
+  await expect.poll(isOnSecondNode, patiently).toBe(true);
+  await cluster.stopNode('n2');
+  await expectJournal(dir);
+
+  const starting = cluster.startNode('n2', { 'data-dir': dir });
+  const shown = async () => (await typed(['quarantine', 'show', dir])).out;
+  await expect.poll(shown, patiently).toContain(`  ${name} ends at offset 1, and has no other replica\n`);
+  const { status, out } = await typed(['quarantine', 'discard', dir]);
+  expect([status, out]).toEqual([
+    0,
+    expect.stringMatching(`no other replica.*\n  ${name} ends at offset 1\n\nDecided`),
+  ]);
+  await starting;
+}, 120_000);
 
 it.each(['show', 'discard', 'accept'])('%s refuses a path that is no data directory', async (command) => {
   const root = await newDirectory();

@@ -1,6 +1,7 @@
 import { membersOf, nodeOf } from '@commitlog/raft';
 import { storedConfiguration } from '@commitlog/replicated-log';
 import type { Files } from '@commitlog/runtime';
+import { readIdentity } from '../identity/data-directory.js';
 import type { QuarantineFinding } from './findings.js';
 
 /**
@@ -16,5 +17,6 @@ export async function isOnlyNode(
 ): Promise<boolean> {
   if (findings.length === 0 || !findings.every(({ isJournalLoss }) => isJournalLoss)) return false;
   const members = await storedConfiguration(`${dir}/logs/default`, files);
-  return members !== undefined && new Set([...membersOf(members)].map(nodeOf)).size === 1;
+  const self = (await readIdentity(dir, { files }))?.nodeId;
+  return members !== undefined && [...membersOf(members)].every((member) => nodeOf(member) === self);
 }
