@@ -17,6 +17,7 @@ const drawn = () => encodeRegistration({ id: 1, epoch: 2, subject: 'shop', name:
 const carried = (batch: Buffer) => encodeCarried({ kind: 'append', log: 'small', batch });
 const commit = () =>
   encodeMarker({ kind: 'commit', id: 't', producerId: 1, epoch: 0, number: 1, subject: 'shop', deadlineMs: 1 });
+const switched = () => encodeControlBatch(batchTypes.switch, Buffer.from(JSON.stringify({ boundary: { index: 0 } })));
 const members = encodeConfiguration({ ...founders, outgoing: [] });
 const configuration = () => encodeControlBatch(batchTypes.configuration, Buffer.from(members));
 
@@ -56,6 +57,7 @@ it('syncs a change of members also if the next batch finds the disk full', async
 it.each([
   ['a change of members', configuration()],
   ['the freezing of a small log', encodeCarried({ kind: 'freezing', log: 'small' })],
+  ['a switch to compacted records', switched()],
   ['the epoch of a named producer', named()],
   ['the epoch of a named producer of a small log', carried(named())],
 ])('syncs %s in its segment', async (_, batch) => {
