@@ -22,11 +22,14 @@ export interface RetrySettings {
   /** The slowest link that meets the deadlines. Concurrent requests share it. Default: 256 KiB. */
   readonly bytesPerSecondMin?: number | undefined;
   /**
-   * For links of unknown speed: each missed deadline doubles that of the next attempt, and the
-   * fourth ends the call. Default: all attempts get the same time.
+   * For links of unknown speed: each missed deadline doubles that of the next attempt, up to three
+   * times. Without `patience`, the fourth ends the call. Default: all attempts get the same time.
    */
   readonly growsDeadlines?: boolean | undefined;
-  /** For errors with `needsPatience`. Default: they use up `attempts` like any other. */
+  /**
+   * For all `temporary` errors once a request has worked, and before that for those with
+   * `needsPatience`. Default: they use up `attempts`.
+   */
   readonly patience?: Patience | undefined;
   /** Called with each other error that is retried, for logs and metrics. */
   readonly onRetry?: ((error: BucketError) => void) | undefined;
@@ -83,6 +86,8 @@ class RetryingBucket implements Bucket {
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #stalls: StallWatch | undefined;
+  /** Until a request has worked, a failure may mean a wrong address. Shared by all wrappers. */
+  readonly #server: { hasWorked: boolean };
   /** For each attempt in flight, the highest number of attempts that have shared the link. */
   readonly #inFlight: Set<{ sharers: number }> = new Set();
 
@@ -91,6 +96,7 @@ class RetryingBucket implements Bucket {
     this.verifiesUploads = bucket.verifiesUploads;
     this.patience = settings.patience;
     this.#bucket = bucket instanceof RetryingBucket ? bucket.#bucket : bucket;
+    this.#server = bucket instanceof RetryingBucket ? bucket.#server : { hasWorked: false };
     this.#settings = settings;
     this.#clock = clock;
     this.#random = random;
@@ -156,16 +162,18 @@ class RetryingBucket implements Bucket {
     for (;;) {
       request.signal?.throwIfAborted();
       try {
-        return await this.#withDeadline(request, 2 ** doublings, send);
+        const answer = await this.#withDeadline(request, 2 ** Math.min(doublings, doublingsMax), send);
+        this.#server.hasWorked = true;
+        return answer;
       } catch (error) {
         if (!isBucketError(error, 'temporary')) throw error;
-        if (patience !== undefined && error.needsPatience) {
+        if (growsDeadlines && error instanceof MissedDeadline) doublings += 1;
+        if (patience !== undefined && (this.#server.hasWorked || error.needsPatience)) {
           waitsUntilMs ??= this.#clock.monotonicMs() + patience.waitMs;
           if (this.#clock.monotonicMs() >= waitsUntilMs) throw error;
           patience.onWait?.(error);
         } else {
           failures += 1;
-          if (growsDeadlines && error instanceof MissedDeadline) doublings += 1;
           if (failures >= attempts || doublings > doublingsMax) throw error;
           onRetry?.(error);
         }

@@ -85,6 +85,27 @@ it('reports a hanging bucket every 30 s, once for all calls', async () => {
   expect([waits, clock.nextTimerMs()]).toEqual([[30_000, 60_000, 90_000], undefined]);
 });
 
+it.each(['fail-before', 'hang'] as const)('has patience with %s only once a request has worked', async (fault) => {
+  const { store, clock, components, run } = simulate();
+  const settings = { attempts: 2, growsDeadlines: true, patience: { waitMs: 900_000 } };
+  const bucket = withRetries(store, settings, components);
+  store.faultOf = () => fault;
+  await expect(run(bucket.list())).rejects.toMatchObject({ code: 'temporary' });
+  expect(store.requests.list).toBe(2);
+
+  // A success with other settings counts too, such as that of `checkAccess`.
+  store.faultOf = () => undefined;
+  await run(withRetries(bucket, {}, components).list());
+  const endMs = clock.monotonicMs() + 800_000;
+  store.faultOf = () => (clock.monotonicMs() < endMs ? fault : undefined);
+  await run(bucket.list());
+
+  const beganMs = clock.monotonicMs();
+  store.faultOf = () => fault;
+  await expect(run(bucket.list())).rejects.toMatchObject({ code: 'temporary' });
+  expect(clock.monotonicMs() - beganMs).toBeLessThan(1_000_000);
+});
+
 it('waits for a throttling server as long as its patience lasts', async () => {
   const { store, clock, components, run } = simulate();
   let waits = 0;

@@ -19,7 +19,7 @@ export interface PlaceOptions {
   readonly s3ConditionalWrites?: 'on' | 'off';
 }
 
-/** Time for which a request waits for a throttling server, or for a new token. */
+/** Time for which a request waits for a server that throttles, or that has worked and now fails. */
 const patienceMinutes = 15;
 const warnEveryMs = 30_000;
 

@@ -25,7 +25,7 @@ it('warns of the first retry and of each stall, and waits longer for a slow answ
   await Promise.race([waiting, command]);
   const { status, err } = await world.run(command);
   expect(err.trimEnd().split('\n')).toEqual([
-    expect.stringContaining('warning: retrying s3://simulated/lists/: no complete answer within 10000 ms'),
+    expect.stringContaining('waiting up to 15 minutes for s3://simulated/lists/: no complete answer within 10000 ms'),
     'commitlog: warning: still waiting for s3://simulated: no request has finished in 30 s',
     'commitlog: warning: still waiting for s3://simulated: no request has finished in 60 s',
   ]);
