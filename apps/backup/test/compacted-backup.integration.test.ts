@@ -37,7 +37,8 @@ async function newBackup() {
   const [place, change] = [new DirectoryPlace(dir, world), new DirectoryChange(dir, world)];
   const update = async (scripts: Script[], others: { untilOffset?: number; logId?: string } = {}): Promise<void> => {
     const backup = await CompactedBackup.open('logs/a', { place, change });
-    const options = { logId: 'a', repairs: false, signal: new AbortController().signal, onBatch() {}, ...others };
+    const { signal } = new AbortController();
+    const options = { logId: 'a', repairs: false, endsAtStableEnd: true, signal, onBatch() {}, ...others };
     try {
       await backup.update(logWith(scripts), options);
     } finally {

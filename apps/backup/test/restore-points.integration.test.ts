@@ -6,7 +6,7 @@ import { appendTimeOf, isStub, records } from '@commitlog/record';
 import type { Files } from '@commitlog/runtime';
 import { nodeClock, nodeFiles, nodeRandom } from '@commitlog/runtime/node';
 import fc from 'fast-check';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { type BackupPlace, BucketPlace, backUp, DirectoryPlace, listPoints, verifyBackup } from '../src/index.js';
 import { planRestore } from '../src/restore/restore-plan.js';
 import { sourceIn } from '../src/restore/restore-source.js';
@@ -143,6 +143,7 @@ it.each(['directory', 'bucket'])('each listed point of a %s restores what the cl
     for await (const { name: log } of client.logs.list()) if (log !== 'default') await client.logs.delete(log);
     await client.groups.delete('readers').catch(() => {});
     const { time, open } = await killableBackup(kind);
+    vi.spyOn(client, 'clusterTimeMs').mockImplementation(async () => time.nowMs);
     const states = new Map<number, State>();
     /** The records that compaction or a trim has removed from `table`. */
     const erased = new Set<string>();

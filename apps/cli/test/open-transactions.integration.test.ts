@@ -6,6 +6,7 @@ import { type Agent, createTestCluster, type TestCluster } from '@commitlog/agen
 import { ApiChannel, ChannelCredentials, logV1 } from '@commitlog/api';
 import { type Commitlog, connect, type LogSettings, text } from '@commitlog/client';
 import { encodeBatch, encodeControlBatch, recordsFrom } from '@commitlog/record';
+import { nodeClock } from '@commitlog/runtime/node';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { newPlace } from './backup-places.js';
 import { scratch, typed } from './command-line.js';
@@ -441,22 +442,66 @@ it('`log info`, `log trim` and `log compact` name the transaction, and `cluster 
   expect((await run('log info keys')).out).not.toContain('stable end');
 });
 
-it('a backup stores the records before the transaction, names it, and continues later', async () => {
-  await using own = await createTestCluster({ nodes: 1 });
-  const node = await connectedTo(own.agents.get('n1')!);
-  await node.client.logs.create('orders');
-  await node.client.log('orders').append('before');
-  const { mark, append } = await transactionIn('orders', node.agent);
-  await mark('begin');
-  await append('open');
-  await node.client.log('orders').append('behind');
-  const { run, json, restored } = await newPlace('directory', node);
-  const { status, out, err } = await run('backup PLACE --deadline 1s');
-  expect([status, out + err]).toEqual([3, expect.stringMatching(named)]);
-  expect(out).toMatch(/orders +1 +1 +0\n/);
-  await mark('abort');
-  await json('backup PLACE');
-  expect(await valuesOf(await restored(), 'orders')).toEqual(['before', 'behind']);
+describe('a backup', () => {
+  /** A cluster of its own, whose logs have the records `before`, `open` and `behind`. */
+  async function blockedLogs(names: readonly string[]) {
+    const own = await createTestCluster({ nodes: 1 });
+    onTestFinished(() => own.stop());
+    const node = await connectedTo(own.agents.get('n1')!);
+    const open = async (name: string, value: string) => {
+      const transaction = await transactionIn(name, node.agent);
+      await transaction.mark('begin');
+      await transaction.append(value);
+      return transaction;
+    };
+    const transactions = await Promise.all(
+      names.map(async (name) => {
+        await node.client.logs.create(name, { compact: name === 'table' });
+        await node.client.log(name).append('before', { key: 'a' });
+        const transaction = await open(name, 'open');
+        await node.client.log(name).append('behind', { key: 'b' });
+        return transaction;
+      }),
+    );
+    return { ...(await newPlace('directory', node)), transactions, open };
+  }
+
+  it.each([
+    // More logs than a run copies at a time.
+    ['', ['table', ...Array.from({ length: 17 }, (_, at) => `log-${at}`), 'orders']],
+    ['--log orders', ['orders']],
+  ])('waits for the open transactions, and not for later ones: %s', async (flags, names) => {
+    const { run, json, dir, transactions, open } = await blockedLogs(names);
+    const handOver = async (): Promise<void> => {
+      for (const name of names) await open(name, 'later');
+      for (const { mark } of transactions) await mark('commit');
+    };
+    let handedOver: Promise<void> | undefined;
+    const onErr = (): void => {
+      handedOver ??= handOver();
+    };
+    const result = await run(`backup PLACE ${flags}`, { onErr });
+    await handedOver;
+    expect(result).toMatchObject({ status: 0, err: expect.stringMatching(named) });
+    await json(`restore PLACE new --node-id n1 ${flags}`);
+    const restored = await startedAt(join(dir, 'new'));
+    for (const name of names) expect(await valuesOf(restored, name)).toEqual(['before', 'open', 'behind']);
+  });
+
+  it('stores the records before a transaction that outlasts its timeout, and fails', async () => {
+    const { run, json, restored, transactions } = await blockedLogs(['orders']);
+    let waitedMs = 0;
+    const clock = Object.create(nodeClock, { wallMs: { value: () => Date.now() + waitedMs } });
+    const onErr = (): void => {
+      waitedMs = 700_000;
+    };
+    const { status, out, err } = await run('backup PLACE', { clock, onErr });
+    expect([status, err]).toEqual([3, expect.stringContaining('records from offset 1 may be missing: the open')]);
+    expect(out).toMatch(/orders +1 +1 +0\n/);
+    await transactions[0]!.mark('abort');
+    await json('backup PLACE');
+    expect(await valuesOf(await restored(), 'orders')).toEqual(['before', 'behind']);
+  });
 });
 
 /** Stops a node whose log `default` has the records `before`, `open` and `behind`. */

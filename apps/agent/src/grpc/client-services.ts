@@ -53,7 +53,7 @@ export function clientServices(addressOf: AddressOf, components: ClientServicesC
         const location = await broker.session(context).leaderOf(log, termMin);
         // A node that is cut off would call only itself in sync.
         const isInSync = withSync && location.leader !== undefined ? await components.syncOfNodes() : undefined;
-        return serversOf(location, listener, isInSync);
+        return { ...serversOf(location, listener, isInSync), timeMs: BigInt(Math.floor(components.clock.wallMs())) };
       },
     }),
     manyLogsService: new ManyLogsService(listener),

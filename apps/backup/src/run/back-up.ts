@@ -1,12 +1,14 @@
 import { setMaxListeners } from 'node:events';
-import type { Commitlog } from '@commitlog/client';
+import type { BlockingTransaction, Commitlog } from '@commitlog/client';
 import { untilAborted } from '@commitlog/runtime';
 import type { BackupChange, BackupPlace } from '../backup-place.js';
 import { BackupError } from '../errors.js';
 import { damageOf } from '../points.js';
+import { clockErrorOf, clockWarning } from './clock-check.js';
 import { type ClusterUpdate, type RunOptions, updateBackup } from './cluster-backup.js';
 import { identify } from './log-identity.js';
 import { type OneLogUpdate, updateOneLog } from './one-log-backup.js';
+import { OpenTransactions } from './open-transactions.js';
 import { removeUnneededRecords } from './unneeded-records.js';
 
 export interface BackupOptions {
@@ -16,11 +18,18 @@ export interface BackupOptions {
    * Whether to check all earlier records and points, and replace what is damaged. Default: false.
    */
   readonly repairs?: boolean | undefined;
-  /** Removes older restore points, and the records that only they need. Default: no record goes. */
+  /**
+   * Removes older restore points, and the records that only they need, unless this machine's clock
+   * disagrees with the cluster's. Default: no record goes.
+   */
   readonly keepWithinMs?: number | undefined;
+  /** With `keepWithinMs`: whether the last point of each vanished log stays. Default: false. */
+  readonly keepsVanishedLogs?: boolean | undefined;
   /** Ends the run with its reason. The backup stays usable. */
   readonly signal?: AbortSignal | undefined;
   readonly onProgress?: (log: string, recordsLeft: number) => void;
+  /** Called once for each transaction that delays the run, with a log that it holds back. */
+  readonly onWait?: (log: string, transaction: BlockingTransaction) => void;
   /** Receives what the result does not say, such as a repair that the run has made. */
   readonly onWarning?: (message: string) => void;
 }
@@ -33,6 +42,7 @@ export type BackupResult =
 /**
  * Adds the new records of a running cluster to a backup, and stores a restore point. The first run
  * creates the backup. A log that cannot be read does not stop the others, so check `isIncomplete`.
+ * The run waits for the transactions that are open at its start.
  *
  * @param client without a codec. It needs `consume` for the logs, and `join` for the groups
  * @throws CommitlogError if the cluster does not answer; BackupError; LogError `locked` during
@@ -43,32 +53,38 @@ export async function backUp(
   client: Commitlog,
   options: BackupOptions = {},
 ): Promise<BackupResult> {
-  const { keepWithinMs, repairs = false, onProgress = () => {}, onWarning = () => {} } = options;
+  const { keepsVanishedLogs = false, repairs = false } = options;
+  const { onProgress = () => {}, onWait = () => {}, onWarning = () => {} } = options;
+  let { keepWithinMs } = options;
   // Each log that is being read listens to it, and Node.js warns of more than ten listeners.
   const signal = AbortSignal.any(options.signal ? [options.signal] : []);
   setMaxListeners(0, signal);
   if (keepWithinMs !== undefined && !(keepWithinMs > 0)) {
     throw new BackupError('usage', `keepWithinMs: expected a positive number, found ${keepWithinMs}`);
   }
+  if ((await place.kind()) === 'node') {
+    const message = `${place.name} is the data directory of a node: name the directory that the backup is written to`;
+    throw new BackupError('wrong-file', message, { path: place.name });
+  }
+  const clockErrorMs = await untilAborted(clockErrorOf(client, place.clock), signal);
+  if (clockErrorMs !== 0) {
+    onWarning(clockWarning(clockErrorMs));
+    keepWithinMs = undefined;
+  }
+  const transactions = new OpenTransactions({ clockErrorMs, signal }, { clock: place.clock, onWait });
   const result = await update(place, client, {
-    only: options.log,
-    keepWithinMs,
-    repairs,
-    signal,
-    onProgress,
-    onWarning,
+    ...{ only: options.log, keepWithinMs, keepsVanishedLogs, clockErrorMs, repairs },
+    ...{ signal, transactions, onProgress, onWarning },
   });
-  if (keepWithinMs !== undefined) await removeUnneededRecords(place, { keepWithinMs, signal, onWarning });
+  if (keepWithinMs !== undefined) {
+    await removeUnneededRecords(place, { keepWithinMs, keepsVanishedLogs, signal, onWarning });
+  }
   return result;
 }
 
 async function update(place: BackupPlace, client: Commitlog, options: RunOptions): Promise<BackupResult> {
   const path = place.name;
   const kind = await place.kind();
-  if (kind === 'node') {
-    const message = `${path} is the data directory of a node: name the directory that the backup is written to`;
-    throw new BackupError('wrong-file', message, { path });
-  }
   const name = options.only ?? (kind === 'one-log' ? await onlyLogOf(place) : undefined);
   if (name !== undefined) {
     const found = await untilAborted(kindOf(name, client, options.signal), options.signal);

@@ -69,6 +69,8 @@ export interface UpdateOptions {
   readonly sourceId?: string | undefined;
   /** Default: reads what a server has, and then fails unless the leader confirms the end. */
   readonly consistency?: 'committed' | 'linearizable';
+  /** Whether to end at an open transaction. Otherwise it gets the client's deadline to end. */
+  readonly endsAtStableEnd: boolean;
   /** Where the copy ends according to the backup's list. An interrupted run leaves more. */
   readonly listedEnd?: number | undefined;
   /** Returns where an empty copy begins. Default: at the start of the log. */
@@ -137,7 +139,8 @@ export class BackupLog {
     const hadBlanks = await this.#writer.hasBlanksFrom(options.listedEnd ?? 0);
     const offset = before ?? (await options.findStart?.());
     const from = offset === undefined ? 'start' : { offset };
-    const reading = log.read({ from, logId, forkSource, withBlanks, signal, ...(consistency && { consistency }) });
+    const until = { endsAtStableEnd: options.endsAtStableEnd, ...(consistency && { consistency }) };
+    const reading = log.read({ from, logId, forkSource, withBlanks, signal, ...until });
     let [isLastAdded, added, blankOffsets] = [false, 0, 0];
     try {
       for await (const batch of reading.batches()) {

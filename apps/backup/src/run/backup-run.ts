@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Commitlog, LogDescription, RecordBatch } from '@commitlog/client';
+import { ApiError } from '@commitlog/api';
+import type { LogDescription, RecordBatch } from '@commitlog/client';
 import { LogError } from '@commitlog/log';
 import { resultSourceOf } from '@commitlog/record';
 import { hasErrorCode, mapAtOnce } from '@commitlog/runtime';
@@ -7,6 +8,7 @@ import type { BackedUpLog } from '../backup-contents.js';
 import { type ExpectedError, isExpected, isUnreached } from '../errors.js';
 import { BrokenOff } from './backup-log.js';
 import { type LogToUpdate, type LogUpdateComponents, type UpdatedLog, updateLog } from './log-update.js';
+import { askEnd, type LogEnd, type OpenTransactions } from './open-transactions.js';
 
 /** What a run has done for a log. With both `updated` and `error`, newer records may be missing. */
 export interface Outcome {
@@ -24,6 +26,7 @@ interface Settings extends Pick<LogToUpdate, 'owned' | 'mayHaveGap' | 'isRestore
 interface Components extends LogUpdateComponents {
   /** Fails if no server answers. */
   readonly askCluster: () => Promise<unknown>;
+  readonly transactions: OpenTransactions;
   readonly onProgress: (log: string, recordsLeft: number) => void;
 }
 
@@ -44,6 +47,8 @@ export class BackupRun {
   readonly #with: Components;
   /** The offset up to which the copied results cover each input log, by its id. */
   readonly #inputEnds: Map<string, number> = new Map();
+  /** Where the logs ended when the run began, by their ids. */
+  readonly #ends: Map<string, LogEnd> = new Map();
   #asking: Promise<unknown> | undefined;
 
   constructor(settings: Settings, components: Components) {
@@ -55,7 +60,10 @@ export class BackupRun {
   async copy(logs: readonly LogDescription[]): Promise<void> {
     await this.#copy(logs, { needsQuorum: true });
     // One slow election delays many logs at once, so each gets a second attempt.
-    const unreached = logs.filter((log) => isUnreached(this.#outcomeOf(log).error));
+    const unreached = logs.filter((log) => {
+      const { error, updated } = this.#outcomeOf(log);
+      return updated === undefined && isUnreached(error);
+    });
     await this.#copy(unreached, { needsQuorum: false });
   }
 
@@ -65,10 +73,13 @@ export class BackupRun {
     await this.#each(logs, askedMax, async (log) => {
       if (log.state === 'created' || (await this.#isReadable(log, needsQuorum))) readable.add(log);
     });
+    // The logs that wait for a transaction come last, so that they do not hold up the others.
+    const isBlocked = ({ id }: LogDescription): boolean => this.#ends.get(id)?.blockedBy !== undefined;
+    const ordered = logs.toSorted((one, other) => Number(isBlocked(one)) - Number(isBlocked(other)));
     // `default` first, because it shows whether the backup belongs to this cluster.
     for (const isDefault of [true, false]) {
-      const some = logs.filter((log) => readable.has(log) && (log.name === 'default') === isDefault);
-      await this.#each(some, copiedMax, (log) => this.#update(log));
+      const some = ordered.filter((log) => readable.has(log) && (log.name === 'default') === isDefault);
+      await this.#each(some, copiedMax, (log) => this.#updateToEnd(log, this.#ends.get(log.id)));
     }
   }
 
@@ -94,7 +105,7 @@ export class BackupRun {
       ({ id, deadLettersOf }) =>
         deadLettersOf !== undefined && (this.#inputEnds.has(deadLettersOf) || this.#inputEnds.has(id)),
     );
-    await this.#each(deadLetters.filter(isSound), copiedMax, (log) => this.#update(log));
+    await this.#each(deadLetters.filter(isSound), copiedMax, (log) => this.#updateToEnd(log));
   }
 
   /**
@@ -114,7 +125,7 @@ export class BackupRun {
     );
     for (const log of changed) this.outcomes.set(log.id, { ...this.outcomes.get(log.id), log });
     const sound = changed.filter((log) => this.#outcomeOf(log).error === undefined);
-    await this.#each(sound, copiedMax, (log) => this.#update(log));
+    await this.#each(sound, copiedMax, (log) => this.#updateToEnd(log));
     return changed.length > 0;
   }
 
@@ -123,16 +134,35 @@ export class BackupRun {
     const { signal, entries } = this.#settings;
     const source = this.#with.client.log(log.name);
     try {
-      await askEnd(source, { logId: log.id, consistency: 'linearizable', signal });
+      const end = await askEnd(source, { logId: log.id, consistency: 'linearizable', signal });
+      if (!this.#ends.has(log.id)) this.#ends.set(log.id, end);
       return true;
     } catch (error) {
       if (needsQuorum || !isUnreached(error)) throw error;
       this.#outcomeOf(log).error = error;
       const end = await askEnd(source, { logId: log.id, consistency: 'committed', signal });
-      return end > (entries.get(log.id)?.nextOffset ?? 0);
+      return end.offset > (entries.get(log.id)?.nextOffset ?? 0);
     } finally {
       await source.close();
     }
+  }
+
+  /** @param end up to which open transactions must end. Default: the current end of the log */
+  async #updateToEnd(log: LogDescription, end?: LogEnd): Promise<void> {
+    const outcome = this.#outcomeOf(log);
+    if (log.state === 'created' || outcome.error !== undefined) return await this.#update(log);
+    const source = this.#with.client.log(log.name);
+    try {
+      end ??= await askEnd(source, { logId: log.id, consistency: 'linearizable', signal: this.#settings.signal });
+      await this.#with.transactions.waitFor(source, log.id, end);
+    } catch (error) {
+      if (!(error instanceof ApiError) || error.metadata.problem !== 'open-transaction') throw error;
+      // The records before the transaction can still be copied.
+      outcome.error = error;
+    } finally {
+      await source.close();
+    }
+    await this.#update(log);
   }
 
   async #update(log: LogDescription, untilOffset?: number): Promise<void> {
@@ -146,6 +176,7 @@ export class BackupRun {
       ...{ ...this.#settings, log, untilOffset, onBatch },
       old: before?.entry ?? this.#settings.entries.get(log.id),
       consistency: error === undefined ? 'linearizable' : 'committed',
+      endsAtStableEnd: true,
       repairs: this.#settings.repairs && before === undefined,
     };
     const now = await updateLog(toUpdate, this.#with);
@@ -191,10 +222,4 @@ export class BackupRun {
     if (!this.outcomes.has(log.id)) this.outcomes.set(log.id, { log });
     return this.outcomes.get(log.id)!;
   }
-}
-
-async function askEnd(log: Commitlog, options: Parameters<Commitlog['read']>[0]): Promise<number> {
-  const reading = log.read({ ...options, from: 'end', forkSource: true });
-  for await (const _ of reading.batches()) break;
-  return reading.nextOffset ?? 0;
 }

@@ -25,6 +25,7 @@ import {
 import { checkCluster, earlierEntries, entryIds, requireOwnBackup, withSourceIds } from './log-identity.js';
 import { settingsOf, type UpdatedLog } from './log-update.js';
 import { type KeptPoint, type PointOptions, publishPoint } from './new-point.js';
+import type { OpenTransactions } from './open-transactions.js';
 import { gapsOf, type Removals, removalWarnings, vanishedOf } from './removals.js';
 import { lossesOf } from './rollback.js';
 
@@ -39,6 +40,8 @@ export interface Failure {
 export interface ClusterUpdate extends Pick<BackupContents, 'only'>, Removals {
   /** That of the new restore point. */
   readonly timeMs: number;
+  /** The names of the vanished logs whose last copy the run has removed. */
+  readonly removedLogs: readonly string[];
   /** Whether the point lacks any log, group or record that the cluster has. */
   readonly isIncomplete: boolean;
   /** Whether the cluster has logs or groups that the client may not see. */
@@ -60,6 +63,7 @@ export interface RunOptions extends PointOptions {
   /** Copies only this log, and no groups. Later runs keep to that. */
   readonly only?: string | undefined;
   readonly signal: AbortSignal;
+  readonly transactions: OpenTransactions;
   readonly onProgress: (log: string, recordsLeft: number) => void;
 }
 
@@ -156,13 +160,13 @@ export async function updateBackup(
   };
   // No later run finds them again, and this one may fail after its publication.
   const onKept = (last: KeptPoint): void => removalWarnings(removals, last, place).forEach(options.onWarning);
-  const timeMs = await publishPoint({ before, after }, { place, change }, { ...options, onKept });
+  const point = await publishPoint({ before, after }, { place, change }, { ...options, onKept });
   const partialForks = logs.filter(({ entry: { fork }, firstOffset }) => {
     // A fork whose own first records were trimmed no longer has those of its source.
     return fork !== undefined && !known.has(fork.source) && fork.offset > 0 && firstOffset <= fork.offset;
   });
   return {
-    ...{ timeMs, isIncomplete, hidden, ...removals },
+    ...{ ...point, isIncomplete, hidden, ...removals },
     ...{ logs, groups: groups.length, failures, groupFailures: deniedGroups, only },
     partialForks: partialForks.map(({ entry }) => entry.name),
     earlierCopies: after.logs.flatMap(({ name, earlierCopies = [] }) =>

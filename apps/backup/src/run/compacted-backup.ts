@@ -226,6 +226,7 @@ export class CompactedBackup {
 
 /** Stubs have the source headers from which a restore takes the cursors of `transform`. */
 function read(log: Commitlog, from: 'start' | { readonly offset: number }, options: Options): Reading<Uint8Array> {
-  const { logId, consistency, signal } = options;
-  return log.read({ from, logId, withStubs: true, withBlanks: true, signal, ...(consistency && { consistency }) });
+  const { logId, consistency, endsAtStableEnd, signal } = options;
+  const until = { endsAtStableEnd, ...(consistency && { consistency }) };
+  return log.read({ from, logId, withStubs: true, withBlanks: true, signal, ...until });
 }

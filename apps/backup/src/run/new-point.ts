@@ -3,14 +3,16 @@ import type { OpenBackup } from '../backup-place.js';
 import { BackupError } from '../errors.js';
 import { PointCheck } from '../point-check.js';
 import { damageOf, type EarlierPoint, keptPoints } from '../points.js';
+import { forgetOldPoints, type OldPointOptions } from './old-points.js';
 import { thinOut } from './thinning.js';
 
-export interface PointOptions {
+export interface PointOptions extends OldPointOptions {
   /** Whether to check all earlier points, and remove what they cannot restore. */
   readonly repairs: boolean;
   /** Points that are older than this are forgotten. Default: they are only thinned out. */
   readonly keepWithinMs?: number | undefined;
-  readonly onWarning: (message: string) => void;
+  /** How far this machine's clock is ahead. Points are thinned out only if this is 0. */
+  readonly clockErrorMs: number;
 }
 
 export type KeptPoint = Pick<EarlierPoint, 'name' | 'timeMs'>;
@@ -18,30 +20,36 @@ export type KeptPoint = Pick<EarlierPoint, 'name' | 'timeMs'>;
 /**
  * Completes a run: it keeps the current point as an earlier one, and publishes the new one.
  *
- * @returns the time of the new point
+ * @returns the time of the new point, and the names of the logs whose last copy is removed
  */
 export async function publishPoint(
   { before, after }: { readonly before: BackupContents | undefined; readonly after: BackupContents },
   backup: OpenBackup,
   options: PointOptions & { readonly onKept?: (last: KeptPoint) => void },
-): Promise<number> {
+): Promise<{ readonly timeMs: number; readonly removedLogs: readonly string[] }> {
   const { place, change } = backup;
-  const last = before !== undefined && before.logs.length > 0 ? await keepPoint(before, backup) : undefined;
+  // A point from the future would count as the newest one until then.
+  const nowMs = place.clock.wallMs() - options.clockErrorMs;
+  const last = before !== undefined && before.logs.length > 0 ? await keepPoint(before, backup, nowMs) : undefined;
   if (last !== undefined) options.onKept?.(last);
-  const timeMs = await unusedTime(place.clock.wallMs(), backup);
+  const timeMs = await unusedTime(nowMs, backup);
   const oldestMs = timeMs - (options.keepWithinMs ?? Number.POSITIVE_INFINITY);
   // However long ago the last run was, there is time to act on the warnings of this one.
   const isOld = (point: KeptPoint): boolean => point.timeMs < oldestMs && point.name !== last?.name;
-  await change.forget((await keptPoints(place)).flatMap((point) => (isOld(point) ? point.name : [])));
+  const removedLogs = await forgetOldPoints({ newest: after, isOld }, backup, options);
   if (options.repairs) await repairPoints(backup, options);
-  await thinOut(await keptPoints(place), backup);
+  if (options.clockErrorMs === 0) await thinOut(await keptPoints(place), backup);
   await change.publish({ ...after, timeMs, pointsSinceMs: before?.pointsSinceMs ?? timeMs });
-  return timeMs;
+  return { timeMs, removedLogs };
 }
 
 /** Keeps the current point. One of an earlier release counts as just made. */
-export async function keepPoint(contents: BackupContents, backup: OpenBackup): Promise<KeptPoint> {
-  const timeMs = contents.timeMs ?? (await unusedTime(backup.place.clock.wallMs() - 1, backup));
+export async function keepPoint(
+  contents: BackupContents,
+  backup: OpenBackup,
+  nowMs: number = backup.place.clock.wallMs(),
+): Promise<KeptPoint> {
+  const timeMs = contents.timeMs ?? (await unusedTime(nowMs - 1, backup));
   const name = keptNameAt(timeMs);
   await backup.change.keep(name, contents);
   return { name, timeMs };

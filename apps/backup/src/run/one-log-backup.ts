@@ -9,6 +9,7 @@ import type { RunOptions } from './cluster-backup.js';
 import { requireOwnBackup } from './log-identity.js';
 import { settingsOf } from './log-update.js';
 import { publishPoint } from './new-point.js';
+import { askEnd } from './open-transactions.js';
 import { withoutStaleProgress } from './stale-progress.js';
 
 export interface OneLogUpdate extends Update {
@@ -45,6 +46,7 @@ export async function updateOneLog(place: BackupPlace, client: Commitlog, option
     const updating: UpdateOptions = {
       ...{ logId, sourceId: name === 'default' ? clusterId : logId, repairs, signal },
       isLastArchived: description?.archive !== undefined && before?.logs[0]?.id === logId,
+      endsAtStableEnd: await hasAwaitedTransactions(log, options),
       listedEnd: before?.logs[0]?.nextOffset,
       onBatch: (_, left) => onProgress(name, left),
     };
@@ -66,13 +68,24 @@ export async function updateOneLog(place: BackupPlace, client: Commitlog, option
       ...(hasBlanks && { hasBlanks }),
     };
     const after = { clusterId, logs: [entry], groups: [], only: name };
-    const timeMs = await publishPoint({ before, after }, { place, change }, options);
+    const { timeMs } = await publishPoint({ before, after }, { place, change }, options);
     return { ...update, hasBlanks, log: name, timeMs, setAside: await place.copies() };
   };
   try {
     return await place.change(run, { isOneLog: true, repairs });
   } finally {
     await log.close();
+  }
+}
+
+/** After a failure, the copy still takes the records that it can get, and then fails itself. */
+async function hasAwaitedTransactions(log: Commitlog, { logId, signal, transactions }: Options): Promise<boolean> {
+  try {
+    await transactions.waitFor(log, logId, await askEnd(log, { logId, consistency: 'linearizable', signal }));
+    return true;
+  } catch (error) {
+    if (!isUnreached(error)) throw error;
+    return false;
   }
 }
 

@@ -7,6 +7,7 @@ import { currentContents, damageOf, pointsFrom } from '../points.js';
 
 interface Options {
   readonly keepWithinMs: number;
+  readonly keepsVanishedLogs: boolean;
   readonly signal: AbortSignal;
   readonly onWarning: (message: string) => void;
 }
@@ -27,7 +28,10 @@ export async function removeUnneededRecords(place: BackupPlace, options: Options
     const needed = await neededOffsets(place, current, options);
     if (needed === undefined) return;
     const copies = (await directoriesIn(place)).filter(isCopyDirectory).map(copyNamed);
-    const unneeded = copies.filter((copy) => !needed.has(copy));
+    const neededLogs = new Set(Array.from(needed.keys(), logOf));
+    // Earlier releases have left the copies of vanished logs without a point.
+    const isKept = (copy: string): boolean => options.keepsVanishedLogs && !neededLogs.has(logOf(copy));
+    const unneeded = copies.filter((copy) => !needed.has(copy) && !isKept(copy));
     for (const copy of unneeded) await change.remove(copy);
     const starts = [...needed].filter(([, offset]) => offset > 0);
     const trimmed = await mapAtOnce(starts, trimmedMax, ([copy, offset]) => {
@@ -40,6 +44,11 @@ export async function removeUnneededRecords(place: BackupPlace, options: Options
     if (unneeded.length > 0 || trimmed.includes(true)) await change.publish();
   };
   await place.change(work, { isOneLog: (await place.kind()) === 'one-log', repairs: false });
+}
+
+/** The copies of one log differ only in a number at the end of their names. */
+function logOf(copy: string): string {
+  return copy.replace(/\.\d+$/, '');
 }
 
 /** @returns the first needed offset by the name of each copy; `undefined` if a point is damaged */

@@ -29,7 +29,7 @@ function oneLogReport(update: OneLogUpdate, dir: string): Result {
 }
 
 function clusterReport(update: ClusterUpdate, dir: string): Result {
-  const { logs, groups, failures, earlierCopies, gaps, vanished, isIncomplete, timeMs } = update;
+  const { logs, groups, failures, earlierCopies, gaps, vanished, removedLogs, isIncomplete, timeMs } = update;
   const sum = (field: 'added' | 'repaired' | 'records'): number => logs.reduce((all, log) => all + log[field], 0);
   const lines = logs.map(({ entry: { name: log, nextOffset }, added, firstOffset }) => {
     return { log, added, firstOffset, nextOffset };
@@ -51,7 +51,7 @@ function clusterReport(update: ClusterUpdate, dir: string): Result {
         message,
         nextOffset,
       })),
-      ...{ point: moment(timeMs), isIncomplete, gaps, vanished },
+      ...{ point: moment(timeMs), isIncomplete, gaps, vanished, removedLogs },
     },
     lines,
     text: `${addedText(sum('added'), sum('repaired'))}: ${whole}\n\n${table(columns, rows, { rowsMax })}`,

@@ -1,3 +1,4 @@
+import { type BlockingTransaction, blockingText } from '@commitlog/api';
 import { type BackupPlace, backUp, deleteCopies, listPoints, returnTo } from '@commitlog/backup';
 import { type Command, Option } from 'commander';
 import { backupMessages, backupReport, damageLines, pointsReport } from '../backup/backup-report.js';
@@ -11,9 +12,15 @@ import { visibleLines } from '../presentation/invisible.js';
 import { Progress } from '../presentation/progress.js';
 import { some } from '../presentation/quantity.js';
 
+interface Age {
+  readonly ms: number;
+  /** `7m` is minutes here, but months in restic and borg. */
+  readonly hasBareM: boolean;
+}
+
 interface BackupOptions extends ConnectionOptions, PlaceOptions {
   readonly log?: string;
-  readonly keepWithin?: number;
+  readonly keepWithin?: Age;
   readonly requireComplete?: boolean;
   readonly repair?: boolean;
   readonly list?: boolean;
@@ -23,6 +30,9 @@ interface BackupOptions extends ConnectionOptions, PlaceOptions {
 
 /** The flags of a run, which the other actions refuse. */
 const ofRun = ['keepWithin', 'requireComplete', 'repair'];
+
+const bareMWarning =
+  'in --keep-within, "m" means minutes, not months. In case you meant months, this run keeps the last copy of each vanished log. Write "min" for minutes, or days for months, such as 210d';
 
 export function backupCommand(parent: Command, invocation: Invocation): void {
   withPlaceOptions(withConnection(parent.command('backup')))
@@ -34,7 +44,7 @@ export function backupCommand(parent: Command, invocation: Invocation): void {
     .option(
       '--keep-within <age>',
       'remove older restore points, and the records that only they need, such as 30d (default: no record is removed)',
-      durationWithUnit,
+      (text): Age => ({ ms: durationWithUnit(text), hasBareM: /\d\s*m(?![a-z])/i.test(text) }),
     )
     .option('--require-complete', 'exit with 1 if the backup lacks logs, groups or records that the cluster has')
     .option('--repair', 'also check all earlier records, and copy damaged ones again')
@@ -59,8 +69,9 @@ export function backupCommand(parent: Command, invocation: Invocation): void {
       'after',
       `
 Each run stores a restore point: all logs that you may read, with every record that was acknowledged before the command started, and
-the consumer groups that you may join, with their cursors. It verifies what it has written. If it is interrupted, run it again. A log
-that cannot be read does not stop the others. To check a backup without the cluster, run commitlog log verify.
+the consumer groups that you may join, with their cursors. It waits for the transactions that are open at its start, and verifies what
+it has written. If it is interrupted, run it again. A log that cannot be read does not stop the others. To check a backup without the
+cluster, run commitlog log verify.
 
 Examples:
   commitlog backup /backup/cluster --keep-within 30d
@@ -85,7 +96,7 @@ Examples:
 
 async function run(place: BackupPlace, options: BackupOptions, invocation: Invocation): Promise<void> {
   const { world } = invocation;
-  const { log, repair: repairs, keepWithin: keepWithinMs } = options;
+  const { log, repair: repairs, keepWithin } = options;
   const progress = new Progress(world.err, world.clock);
   const onProgress = (name: string, left: number): void =>
     progress.show(() => `backing up ${name}: ${some(left, 'record')} left`);
@@ -93,8 +104,14 @@ async function run(place: BackupPlace, options: BackupOptions, invocation: Invoc
     progress.end();
     world.err.write(`commitlog: warning: ${visibleLines(message)}\n`);
   };
+  const onWait = (name: string, transaction: BlockingTransaction): void => {
+    progress.end();
+    world.err.write(`commitlog: the backup of "${name}" waits: ${visibleLines(blockingText(transaction))}\n`);
+  };
+  if (keepWithin?.hasBareM) onWarning(bareMWarning);
+  const removal = { keepWithinMs: keepWithin?.ms, keepsVanishedLogs: keepWithin?.hasBareM };
   await withClient(options, invocation, async (client, signal) => {
-    const running = backUp(place, client, { log, repairs, keepWithinMs, signal, onProgress, onWarning });
+    const running = backUp(place, client, { log, repairs, ...removal, signal, onProgress, onWait, onWarning });
     const result = await running.finally(() => progress.end());
     invocation.print(backupReport(result, place.name, log));
     for (const message of backupMessages(result)) world.err.write(`commitlog: ${visibleLines(message)}\n`);

@@ -1,16 +1,29 @@
 import { existsSync } from 'node:fs';
 import { readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { type Commitlog, connect } from '@commitlog/client';
 import { nodeClock } from '@commitlog/runtime/node';
-import { describe, expect, it, vi } from 'vitest';
+import { beforeAll, describe, expect, it, vi } from 'vitest';
 import { newPlace } from '../backup-places.js';
 import { oneNode } from '../one-node.js';
 import { startedAt, valuesOf } from '../restored-node.js';
 
 const shared = oneNode();
 const dayMs = 86_400_000;
-const after = (days: number) => ({
+/** Only the clock of the command's machine is ahead. */
+const ahead = (days: number) => ({
   clock: Object.create(nodeClock, { wallMs: { value: () => Date.now() + days * dayMs } }),
+});
+/** For the next run, this time has passed in the cluster too. */
+function after(days: number) {
+  const options = ahead(days);
+  vi.spyOn(clients, 'clusterTimeMs').mockImplementationOnce(async () => options.clock.wallMs());
+  return options;
+}
+let clients: Commitlog;
+beforeAll(async () => {
+  await using client = await connect({ servers: [shared.environment.COMMITLOG_SERVERS!], insecure: true });
+  clients = Object.getPrototypeOf(client);
 });
 const rangeOf = (report: Record<string, unknown>, name: string) => {
   const { firstOffset, nextOffset } = (report.logs as Record<string, unknown>[]).find(({ log }) => log === name) ?? {};
@@ -172,6 +185,46 @@ describe.each(['directory', 'bucket'])('in a %s', (kind) => {
     expect(rangeOf(await restore('--log orders'), 'orders')).toEqual([0, 3]);
   });
 
+  /** Only the first two of three points have `orders`, and a new log has its name. */
+  async function withVanishedOrders() {
+    const place = await withOrders();
+    for (const _ of [1, 2]) await place.json('backup PLACE');
+    await place.client.logs.delete('orders');
+    await place.client.logs.create('orders');
+    await place.json('backup PLACE');
+    return { ...place, points: async () => (await place.json('backup PLACE --list')).points as { time: string }[] };
+  }
+
+  it('keeps the last copy of a log with `m`, and names it when `min` removes it', async () => {
+    const { run, has, points } = await withVanishedOrders();
+    const [, second, third] = await points();
+
+    const { err } = await run('backup PLACE --keep-within 7m', after(1));
+    expect(err).toMatch(/Write "min".*they have the last copy of these logs:\n {2}orders\n/s);
+    expect(await points()).toMatchObject([{ time: second!.time }, { time: third!.time }, {}]);
+    expect(await has('first ')).toBe(true);
+
+    const removing = await run('backup PLACE --keep-within 7min --json', after(2));
+    expect(removing.err).toContain('removes the last copy of these logs:\n  orders\n');
+    expect(removing.out).toContain('"removedLogs":["orders"]');
+    expect(await has('first ')).toBe(false);
+    expect(await run('backup PLACE --keep-within 7min', after(3))).toMatchObject({ status: 0, err: '' });
+  });
+
+  it.each([
+    [365, '365 d ahead of'],
+    [-365, '365 d behind'],
+  ])('removes nothing with a clock that is off by %i days', async (days, words) => {
+    const { run, has, points } = await withVanishedOrders();
+
+    const result = await run('backup PLACE --keep-within 1ms', ahead(days));
+
+    expect(result).toMatchObject({ status: 0, err: expect.stringContaining(`clock is ${words} the cluster's`) });
+    expect(await has('first ')).toBe(true);
+    const ages = (await points()).map(({ time }) => Math.abs(Date.now() - Date.parse(time)));
+    expect(ages.filter((ms) => ms < dayMs)).toHaveLength(4);
+  });
+
   it('leaves a deleted copy out of earlier points', async () => {
     const { client, run, json } = await withOrders();
     const { point } = await json('backup PLACE');
@@ -245,6 +298,17 @@ it('keeps the records of a backup without points for the whole time', async () =
   expect(await has('first ')).toBe(true);
   await json('backup PLACE --log orders --keep-within 30d', after(71));
   expect(await has('first ')).toBe(false);
+});
+
+it('keeps with `m` the copy of a vanished log that no point has', async () => {
+  const { client, json, has, place } = await withTrimmedLog();
+  await client.logs.delete('orders');
+  await json('backup PLACE');
+  for (const name of await readdir(place)) if (name.startsWith('BACKUP-')) await rm(join(place, name));
+
+  await json('backup PLACE --keep-within 7m', after(1));
+
+  expect(await has('first ')).toBe(true);
 });
 
 it("leaves the user's own files in the backup", async () => {

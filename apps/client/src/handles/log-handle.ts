@@ -1,3 +1,4 @@
+import type { logV1 } from '@commitlog/api/client';
 import { isLogName, logNameProblem } from '@commitlog/api/client';
 import { hasErrorCode } from '@commitlog/runtime';
 import { recordsOf } from '../append/batch-records.js';
@@ -94,9 +95,18 @@ export class LogHandle<T> implements Commitlog<T> {
   }
 
   async clusterId(): Promise<string | undefined> {
+    return (await this.#getServers()).clusterId;
+  }
+
+  async clusterTimeMs(): Promise<number | undefined> {
+    const { timeMs } = await this.#getServers();
+    return timeMs === undefined ? undefined : Number(timeMs);
+  }
+
+  #getServers(): Promise<logV1.GetServersResponse> {
     const scope = this.#scope;
     const options = { feature: 'name their cluster', isShortRead: true };
-    return (await askAnyServer(scope, (how) => scope.connections.log.getServers({}, how), options)).clusterId;
+    return askAnyServer(scope, (how) => scope.connections.log.getServers({}, how), options);
   }
 
   append(value: T, options: AppendOptions = {}): Promise<Appended> {
@@ -249,6 +259,7 @@ export class LogHandle<T> implements Commitlog<T> {
         isForkSource,
         withStubs: options.withStubs === true,
         withBlanks: options.withBlanks === true,
+        endsAtStableEnd: options.endsAtStableEnd === true,
         deadlineMs,
         from,
         follow,

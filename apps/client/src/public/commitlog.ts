@@ -70,6 +70,9 @@ export interface Commitlog<T = Uint8Array> {
   /** @internal Asks for the id of the cluster. The first releases do not send one. */
   clusterId(): Promise<string | undefined>;
 
+  /** @internal Asks for a server's clock, in ms since 1970. Earlier releases do not send it. */
+  clusterTimeMs(): Promise<number | undefined>;
+
   /**
    * Appends a record. Resolves with its position once a quorum has it on disk. The record is in the
    * log exactly once, even if it was sent again.

@@ -81,6 +81,13 @@ export interface ReadOptions {
    * @internal
    */
   readonly withBlanks?: boolean;
+  /**
+   * Without `follow`: end before the first record of an open transaction instead of waiting for it.
+   * `blockedBy` then names it, and `lag` counts the offsets up to the confirmed end.
+   *
+   * @internal
+   */
+  readonly endsAtStableEnd?: boolean;
   /** Cancels the read with `ABORTED`. */
   readonly signal?: AbortSignal;
 }

@@ -29,7 +29,7 @@ interface OptionsOf {
   readonly producer: ProducerSettings;
   readonly 'producer.append': RecordOptions;
   readonly 'producer.write': RecordOptions;
-  readonly read: Omit<ReadOptions, 'withStubs' | 'withBlanks'> & PartitionedReadOptions;
+  readonly read: Omit<ReadOptions, 'withStubs' | 'withBlanks' | 'endsAtStableEnd'> & PartitionedReadOptions;
   readonly get: GetOptions;
   readonly lookup: LookupOptions<unknown>;
   readonly consumer: ConsumerSettings<unknown>;
@@ -196,7 +196,7 @@ export class UnknownOptions {
     for (const name in options) {
       const value = (options as Record<string, unknown>)[name];
       // These are internal, so the warning does not offer them.
-      if (value === undefined || name === 'withStubs' || name === 'withBlanks') continue;
+      if (value === undefined || name === 'withStubs' || name === 'withBlanks' || name === 'endsAtStableEnd') continue;
       if (!Object.hasOwn(known[call], name)) this.#reportUnknown(call, name.slice(0, 64));
       else if (hasNestedOptions(name)) this.check(name, value);
       else if (hasDurations(call)) this.#checkDuration(call, name, options as Record<string, unknown>);

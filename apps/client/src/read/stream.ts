@@ -43,6 +43,8 @@ export interface BatchStreamInit {
   readonly follow: boolean;
   /** Whether the read ends at the end of a closed log, also with `follow`. Default: false. */
   readonly endsIfClosed?: boolean;
+  /** Whether the read ends at an open transaction instead of waiting for it. Default: false. */
+  readonly endsAtStableEnd?: boolean;
   readonly limit: number;
   readonly isLinearizable: boolean;
   /** Without `follow`, the read ends only after the leader has confirmed the end of the log. */
@@ -270,7 +272,7 @@ export class BatchStream {
   #hasAwaitedEnd({ consistency }: logV1.ReadRequest, { nextOffset, endOffset }: logV1.ReadResponse): boolean {
     if (consistency !== logV1.Consistency.LINEARIZABLE) return false;
     this.#awaitedEnd ??= endOffset;
-    return nextOffset >= this.#awaitedEnd;
+    return this.#init.endsAtStableEnd === true || nextOffset >= this.#awaitedEnd;
   }
 
   /** Sends the first attempt after a stall to the leader, to avoid the stalled follower. */

@@ -98,7 +98,14 @@ export interface GetServersResponse {
     | boolean
     | undefined;
   /** Random and unique. A restored cluster has a new id. Absent from servers of earlier releases. */
-  clusterId?: string | undefined;
+  clusterId?:
+    | string
+    | undefined;
+  /**
+   * The answering server's clock, in milliseconds since 1970-01-01T00:00:00Z. Absent from servers
+   * of earlier releases.
+   */
+  timeMs?: bigint | undefined;
 }
 
 export interface Server {
@@ -910,7 +917,14 @@ export const GetServersRequest: MessageFns<GetServersRequest> = {
 };
 
 function createBaseGetServersResponse(): GetServersResponse {
-  return { servers: [], term: 0n, batchBytesMax: undefined, acceptsLz4: undefined, clusterId: undefined };
+  return {
+    servers: [],
+    term: 0n,
+    batchBytesMax: undefined,
+    acceptsLz4: undefined,
+    clusterId: undefined,
+    timeMs: undefined,
+  };
 }
 
 export const GetServersResponse: MessageFns<GetServersResponse> = {
@@ -932,6 +946,12 @@ export const GetServersResponse: MessageFns<GetServersResponse> = {
     }
     if (message.clusterId !== undefined) {
       writer.uint32(106).string(message.clusterId);
+    }
+    if (message.timeMs !== undefined) {
+      if (BigInt.asIntN(64, message.timeMs) !== message.timeMs) {
+        throw new globalThis.Error("value provided for field message.timeMs of type int64 too large");
+      }
+      writer.uint32(112).int64(message.timeMs);
     }
     return writer;
   },
@@ -989,6 +1009,14 @@ export const GetServersResponse: MessageFns<GetServersResponse> = {
             message.clusterId = reader.string();
             continue;
           }
+          case 14: {
+            if (tag !== 112) {
+              break;
+            }
+
+            message.timeMs = reader.int64() as bigint;
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1011,6 +1039,7 @@ export const GetServersResponse: MessageFns<GetServersResponse> = {
     message.batchBytesMax = object.batchBytesMax ?? undefined;
     message.acceptsLz4 = object.acceptsLz4 ?? undefined;
     message.clusterId = object.clusterId ?? undefined;
+    message.timeMs = (object.timeMs !== undefined && object.timeMs !== null) ? BigInt(object.timeMs) : undefined;
     return message;
   },
 };

@@ -1,0 +1,66 @@
+import type { BackedUpLog, BackupContents } from '../backup-contents.js';
+import type { OpenBackup } from '../backup-place.js';
+import { BackupError } from '../errors.js';
+import { damageOf, type EarlierPoint, keptPoints } from '../points.js';
+import { listed } from '../words.js';
+
+export interface OldPointOptions {
+  /** Whether an old point stays if it is the last one that has a log. */
+  readonly keepsVanishedLogs: boolean;
+  readonly onWarning: (message: string) => void;
+}
+
+/**
+ * Forgets the old points. It first names the logs that no other point has, because the run may fail
+ * afterwards, and no later one would find them.
+ *
+ * @param newest the point that the run is about to publish
+ * @returns the names of the logs whose last copy is removed
+ */
+export async function forgetOldPoints(
+  { newest, isOld }: { readonly newest: BackupContents; readonly isOld: (point: EarlierPoint) => boolean },
+  { place, change }: OpenBackup,
+  { keepsVanishedLogs, onWarning }: OldPointOptions,
+): Promise<readonly string[]> {
+  const points = await keptPoints(place);
+  const old = points.filter(isOld);
+  if (old.length === 0) return [];
+  const lastCopies = await lastCopiesIn(points, newest);
+  const names = [...new Set(old.flatMap((point) => lastCopies.get(point) ?? []))];
+  const [title, advice] = keepsVanishedLogs
+    ? ['old restore points stay, because they have the last copy of these logs', 'commitlog log restore gets one back.']
+    : ['this run removes the last copy of these logs', 'They vanished longer ago than the time of --keep-within.'];
+  listed(title, names, advice).forEach(onWarning);
+  const forgotten = keepsVanishedLogs ? old.filter((point) => !lastCopies.has(point)) : old;
+  await change.forget(forgotten.map(({ name }) => name));
+  return keepsVanishedLogs ? [] : names;
+}
+
+/** The names of the logs that each point has, and no later one. Other points are left out. */
+async function lastCopiesIn(
+  points: readonly EarlierPoint[],
+  newest: BackupContents,
+): Promise<ReadonlyMap<EarlierPoint, readonly string[]>> {
+  const lastCopies = new Map<EarlierPoint, readonly string[]>();
+  const later = new Set(restorableLogs(newest).flatMap(identitiesOf));
+  for (const point of points.toReversed()) {
+    const contents = await point.read().catch(damageOf);
+    if (contents instanceof BackupError) continue;
+    const logs = restorableLogs(contents);
+    const vanished = logs.filter((log) => !identitiesOf(log).some((identity) => later.has(identity)));
+    const names = vanished.map(({ name, partition }) => partition?.name ?? name);
+    if (names.length > 0) lastCopies.set(point, names);
+    for (const identity of logs.flatMap(identitiesOf)) later.add(identity);
+  }
+  return lastCopies;
+}
+
+/** A deleted log stays in the list only for its forks. */
+function restorableLogs({ logs }: BackupContents): readonly BackedUpLog[] {
+  return logs.filter(({ isErased, deleteTimeMs }) => !isErased && deleteTimeMs === undefined);
+}
+
+/** A renamed log keeps its id. A restored one keeps its name and its creation time. */
+function identitiesOf({ id, name, createTimeMs }: BackedUpLog): readonly string[] {
+  return [id, `${createTimeMs} ${name}`];
+}
