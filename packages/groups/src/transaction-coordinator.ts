@@ -42,6 +42,7 @@ import {
   type OpenId,
   opened,
   requireProducer,
+  resumed,
   started,
   statusOf,
   timedOut,
@@ -151,11 +152,12 @@ export class TransactionCoordinator implements TransactionCalls, RequestCalls {
   }
 
   commit(claim: ProducerClaim, results: readonly RequestResult[], cursor?: MovedCursor): Promise<void> {
-    if (cursor === undefined) return this.#decide(claim, (stored) => committed(stored, results, []));
+    if (cursor === undefined) return this.#decide(claim, () => committed(this.#idOf(claim), results, []));
     const { name, log } = cursorOf(cursor);
     const owner = { memberId: cursor.memberId, epoch: cursor.epoch };
     const moved = { log, offset: cursor.nextOffset, metadata: '' };
-    const decide = (stored: StoredId, find: FindGroup): StoredId => {
+    const decide = (find: FindGroup): StoredId => {
+      const stored = this.#idOf(claim);
       const group = find(name);
       if (!group?.owns(owner.memberId, log, owner.epoch)) throw notOwner(cursor);
       const next = committed(stored, results, [{ name, commits: [moved], owner }]);
@@ -189,7 +191,7 @@ export class TransactionCoordinator implements TransactionCalls, RequestCalls {
         return group && commitGrowth(group, commits);
       },
       change: (find, nowMs) => {
-        const next = withOffsets(requireProducer(table.all.get(claim.id), claim), name, commits);
+        const next = withOffsets(this.#idOf(claim), name, commits);
         table.requireRoom(claim.id, next);
         noteUse(acceptPending(find(name), member, commits, nowMs), clock.wallMs());
         table.set(claim.id, next);
@@ -199,7 +201,10 @@ export class TransactionCoordinator implements TransactionCalls, RequestCalls {
   }
 
   end(claim: ProducerClaim, outcome: Outcome, number?: number): Promise<void> {
-    return this.#decide(claim, (stored) => ended(stored, outcome, number));
+    return this.#decide(claim, () => {
+      const stored = this.#with.table.all.get(claim.id);
+      return ended(requireProducer(outcome === 'abort' ? resumed(stored, claim) : stored, claim), outcome, number);
+    });
   }
 
   async list(states?: readonly TransactionState[]): Promise<readonly TransactionStatus[]> {
@@ -282,9 +287,13 @@ export class TransactionCoordinator implements TransactionCalls, RequestCalls {
     return this.#support;
   }
 
+  #idOf(claim: ProducerClaim): StoredId {
+    return requireProducer(this.#with.table.all.get(claim.id), claim);
+  }
+
   async #decide(
     claim: ProducerClaim,
-    decide: (stored: StoredId, find: FindGroup) => StoredId,
+    decide: (find: FindGroup) => StoredId,
     groups: readonly string[] = [],
   ): Promise<void> {
     const { table, clock } = this.#with;
@@ -294,7 +303,7 @@ export class TransactionCoordinator implements TransactionCalls, RequestCalls {
       groups,
       isCreating: false,
       change: (find) => {
-        table.set(id, decide(requireProducer(table.all.get(id), claim), find));
+        table.set(id, decide(find));
         return () => undefined;
       },
     });
@@ -310,7 +319,7 @@ export class TransactionCoordinator implements TransactionCalls, RequestCalls {
     const { table, clock } = this.#with;
     do {
       const added = await this.#run(() => {
-        const stored = requireProducer(table.all.get(claim.id), claim);
+        const stored = this.#idOf(claim);
         if (isFinishing(stored)) return undefined;
         const next = add(opened(stored, clock.wallMs()));
         table.requireRoom(claim.id, next);

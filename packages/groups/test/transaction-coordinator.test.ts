@@ -186,6 +186,13 @@ describe('end', () => {
 });
 
 describe('timeouts', () => {
+  async function afterTimeout() {
+    const test = await TestTransactions.open();
+    const producer = await test.begin();
+    await test.until('the markers', () => test.marked.includes('b abort 1'));
+    return { test, producer };
+  }
+
   it('aborts at the deadline, and lets only that producer get the next epoch', async () => {
     const test = await TestTransactions.open();
     const producer = await test.begin();
@@ -195,6 +202,33 @@ describe('timeouts', () => {
     expect(await test.end(producer, 'commit')).toBe('fenced');
     expect(await test.codeOf(test.calls.addLogs(producer, [test.a]))).toBe('fenced');
     expect(await test.init('app', { current: producer })).toEqual({ ...producer, epoch: 1 });
+  });
+
+  it('lets the producer go on in its epoch once it has aborted that transaction', async () => {
+    const { test, producer } = await afterTimeout();
+    expect(await test.codeOf(test.calls.end(producer, 'abort', 0))).toBe('other-transaction');
+    expect(await test.codeOf(test.calls.addLogs(producer, [test.a]))).toBe('fenced');
+    expect(await test.codeOf(test.calls.end(producer, 'abort', 1))).toBe('ok');
+    expect(await test.end(producer, 'commit')).toBe('invalid-state');
+    expect(await test.result(test.calls.addLogs(producer, [test.a]))).toMatchObject({ number: 2 });
+    expect(await test.end(producer, 'commit')).toBe('ok');
+  });
+
+  it('tells the producer whether another one has taken its id', async () => {
+    const { test, producer } = await afterTimeout();
+    const refusal = () => test.result(test.calls.addLogs(producer, [test.a]).catch((error: unknown) => error));
+    expect(await refusal()).toMatchObject({ code: 'fenced', canRecover: true });
+    await test.init('app');
+    expect(await test.end(producer, 'abort')).toBe('fenced');
+    expect(await refusal()).toMatchObject({ code: 'fenced', canRecover: false });
+  });
+
+  it('refuses a late abort once the producer has got the next epoch', async () => {
+    const { test, producer } = await afterTimeout();
+    const next = await test.init('app', { current: producer });
+    expect(await test.end(producer, 'abort')).toBe('fenced');
+    await test.result(test.calls.addLogs(next, [test.a]));
+    expect([await test.end(next, 'abort'), await test.end(producer, 'abort')]).toEqual(['ok', 'fenced']);
   });
 
   it('leaves a finished id alone', async () => {

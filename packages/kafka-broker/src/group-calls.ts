@@ -33,14 +33,14 @@ interface RequestNames {
 }
 
 /** The fields of a response, or its error. */
-type Answered<Fields> = Partial<Fields> & { readonly errorCode?: number; readonly errorMessage?: string };
+export type Answered<Fields> = Partial<Fields> & { readonly errorCode?: number; readonly errorMessage?: string };
 
 const transactionCodes: Readonly<Record<TransactionErrorCode, KafkaErrorCode>> = {
   'not-upgraded': 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED',
   'invalid-id': 'INVALID_REQUEST',
   'invalid-timeout': 'INVALID_TRANSACTION_TIMEOUT',
   'unknown-id': 'INVALID_PRODUCER_ID_MAPPING',
-  // Not all clients know PRODUCER_FENCED.
+  // `transactions.ts` has other codes for the clients that know them.
   fenced: 'INVALID_PRODUCER_EPOCH',
   'invalid-state': 'INVALID_TXN_STATE',
   'other-transaction': 'CONCURRENT_TRANSACTIONS',

@@ -3,6 +3,7 @@ import { type AddedLogs, type TransactionCalls, TransactionError } from '@commit
 import {
   errorCodes,
   type Handlers,
+  KafkaError,
   type KafkaErrorCode,
   type RequestContext,
   type RequestOf,
@@ -11,7 +12,7 @@ import {
 import { randomProducerId } from '@commitlog/replicated-log';
 import type { Random } from '@commitlog/runtime';
 import type { KafkaClient } from './client.js';
-import { GroupCalls, type GroupComponents } from './group-calls.js';
+import { type Answered, GroupCalls, type GroupComponents } from './group-calls.js';
 import { Pace } from './pace.js';
 import { byTopic, failedTopics, type Indexed, type Located, locatePartitions } from './partition-logs.js';
 import { claimOf } from './transaction-access.js';
@@ -24,6 +25,18 @@ const refusals: Readonly<Record<AddedLogs['refused'][number]['code'], KafkaError
   LOG_NOT_FOUND: 'UNKNOWN_TOPIC_OR_PARTITION',
   LOG_CLOSED: 'POLICY_VIOLATION',
 };
+/**
+ * The codes for an old epoch, from the version of each request that has `PRODUCER_FENCED`
+ * (KIP-588). Earlier versions get `INVALID_PRODUCER_EPOCH` in every case.
+ */
+const fencing = {
+  InitProducerId: { fromVersion: 4, afterTimeout: 'INVALID_PRODUCER_EPOCH' },
+  // Java's producer then aborts and goes on. INVALID_PRODUCER_EPOCH would end it.
+  AddPartitionsToTxn: { fromVersion: 2, afterTimeout: 'UNKNOWN_PRODUCER_ID' },
+  // In a commit, Kafka Streams recovers from this code, but not from UNKNOWN_PRODUCER_ID.
+  AddOffsetsToTxn: { fromVersion: 2, afterTimeout: 'INVALID_PRODUCER_EPOCH' },
+  EndTxn: { fromVersion: 2, afterTimeout: 'INVALID_PRODUCER_EPOCH' },
+} as const;
 /** No transaction has this number. */
 const unknownNumber = 0;
 /** A connection usually has one producer. A forgotten one has to repeat its EndTxn. */
@@ -36,9 +49,9 @@ const producersMax = 256;
 export function transactionHandlers(client: KafkaClient, components: TransactionComponents): Handlers {
   const requests = new TransactionRequests(client, components);
   return {
-    InitProducerId: (request) => requests.init(request),
-    AddPartitionsToTxn: (request) => requests.addPartitions(request),
-    AddOffsetsToTxn: (request) => requests.addGroup(request),
+    InitProducerId: (request, context) => requests.init(request, context),
+    AddPartitionsToTxn: (request, context) => requests.addPartitions(request, context),
+    AddOffsetsToTxn: (request, context) => requests.addGroup(request, context),
     EndTxn: (request, context) => requests.end(request, context),
   };
 }
@@ -69,25 +82,28 @@ class TransactionRequests {
     this.#pace = new Pace({ clock: components.clock, signal: client.caller.signal });
   }
 
-  async init(request: RequestOf<'InitProducerId'>): Promise<ResponseOf<'InitProducerId'>> {
+  async init(request: RequestOf<'InitProducerId'>, context: RequestContext): Promise<ResponseOf<'InitProducerId'>> {
     const { transactionalId: id, transactionTimeoutMs: timeoutMs, producerId, producerEpoch: epoch } = request;
     // Nothing is stored: the leader of each log registers the id at its first batch.
     if (!id) return { producerId: randomProducerId(this.#random), producerEpoch: 0 };
     const subject = subjectOf(this.#client.caller.principal);
     const current = producerId < 0 ? undefined : { producerId, epoch };
-    const response = await this.#calls.runForTransaction(id, 'join', async (transactions) => {
+    const response = await this.#run('InitProducerId', id, context, async (transactions) => {
       const granted = await transactions.init({ id, subject, timeoutMs, current });
       return { producerId: granted.producerId, producerEpoch: granted.epoch };
     });
     return { producerEpoch: -1, ...response };
   }
 
-  async addPartitions(request: RequestOf<'AddPartitionsToTxn'>): Promise<ResponseOf<'AddPartitionsToTxn'>> {
+  async addPartitions(
+    request: RequestOf<'AddPartitionsToTxn'>,
+    context: RequestContext,
+  ): Promise<ResponseOf<'AddPartitionsToTxn'>> {
     const wanted = request.topics.map(({ name, partitions }) => ({
       name,
       partitions: partitions.map((partitionIndex) => ({ partitionIndex })),
     }));
-    const result = await this.#calls.runForTransaction(request.transactionalId, 'join', async (transactions) => {
+    const result = await this.#run('AddPartitionsToTxn', request.transactionalId, context, async (transactions) => {
       const options = { need: 'produce', pace: this.#pace, isCurrent: !this.#calls.isCoordinator } as const;
       const located = await locatePartitions(wanted, this.#client, options);
       return { topics: byTopic(await this.#addLogs(request, located, transactions), () => ({})) };
@@ -120,8 +136,8 @@ class TransactionRequests {
     return located.map((each) => ({ ...each, error: errors.get(each.log) }));
   }
 
-  addGroup(request: RequestOf<'AddOffsetsToTxn'>): Promise<ResponseOf<'AddOffsetsToTxn'>> {
-    return this.#calls.runForTransaction(request.transactionalId, 'join', async (transactions) => {
+  addGroup(request: RequestOf<'AddOffsetsToTxn'>, context: RequestContext): Promise<ResponseOf<'AddOffsetsToTxn'>> {
+    return this.#run('AddOffsetsToTxn', request.transactionalId, context, async (transactions) => {
       this.#calls.requireAccess(request.groupId, 'join');
       const { number } = await transactions.addGroup(claimOf(request, this.#client), request.groupId);
       this.#remember(request.producerId, number);
@@ -132,7 +148,7 @@ class TransactionRequests {
   /** A client that still waits repeats a refused request on this connection, and then succeeds. */
   end(request: RequestOf<'EndTxn'>, context: RequestContext): Promise<ResponseOf<'EndTxn'>> {
     const { transactionalId, producerId, committed } = request;
-    return this.#calls.runForTransaction(transactionalId, 'join', async (transactions) => {
+    return this.#run('EndTxn', transactionalId, context, async (transactions) => {
       const number = this.#numbers.get(producerId) ?? (looksLikeKafkajs(context) ? undefined : unknownNumber);
       try {
         await transactions.end(claimOf(request, this.#client), committed ? 'commit' : 'abort', number);
@@ -142,6 +158,21 @@ class TransactionRequests {
         throw error;
       }
     });
+  }
+
+  #run<Fields>(
+    name: keyof typeof fencing,
+    id: string,
+    { version }: RequestContext,
+    call: (transactions: TransactionCalls) => Promise<Fields>,
+  ): Promise<Answered<Fields>> {
+    const { fromVersion, afterTimeout } = fencing[name];
+    return this.#calls.runForTransaction(id, 'join', (transactions) =>
+      call(transactions).catch((error: unknown) => {
+        if (!(error instanceof TransactionError) || error.code !== 'fenced' || version < fromVersion) throw error;
+        throw new KafkaError(error.canRecover ? afterTimeout : 'PRODUCER_FENCED', error.message);
+      }),
+    );
   }
 
   #remember(producerId: number, number: number): void {

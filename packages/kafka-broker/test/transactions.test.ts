@@ -43,7 +43,7 @@ function coordinatorWith(state: { readonly number: number }) {
     addGroup: vi.fn<TransactionCalls['addGroup']>(async () => ({ number: state.number })),
     addOffsets: vi.fn<TransactionCalls['addOffsets']>(async () => {}),
     end: vi.fn<TransactionCalls['end']>(async (_claim, _outcome, number = state.number) => {
-      if (number !== state.number) throw new TransactionError('other-transaction', 'planted', state.number);
+      if (number !== state.number) throw new TransactionError('other-transaction', 'planted', state);
     }),
     list: vi.fn<TransactionCalls['list']>(async () => []),
     describe: vi.fn<TransactionCalls['describe']>(async (id) => (id === 'shop' ? statusOf(id, 'open') : undefined)),
@@ -91,8 +91,8 @@ function nodeWith({ denied = [] as string[], isUpgraded = true } = {}) {
     const handlers: Handlers = Object.assign({}, ...[...makers, produceHandlers].map((of) => of(client, components)));
     const ask = async (name: HandlerName, request: object, context: object = {}): Promise<object> =>
       await handlers[name]!(request as never, context as never);
-    const codesOf = async (name: keyof typeof requests, changes: object = {}): Promise<string[]> =>
-      codesIn(await ask(name, { ...requests[name], ...changes }));
+    const codesOf = async (name: keyof typeof requests, changes: object = {}, version = 0): Promise<string[]> =>
+      codesIn(await ask(name, { ...requests[name], ...changes }, { version }));
     return { ask, codesOf };
   };
   return { state, transactions, committed, audited, connect, ...connect() };
@@ -138,6 +138,22 @@ it.each<[TransactionErrorCode, string]>([
   for (const name of ['InitProducerId', 'AddOffsetsToTxn', 'EndTxn'] as const)
     expect(await codesOf(name)).toEqual([code]);
   expect(await codesOf('TxnOffsetCommit')).toEqual([refusal === 'busy' ? 'COORDINATOR_LOAD_IN_PROGRESS' : code]);
+});
+
+it.each([
+  ['InitProducerId', 4, 'PRODUCER_FENCED', 'INVALID_PRODUCER_EPOCH'],
+  ['AddPartitionsToTxn', 2, 'PRODUCER_FENCED', 'UNKNOWN_PRODUCER_ID'],
+  ['AddOffsetsToTxn', 2, 'PRODUCER_FENCED', 'INVALID_PRODUCER_EPOCH'],
+  ['EndTxn', 2, 'PRODUCER_FENCED', 'INVALID_PRODUCER_EPOCH'],
+  ['TxnOffsetCommit', 3, 'INVALID_PRODUCER_EPOCH', 'INVALID_PRODUCER_EPOCH'],
+] as const)('%s from version %i answers a replaced producer with %s', async (name, version, replaced, timedOut) => {
+  const { transactions, codesOf } = nodeWith();
+  for (const canRecover of [false, true]) {
+    const error = new TransactionError('fenced', 'planted', { canRecover });
+    for (const call of Object.values(transactions)) call.mockRejectedValue(error);
+    expect(await codesOf(name, {}, version)).toContain(canRecover ? timedOut : replaced);
+    expect(await codesOf(name, {}, version - 1)).toContain('INVALID_PRODUCER_EPOCH');
+  }
 });
 
 describe('EndTxn', () => {

@@ -173,7 +173,7 @@ interface Answer<Output> {
   readonly output?: Output;
   readonly refusal?: Failure<RefusalCode>;
   readonly error?: Failure<ApiErrorCode>;
-  readonly transactionError?: Failure<TransactionErrorCode> & Pick<TransactionError, 'number'>;
+  readonly transactionError?: Failure<TransactionErrorCode> & Pick<TransactionError, 'number' | 'canRecover'>;
 }
 
 /**
@@ -189,7 +189,7 @@ export function remoteKafkaCoordinator(send: SendKafkaCall): KafkaCoordinator {
     }
     const { output, refusal, error, transactionError: refused } = jsonOf(await send(call)) as Answer<OutputOf<Of>>;
     if (refusal !== undefined) throw new GroupRefusal(refusal.code, refusal.message);
-    if (refused !== undefined) throw new TransactionError(refused.code, refused.message, refused.number);
+    if (refused !== undefined) throw new TransactionError(refused.code, refused.message, refused);
     if (error !== undefined) throw new ApiError(error.code, error.message);
     return output as OutputOf<Of>;
   };
@@ -260,7 +260,9 @@ function parseCall(call: Uint8Array): { readonly wanted: Method<unknown, unknown
 /** @throws the error itself if it is a defect */
 function failedAnswer(error: unknown): Answer<never> {
   if (error instanceof GroupRefusal) return { refusal: fieldsOf(error) };
-  if (error instanceof TransactionError) return { transactionError: { ...fieldsOf(error), number: error.number } };
+  if (error instanceof TransactionError) {
+    return { transactionError: { ...fieldsOf(error), number: error.number, canRecover: error.canRecover } };
+  }
   if (error instanceof KvError) return { refusal: { code: 'NOT_COORDINATOR', message: error.message } };
   if (error instanceof ApiError) return { error: fieldsOf(error) };
   throw error;

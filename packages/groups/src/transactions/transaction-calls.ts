@@ -49,11 +49,18 @@ export class TransactionError extends Error {
   readonly code: TransactionErrorCode;
   /** Only for `other-transaction`: the number of the id's latest transaction. */
   readonly number: number | undefined;
+  /** Only for `fenced`: no other producer has taken the id, so `init` grants the current epoch. */
+  readonly canRecover: boolean;
 
-  constructor(code: TransactionErrorCode, message: string, number?: number) {
+  constructor(
+    code: TransactionErrorCode,
+    message: string,
+    { number, canRecover = false }: Partial<Pick<TransactionError, 'number' | 'canRecover'>> = {},
+  ) {
     super(message);
     this.code = code;
     this.number = number;
+    this.canRecover = canRecover;
   }
 }
 
@@ -146,7 +153,8 @@ export interface TransactionCalls {
   addOffsets(claim: ProducerClaim, offsets: PendingOffsets): Promise<void>;
   /**
    * Decides the open transaction. Resolves when its markers are committed, but waits at most 5 s
-   * for them once the decision is stored. Repeating it with the same outcome succeeds.
+   * for them once the decision is stored. Repeating it with the same outcome succeeds. So does
+   * the abort of one that its timeout or an operator has aborted, and the producer may go on.
    *
    * @param number from the last addition on this connection, or from `other-transaction`, so that a
    *   late request cannot end the next transaction (KAFKA-17754). Without it, the latest one ends

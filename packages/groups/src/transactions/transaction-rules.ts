@@ -44,9 +44,10 @@ export function initialized(
     throw new TransactionError('invalid-id', `the SDK uses the transactional id ${JSON.stringify(id)}: choose another`);
   }
   if (current !== undefined) {
-    if (stored.subject !== subject) throw fenced(id, stored, current);
-    if (isSame(current, stored.previous)) return stored;
-    if (!isSame(current, stored)) throw fenced(id, stored, current);
+    const claim = { ...current, id, subject };
+    // Without the outcome, a late abort cannot take the granted epoch back.
+    if (canRecover(stored, claim)) return stored.outcome === 'abort' ? { ...stored, outcome: undefined } : stored;
+    if (stored.subject !== subject || !isSame(current, stored)) throw fenced(stored, claim);
   }
   // In a log, a producer id belongs to one subject.
   const next =
@@ -97,7 +98,7 @@ export function requireProducer(stored: StoredId | undefined, claim: ProducerCla
     const message = `the transactional id ${JSON.stringify(claim.id)} has no producer ${claim.producerId} of "${claim.subject}": initialize the producer again`;
     throw new TransactionError('unknown-id', message);
   }
-  if (!isSame(claim, stored)) throw fenced(claim.id, stored, claim);
+  if (!isSame(claim, stored)) throw fenced(stored, claim);
   return stored;
 }
 
@@ -107,7 +108,7 @@ export function opened(stored: StoredId, wallMs: number): OpenId {
   const { producerId, epoch, subject, timeoutMs, number } = stored;
   const times = { startedMs: wallMs, deadlineMs: wallMs + timeoutMs };
   const unfinished = { producerId, epoch, subject, ...times, logs: [], groups: [] };
-  return { ...stored, number: number + 1, usedMs: wallMs, outcome: undefined, unfinished };
+  return { ...stored, number: number + 1, usedMs: wallMs, previous: undefined, outcome: undefined, unfinished };
 }
 
 export function withLogs(stored: OpenId, logs: readonly TransactionLog[]): OpenId {
@@ -139,7 +140,7 @@ export function withOffsets(stored: StoredId, name: string, commits: readonly Co
 export function ended(stored: StoredId, outcome: Outcome, number: number | undefined): StoredId {
   if (number !== undefined && number !== stored.number) {
     const message = `expected the end of transaction ${stored.number}, got that of ${number}: try again`;
-    throw new TransactionError('other-transaction', message, stored.number);
+    throw new TransactionError('other-transaction', message, { number: stored.number });
   }
   if (isOpen(stored)) return decided(stored, outcome);
   if (stored.outcome === outcome) return stored;
@@ -154,6 +155,15 @@ export function timedOut(stored: StoredId, newProducerId: () => number): StoredI
   if (!isOpen(stored)) throw notOpen(stored);
   const previous = { producerId: stored.producerId, epoch: stored.epoch };
   return { ...decided(stored, 'abort'), ...successorOf(stored, newProducerId), previous };
+}
+
+/**
+ * For a producer that aborts a transaction which has timed out. It then expects nothing of its
+ * earlier batches, so it gets its epoch back. Java's producer does not always ask for a new one.
+ */
+export function resumed(stored: StoredId | undefined, claim: ProducerClaim): StoredId | undefined {
+  if (stored?.outcome !== 'abort' || !canRecover(stored, claim)) return stored;
+  return { ...stored, producerId: claim.producerId, epoch: claim.epoch, previous: undefined };
 }
 
 export function statusOf(id: string, stored: StoredId): TransactionStatus {
@@ -191,9 +201,17 @@ function isSame(one: ProducerEpoch, other: ProducerEpoch | undefined): boolean {
   return one.producerId === other?.producerId && one.epoch === other.epoch;
 }
 
-function fenced(id: string, stored: StoredId, { epoch }: ProducerEpoch): TransactionError {
-  const message = `expected the epoch ${stored.epoch} of the transactional id ${JSON.stringify(id)}, got ${epoch}: another producer has taken the id, or its transaction has timed out or was aborted by an operator`;
-  return new TransactionError('fenced', message);
+function canRecover({ subject, previous }: StoredId, claim: ProducerClaim): boolean {
+  return subject === claim.subject && isSame(claim, previous);
+}
+
+function fenced(stored: StoredId, claim: ProducerClaim): TransactionError {
+  const details = { canRecover: canRecover(stored, claim) };
+  const reason = details.canRecover
+    ? 'its transaction has timed out or was aborted by an operator'
+    : 'another producer has taken the id';
+  const message = `expected the epoch ${stored.epoch} of the transactional id ${JSON.stringify(claim.id)}, got ${claim.epoch}: ${reason}`;
+  return new TransactionError('fenced', message, details);
 }
 
 export function notOpen(stored: StoredId): TransactionError {

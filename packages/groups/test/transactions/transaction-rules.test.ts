@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { initialized, opened, requireProducer, timedOut } from '../../src/transactions/transaction-rules.js';
+import { initialized, opened, requireProducer, resumed, timedOut } from '../../src/transactions/transaction-rules.js';
 
 const request = { id: 'app', subject: 'alice', timeoutMs: 1000 };
 const context = { wallMs: 0, newProducerId: () => 2 };
@@ -25,5 +25,6 @@ it('continues an exhausted epoch with a new producer id', () => {
   const aborted = timedOut(opened(at(32_766), 0), context.newProducerId);
   expect(aborted).toMatchObject({ producerId: 2, epoch: 0, unfinished: { producerId: 1, epoch: 32_766 } });
   expect(() => requireProducer(aborted, at(32_766))).toThrow(expect.objectContaining({ code: 'fenced' }));
-  expect(initialized(aborted, { ...request, current: at(32_766) }, context)).toBe(aborted);
+  expect(initialized(aborted, { ...request, current: at(32_766) }, context)).toMatchObject({ producerId: 2, epoch: 0 });
+  expect(resumed(aborted, at(32_766))).toMatchObject({ producerId: 1, epoch: 32_766 });
 });

@@ -8,7 +8,7 @@ export const transactionMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'transactions/transaction-rules.ts',
-        find: 'if (!isSame(claim, stored)) throw fenced(claim.id, stored, claim);',
+        find: 'if (!isSame(claim, stored)) throw fenced(stored, claim);',
         replace: '',
       },
     ],
