@@ -59,7 +59,7 @@ export class Brokers {
  * The tags with which a node announces its listeners. Tags have little room, so an address on the
  * same host as that of gRPC is only a port.
  *
- * @param id 0 while the node has none: clients do not learn of it yet
+ * @param id 0 hides the node from clients, while it has no id or is stopping
  */
 export function brokerTags(id: number, addresses: ReadonlyMap<Side, Address>, own: Tags): Tags {
   const tags = Array.from(addresses, ([side, address]) => {

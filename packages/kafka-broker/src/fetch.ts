@@ -19,14 +19,16 @@ import type { ReadReplicas } from './read-replicas.js';
 import { recordRulesOf } from './topic-settings.js';
 import { logOf, type Topic } from './topics.js';
 import { TrimCheck } from './trim-check.js';
+import type { ZoneReader, ZoneReaders } from './zone-readers.js';
 
 export interface FetchComponents {
   readonly broker: Pick<Broker, 'session'>;
   readonly clock: Clock;
-  /** All connections share these two. */
+  /** All connections share these three. */
   readonly memory: ReadMemory;
   readonly watches: EndWatches;
-  readonly replicas: Pick<ReadReplicas, 'forWanted' | 'forFailed'>;
+  readonly zoneReaders: ZoneReaders;
+  readonly replicas: Pick<ReadReplicas, 'isZone' | 'forWanted' | 'forFailed'>;
   /** Ends the connection. */
   readonly onDefect: (error: unknown) => void;
   /** @throws KafkaError if a partition has another leader epoch than the client has sent */
@@ -81,7 +83,7 @@ export function fetchHandlers(client: KafkaClient, components: FetchComponents):
   };
 }
 
-class Fetcher {
+class Fetcher implements ZoneReader {
   readonly #client: KafkaClient;
   readonly #with: FetchComponents;
   readonly #readAhead: ReadAhead;
@@ -91,6 +93,7 @@ class Fetcher {
   #requests = 0;
   /** Wakes the request that waits. */
   #wake: (() => void) | undefined;
+  #isInterrupted = false;
   #sweep: Timer;
 
   constructor(client: KafkaClient, components: FetchComponents) {
@@ -102,13 +105,20 @@ class Fetcher {
     this.#sweep = this.#sweepLater();
     client.caller.signal.addEventListener('abort', () => {
       this.#sweep.cancel();
+      components.zoneReaders.delete(this);
       this.#closeUnusedSince(Number.POSITIVE_INFINITY);
       this.#wake?.();
     });
   }
 
+  interrupt(): void {
+    this.#isInterrupted = true;
+    this.#wake?.();
+  }
+
   async fetch(request: RequestOf<'Fetch'>, context: RequestContext): Promise<ResponseOf<'Fetch'>> {
     const { topics } = this.#client;
+    const { replicas, zoneReaders } = this.#with;
     const hasIds = context.version >= 13;
     const names = request.topics.map(({ topic, topicId }) => (hasIds ? topicId : topic));
     const found = await topics.findEach(names, { areIds: hasIds });
@@ -119,7 +129,11 @@ class Fetcher {
       partitions.map((each) => this.#wanted(found.get(names[at]!)!, each, uncommitted)),
     );
     const all = byTopic.length === 1 ? byTopic[0]! : byTopic.flat();
-    if (request.rackId) await this.#redirect(all.filter(isReadable), request.rackId, 'forWanted');
+    const hasZone = replicas.isZone(request.rackId);
+    const { isLeaving } = zoneReaders;
+    this.#isInterrupted = false;
+    if (hasZone) zoneReaders.add(this);
+    if (hasZone) await this.#redirect(all.filter(isReadable), request.rackId, 'forWanted');
     const readers = all.filter(isReadable).map(({ source }) => source.reader);
     const remote = this.#trims.checkLocal(readers);
     if (remote.length > 0) await this.#trims.checkRemote(remote);
@@ -132,7 +146,8 @@ class Fetcher {
     this.#fill(all, Math.min(request.maxBytes, Math.max(context.answerBytesMax(), answerBytesMin)));
     this.#readAhead.isAwaited = false;
     this.#readAhead.refill();
-    if (request.rackId) await this.#redirect(all.filter(hasFailedHere), request.rackId, 'forFailed');
+    if (hasZone) await this.#redirect(all.filter(hasFailedHere), request.rackId, 'forFailed');
+    if (isLeaving) zoneReaders.delete(this);
     const responses = request.topics.map(({ topic, topicId }, at) => ({
       ...{ topic, topicId },
       partitions: byTopic[at]!.map(answerOf),
@@ -175,7 +190,7 @@ class Fetcher {
     }
   }
 
-  async #redirect(wanted: readonly Wanted[], zone: string, why: keyof FetchComponents['replicas']): Promise<void> {
+  async #redirect(wanted: readonly Wanted[], zone: string, why: 'forWanted' | 'forFailed'): Promise<void> {
     const logs = wanted.map(({ log }) => log);
     const redirects = await this.#with.replicas[why](logs, zone);
     for (const each of wanted) {
@@ -194,7 +209,7 @@ class Fetcher {
     const waitMs = hasError || minBytes <= 0 ? 0 : Math.min(maxWaitMs, waitMsMax);
     const beganMs = clock.monotonicMs();
     this.#readAhead.want(readers);
-    while (!this.#client.caller.signal.aborted) {
+    while (!this.#client.caller.signal.aborted && !this.#isInterrupted) {
       const { isFull, isLoading } = this.#readAhead;
       const bytes = readers.reduce((sum, { heldBytes }) => sum + heldBytes, 0);
       if (bytes > 0 && (bytes >= minBytes || isFull)) return;

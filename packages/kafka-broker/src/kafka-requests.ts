@@ -26,6 +26,7 @@ import { topicConfigsHandlers } from './topic-configs.js';
 import { Topics } from './topics.js';
 import { transactionAdministrationHandlers } from './transaction-administration.js';
 import { transactionHandlers } from './transactions.js';
+import { ZoneReaders } from './zone-readers.js';
 
 export interface KafkaRequestsSettings {
   /** Tools show it as the node's log directory. */
@@ -89,10 +90,21 @@ export class KafkaRequests {
       batchBytesMax,
       memory,
       watches: new EndWatches({ broker, memory }),
+      zoneReaders: new ZoneReaders(components),
       replicaIds: new ReplicaIds(components),
       patternTurns: new TaskLimit(1),
       firstUse: new FirstUse(creation, components),
     };
+  }
+
+  /**
+   * Before the node stops: sends the consumers that name a zone to other replicas.
+   *
+   * @param withdraw announces that this node is no broker any more
+   * @internal
+   */
+  sendReadersAway(withdraw: () => void): Promise<void> {
+    return this.#shared.zoneReaders.sendAway(withdraw);
   }
 
   /** The handlers of all requests, for one client. They end with the signal of its caller. */

@@ -3,8 +3,11 @@ import type { LogLocation } from '@commitlog/broker';
 import type { KafkaClient } from './client.js';
 import { knownReplicas, type MetadataComponents } from './metadata.js';
 import { inSyncAmong, type KnownNodes } from './partition-leader.js';
+import type { ZoneReaders } from './zone-readers.js';
 
-type ReadReplicasComponents = Pick<MetadataComponents, 'self' | 'clock' | 'node' | 'replicaIds'>;
+interface ReadReplicasComponents extends Pick<MetadataComponents, 'self' | 'clock' | 'node' | 'replicaIds'> {
+  readonly zoneReaders: Pick<ZoneReaders, 'isLeaving'>;
+}
 
 /** By the name of a log, the id of the broker that a consumer should read it from. */
 type Redirects = ReadonlyMap<string, number>;
@@ -17,7 +20,8 @@ const checkEveryMs = 5000;
 
 /**
  * Sends the consumer of one connection to the replicas in its zone, and away from those that are
- * not in sync (KIP-392). Followers do this too: some clients stay with one in spite of its errors.
+ * stopping or not in sync (KIP-392). Followers do this too: some clients stay with one in spite of
+ * its errors.
  */
 export class ReadReplicas {
   readonly #client: Pick<KafkaClient, 'session' | 'brokers'>;
@@ -30,11 +34,19 @@ export class ReadReplicas {
     this.#with = components;
   }
 
+  /** Only a consumer whose rack is the zone of a node is sent anywhere. */
+  isZone(rack: string): boolean {
+    return rack !== '' && [...this.#with.node.zones.values()].includes(rack);
+  }
+
   /** Finds the logs of a Fetch that another broker should serve. */
   forWanted(logs: readonly string[], zone: string): Promise<Redirects> {
-    const { self, node } = this.#with;
-    return this.#check(logs, zone, this.#checkedMs.wanted, (location, known) => {
-      const usable = inSyncAmong(location.nodes, location.group, known).filter((each) => known.brokers.has(each));
+    const { self, node, zoneReaders } = this.#with;
+    const { isLeaving } = zoneReaders;
+    if (isLeaving) this.#checkedMs.wanted.clear();
+    return this.#check(logs, this.#checkedMs.wanted, (location, known) => {
+      const inSync = inSyncAmong(location.nodes, location.group, known);
+      const usable = inSync.filter((each) => (each === self ? !isLeaving : known.brokers.has(each)));
       const near = usable.filter((each) => node.zones.get(each) === zone);
       const best = near.length > 0 ? near : usable;
       return best.includes(self) ? undefined : (best.find((each) => each === location.leader) ?? best[0]);
@@ -45,9 +57,9 @@ export class ReadReplicas {
    * Finds other brokers for logs that this node has failed to read. As a last resort it names one
    * that seems to be down, because all others seem so to a node that is cut off.
    */
-  forFailed(logs: readonly string[], zone: string): Promise<Redirects> {
+  forFailed(logs: readonly string[]): Promise<Redirects> {
     const { self } = this.#with;
-    return this.#check(logs, zone, this.#checkedMs.failed, ({ nodes, leader }, { brokers }) => {
+    return this.#check(logs, this.#checkedMs.failed, ({ nodes, leader }, { brokers }) => {
       if (leader === self) return undefined;
       const others = nodes.filter((each) => each !== self && this.#client.brokers.idOf(each));
       return others.find((each) => each === leader) ?? others.find((each) => brokers.has(each)) ?? others[0];
@@ -56,13 +68,11 @@ export class ReadReplicas {
 
   async #check(
     logs: readonly string[],
-    zone: string,
     checkedMs: Map<string, number>,
     choose: (location: LogLocation, known: KnownNodes) => string | undefined,
   ): Promise<Redirects> {
     const { session, brokers } = this.#client;
     const redirects = new Map<string, number>();
-    if (![...this.#with.node.zones.values()].includes(zone)) return redirects;
     const due = this.#takeDue(logs, checkedMs);
     if (due.length === 0) return redirects;
     const [locations, replicas] = await Promise.all([

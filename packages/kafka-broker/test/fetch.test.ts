@@ -12,6 +12,7 @@ import type { KafkaClient } from '../src/client.js';
 import { EndWatches } from '../src/end-watches.js';
 import { fetchHandlers } from '../src/fetch.js';
 import { ReadMemory } from '../src/read-memory.js';
+import { ZoneReaders } from '../src/zone-readers.js';
 
 const range = (length: number): number[] => Array.from({ length }, (_, at) => at);
 
@@ -126,8 +127,8 @@ function nodeWith(partitions: number, memoryBytes = 2 ** 27) {
     const topics = { findEach: async () => new Map([['t', topic]]) };
     const caller = { ...anyCaller, signal };
     const client = { caller, session: brokerWith({ security }).session(caller), topics };
-    const replicas = {} as never;
-    const components = { broker, clock, memory, watches, replicas, onDefect: (error: unknown) => defects.push(error) };
+    const zones = { replicas: { isZone: () => false } as never, zoneReaders: new ZoneReaders({ clock }) };
+    const components = { broker, clock, memory, watches, ...zones, onDefect: (error: unknown) => defects.push(error) };
     const { Fetch } = fetchHandlers(client as unknown as KafkaClient, components);
     const offsets = logs.map(() => 0);
     const ends = logs.map(() => ({}));

@@ -20,11 +20,14 @@ function connectionTo(self: string, { inSync = replicas, down = [] as string[], 
     isMissing: (each: string) => down.includes(each),
   };
   const replicaIds = { of: async () => new Map([[plain, 9]]) };
-  const readReplicas = new ReadReplicas(client as never, { self, clock, node, replicaIds } as never);
+  const zoneReaders = { isLeaving: false };
+  const readReplicas = new ReadReplicas(client as never, { self, clock, node, replicaIds, zoneReaders } as never);
   return {
     clock,
-    wanted: async (zone: string) => (await readReplicas.forWanted(['t/0'], zone)).get('t/0'),
-    failed: async (zone: string) => (await readReplicas.forFailed(['t/0'], zone)).get('t/0'),
+    zoneReaders,
+    wanted: async (zone: string) =>
+      readReplicas.isZone(zone) ? (await readReplicas.forWanted(['t/0'], zone)).get('t/0') : undefined,
+    failed: async () => (await readReplicas.forFailed(['t/0'])).get('t/0'),
   };
 }
 
@@ -51,7 +54,18 @@ it.each([
 ])('after a failed read, a consumer $name', async ({ self, to, ...cluster }) => {
   const { wanted, failed } = connectionTo(self, cluster);
   await wanted('b');
-  expect(await failed('b')).toBe(to);
+  expect(await failed()).toBe(to);
+});
+
+it.each([
+  { name: 'goes to the leader', self: 'n2', to: 1 },
+  { name: 'goes to another replica if that node leads', self: 'n2', leader: 'n2', inSync: ['n2', 'n3'], to: 3 },
+  { name: 'stays with the only replica that is in sync', self: 'n2', leader: 'n2', inSync: ['n2'] },
+])('when its node stops, a consumer $name', async ({ self, to, ...cluster }) => {
+  const { wanted, zoneReaders } = connectionTo(self, cluster);
+  await wanted('b');
+  zoneReaders.isLeaving = true;
+  expect(await wanted('b')).toBe(to);
 });
 
 it('serves a consumer that comes back, and sends it to its zone again later', async () => {

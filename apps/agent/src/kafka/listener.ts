@@ -129,6 +129,7 @@ export class KafkaListener {
   /** Answers the running requests first, so that producers need not guess their outcome. */
   async stop(): Promise<void> {
     const { clock } = this.#with;
+    await this.#requests.sendReadersAway(() => this.#announce(0));
     this.#stopping.abort();
     this.#stallCheck?.cancel();
     for (const server of this.#servers.splice(0)) server.close();

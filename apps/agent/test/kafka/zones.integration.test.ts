@@ -57,3 +57,16 @@ it('sends a consumer back if the follower cannot read', async () => {
   expect(redirected).toMatchObject({ errorCode: 0, preferredReadReplica: brokerOf('n1').nodeId });
   expect(await wire.fetch('default', [0])).toMatchObject([{ errorCode: errorCodes.NOT_LEADER_OR_FOLLOWER }]);
 });
+
+it('sends a waiting consumer away before its follower stops, and not back again', async () => {
+  const [follower, leader] = [await wireOf('n2'), await wireOf('n1')];
+  const options = { rack: 'zone-n2' };
+  expect(await follower.fetch('default', [0], options)).toMatchObject([{ values: ['one', 'two'] }]);
+  const stopped = cluster.stopNode('n2');
+  const nextReplica = async () => (await follower.fetch('default', [2], options))[0]!.preferredReadReplica;
+  // The first Fetch may already be waiting. Then it ends without records.
+  expect((await nextReplica()) ?? (await nextReplica())).toBe(brokerOf('n1').nodeId);
+  await vi.waitUntil(() => new Brokers('inside', nodeOf('n1')).idOf('n2') === 0, patience);
+  expect(await leader.fetch('default', [0], options)).toMatchObject([{ values: ['one', 'two'] }]);
+  await stopped;
+});
