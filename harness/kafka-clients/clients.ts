@@ -1,6 +1,7 @@
+import { join } from 'node:path';
 import { toolPath } from '../../deploy/test/tools.js';
 import { type Client, checkClient } from './client.js';
-import { goProgram, javaProgram, nodeProgram, pathOf, pythonProgram } from './installers.js';
+import { goProgram, jarsOf, javaProgram, nodeProgram, pathOf, pythonProgram } from './installers.js';
 import type { Installer } from './trial.js';
 
 const codecs = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
@@ -12,6 +13,14 @@ function client(install: () => Promise<string[]>, traits: Omit<Client, 'command'
   };
 }
 
+const java: Omit<Client, 'command'> = {
+  codecs,
+  dialect: 'java',
+  cooperative: { 'partition.assignment.strategy': 'org.apache.kafka.clients.consumer.CooperativeStickyAssignor' },
+  hasConsumerProtocol: true,
+  takesAnySetting: true,
+};
+
 export const clients: Readonly<Record<string, Installer>> = {
   kcat: client(
     async () => {
@@ -20,13 +29,11 @@ export const clients: Readonly<Record<string, Installer>> = {
     },
     { codecs, takesAnySetting: true },
   ),
-  java: client(() => javaProgram(pathOf('programs/Client.java')), {
-    codecs,
-    dialect: 'java',
-    cooperative: { 'partition.assignment.strategy': 'org.apache.kafka.clients.consumer.CooperativeStickyAssignor' },
-    hasConsumerProtocol: true,
-    takesAnySetting: true,
-  }),
+  java: client(() => javaProgram(pathOf('programs/Client.java')), java),
+  javaLatest: client(async () => {
+    const { directory } = await jarsOf('latest-client-jars.sha256');
+    return await javaProgram(pathOf('programs/Client.java'), join(directory, '*'));
+  }, java),
   confluentPython: client(() => pythonProgram(pathOf('programs/confluent_client.py')), {
     codecs,
     cooperative: { 'partition.assignment.strategy': 'cooperative-sticky' },

@@ -13,7 +13,6 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.quota.ClientQuotaFilter;
 import org.apache.kafka.common.serialization.*;
-import org.apache.kafka.common.utils.AppInfoParser;
 
 /** Kafka's Java client. ../client.ts describes the commands. */
 public class Client {
@@ -25,7 +24,10 @@ public class Client {
       case "count" -> count(args[1], settings);
       case "consume" -> consume(args[1], settings);
       case "describe" -> describe(args[1], settings);
-      default -> System.out.println(AppInfoParser.getVersion());
+      default -> {
+        settings.load(Client.class.getResourceAsStream("/kafka/kafka-version.properties"));
+        System.out.println(settings.get("version"));
+      }
     }
   }
 
